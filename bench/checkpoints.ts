@@ -9,8 +9,8 @@ import { ConfdbClient } from '@coterie/engine-confdb/client';
 import { freeUdpPorts, killAll, launch, temporaryFolder } from '@coterie/test-support';
 
 /*
- * A node joins three daemons with large tables, while programs on the others write. Prints how long the programs have waited, how
- * long the node has needed, and what the tables take in memory. `--sizes 1,10,100` are MB.
+ * A node joins three daemons with large tables, while programs on the others write. Prints how long the programs have
+ * waited, how long the node has needed, and what the tables take in memory. `--sizes 1,10,100` are MB.
  */
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const NODES = [1, 2, 3];
@@ -18,7 +18,7 @@ const NODES = [1, 2, 3];
 const ENTRY = 10_000;
 /** The token timeout in milliseconds: programs have to wait for less. */
 const TOKEN = 1000;
-const PATIENCE = 120_000;
+const TIMEOUT_MS = 120_000;
 
 class Daemons {
   readonly folder = temporaryFolder('coterie-bench-');
@@ -65,7 +65,7 @@ class Daemons {
   }
 
   async members(node: number): Promise<string> {
-    await using stats = await ConfdbClient.connect({ runDir: this.runDir(node), wait: PATIENCE });
+    await using stats = await ConfdbClient.connect({ runDir: this.runDir(node), wait: TIMEOUT_MS });
     const found: string[] = [];
     for await (const { key, value } of stats.iterate('runtime.members.'))
       if (key.endsWith('.status') && value.value === 'joined') found.push(key.split('.')[2]!);
@@ -73,7 +73,7 @@ class Daemons {
   }
 
   async ring(members: string, ...nodes: readonly number[]): Promise<void> {
-    const deadline = performance.now() + PATIENCE;
+    const deadline = performance.now() + TIMEOUT_MS;
     for (const node of nodes) {
       while ((await this.members(node)) !== members) {
         if (performance.now() > deadline) throw new Error(`node ${node} does not see ${members}`);
@@ -103,7 +103,7 @@ async function fill(runDir: string, megabytes: number): Promise<number> {
   const began = performance.now();
   let next = 0;
   const writer = async () => {
-    await using client = await CheckpointsClient.connect({ runDir, wait: PATIENCE });
+    await using client = await CheckpointsClient.connect({ runDir, wait: TIMEOUT_MS });
     const table = await client.open('bench');
     const value = new Uint8Array(ENTRY);
     while (next < entries) {
@@ -145,7 +145,7 @@ async function measure(megabytes: number): Promise<Record<string, number | strin
     daemons.start(3);
     await daemons.ring('1 2 3', 3);
     const joined = performance.now();
-    const client = await CheckpointsClient.connect({ runDir: daemons.runDir(3), wait: PATIENCE });
+    const client = await CheckpointsClient.connect({ runDir: daemons.runDir(3), wait: TIMEOUT_MS });
     const complete = performance.now();
     await delay(500);
     over.abort();

@@ -1,6 +1,6 @@
 /*
- * What three members spend at rest and for one durable write over HTTP, beside etcd. Each product runs alone, in namespaces whose
- * packets and new threads are all its own and its client's.
+ * What three members spend at rest and for one durable write over HTTP, beside etcd. Each product runs alone, in
+ * namespaces whose packets and new threads are all its own and its client's.
  *
  * usage: npm run bench -- cost [--seconds 10 --rate 20 --only Coterie --folder /var/tmp]
  */

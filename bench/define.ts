@@ -1,6 +1,6 @@
 /*
- * One rate limiter, written with `defineEngine` and with decorators, in turns on one machine. For each size of the state there are
- * three daemons on 127.0.0.1, and a client of each in this process.
+ * One rate limiter, written with `defineEngine` and with decorators, in turns on one machine. For each size of the
+ * state there are three daemons on 127.0.0.1, and a client of each in this process.
  *
  * usage: npm run bench -- define [--seconds 2 --rounds 3 --sizes 1000,100000 --at-once 1,64 --folder /var/tmp]
  */

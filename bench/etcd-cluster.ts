@@ -6,7 +6,7 @@ import { killAll, launch, temporaryFolder } from '@coterie/test-support';
 import { call, clientUrl, etcdArguments, freePorts } from './locks/etcd.js';
 import { bytesField, fieldsOf } from './locks/protobuf.js';
 
-const PATIENCE = 60_000;
+const TIMEOUT_MS = 60_000;
 /** Milliseconds after which a put is tried again. etcd would let one that went to a dead leader wait for 7 s. */
 const RETRY = 50;
 /** Puts before a kill, and after it. */
@@ -57,7 +57,7 @@ export class EtcdCluster {
       acknowledged++;
     };
     this.children[victim === 'leader' ? this.leader : this.followers.at(-1)!]!.kill('SIGKILL');
-    while (performance.now() - last < PATIENCE) {
+    while (performance.now() - last < TIMEOUT_MS) {
       await delay(1);
       await Promise.race([put(this.writer).then(acknowledge, () => undefined), delay(RETRY)]);
       if (acknowledged >= AROUND_KILL) return longest;
@@ -76,7 +76,7 @@ export class EtcdCluster {
   }
 
   private async connect(index: number, url: string): Promise<ClientHttp2Session> {
-    for (const deadline = performance.now() + PATIENCE; ; await delay(50)) {
+    for (const deadline = performance.now() + TIMEOUT_MS; ; await delay(50)) {
       const session = connect(url).on('error', () => undefined);
       try {
         await put(session);

@@ -1,6 +1,7 @@
 /*
- * Measures the round trip of 64 bytes by the time since three daemons have formed their ring, at 2 and at 200 messages a second.
- * `--warm-up` adds a column whose ring has carried so many messages first, which shows what a warm-up could gain.
+ * Measures the round trip of 64 bytes by the time since three daemons have formed their ring, at 2 and at 200 messages
+ * a second. `--warm-up` adds a column whose ring has carried so many messages first, which shows what a warm-up could
+ * gain.
  *
  * usage: npm run bench -- fresh [--seconds 35] [--rates 2,200] [--warm-up 3000] [--before CHECKOUT]
  */

@@ -1,9 +1,11 @@
 /*
- * The part `etcd`: durable writes and linearizable reads over HTTP, beside etcd's HTTP gateway, in turns on one machine. Then the same writers with and
- * without live queries of other rows, each on a connection of its own.
- * The part `users`: one user's reads of a row, while another sits at every limit of a node with 256 MiB. It needs root, for the cgroup.
+ * The part `etcd`: durable writes and linearizable reads over HTTP, beside etcd's HTTP gateway, in turns on one
+ * machine. Then the same writers with and without live queries of other rows, each on a connection of its own. The part
+ * `users`: one user's reads of a row, while another sits at every limit of a node with 256 MiB. It needs root, for the
+ * cgroup.
  *
- * usage: npm run bench -- http [--parts etcd,users --seconds 3 --rounds 3 --writers 64 --watchers 10000 --folder /var/tmp]
+ * usage: npm run bench -- http [--parts etcd,users --seconds 3 --rounds 3 --writers 64 --watchers 10000 --folder
+ * /var/tmp]
  */
 import { parseArgs } from 'node:util';
 import { HOSTS } from '@coterie/test-support/members/deployment';

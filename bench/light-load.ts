@@ -33,7 +33,10 @@ export interface RoundTrip extends Percentiles {
   readonly age: Age;
 }
 
-/** Each cluster is alone on the machine, and is measured right after its start and after a warm-up. Prints the medians of all rounds. */
+/**
+ * Each cluster is alone on the machine, and is measured right after its start and after a warm-up. Prints the medians
+ * of all rounds.
+ */
 export async function measureLightLoad(
   { network, kinds, machines, seconds, rounds }: LightLoad,
   programs: Programs,

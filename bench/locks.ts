@@ -1,6 +1,6 @@
 /*
- * Locks of Coterie and of etcd, in turns on one machine: three nodes of each on 127.0.0.1, and a program on each node, all in this
- * process.
+ * Locks of Coterie and of etcd, in turns on one machine: three nodes of each on 127.0.0.1, and a program on each node,
+ * all in this process.
  *
  * usage: npm run bench -- locks [--etcd /path/to/etcd --seconds 3 --rounds 3 --handovers 500]
  */
@@ -34,7 +34,10 @@ interface Measured {
   readonly rates: number[];
 }
 
-/** One program after the other gets a lock for which the others wait. Returns the milliseconds from each release to the next grant. */
+/**
+ * One program after the other gets a lock for which the others wait. Returns the milliseconds from each release to the
+ * next grant.
+ */
 async function handOver(lockers: readonly Locker[], name: string): Promise<number[]> {
   const taken: number[] = [];
   let released: number | undefined;

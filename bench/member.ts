@@ -6,9 +6,9 @@ import { fileURLToPath } from 'node:url';
 import { launch, temporaryFolder } from '@coterie/test-support';
 
 /*
- * Compares a program that is a member itself with one beside a daemon, in turns: time until it is in a process group, processor time
- * until then, memory, messages per second and round trips. These clusters have one node. Then three members start at once, until one
- * of them leads. It needs no root. Prints the medians.
+ * Compares a program that is a member itself with one beside a daemon, in turns: time until it is in a process group,
+ * processor time until then, memory, messages per second and round trips. These clusters have one node. Then three
+ * members start at once, until one of them leads. It needs no root. Prints the medians.
  */
 const TURNS = 5;
 /** Round trips that are measured each time. */

@@ -1,5 +1,6 @@
 /*
- * What monitoring costs a daemon: three nodes on 127.0.0.1, of which node 1 answers a scrape a second in half of the time.
+ * What monitoring costs a daemon: three nodes on 127.0.0.1, of which node 1 answers a scrape a second in half of the
+ * time.
  *
  * usage: npm run bench -- metrics [--seconds 20 --rounds 3]
  */
@@ -14,7 +15,7 @@ import { freeTcpPort, freeUdpPorts, launch, temporaryFolder } from '@coterie/tes
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const NODES = [1, 2, 3];
-const PATIENCE = 30_000;
+const TIMEOUT_MS = 30_000;
 
 const { values } = parseArgs({
   options: { seconds: { type: 'string', default: '20' }, rounds: { type: 'string', default: '3' } },
@@ -53,7 +54,7 @@ function memory(pid: number): number {
 }
 
 async function untilReady(url: string): Promise<void> {
-  const deadline = performance.now() + PATIENCE;
+  const deadline = performance.now() + TIMEOUT_MS;
   const ready = async () => (await fetch(`${url}/readyz?quorate`)).ok;
   while (!(await ready().catch(() => false))) {
     if (performance.now() > deadline) throw new Error('the nodes have formed no ring');

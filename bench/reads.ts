@@ -1,6 +1,6 @@
 /*
- * Reads and durable transfers beside Redis and PostgreSQL, each with three copies of the accounts on this machine. The products take
- * turns for each row of the result.
+ * Reads and durable transfers beside Redis and PostgreSQL, each with three copies of the accounts on this machine. The
+ * products take turns for each row of the result.
  *
  * usage: npm run bench -- reads [--seconds 1 --rounds 3 --accounts 100000 --only transfer --folder /var/tmp]
  */
@@ -15,8 +15,6 @@ import { nameOf } from './transactions/banks.js';
 
 const CALLERS = 64;
 const WARM_UP_ROUNDS = 2;
-/** V8 optimises the code that runs once for each record only after thousands of records. */
-const WARM_UP_TRANSFERS = 10_000;
 
 const { values } = parseArgs({
   options: {
@@ -78,11 +76,6 @@ type Row = (reader: Session, store: Store, column: string) => Promise<number> | 
 /** All ways to read Coterie have the same writes. */
 const hasOwnWrites = (column: string): boolean => !column.startsWith('independent') && column !== 'socket';
 
-const oneCaller: Row = (_, store, column) =>
-  hasOwnWrites(column) ? store.writers(1).then(([writer]) => latency(() => transfer(writer!))) : undefined;
-const manyCallers: Row = (_, store, column) =>
-  hasOwnWrites(column) ? store.writers(CALLERS).then(rate) : undefined;
-
 const ROWS: Readonly<Record<string, Row>> = {
   'read one row, µs': (reader) => latency(() => reader.read(anyName())),
   'the same beside one writer, µs': async (reader, store) => {
@@ -103,17 +96,11 @@ const ROWS: Readonly<Record<string, Row>> = {
           () => reader.sum!(),
           () => store.writers(1).then(rate),
         ),
-  'a transfer, 1 caller, µs': oneCaller,
-  [`transfers a second, ${CALLERS} callers`]: manyCallers,
-  'warm: a transfer, 1 caller, µs': oneCaller,
-  [`warm: transfers a second, ${CALLERS} callers`]: manyCallers,
+  'a transfer, 1 caller, µs': (_, store, column) =>
+    hasOwnWrites(column) ? store.writers(1).then(([writer]) => latency(() => transfer(writer!))) : undefined,
+  [`transfers a second, ${CALLERS} callers`]: (_, store, column) =>
+    hasOwnWrites(column) ? store.writers(CALLERS).then(rate) : undefined,
 };
-
-/** Each member is the caller's node for a third of the transfers. */
-async function warmUp(store: Store): Promise<void> {
-  const writers = await store.writers(3);
-  for (let done = 0; done < WARM_UP_TRANSFERS; done++) await transfer(writers[done % writers.length]!);
-}
 
 await using coterie = await startCoterie(values.folder, accounts);
 await using redis = await startRedis(values.folder, accounts);
@@ -125,9 +112,7 @@ console.log(
   `${cpus().length} x ${cpus()[0]!.model}, Node ${process.version}; medians of ${values.rounds} rounds`,
 );
 const table: Record<string, Record<string, number>> = {};
-let warming: Promise<void> | undefined;
 for (const [title, row] of Object.entries(ROWS).filter(([each]) => each.includes(values.only))) {
-  if (title.startsWith('warm')) await (warming ??= warmUp(coterie));
   const figures = columns.map((): number[] => []);
   for (let round = -WARM_UP_ROUNDS; round < Number(values.rounds); round++)
     for (const [at, { name, reader, store }] of columns.entries()) {

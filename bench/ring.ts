@@ -10,8 +10,8 @@ import { killAll, launch, Namespaces, temporaryFolder } from '@coterie/test-supp
 const root = fileURLToPath(new URL('../..', import.meta.url));
 
 /**
- * `native-c` is Coterie's daemon with the C client of corosync. `dgram` is Coterie without its addon for sockets. `bare` is a ring
- * without daemons, see bare-ring.ts. `before` is `native-c` of another checkout.
+ * `native-c` is Coterie's daemon with the C client of corosync. `dgram` is Coterie without its addon for sockets.
+ * `bare` is a ring without daemons, see bare-ring.ts. `before` is `native-c` of another checkout.
  */
 export type Kind = 'corosync' | 'native' | 'native-c' | 'dgram' | 'bare' | 'before';
 /** `knet-aes256` is knet with aes256 and sha256. */
@@ -34,7 +34,7 @@ export interface Programs {
 }
 
 /** The time in seconds in which the nodes have to form a ring. */
-const PATIENCE = 60;
+const TIMEOUT_SECONDS = 60;
 
 /** A ring of daemons of one kind. Each has a host of its own, which is a network namespace and a mount namespace. */
 export class Ring {
@@ -101,7 +101,10 @@ system {
 `;
   }
 
-  /** Waits until the process of node 1 is the daemon. Before that, a command that enters its namespaces would run elsewhere. */
+  /**
+   * Waits until the process of node 1 is the daemon. Before that, a command that enters its namespaces would run
+   * elsewhere.
+   */
   private async arrived(): Promise<void> {
     const name = this.kind === 'corosync' ? 'corosync' : process.execPath;
     while (readFileSync(`/proc/${this.sender}/cmdline`, 'utf8').split('\0')[0] !== name) {
@@ -116,7 +119,7 @@ system {
     for (let node = 1; node <= this.nodes; node++) this.start(node);
     try {
       await this.arrived();
-      this.beside(this.programs.client, 'whole', `${this.nodes}`, `${PATIENCE}`);
+      this.beside(this.programs.client, 'whole', `${this.nodes}`, `${TIMEOUT_SECONDS}`);
     } catch (error) {
       const log = readFileSync(join(this.folder, '1', 'log'), 'utf8')
         .trimEnd()
@@ -172,7 +175,8 @@ system {
 
   /** The processor time in seconds that the sender's daemon has used since its start. */
   private cpu(): number {
-    // Fields 14 and 15 are utime and stime in hundredths of a second, see proc(5). The name before them may contain blanks.
+    // Fields 14 and 15 are utime and stime in hundredths of a second, see proc(5). The name before them may contain
+    // blanks.
     const fields = readFileSync(`/proc/${this.sender}/stat`, 'utf8').split(') ')[1]!.split(' ');
     return (Number(fields[11]) + Number(fields[12])) / 100;
   }

@@ -1,6 +1,7 @@
 /*
- * corosync, Coterie and etcd in turns on one machine. Each node of a ring is a daemon in a network namespace of its own, on a bridge of
- * its ring. Needs root and Debian's corosync, libcpg-dev, etcd-server and gcc. README.md has the options.
+ * corosync, Coterie and etcd in turns on one machine. Each node of a ring is a daemon in a network namespace of its
+ * own, on a bridge of its ring. Needs root and Debian's corosync, libcpg-dev, etcd-server and gcc. README.md has the
+ * options.
  */
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { cpus, release, totalmem } from 'node:os';
@@ -55,7 +56,10 @@ const only =
   (before === undefined ? undefined : [...other, 'native-c' as const]);
 const rounds = Number(values.rounds ?? 2);
 
-/** udpu is measured with all kinds of clients, because it is the simplest transport. knet is measured with the same client for both. */
+/**
+ * udpu is measured with all kinds of clients, because it is the simplest transport. knet is measured with the same
+ * client for both.
+ */
 const defaults: Readonly<Record<Network, Omit<Contest, 'network'>>> = {
   udpu: {
     nodes: [1, 3],

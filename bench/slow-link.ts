@@ -1,6 +1,6 @@
 /*
- * Measures what a node behind 10 Mbit/s receives while another one sends as fast as it can. The link is the bottleneck, so both
- * rings run at the same time.
+ * Measures what a node behind 10 Mbit/s receives while another one sends as fast as it can. The link is the bottleneck,
+ * so both rings run at the same time.
  *
  * usage: npm run bench -- slow-link [--queues 50,100,400] [--node 3] [--seconds 8]
  */

@@ -1,6 +1,7 @@
 /*
- * Measures the CPU time of all threads until a daemon is ready, for a program that joins and leaves as a member, and for
- * `coterie status`. Each node is alone on its ring. The checkouts take turns, and the first round only fills caches.
+ * Measures the CPU time of all threads until a daemon is ready, for a program that joins and leaves as a member, and
+ * for `coterie status`. Each node is alone on its ring. The checkouts take turns, and the first round only fills
+ * caches.
  *
  * usage: npm run bench -- start [--before CHECKOUT] [--rounds 9]
  */

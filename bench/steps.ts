@@ -1,6 +1,6 @@
 /*
- * The CPU time of each step of one caller's durable transfer, on three members, and the wake-ups of their threads. It needs root
- * and perf, and V8's symbols, for which it starts itself again.
+ * The CPU time of each step of one caller's durable transfer, on three members, and the wake-ups of their threads. It
+ * needs root and perf, and V8's symbols, for which it starts itself again.
  *
  * usage: npm run bench -- steps [--seconds 6 --warm-up 10000 --folder /var/tmp]
  */

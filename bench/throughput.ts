@@ -24,7 +24,8 @@ export async function measureThroughput(
   const latencies: Latency[] = [];
   for (const { network, nodes: counts, kinds, sizes } of contests) {
     for (const nodes of counts) {
-      // All rings exist at the same time, and take turns at each size. So other load on the machine affects them equally.
+      // All rings exist at the same time, and take turns at each size. So other load on the machine affects them
+      // equally.
       const rings: Ring[] = [];
       const bare = network === 'udpu' && nodes > 1 ? new BareRing(nodes, tokenRing) : undefined;
       try {

@@ -5,7 +5,7 @@ import { setTimeout } from 'node:timers/promises';
 import { killAll, launch, temporaryFolder } from '@coterie/test-support';
 import { NODES } from '../locks/service.js';
 
-const PATIENCE = 120_000;
+const TIMEOUT_MS = 120_000;
 
 /** One connection to one node, which has many writes underway. */
 export interface Writer {
@@ -61,7 +61,7 @@ export class Cluster {
   async start(): Promise<number> {
     const began = performance.now();
     this.children = NODES.map((node) => launch(this.product.command(node, this.folder)));
-    this.writers = await Promise.all(NODES.map((node) => this.connect(node, began + PATIENCE)));
+    this.writers = await Promise.all(NODES.map((node) => this.connect(node, began + TIMEOUT_MS)));
     return performance.now() - began;
   }
 

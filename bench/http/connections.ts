@@ -13,7 +13,10 @@ export interface Api {
   readonly headers: readonly string[];
 }
 
-/** HTTP/1.1 with keep-alive. Node's own client would take more CPU time than either server, which shares the machine with it. */
+/**
+ * HTTP/1.1 with keep-alive. Node's own client would take more CPU time than either server, which shares the machine
+ * with it.
+ */
 export class HttpWriter implements Writer {
   private readonly idle: Socket[] = [];
 

@@ -1,4 +1,5 @@
-// A member that serves the engine at the port of its second argument. It does not encrypt, because etcd does not either.
+// A member that serves the engine at the port of its second argument. It does not encrypt, because etcd does not
+// either.
 import { createServer } from 'node:http';
 import { join, type JoinOptions } from '@coterie/member';
 import { TOKEN, values } from './values.js';

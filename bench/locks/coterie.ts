@@ -9,7 +9,7 @@ import { NODES, type LockService } from './service.js';
 const root = fileURLToPath(new URL('../../..', import.meta.url));
 const command = fileURLToPath(new URL('../../../packages/cli/bin/coterie.js', import.meta.url));
 /** Milliseconds for the nodes to form a ring. */
-const PATIENCE = 30_000;
+const TIMEOUT_MS = 30_000;
 
 /** Three daemons with the plugins of this repository. */
 export async function startCoterie(): Promise<LockService> {
@@ -17,12 +17,12 @@ export async function startCoterie(): Promise<LockService> {
   const child = launch([process.execPath, ...args], { cwd: root });
   const gone = once(child, 'exit');
   const runDirs = new Map<number, string>();
-  const deadline = performance.now() + PATIENCE;
+  const deadline = performance.now() + TIMEOUT_MS;
   for (const node of NODES) runDirs.set(node, await runDirOf(node, deadline));
   return {
     name: 'Coterie',
     connect: async (node) => {
-      const locks = await LocksClient.connect({ runDir: runDirs.get(node)!, wait: PATIENCE });
+      const locks = await LocksClient.connect({ runDir: runDirs.get(node)!, wait: TIMEOUT_MS });
       return {
         lock: async (name) => {
           const lock = await locks.acquire(name);

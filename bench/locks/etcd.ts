@@ -11,9 +11,11 @@ import { NODES, type Locker, type LockService } from './service.js';
 
 /** Seconds after which etcd takes the locks of a program that is gone. */
 const LEASE = 600n;
-const PATIENCE = 30_000;
+const TIMEOUT_MS = 30_000;
 
-/** @param program the path of etcd @param parent the folder in which it keeps its data for the time of the measurement */
+/**
+ * @param program the path of etcd @param parent the folder in which it keeps its data for the time of the measurement
+ */
 export async function startEtcd(program: string, name: string, parent: string): Promise<LockService> {
   const folder = temporaryFolder('coterie-etcd-', parent);
   const ports = await freePorts(2 * NODES.length);
@@ -59,7 +61,7 @@ class EtcdLocker implements Locker {
   ) {}
 
   static async connect(url: string): Promise<EtcdLocker> {
-    const deadline = performance.now() + PATIENCE;
+    const deadline = performance.now() + TIMEOUT_MS;
     for (;;) {
       const session = connect(url);
       session.on('error', () => undefined);

@@ -30,7 +30,10 @@ function transfer(accounts: Accounts, from: string, to: string, amount: number):
   return (accounts.get(from)!.balance -= amount);
 }
 
-/** The longest time between two turns of the event loop of the thread that runs the engine: in CPU time, and on the clock. */
+/**
+ * The longest time between two turns of the event loop of the thread that runs the engine: in CPU time, and on the
+ * clock.
+ */
 let longest = { cpuMs: 0, wallMs: 0 };
 if (process.env['BANK_TURNS'] !== undefined) {
   const read = () => ({

@@ -4,7 +4,10 @@ import { call, clientUrl, etcdArguments, freePorts } from '../locks/etcd.js';
 import { bytesField, fieldsOf, numberField } from '../locks/protobuf.js';
 import { NODES } from '../locks/service.js';
 
-/** Transfers as etcd's clients make them: read both accounts, and write them if neither has changed. rpc.proto has the field numbers. */
+/**
+ * Transfers as etcd's clients make them: read both accounts, and write them if neither has changed. rpc.proto has the
+ * field numbers.
+ */
 export class EtcdBank implements Writer {
   constructor(private readonly session: ClientHttp2Session) {}
 
@@ -24,7 +27,9 @@ export class EtcdBank implements Writer {
     this.session.destroy();
   }
 
-  /** A comparison of the key's revision, and a put. The read is local, which is cheapest: the comparison makes it safe. */
+  /**
+   * A comparison of the key's revision, and a put. The read is local, which is cheapest: the comparison makes it safe.
+   */
   private async change(key: string, amount: number): Promise<Buffer> {
     const range = Buffer.concat([bytesField(1, Buffer.from(key)), numberField(7, 1n)]);
     const found = fieldsOf(

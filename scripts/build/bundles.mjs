@@ -1,6 +1,7 @@
 /**
- * Bundles each compiled package into its `dist/bundle`, because Node.js takes longer to find and link hundreds of modules than to
- * run them. `platform/src/processes/bundles.ts` loads the result. A bundle has only the code of its own package.
+ * Bundles each compiled package into its `dist/bundle`, because Node.js takes longer to find and link hundreds of
+ * modules than to run them. `platform/src/processes/bundles.ts` loads the result. A bundle has only the code of its own
+ * package.
  */
 import { existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { isAbsolute, join, relative } from 'node:path';

@@ -1,6 +1,6 @@
 /**
- * npm runs this after each installation here, when there is nothing to do, and before it packs the repository for somebody
- * who installs it by its git URL. That package has its dependencies inside, which have to be built for it.
+ * npm runs this after each installation here, when there is nothing to do, and before it packs the repository for
+ * somebody who installs it by its git URL. That package has its dependencies inside, which have to be built for it.
  */
 import { cpSync } from 'node:fs';
 import { basename, join } from 'node:path';

@@ -1,4 +1,7 @@
-/** The compiler leaves the output of a moved or deleted source in place, where it would still be loaded or run as a test. */
+/**
+ * The compiler leaves the output of a moved or deleted source in place, where it would still be loaded or run as a
+ * test.
+ */
 import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 

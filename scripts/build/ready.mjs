@@ -9,8 +9,8 @@ export const root = fileURLToPath(new URL('../..', import.meta.url));
 const tsc = join(root, 'node_modules', 'typescript', 'bin', 'tsc');
 
 /**
- * Prepares for a cluster on this machine, and for nothing else, because somebody is waiting to see it. Returns whether it
- * worked.
+ * Prepares for a cluster on this machine, and for nothing else, because somebody is waiting to see it. Returns whether
+ * it worked.
  */
 export async function readyToStart() {
   return (await install({ tools: false })) && (await buildPlugins());

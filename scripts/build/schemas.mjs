@@ -1,7 +1,8 @@
 /**
- * Writes the validators of this project's schemas as code, so that a daemon need not load ajv. Run it after the packages
- * have been built. Each package that validates gets its own `dist/validators.cjs`. The schemas of plugins' settings go to
- * the package that reads the configuration, because a configuration is checked without running a plugin's code.
+ * Writes the validators of this project's schemas as code, so that a daemon need not load ajv. Run it after the
+ * packages have been built. Each package that validates gets its own `dist/validators.cjs`. The schemas of plugins'
+ * settings go to the package that reads the configuration, because a configuration is checked without running a
+ * plugin's code.
  */
 import { readdirSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

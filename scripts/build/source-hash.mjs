@@ -1,6 +1,6 @@
 /**
- * `node scripts/build/source-hash.mjs FOLDER` prints a hash of the sources of the addon in that folder. It is compiled into the
- * prebuilt files, so that a test can tell whether they belong to these sources.
+ * `node scripts/build/source-hash.mjs FOLDER` prints a hash of the sources of the addon in that folder. It is compiled
+ * into the prebuilt files, so that a test can tell whether they belong to these sources.
  */
 import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync } from 'node:fs';

@@ -6,7 +6,8 @@ import { root } from './ready.mjs';
 
 /**
  * Writes that form of the built clone into a folder, which may be the clone itself. What npm would bundle goes to
- * dist/node_modules, where dist finds it too: pnpm and yarn drop a package's own node_modules, or ask the registry for it.
+ * dist/node_modules, where dist finds it too: pnpm and yarn drop a package's own node_modules, or ask the registry for
+ * it.
  */
 export function writeStandalone(folder) {
   const listing = execFileSync('npm', ['pack', '--dry-run', '--json', '--ignore-scripts'], {

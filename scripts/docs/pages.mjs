@@ -1,4 +1,7 @@
-/** Pages, or parts of them, that are made from the sources. `npm run docs` writes them; test/repository keeps them up to date. */
+/**
+ * Pages, or parts of them, that are made from the sources. `npm run docs` writes them; test/repository keeps them up to
+ * date.
+ */
 import { existsSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -18,12 +21,16 @@ const scenarios = await scenarioTexts();
 /** The text of each page with generated parts, by its path. */
 export function pages() {
   return {
-    'docs/errors.md': fillIn(text('docs/errors.md'), 'codes', explainedCodes()),
-    'docs/configuration.md': fillIn(text('docs/configuration.md'), 'settings', settings()),
-    'docs/monitoring.md': fillIn(text('docs/monitoring.md'), 'metrics', metrics()),
-    'docs/verification.md': simulationParts(
-      text('docs/verification.md'),
-      readJson('docs/simulation.json'),
+    'docs/reference/errors.md': fillIn(text('docs/reference/errors.md'), 'codes', explainedCodes()),
+    'docs/reference/configuration.md': fillIn(
+      text('docs/reference/configuration.md'),
+      'settings',
+      settings(),
+    ),
+    'docs/reference/monitoring.md': fillIn(text('docs/reference/monitoring.md'), 'metrics', metrics()),
+    'docs/internals/verification.md': simulationParts(
+      text('docs/internals/verification.md'),
+      readJson('docs/internals/simulation.json'),
       table,
     ),
     'test/simulation/known-bugs/README.md': knownBugsPage(),
@@ -85,7 +92,10 @@ function section({ path, description, settings }) {
   ];
 }
 
-/** Endings of descriptions that make the rest unimportant, and the text that lists all keys of a section with such an ending. */
+/**
+ * Endings of descriptions that make the rest unimportant, and the text that lists all keys of a section with such an
+ * ending.
+ */
 const SHARED = [
   ['This setting has no effect.', 'Accepted for compatibility with corosync, without effect'],
   ['This setting has no effect on a single subsystem.', 'Without effect on a single subsystem'],

@@ -1,4 +1,4 @@
-/** The settings of corosync.conf, from the schemas that check it: for docs/configuration.md and the manual. */
+/** The settings of corosync.conf, from the schemas that check it: for docs/reference/configuration.md and the manual. */
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { coreSchemas } from '@coterie/config';
@@ -7,8 +7,8 @@ const packages = join(import.meta.dirname, '../..', 'packages');
 
 /**
  * Lists all sections, each before those within it. A section has its `path`, its `description` if it has one, and its
- * `settings`: `key`, `facts` (what is allowed, the default) and `description`. In facts, literal words are in backticks.
- * `repeated`: the file can have several sections with this path.
+ * `settings`: `key`, `facts` (what is allowed, the default) and `description`. In facts, literal words are in
+ * backticks. `repeated`: the file can have several sections with this path.
  */
 export function sections() {
   const all = [...coreSchemas, ...pluginSchemas()].flatMap(([name, schema]) => section([name], schema));

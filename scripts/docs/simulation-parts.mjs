@@ -1,4 +1,4 @@
-/** The generated parts of docs/verification.md: the figures of the campaign in docs/simulation.json. */
+/** The generated parts of docs/internals/verification.md: the figures of the campaign in docs/internals/simulation.json. */
 import { impossible, ringEvents, ringStates } from '../../packages/testkit/dist/index.js';
 import { fillIn } from './fill-in.mjs';
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 /**
- * `npx lerna`. lerna brings more packages than everything else together, and only a release needs it. So it is in a folder
- * of its own, and the first use installs it there.
+ * `npx lerna`. lerna brings more packages than everything else together, and only a release needs it. So it is in a
+ * folder of its own, and the first use installs it there.
  */
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';

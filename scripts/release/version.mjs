@@ -1,6 +1,7 @@
 /**
- * The hooks of `npm version`, which changes the root's version, commits and tags. `--before` runs before that change: it checks
- * the version, and pins what the release exports and stores. Without it, this gives the new version to all packages, their dependencies and manifests, the lock file and the changelog.
+ * The hooks of `npm version`, which changes the root's version, commits and tags. `--before` runs before that change:
+ * it checks the version, and pins what the release exports and stores. Without it, this gives the new version to all
+ * packages, their dependencies and manifests, the lock file and the changelog.
  */
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';

@@ -1,4 +1,6 @@
-/** The Node.js of the slow suites and the benchmarks: the major version that the packages for Linux distributions ship. */
+/**
+ * The Node.js of the slow suites and the benchmarks: the major version that the packages for Linux distributions ship.
+ */
 import { existsSync } from 'node:fs';
 import { delimiter, dirname } from 'node:path';
 
@@ -6,7 +8,9 @@ const MAJOR = 24;
 /** Where `.ci/install` puts it. Tests run it as other users too, so it is not in a home folder. */
 const INSTALLED = `/opt/coterie-node-${MAJOR}/path/node`;
 
-/** @typedef {{ node: string, env: NodeJS.ProcessEnv }} Runtime A Node.js, and an environment in which `node` means it. */
+/**
+ * @typedef {{ node: string, env: NodeJS.ProcessEnv }} Runtime A Node.js, and an environment in which `node` means it.
+ */
 
 /** @type {Runtime} */
 export const ownRuntime = { node: process.execPath, env: process.env };

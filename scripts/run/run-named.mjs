@@ -4,7 +4,8 @@ import { mainRuntime } from './main-runtime.mjs';
 import { runProgram } from './run-program.mjs';
 
 /**
- * Builds, and runs the command that the first argument names. It gets the other arguments, and its `node` is the main runtime.
+ * Builds, and runs the command that the first argument names. It gets the other arguments, and its `node` is the main
+ * runtime.
  *
  * @param {Readonly<Record<string, readonly string[]>>} commands by name; the first is the default
  * @returns {Promise<number>} the exit code

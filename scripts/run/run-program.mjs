@@ -29,8 +29,8 @@ export async function runProgram([program, ...args], { background = false, env }
 }
 
 /**
- * Lowers the priority of a session. Linux shares the CPUs among sessions first, so it keeps its share beside any number of daemons,
- * which would starve a process with a nice value.
+ * Lowers the priority of a session. Linux shares the CPUs among sessions first, so it keeps its share beside any number
+ * of daemons, which would starve a process with a nice value.
  */
 function demote(session) {
   try {

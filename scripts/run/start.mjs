@@ -4,7 +4,8 @@ import { readyToStart } from '../build/ready.mjs';
 
 if (!(await readyToStart())) process.exit(1);
 
-// npm starts this script through a shell that does not pass signals on. So this process ends when npm or the shell has ended.
+// npm starts this script through a shell that does not pass signals on. So this process ends when npm or the shell has
+// ended.
 const parents = `${process.ppid} ${parentOf(process.ppid)}`;
 const watch = setInterval(() => {
   if (`${process.ppid} ${parentOf(process.ppid)}` === parents) return;

@@ -1,4 +1,7 @@
-/** Runs the tests of test/deployment/infiniband, in emulated machines with soft-RoCE devices that test/deployment/infiniband/run starts. */
+/**
+ * Runs the tests of test/deployment/infiniband, in emulated machines with soft-RoCE devices that
+ * test/deployment/infiniband/run starts.
+ */
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -11,8 +14,8 @@ const files = ['controls', 'conformance', 'doctor', 'rings'];
 /** @param {NodeJS.ProcessEnv} env @param {import('./verdict.mjs').Verdict} total */
 export async function runInfiniband(env, total) {
   const skipped = total.pending;
-  // The native part for arm64 does there what it does here. More would take long. Most of the time, each machine keeps one
-  // processor busy, so both run at the same time.
+  // The native part for arm64 does there what it does here. More would take long. Most of the time, each machine keeps
+  // one processor busy, so both run at the same time.
   await Promise.all([
     runInGuest(env, total, 'amd64', files),
     runInGuest(env, total, 'arm64', ['conformance'], '--grep IPv4'),

@@ -1,12 +1,16 @@
 /**
- * Prints the result of each test file as it ends, and writes all to the file of the option `account` for scripts/test/verdict.mjs.
- * It appends each failure and each complete test file to the file of the option `progress`: see test/support/progress.ts.
+ * Prints the result of each test file as it ends, and writes all to the file of the option `account` for
+ * scripts/test/verdict.mjs. It appends each failure and each complete test file to the file of the option `progress`:
+ * see test/support/progress.ts.
  */
 import { appendFileSync, writeFileSync } from 'node:fs';
 import Mocha from 'mocha';
 import { sourceOf } from './plan.mjs';
 
-/** The lines that are kept from the start and from the end of a reason, because traces are long. A log's cause is at its end. */
+/**
+ * The lines that are kept from the start and from the end of a reason, because traces are long. A log's cause is at its
+ * end.
+ */
 const HEAD = 20;
 const TAIL = 40;
 

@@ -1,6 +1,6 @@
 /**
- * A root hook for mocha that removes the tests which are not selected. Unlike `--grep`, it has titles for each file, and
- * suites that start their scenarios in the background see what is left.
+ * A root hook for mocha that removes the tests which are not selected. Unlike `--grep`, it has titles for each file,
+ * and suites that start their scenarios in the background see what is left.
  */
 import { sourceOf } from './plan.mjs';
 

@@ -1,4 +1,7 @@
-/** `npm run sim -- OPTION...` is `coterie sim` with a results file of its own, so that the same command resumes a campaign. */
+/**
+ * `npm run sim -- OPTION...` is `coterie sim` with a results file of its own, so that the same command resumes a
+ * campaign.
+ */
 import { rmSync } from 'node:fs';
 import { Progress } from '../../test/support/dist/progress.js';
 

@@ -1,12 +1,13 @@
 /**
  * Which tests run when. A test's folder decides its suite. In a package, `test/simulation/` is for long runs of the
- * simulated cluster, `test/processes/` for tests that start daemons and other processes, and all else belongs to `npm test`.
- * Only a file `NAME.long.test.ts` there does not: it takes over four seconds, and is in the suite `long`.
+ * simulated cluster, `test/processes/` for tests that start daemons and other processes, and all else belongs to `npm
+ * test`. Only a file `NAME.long.test.ts` there does not: it takes over four seconds, and is in the suite `long`.
  */
 
 /**
- * What `.ci/run` runs after `npm test`: the suite `long`, and a part of the real-process suites. With `titles`, only the scenarios or
- * tests of a file whose titles contain one of them. An entry or a title that matches nothing is a failure.
+ * What `.ci/run` runs after `npm test`: the suite `long`, and a part of the real-process suites. With `titles`, only
+ * the scenarios or tests of a file whose titles contain one of them. An entry or a title that matches nothing is a
+ * failure.
  *
  * @type {readonly import('./plan.mjs').Selection[]}
  */
@@ -67,7 +68,8 @@ export const FIXED_PART = [
  */
 
 /**
- * A file belongs to the first group that matches its path. Short groups come last, so that all end at about the same time.
+ * A file belongs to the first group that matches its path. Short groups come last, so that all end at about the same
+ * time.
  *
  * @type {readonly Group[]}
  */
@@ -103,7 +105,10 @@ export const PORTABLE = ['quick', 'long'];
 
 const slow = ['simulation', 'e2e', 'interop', 'faults'];
 
-/** Names for several suites. `fixed` is {@link FIXED_PART}, and `sanitizers` and `infiniband` have scripts of their names. */
+/**
+ * Names for several suites. `fixed` is {@link FIXED_PART}, and `sanitizers` and `infiniband` have scripts of their
+ * names.
+ */
 export const TIERS = {
   ci: ['lint', 'quick', 'fixed'],
   slow,

@@ -1,7 +1,7 @@
 /**
- * `npm test -- [TARGET...] [--title TEXT] [--watch] [--resume]` installs, builds, and runs tests. A target is a tier or a suite of
- * scripts/test/suites.mjs, a package, a folder of tests or a test file. The last line is the sum. With `--resume`,
- * which the tier `all` implies, the same command continues an interrupted run.
+ * `npm test -- [TARGET...] [--title TEXT] [--watch] [--resume]` installs, builds, and runs tests. A target is a tier or
+ * a suite of scripts/test/suites.mjs, a package, a folder of tests or a test file. The last line is the sum. With
+ * `--resume`, which the tier `all` implies, the same command continues an interrupted run.
  */
 import { existsSync, watch } from 'node:fs';
 import { join } from 'node:path';

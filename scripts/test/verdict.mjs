@@ -36,7 +36,10 @@ export class Verdict {
     renameSync(`${file}.${process.pid}`, file);
   }
 
-  /** Prints all failures again, because they may be far above, and the sums in the last line. Returns whether the run passed. */
+  /**
+   * Prints all failures again, because they may be far above, and the sums in the last line. Returns whether the run
+   * passed.
+   */
   tell() {
     const incomplete = process.env.CI === 'true' && this.pending > 0;
     if (this.failed.length > 0) console.log(`\nFailed:\n\n${this.failed.join('\n\n')}\n`);

@@ -7,7 +7,7 @@ export const articles = defineEngine({
   inject: { slugs: Slugs, clusterMap: ClusterMap },
   tables: { titles: table<string>() },
   schemas: { publish: [{ type: 'string' }] },
-  // The cluster map is not deterministic, so it is for an action, which runs on one node.
+  // A change of the cluster map is a side effect, so it belongs in an action.
   actions: {
     announce: ({ clusterMap }, slug: string) => clusterMap.set('cluster.articles.latest', value.string(slug)),
   },

@@ -1,6 +1,6 @@
 import { token } from '@coterie/sdk';
 
-/** Deterministic, so a command may use it. A change of its results needs a new token. */
+/** It has no side effects, so a command may use it. A change of its results needs a new token. */
 export interface Slugs {
   of(title: string): string;
 }

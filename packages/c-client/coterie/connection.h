@@ -1,4 +1,4 @@
-/* Declarations that the files of libcoterie share. docs/protocol.md, "The client stream", defines the frames. */
+/* Declarations that the files of libcoterie share. docs/internals/protocol.md, "The client stream", defines the frames. */
 #ifndef CONNECTION_H
 #define CONNECTION_H
 

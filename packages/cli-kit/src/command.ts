@@ -74,7 +74,9 @@ export abstract class DaemonCommand extends Command {
     }),
   };
 
-  /** A read-only command may pick one of several clusters that run on this machine. Any other command refuses to guess. */
+  /**
+   * A read-only command may pick one of several clusters that run on this machine. Any other command refuses to guess.
+   */
   protected readOnly = false;
 
   #runDir: string | undefined;

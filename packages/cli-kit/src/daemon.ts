@@ -8,7 +8,9 @@ import { runningCluster, type RunningCluster } from './running-cluster.js';
 import { paint } from './paint.js';
 import { machineService } from './service.js';
 
-/** Called if the first nodes of a development cluster do not run: with these nodes, and the node that answers instead. */
+/**
+ * Called if the first nodes of a development cluster do not run: with these nodes, and the node that answers instead.
+ */
 export type OnSkipped = (nodes: readonly number[], instead: number) => void;
 
 export interface DaemonChoice {
@@ -20,8 +22,8 @@ export interface DaemonChoice {
 }
 
 /**
- * Finds the run folder of the daemon that a command talks to. It is the first of: `runDir`; $COTERIE_RUN_DIR; that of the
- * first running node in the development cluster of the project at or above `from`; that of another node of that
+ * Finds the run folder of the daemon that a command talks to. It is the first of: `runDir`; $COTERIE_RUN_DIR; that of
+ * the first running node in the development cluster of the project at or above `from`; that of another node of that
  * project; that of this user's daemon; that of a program of this user that is a member; that of the system's daemon.
  * @throws CoterieError COTERIE_E_USAGE
  */

@@ -14,7 +14,9 @@ const NO_SERVICE = 0xffff;
 /** A request that probes the daemon. Any outcome shows that it is not hung. */
 export type Probe = (signal: AbortSignal) => Promise<unknown>;
 
-/** Probes the daemon until `signal` aborts. Resolves with the error if the daemon stops responding, and otherwise never. */
+/**
+ * Probes the daemon until `signal` aborts. Resolves with the error if the daemon stops responding, and otherwise never.
+ */
 export function whenHung(runDir: string, signal: AbortSignal, probe?: Probe): Promise<CoterieError> {
   const ask: Probe =
     probe ?? (() => connect({ runDir, service: NO_SERVICE, wait: 0, signal }).then((one) => one.close()));
@@ -47,7 +49,8 @@ export async function unlessHung<T>(
   work: (signal: AbortSignal) => Promise<T>,
   probe?: Probe,
 ): Promise<T> {
-  const [done, hung] = [new AbortController(), new AbortController()];
+  const done = new AbortController();
+  const hung = new AbortController();
   const failure = whenHung(runDir, done.signal, probe).then((error) => {
     hung.abort(error);
     throw error;

@@ -1,5 +1,6 @@
 export { Args, Flags } from '@oclif/core';
-// So that the compiler can name the types of a plugin's `args` and `flags`, although the plugin does not depend on oclif.
+// So that the compiler can name the types of a plugin's `args` and `flags`, although the plugin does not depend on
+// oclif.
 export type { Arg, BooleanFlag, CustomOptions, OptionFlag } from '@oclif/core/interfaces';
 export { Command, DaemonCommand, NOT_QUORATE, checkLength, numberArg } from './command.js';
 export type { DoctorCheck, DoctorContext, Examined, Finding } from './doctor.js';

@@ -72,8 +72,8 @@ function startOf(runDir: string): number {
 }
 
 /**
- * A killed member leaves its pid, which may be that of a zombie, or of the next process of a container. So a socket in its folder
- * has to be open, in the network namespace of that process.
+ * A killed member leaves its pid, which may be that of a zombie, or of the next process of a container. So a socket in
+ * its folder has to be open, in the network namespace of that process.
  */
 function listensIn(runDir: string): boolean {
   if (!existsSync('/proc/self/net/unix')) return true;

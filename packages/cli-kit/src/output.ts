@@ -11,7 +11,10 @@ process.stderr.on('error', (error: NodeJS.ErrnoException) => {
   if (error.code !== 'EPIPE') throw error;
 });
 
-/** Resolves when the reader has taken the whole output, or has gone. oclif's own `flush` waits even for a reader that has gone. */
+/**
+ * Resolves when the reader has taken the whole output, or has gone. oclif's own `flush` waits even for a reader that
+ * has gone.
+ */
 export function outputWritten(): Promise<void> {
   return new Promise((resolve) => process.stdout.write('', () => resolve()));
 }

@@ -2,8 +2,8 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
-import { confSections, confValue, parseConf } from '@coterie/sdk';
 import { SYSTEM_RUN_DIR } from '@coterie/sdk/client';
+import { confSections, confValue, parseConf } from '@coterie/sdk/host';
 import { attempt } from '@coterie/sdk/internal';
 
 /** Where the system's daemon has its files. */
@@ -16,7 +16,10 @@ export interface Service {
   readonly runDir: string;
 }
 
-/** What {@link machineService} asks. Undefined: there is no such file, or no systemd runs. */
+/**
+ * The host that {@link machineService} asks. A method returns undefined if there is no such file, or systemd does not
+ * run.
+ */
 export interface ServiceHost {
   read(path: string): string | undefined;
   /** The output of `systemctl show`. */
@@ -28,13 +31,15 @@ interface Declared {
   readonly active: boolean;
 }
 
-/** In the order of precedence: with the package coterie-corosync, the package coterie and its sample are installed too. */
+/**
+ * In the order of precedence: with the package coterie-corosync, the package coterie and its sample are installed too.
+ */
 const UNITS = [
   { name: 'corosync.service', file: 'corosync.service.d/coterie.conf' },
   { name: 'coterie.service', file: 'coterie.service' },
 ] as const;
 
-/** Finds the system's daemon, whether it runs or not. Undefined: none is installed as a service. */
+/** Finds the system's daemon, whether it runs or not. Returns undefined if none is installed as a service. */
 export function machineService(host: ServiceHost = thisHost): Service | undefined {
   const declared = UNITS.flatMap(({ name, file }) => {
     const text =

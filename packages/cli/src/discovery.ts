@@ -4,8 +4,9 @@ import { Plugin, type Interfaces } from '@oclif/core';
 import { commandSources, unusable, type CommandSource } from './plugins/commands.js';
 
 /**
- * Loads the CLI and the plugins with commands for oclif. oclif imports every command that it finds, which takes longer than most
- * commands run. So it finds only those that the first argument can mean; all of them to list them or to suggest one.
+ * Loads the CLI and the plugins with commands for oclif. oclif imports every command that it finds, which takes longer
+ * than most commands run. So it finds only those that the first argument can mean; all of them to list them or to
+ * suggest one.
  * @param folder where to look for a project; undefined: only the CLI's defaults
  * @throws CoterieError COTERIE_E_PLUGIN_COMMAND if the command that is asked for does not load
  */

@@ -1,6 +1,9 @@
 import { CoterieError } from '@coterie/sdk';
 
-/** Loads the simulated cluster and its checkers. Production nodes do not need them. @throws CoterieError if they are not installed */
+/**
+ * Loads the simulated cluster and its checkers. Production nodes do not need them.
+ * @throws CoterieError if they are not installed
+ */
 export async function testkit(): Promise<typeof import('@coterie/testkit')> {
   try {
     return await import('@coterie/testkit');

@@ -2,11 +2,11 @@
 export interface IpAddress {
   readonly family: 4 | 6;
   readonly text: string;
-  /** The IPv4 address as a u32, most significant byte first. Undefined: it is IPv6. */
+  /** The IPv4 address as a u32, most significant byte first. Undefined for IPv6. */
   readonly number: number | undefined;
 }
 
-/** Undefined: the text is not an IPv4 or IPv6 address, but a host name, for example. */
+/** Returns undefined if the text is not an IPv4 or IPv6 address, but a host name, for example. */
 export function parseAddress(text: string): IpAddress | undefined {
   const number = parseIpv4(text);
   if (number !== undefined) return { family: 4, text, number };
@@ -29,7 +29,7 @@ function parseIpv6(text: string): string[] | undefined {
   return [...head, ...Array<string>(8 - head.length - tail.length).fill('0'), ...tail];
 }
 
-/** True: the text may be a host name. Digits and dots alone are a mistyped address. */
+/** Returns whether the text may be a host name. Digits and dots alone are a mistyped address. */
 export function isHostName(text: string): boolean {
   return text.length <= 253 && /^[A-Za-z0-9_][A-Za-z0-9._-]*$/.test(text) && /[A-Za-z]/.test(text);
 }
@@ -46,7 +46,7 @@ export function isEndpoint(text: string): boolean {
   return bracketed === undefined ? isHost(plain) : parseAddress(bracketed)?.family === 6;
 }
 
-/** The same spelling for every form of an address or host name, for comparisons. */
+/** The same spelling forevery form of an address or host name, for comparisons. */
 export function canonicalAddress(address: string): string {
   return parseAddress(address)?.text ?? address.toLowerCase();
 }

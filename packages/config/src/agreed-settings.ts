@@ -17,7 +17,9 @@ const defaults: Readonly<Record<string, string>> = {
   'quorum.device.votes': '0',
 };
 
-/** The settings that must be the same on all nodes. Logging, users, paths and the sections of other plugins may differ. */
+/**
+ * The settings that must be the same on all nodes. Logging, users, paths and the sections of other plugins may differ.
+ */
 export function agreedSettings({ clusterName, transport, nodes, keys }: Configuration): AgreedSettings {
   const read = (key: string): string | undefined => keys.get(key)?.value.toString();
   const sorted = nodes.toSorted((a, b) => a.nodeId - b.nodeId);

@@ -48,7 +48,7 @@ export const corosyncKeys: Readonly<Record<'totem' | 'interface', TransportKeys>
   },
 };
 
-/** For transport packages of the first release, whose manifests have only names. */
+/** The capabilities of transport packages of the first release, whose manifests have only names. */
 export const undeclared: ReadonlyMap<string, TransportCapabilities> = new Map<string, TransportCapabilities>([
   ['udp', { multicast: true, reconfigure: true, ipVersion: 'ipv4' }],
   ['udpu', { reconfigure: true }],
@@ -78,7 +78,7 @@ export const undeclared: ReadonlyMap<string, TransportCapabilities> = new Map<st
   ],
 ]);
 
-/** True: the transport stands in for corosync's kronosnet, because it has all of its keys. */
+/** Returns whether the transport stands in for corosync's kronosnet, because it has all of its keys. */
 export function hasCorosyncKeys({ totem = {} }: { readonly totem?: object }): boolean {
   return Object.keys(corosyncKeys.totem).every((key) => key in totem);
 }

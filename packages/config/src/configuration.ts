@@ -5,7 +5,7 @@ import type { SharedKey } from './shared-key.js';
 
 /** A node of the nodelist. */
 export interface NodeSettings extends ConfiguredNode {
-  /** Of its first link, `ring0_port`: 0 when the transport's own port applies. */
+  /** The `ring0_port` of its first link, or 0 if the transport's own port applies. */
   readonly port: number;
 }
 
@@ -40,7 +40,7 @@ export interface SystemSettings {
   readonly stateDir: string | undefined;
   /** How the libqb front-end talks to clients; `native` and `shm` are the same. */
   readonly ipcType: 'native' | 'shm' | 'socket';
-  /** The nice value of the daemon. Undefined: it keeps the one that it was started with. */
+  /** The nice value of the daemon. Undefined if it keeps the one that it was started with. */
   readonly nice: number | undefined;
 }
 
@@ -53,7 +53,7 @@ export interface Configuration {
   readonly capabilities: TransportCapabilities;
   readonly totem: TotemSettings;
   readonly transportSettings: TotemTransportSettings;
-  /** Of a file that has packets encrypted or authenticated. */
+  /** The shared key, if packets are encrypted or authenticated. */
   readonly key?: SharedKey | undefined;
   /** Only decrypts. No file can set it: `@coterie/member` adds it. */
   readonly secondaryKey?: SharedKey | undefined;
@@ -67,7 +67,9 @@ export interface Configuration {
   section(name: string): Record<string, unknown>;
   /** Where a setting stands (`quorum.two_node`, `sam.process.0.user`), or else the section around it; 0: nowhere. */
   lineOf(setting: string): number;
-  /** What the database starts with: every key of the file, and the derived ones (`runtime.config.*`, `uidgid.config.*`). */
+  /**
+   * What the database starts with: every key of the file, and the derived ones (`runtime.config.*`, `uidgid.config.*`).
+   */
   readonly keys: ReadonlyMap<string, DatabaseValue>;
 }
 
@@ -156,7 +158,7 @@ export interface LoadInput extends Source {
   readonly pluginSchemas: ReadonlyMap<string, SectionSchema>;
   /** Names that `totem.transport` may have. */
   readonly transports: readonly string[];
-  /** Of those whose manifests declare them. */
+  /** The capabilities of the transports whose manifests declare them. */
   readonly capabilities?: ReadonlyMap<string, TransportCapabilities>;
   /** No daemon starts with the file now: problems with which one would start are errors too. */
   readonly strict?: boolean;

@@ -1,4 +1,4 @@
-import { parseConf, type ConfSection } from '@coterie/contract';
+import { type ConfSection, parseConf } from '@coterie/contract/host';
 import type { Source } from './configuration.js';
 import { Problems } from './problems.js';
 

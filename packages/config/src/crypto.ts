@@ -15,7 +15,7 @@ export function cryptoOf({ secauth, crypto_cipher: cipher, crypto_hash: hash }: 
   return { cipher: short ?? (on ? 'aes256' : 'none'), hash: hash ?? (on ? 'sha256' : 'none') };
 }
 
-/** True: packets are encrypted or authenticated. */
+/** Returns whether packets are encrypted or authenticated. */
 export function needsKey({ cipher, hash }: Encryption): boolean {
   return cipher !== 'none' || hash !== 'none';
 }

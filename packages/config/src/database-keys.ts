@@ -54,7 +54,7 @@ export function accessKeys(root: Section, host: Host, problems: Problems): Map<s
   return keys;
 }
 
-/** Undefined: the text is the name of a user or group. */
+/** Returns undefined if the text is the name of a user or group. */
 export function accountNumber(text: string): number | undefined {
   return /^[0-9]{1,10}$/.test(text) ? Number(text) : undefined;
 }
@@ -146,7 +146,7 @@ function isPartOfPath(path: string, { key }: Entry, section: Section): boolean {
   return path === 'logging.logging_daemon' && key === 'name' && valueOf([section], 'name') === 'corosync';
 }
 
-/** The text as a value of an icmap type. Undefined: it does not fit. */
+/** The text as a value of an icmap type. Returns undefined if it does not fit. */
 function typedValue(name: keyof typeof ValueType, text: string): DatabaseValue | undefined {
   const type = ValueType[name];
   const range = integerRange(type);

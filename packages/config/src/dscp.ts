@@ -8,7 +8,7 @@ const classes: ReadonlyMap<string, number> = new Map([
   ...[1, 2, 3, 4].flatMap((n) => [1, 2, 3].map((drop) => [`af${n}${drop}`, 8 * n + 2 * drop] as const)),
   ['ef', 46],
 ]);
-const LARGEST = 63;
+const MAX_DSCP = 63;
 
 /**
  * Reads `totem.ip_dscp`. 0: the packets get the transport's own class. corosync refuses other texts, but the first
@@ -18,11 +18,11 @@ export function classOfService({ value, lines }: Interpreted, problems: Problems
   const text = value['ip_dscp'];
   if (typeof text !== 'string') return 0;
   const dscp = classes.get(text) ?? numberOf(text);
-  if (dscp !== undefined && dscp <= LARGEST) return dscp;
+  if (dscp !== undefined && dscp <= MAX_DSCP) return dscp;
   problems.warning(
     'COTERIE_W_CONFIG_IGNORED',
     lines.get('/ip_dscp') ?? 0,
-    `totem.ip_dscp has no effect: it is ${shown(text)}, and must be in the range 0..${LARGEST} or one of ${[...classes.keys()].join(', ')}.`,
+    `totem.ip_dscp has no effect: it is ${shown(text)}, and must be in the range 0..${MAX_DSCP} or one of ${[...classes.keys()].join(', ')}.`,
   );
   return 0;
 }

@@ -23,7 +23,9 @@ export function ipVersionOf(setting: string | undefined, transport: TransportCap
   return transport.ipVersion ?? 'ipv6-4';
 }
 
-/** The family in which this node uses an address or a name of its own. Undefined: only the resolver can tell. */
+/**
+ * The family in which this node uses an address or a name of its own. Returns undefined if only the resolver can tell.
+ */
 export function ownFamily(text: string, host: Host, version: IpVersion): Family | undefined {
   const allowed = families[version];
   const found = parseAddress(text)?.family ?? allowed.find((family) => addressIn(family, text, host));

@@ -12,10 +12,10 @@ const DEFAULT_FILE = '/etc/corosync/authkey';
 /** Relative paths start from this folder, as in corosync (main in main.c). */
 const STATE_DIR = '/var/lib/corosync';
 /** The smallest and the largest number of bytes of a key (TOTEM_PRIVATE_KEY_LEN_MIN and _MAX of totem.h). */
-const SHORTEST = 128;
-const LONGEST = 4096;
+const MIN_KEY_BYTES = 128;
+const MAX_KEY_BYTES = 4096;
 
-/** The file with the shared key, for {@link LoadInput.key}. Undefined: the configuration needs no key. */
+/** The file with the shared key, for {@link LoadInput.key}. Returns undefined if the configuration needs no key. */
 export function keyFileOf(source: Source & Pick<LoadInput, 'capabilities'>): string | undefined {
   const { root, problems } = parseCorosyncConf(source);
   if (problems.failed) return undefined;
@@ -32,8 +32,8 @@ export function keyFileOf(source: Source & Pick<LoadInput, 'capabilities'>): str
 }
 
 /**
- * Finds the key in corosync's order (totem_config_keyread): `keyfile`, `key`, the default file. Undefined: there is
- * none, and the reason is reported.
+ * Finds the key in corosync's order (totem_config_keyread): `keyfile`, `key`, the default file. Returns undefined if
+ * there is none, and the reason is reported.
  */
 export function sharedKey(
   totem: Interpreted,
@@ -66,11 +66,11 @@ export function sharedKey(
 }
 
 function checked(bytes: Uint8Array, place: string, line: number, problems: Problems): SharedKey | undefined {
-  if (bytes.length >= SHORTEST) return new SharedKey(bytes);
+  if (bytes.length >= MIN_KEY_BYTES) return new SharedKey(bytes);
   problems.error(
     'COTERIE_E_CONFIG_KEY',
     line,
-    `${place} has ${bytes.length} bytes; the key of a cluster has ${SHORTEST} to ${LONGEST}. "coterie keygen" or "corosync-keygen" makes one.`,
+    `${place} has ${bytes.length} bytes; the key of a cluster has ${MIN_KEY_BYTES} to ${MAX_KEY_BYTES}. "coterie keygen" or "corosync-keygen" makes one.`,
   );
   bytes.fill(0);
   return undefined;

@@ -150,8 +150,8 @@ function reportUnowned(root: Section, schemas: ReadonlyMap<string, SectionSchema
 }
 
 /**
- * Looks for the users of programs. If one is missing, its programs cannot start. The node joins the ring all the same, and
- * the other nodes can reload.
+ * Looks for the users of programs. If one is missing, its programs cannot start. The node joins the ring all the same,
+ * and the other nodes can reload.
  */
 function checkUsers(named: Interpreted['users'], { host, strict }: LoadInput, problems: Problems): void {
   for (const { user, line } of named) {

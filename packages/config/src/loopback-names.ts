@@ -10,8 +10,8 @@ export interface LoopbackName {
 }
 
 /**
- * Finds names that resolve to a loopback address, unless the whole cluster is on this machine. Debian writes the host's own name
- * into /etc/hosts as 127.0.1.1.
+ * Finds names that resolve to a loopback address, unless the whole cluster is on this machine. Debian writes the host's
+ * own name into /etc/hosts as 127.0.1.1.
  * @param addressOf the address of a name on a link; undefined if it is not known
  */
 export function loopbackNames(

@@ -41,7 +41,7 @@ export function checkedNetmtu(
   return netmtu;
 }
 
-/** True: the file leaves the choice to the transport. */
+/** Returns whether the file leaves the choice to the transport. */
 export function isNetmtuAutomatic({ section }: Pick<Configuration, 'section'>): boolean {
   return section('totem').netmtu === AUTO;
 }

@@ -11,7 +11,7 @@ export function linksOfAll(nodes: readonly ListedNode[]): readonly number[] {
   return [...new Set(nodes.flatMap(({ links }) => links.map(({ link }) => link)))].sort((a, b) => a - b);
 }
 
-/** For messages about a link that the transport does not have. */
+/** Describes the transport's limit, for messages about a link that it does not have. */
 export function linkLimit({ name, links }: ChosenTransport): string {
   return links > 1
     ? `transport ${name} has only links 0 to ${links - 1}.`

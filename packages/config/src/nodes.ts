@@ -21,20 +21,20 @@ export interface ListedNode {
   readonly links: readonly MemberLink[];
   /** From 0, as in `nodelist.node.<position>`. */
   readonly position: number;
-  /** Of its first address. */
+  /** The line of its first address. */
   readonly line: number;
   lineOf(key: string): number;
 }
 
 export interface NodelistContext {
   readonly host: Host;
-  /** Of the transport, where a node says no `ring0_port`. */
+  /** The transport's port, for nodes without `ring0_port`. */
   readonly mcastport: number;
   readonly clearHighBit: boolean;
   readonly transport: ChosenTransport;
 }
 
-const LARGEST_ID = 0xffff_ffff;
+const MAX_NODE_ID = 0xffff_ffff;
 const LINKS = [0, 1, 2, 3, 4, 5, 6, 7];
 
 /** The nodes of a `nodelist` section whose schema holds; those without an id get one from their IPv4 address. */
@@ -88,7 +88,7 @@ function unreachable(
   position: number,
   lineOf: ListedNode['lineOf'],
 ): ListedNode {
-  const node = { nodeId: nodeid || LARGEST_ID - position, name, address: '', port: 0, votes };
+  const node = { nodeId: nodeid || MAX_NODE_ID - position, name, address: '', port: 0, votes };
   return { node, links: [], position, line: lineOf('nodeid'), lineOf };
 }
 

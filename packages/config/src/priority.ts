@@ -6,12 +6,12 @@ import { shown } from './text.js';
 const HIGHEST = -20;
 const LOWEST = 19;
 /**
- * With it, the token arrives in time beside 200 busy programs for each processor. With the highest priority, the daemon would interrupt
- * its own clients after each request.
+ * With it, the token arrives in time beside 200 busy programs for each processor. With the highest priority, the daemon
+ * would interrupt its own clients after each request.
  */
 const BEFORE_OTHERS = -10;
 
-/** The nice value that the section `system` asks for. Undefined: the daemon keeps its own. */
+/** The nice value that the section `system` asks for. Returns undefined if the daemon keeps its own. */
 export function niceValue({ value: section, lines }: Interpreted, problems: Problems): number | undefined {
   const { priority } = section;
   const isPriority = typeof priority === 'string' && /^(max|min|[+-]?\d+)$/.test(priority);

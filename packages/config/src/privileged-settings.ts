@@ -6,7 +6,8 @@ const EXCEPTIONS = /^(totem\.key|quorum\.device\.)|\.logfile$/;
 
 /** The settings that differ between two files, and with which their author could gain the rights of the daemon. */
 export function privilegedChanges(before: string, after: string): string[] {
-  const [old, next] = [privilegedSettings(before), privilegedSettings(after)];
+  const old = privilegedSettings(before);
+  const next = privilegedSettings(after);
   const keys = new Set([...old.keys(), ...next.keys()]);
   return [...keys].filter((key) => JSON.stringify(old.get(key)) !== JSON.stringify(next.get(key)));
 }

@@ -12,7 +12,7 @@ const UNLISTED: readonly string[] = [
 ];
 
 export interface ReviewedReload {
-  /** Undefined: the file has errors. */
+  /** Undefined if the file has errors. */
   readonly reload: Reload | undefined;
   readonly report: ReloadReport;
 }

@@ -39,7 +39,8 @@ export function needsRestart(key: string, { capabilities, transportSettings }: C
 
 /** What the transport is told after a reload. */
 export function reloadedSettings(old: Configuration, next: Configuration): TotemTransportSettings {
-  const [before, after] = [old.transportSettings, next.transportSettings];
+  const before = old.transportSettings;
+  const after = next.transportSettings;
   const { reconfigure, links = 1, totem, interface: linkKeys } = old.capabilities;
   if (!reconfigure) return before;
   if (before.declared === undefined)

@@ -37,7 +37,10 @@ export function runtimeKeys(
   return keys;
 }
 
-/** The most bytes that a node sends at a visit of the token if the file does not say how many packets: socket buffers have room for them. */
+/**
+ * The maximum number of bytes that a node sends at a visit of the token if the file does not say how many packets:
+ * socket buffers have room for them.
+ */
 const BURST = 256_000;
 
 /** All settings of the protocol. @param read returns what the file says */
@@ -108,7 +111,10 @@ export function retune(configuration: Configuration, database: Pick<Database, 'g
   };
 }
 
-/** The configuration for a transport whose ring has lengthened the token timeout to this. Undefined: it has not. */
+/**
+ * Returns the transport's configuration for a lengthened token timeout, which is undefined if the ring has not
+ * lengthened it.
+ */
 export function withTransportToken(configuration: Configuration, token: number | undefined): Configuration {
   const { transportSettings: settings } = configuration;
   if (token === undefined || settings.declared === undefined) return configuration;

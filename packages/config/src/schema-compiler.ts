@@ -28,7 +28,10 @@ export interface SchemaFault {
 /** Fills defaults into the value and says what the schema refuses. */
 export type Validate = (value: Record<string, unknown>) => SchemaFault[];
 
-/** By the text of the schema. The compiler keeps all that it has compiled, and each load of a plugin brings a new object. */
+/**
+ * By the text of the schema. The compiler keeps all that it has compiled, and each load of a plugin brings a new
+ * object.
+ */
 const compiled = new Map<string, Validate>();
 
 /**
@@ -104,7 +107,9 @@ function faults(errors: readonly ErrorObject[]): SchemaFault[] {
   return found;
 }
 
-/** What none of the choices takes, in the words of all. A value of no type that fits counts as one of the wrong type. */
+/**
+ * What none of the choices takes, in the words of all. A value of no type that fits counts as one of the wrong type.
+ */
 function anyOf(choices: readonly SchemaFault[], refused: SchemaFault): SchemaFault {
   const wanted = choices.map((choice) => choice.wanted.replace(/^it must (.*)\.$/, '$1')).join(' or ');
   const type = choices.find(({ keyword }) => keyword === 'type');

@@ -43,7 +43,10 @@ export function reportFault({ name, lines }: FaultySection, fault: SchemaFault, 
   }
 }
 
-/** A fault that corosync lives with gets a warning, and the value is as corosync takes it. False: it does not. */
+/**
+ * Warns of a fault that corosync tolerates, and uses the value as corosync does. Returns false if corosync refuses it
+ * too.
+ */
 export function tolerateFault(section: FaultySection, fault: SchemaFault, problems: Problems): boolean {
   const { name, value, lines } = section;
   const { keyword, pointer, key, otherwise, data } = fault;

@@ -13,7 +13,7 @@ export function propertySchema(root: SectionSchema, schema: SectionSchema, key: 
   return resolved(root, (patternProperties as SectionSchema)[pattern]);
 }
 
-/** The schemas of which a value has to fit one. Undefined: there is no choice. */
+/** The schemas of which a value has to fit one. Returns undefined if there is no choice. */
 export function choicesOf(schema: SectionSchema): readonly SectionSchema[] | undefined {
   return (schema.anyOf ?? schema.oneOf) as readonly SectionSchema[] | undefined;
 }

@@ -113,7 +113,7 @@ const counts: Record<string, SectionSchema> = {
 
 const INSTEAD_OF_RINGS = 'the links of transport knet take the place of redundant rings';
 
-/** Of versions whose place links have taken. */
+/** The settings of older versions, which links have replaced. */
 const rings: Record<string, SectionSchema> = {
   vsftype: unused(text('Membership filter of corosync 1.'), 'it was for corosync 1'),
   rrp_mode: unused(text('Redundant rings of corosync 2.'), INSTEAD_OF_RINGS),

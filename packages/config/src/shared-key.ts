@@ -23,7 +23,7 @@ export class SharedKey {
   }
 }
 
-/** True: both are the same key, or there is none. */
+/** Returns whether both are the same key, or there is none. */
 export function sameKey(before: SharedKey | undefined, after: SharedKey | undefined): boolean {
   return before === undefined || after === undefined ? before === after : before.equals(after);
 }

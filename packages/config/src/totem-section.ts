@@ -42,7 +42,10 @@ export function linkPort(totem: TotemSection, link: number): number {
   return linkSection(totem, link).mcastport || DEFAULT_PORT + link;
 }
 
-/** True: the section creates a link in corosync. One without settings does not, and multicast needs an address. */
+/**
+ * Returns whether the section creates a link in corosync. One without settings does not, and multicast needs an
+ * address.
+ */
 export function makesLink(section: InterfaceSection, { multicast }: TransportCapabilities = {}): boolean {
   if (multicast) return section.bindnetaddr !== undefined;
   return Object.keys(section).some((key) => key !== 'linknumber' && key !== 'ringnumber');

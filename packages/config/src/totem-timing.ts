@@ -2,12 +2,12 @@
 export type TotemTiming = Readonly<ReturnType<typeof deriveTiming>>;
 
 /** MINIMUM_TIMEOUT and MINIMUM_TIMEOUT_HOLD of totemconfig.c, in milliseconds. */
-const SHORTEST = 30;
-const SHORTEST_HOLD = 14;
+const MIN_TIMEOUT_MS = 30;
+const MIN_HOLD_MS = 14;
 /** A fifteenth of the failure timeout is the longest hold. */
-const SHORTEST_FAILURE = 300;
+const MIN_FAILURE_TIMEOUT_MS = 300;
 /** The longest timer there is, in milliseconds. */
-const LONGEST = 2 ** 31 - 1;
+const MAX_TIMEOUT_MS = 2 ** 31 - 1;
 
 /**
  * Follows totem_volatile_config_read: for most settings, 0 or no value means the default.
@@ -46,7 +46,10 @@ export function deriveTiming(read: (name: string) => number | undefined, nodes: 
   };
 }
 
-/** The token timeout that transports have to keep up with: a failover between links must not outlast the failure timeout. */
+/**
+ * The token timeout that transports have to keep up with: a failover between links must not outlast the failure
+ * timeout.
+ */
 export function shortestToken({ token, failure_timeout: failure }: TotemTiming): number {
   return failure === 0 ? token : Math.min(token, Math.round(failure / 2));
 }
@@ -55,7 +58,7 @@ export function shortestToken({ token, failure_timeout: failure }: TotemTiming):
  * The largest window_size, which also limits max_messages. A ring that is 16,384 messages ahead of its slowest member
  * ends corosync nodes (totemsrp.c, QUEUE_RTR_ITEMS_SIZE_MAX).
  */
-const MOST_MESSAGES = 16_000;
+const MAX_MESSAGES = 16_000;
 
 export interface TimingFault {
   /** The setting at fault. If a derived value is out of range: the setting from which it follows. */
@@ -83,10 +86,10 @@ export function checkTiming(timing: TotemTiming, configured: (name: string) => b
   const fault = (name: keyof TotemTiming, what: string) =>
     faults.push({ name, message: `totem.${name} ${what}` });
   for (const name of timers) {
-    const least = name === 'hold' ? SHORTEST_HOLD : SHORTEST;
+    const least = name === 'hold' ? MIN_HOLD_MS : MIN_TIMEOUT_MS;
     const value = timing[name];
-    if (value >= least && value <= LONGEST) continue;
-    const range = `it must be in the range ${least}..${LONGEST} ms.`;
+    if (value >= least && value <= MAX_TIMEOUT_MS) continue;
+    const range = `it must be in the range ${least}..${MAX_TIMEOUT_MS} ms.`;
     if (configured(name) || name === 'token') fault(name, `is ${value} ms; ${range}`);
     else {
       const source = derivedFrom(name, configured);
@@ -97,14 +100,14 @@ export function checkTiming(timing: TotemTiming, configured: (name: string) => b
     }
   }
   const failure = timing.failure_timeout;
-  if (failure !== 0 && (failure < SHORTEST_FAILURE || failure > LONGEST)) {
-    const range = `${SHORTEST_FAILURE}..${LONGEST}`;
+  if (failure !== 0 && (failure < MIN_FAILURE_TIMEOUT_MS || failure > MAX_TIMEOUT_MS)) {
+    const range = `${MIN_FAILURE_TIMEOUT_MS}..${MAX_TIMEOUT_MS}`;
     fault('failure_timeout', `is ${failure} ms; it must be 0 or in the range ${range} ms.`);
   }
   const { window_size: window, token_warning: warning, send_join: sendJoin, consensus, join } = timing;
-  if (window > MOST_MESSAGES) fault('window_size', `is ${window}; at most ${MOST_MESSAGES}.`);
+  if (window > MAX_MESSAGES) fault('window_size', `is ${window}; at most ${MAX_MESSAGES}.`);
   if (warning > 100) fault('token_warning', `is ${warning} %; at most 100.`);
-  if (sendJoin > LONGEST) fault('send_join', `is ${sendJoin} ms; at most ${LONGEST} ms.`);
+  if (sendJoin > MAX_TIMEOUT_MS) fault('send_join', `is ${sendJoin} ms; at most ${MAX_TIMEOUT_MS} ms.`);
   if (consensus < join) {
     const name = (['consensus', 'join'] as const).find(configured) ?? 'token';
     const message = `totem.consensus (${consensus} ms) must not be less than totem.join (${join} ms).`;

@@ -18,7 +18,7 @@ import { shown } from './text.js';
 import { shortestToken, type TotemTiming } from './totem-timing.js';
 import type { TotemSection } from './totem-section.js';
 
-/** True: a plugin provides the transport. Otherwise this says so. */
+/** Returns whether a plugin provides the transport, and reports it if none does. */
 export function checkInstalled(
   totem: Interpreted,
   { name }: ChosenTransport,

@@ -38,7 +38,7 @@ describe('parseCorosyncConf', () => {
     assert.deepEqual(shape(parse('\t totem : {\n}').root), ['', ['totem']]);
   });
 
-  it('reports every error with its line and goes on', () => {
+  it('reports every error with its line and continues', () => {
     const text = [
       '\u200btotem {',
       '}}',

@@ -1,4 +1,7 @@
-/** For code that runs plugins or their handlers: the executive, test harnesses, and frameworks such as `defineEngine`. */
+/**
+ * For the executive, test harnesses, frameworks such as `defineEngine`, and the tools that administer a node. An
+ * ordinary engine needs none of this.
+ */
 
 // What the decorators have recorded
 export {
@@ -9,9 +12,11 @@ export {
   requestHandlers,
 } from './plugin/engine.js';
 export { type InjectedParameter, injectedParameters } from './plugin/inject.js';
+export { type Provision } from './plugin/plugin.js';
 export { describeToken, type TokenDescription } from './ports/token.js';
 
-// The parts of `Agreement` and `Outbox` that ordinary engines do not need
+// The port of replication, and the parts of `Outbox` that ordinary engines do not need
+export type { Agreement } from './ports/agreement.js';
 export type { Audit } from './ports/audit.js';
 export type { Custodian, Custody, CustodyVerdict, Peers, Recovery } from './ports/custody.js';
 export type { Durability, Keeper } from './ports/durability.js';
@@ -31,3 +36,23 @@ export { loggerOf } from './ports/runtime.js';
 export { syncDelivery } from './replication/sync-delivery.js';
 export { AgreedClock } from './time/agreed-clock.js';
 export { Alarm } from './time/alarm.js';
+
+// For the administration of a node: its corosync.conf, its problems and its error codes
+export { CATCHING_UP } from './ports/config-editor.js';
+export { ChangeRound, truncatedReport } from './configuration/change-round.js';
+export {
+  type ConfEntry,
+  type ConfProblem,
+  type ConfSection,
+  confSections,
+  type ConfSettings,
+  type ConfSource,
+  confValue,
+  parseConf,
+} from './configuration/parser.js';
+export { withRemovalMark } from './configuration/removal-mark.js';
+export { listedNodes, settingDifferences } from './configuration/setting-differences.js';
+export { mayHaveWrites } from './replication/epoch-file.js';
+export { isAdministrator } from './system/is-administrator.js';
+export { describeError } from './diagnostics/declared-errors.js';
+export { PROBLEM_KEYS } from './diagnostics/problems.js';

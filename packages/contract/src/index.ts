@@ -19,7 +19,6 @@ export {
   type Lifecycle,
   type Plugin,
   type PluginDefinition,
-  type Provision,
 } from './plugin/plugin.js';
 export { type Dependencies, extend, provide, type Recipe, type Resolved } from './plugin/provide.js';
 
@@ -39,7 +38,6 @@ export {
 export { AgreedTime } from './ports/agreed-time.js';
 export { type ClientFile, ClientFiles } from './ports/client-files.js';
 export { type Client, Clients } from './ports/clients.js';
-export type { Agreement } from './ports/agreement.js';
 export {
   Cluster,
   type FailureTimeouts,
@@ -49,7 +47,7 @@ export {
   type Synchroniser,
   type SyncView,
 } from './ports/cluster.js';
-export { CATCHING_UP, ConfigurationEditor, type KeyFileEditor } from './ports/config-editor.js';
+export { ConfigurationEditor, type KeyFileEditor } from './ports/config-editor.js';
 export {
   type AgreedSettings,
   Config,
@@ -141,19 +139,6 @@ export {
 } from './ports/transport.js';
 export { type VoteCount, Votes } from './ports/votes.js';
 
-// Reading and changing corosync.conf
-export { ChangeRound, truncatedReport } from './configuration/change-round.js';
-export {
-  type ConfEntry,
-  type ConfProblem,
-  type ConfSection,
-  confSections,
-  type ConfSettings,
-  type ConfSource,
-  confValue,
-  parseConf,
-} from './configuration/parser.js';
-
 // Messages
 export { boundedBytes, boundedString, bytes, cstring, raw, rest } from './codec/bytes.js';
 export type { Codec, Decoded, Infer } from './codec/codec.js';
@@ -188,19 +173,13 @@ export { replicate, type ReplicatedState } from './replication/replicate.js';
 export { replicateEntries, type ReplicatedEntries } from './replication/replicate-entries.js';
 export { type StateCodec } from './replication/state-codec.js';
 
-// For plugins that administer a node
-export { isAdministrator } from './system/is-administrator.js';
-export { withRemovalMark } from './configuration/removal-mark.js';
-export { mayHaveWrites } from './replication/epoch-file.js';
-export { listedNodes, settingDifferences } from './configuration/setting-differences.js';
-
-// Words that all of these use
+// Errors, diagnostics and ids
 export { attempt } from './diagnostics/attempt.js';
 export { Complaints } from './diagnostics/complaints.js';
 export { CoterieError } from './diagnostics/coterie-error.js';
-export { PROBLEM_KEYS, reportProblem, type Problem } from './diagnostics/problems.js';
+export { reportProblem, type Problem } from './diagnostics/problems.js';
 export { CsError, csErrorName } from './diagnostics/cs-error.js';
-export { declareErrors, describeError, type ErrorText } from './diagnostics/declared-errors.js';
+export { declareErrors, type ErrorText } from './diagnostics/declared-errors.js';
 export { type DeclaredErrors, type ErrorCode, errors } from './diagnostics/errors.js';
 export type { GatherReason, GatherRequest, LinkDownReason, ShutdownReason } from './diagnostics/reasons.js';
 export {
@@ -213,7 +192,7 @@ export {
   type ViewChange,
 } from './ring.js';
 
-// Aliases of released names
+// Released names that only the executive, hosts and tools need. Editors rank deprecated names last.
 export {
   /** @deprecated Import it from `@coterie/sdk/host`. */
   type DeliveryHandler,
@@ -232,3 +211,65 @@ export {
   /** @deprecated Import it from `@coterie/sdk/host`. */
   injectedParameters,
 } from './plugin/inject.js';
+export {
+  /** @deprecated Import it from `@coterie/sdk/host`. */
+  type Agreement,
+} from './ports/agreement.js';
+export {
+  /** @deprecated Import it from `@coterie/sdk/host`. */
+  type Provision,
+} from './plugin/plugin.js';
+export {
+  /** @deprecated Import it from `@coterie/sdk/host`. */
+  CATCHING_UP,
+} from './ports/config-editor.js';
+export {
+  /** @deprecated Import it from `@coterie/sdk/host`. */
+  ChangeRound,
+  /** @deprecated Import it from `@coterie/sdk/host`. */
+  truncatedReport,
+} from './configuration/change-round.js';
+export {
+  /** @deprecated Import it from `@coterie/sdk/host`. */
+  type ConfEntry,
+  /** @deprecated Import it from `@coterie/sdk/host`. */
+  type ConfProblem,
+  /** @deprecated Import it from `@coterie/sdk/host`. */
+  type ConfSection,
+  /** @deprecated Import it from `@coterie/sdk/host`. */
+  confSections,
+  /** @deprecated Import it from `@coterie/sdk/host`. */
+  type ConfSettings,
+  /** @deprecated Import it from `@coterie/sdk/host`. */
+  type ConfSource,
+  /** @deprecated Import it from `@coterie/sdk/host`. */
+  confValue,
+  /** @deprecated Import it from `@coterie/sdk/host`. */
+  parseConf,
+} from './configuration/parser.js';
+export {
+  /** @deprecated Import it from `@coterie/sdk/host`. */
+  withRemovalMark,
+} from './configuration/removal-mark.js';
+export {
+  /** @deprecated Import it from `@coterie/sdk/host`. */
+  listedNodes,
+  /** @deprecated Import it from `@coterie/sdk/host`. */
+  settingDifferences,
+} from './configuration/setting-differences.js';
+export {
+  /** @deprecated Import it from `@coterie/sdk/host`. */
+  mayHaveWrites,
+} from './replication/epoch-file.js';
+export {
+  /** @deprecated Import it from `@coterie/sdk/host`. */
+  isAdministrator,
+} from './system/is-administrator.js';
+export {
+  /** @deprecated Import it from `@coterie/sdk/host`. */
+  describeError,
+} from './diagnostics/declared-errors.js';
+export {
+  /** @deprecated Import it from `@coterie/sdk/host`. */
+  PROBLEM_KEYS,
+} from './diagnostics/problems.js';

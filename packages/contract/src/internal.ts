@@ -1,4 +1,6 @@
-/** For the executive, the tools and the build of this project. These exports are not public, so no plugin imports them. */
+/**
+ * For the executive, the tools and the build of this project. These exports are not public, so no plugin imports them.
+ */
 export { attempt } from './diagnostics/attempt.js';
 export { isAdministrator } from './system/is-administrator.js';
 export { oneLine } from './portable/escape.js';

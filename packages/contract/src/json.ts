@@ -1,9 +1,11 @@
 import type { Ajv2020, ErrorObject } from 'ajv/dist/2020.js';
 import { type Field, Fault, bytesOf, field } from './codec/field.js';
 import { createAjv, precompiled } from './plugin/schema-validators.js';
+import { invalidArgument } from './portable/invalid-argument.js';
 
 /**
- * JSON text (UTF-8), for values of tables and for engines whose clients are not written in C. It takes all remaining bytes.
+ * JSON text (UTF-8), for values of tables and for engines whose clients are not written in C. It takes all remaining
+ * bytes.
  *
  * @param schema a JSON Schema (draft 2020-12) that values must fit. It is compiled once, here. Default: any JSON value.
  * @param validators a file in which a build may have precompiled the schema, which saves loading ajv
@@ -61,7 +63,7 @@ function compile(schema: object, validators?: URL): (value: unknown) => Fault | 
 function lossless(this: unknown, key: string, value: unknown): unknown {
   const loss = lossOf(value, Array.isArray(this));
   if (loss === undefined) return value;
-  throw new TypeError(`JSON cannot hold ${loss}${key === '' ? '' : ` (at ${JSON.stringify(key)})`}`);
+  throw invalidArgument(`JSON cannot hold ${loss}${key === '' ? '' : ` (at ${JSON.stringify(key)})`}`);
 }
 
 function lossOf(value: unknown, inArray: boolean): string | undefined {
@@ -78,6 +80,6 @@ function textOf(errors: readonly ErrorObject[]): string {
 
 function text(value: unknown, replacer?: typeof lossless): string {
   const encoded = JSON.stringify(value, replacer) as string | undefined;
-  if (encoded === undefined) throw new TypeError('JSON cannot hold this value');
+  if (encoded === undefined) throw invalidArgument('JSON cannot hold this value');
   return encoded;
 }

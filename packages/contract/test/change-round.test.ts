@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { ChangeRound, truncatedReport } from '@coterie/contract';
+import { ChangeRound, truncatedReport } from '@coterie/contract/host';
 
 const YES = { errors: [] };
 const BOTH = { nodes: [1, 2], timeoutMs: 100 };

@@ -145,7 +145,7 @@ describe('client connection', () => {
       assert.deepEqual(daemon.requests[1], { id: 3, body: Buffer.from('\x05\0\0\0tail') });
     });
 
-    it('rejects with what the service answered, and goes on', async () => {
+    it('rejects with what the service answered, and continues', async () => {
       const { call } = bound(await open());
       daemon.onRequest = ({ id }) =>
         daemon.socket.write(response(id, id === 0 ? CsError.TRY_AGAIN : CsError.OK));

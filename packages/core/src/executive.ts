@@ -9,12 +9,12 @@ import { START_TIMEOUT, STOP_TIMEOUT, within } from './plugins/load.js';
 import type { Ending, ExecutivePorts } from './executive-ports.js';
 import type { LoadedPlugin } from './plugins/plugin-package.js';
 
-/** Milliseconds that the last messages of the engines may take to go out. */
-const FAREWELL_TIMEOUT = 300;
+/** How long the engines' last messages may take to be sent. */
+const LAST_MESSAGES_TIMEOUT_MS = 300;
 
-/** One node of the cluster: boot, run, leave. */
+/** One node of the cluster, from its start until it leaves. */
 export class Executive {
-  /** Fulfilled when the first synchronisation has ended: programs may connect from then on. */
+  /** Resolves when the first synchronisation has ended. Programs may connect from then on. */
   readonly ready: Promise<void>;
   readonly ended: Promise<Ending>;
   private readonly log;
@@ -23,7 +23,7 @@ export class Executive {
   private readonly started: [what: string, part: Part][] = [];
   private becomeReady!: () => void;
   private end!: (ending: Ending) => void;
-  /** Ends the waiting for engines that quiesce. Undefined: nothing waits for them. */
+  /** Ends the wait for quiescing engines, if there is one. */
   private stopWaiting: (() => void) | undefined;
 
   /** Builds the node and starts nothing. @throws CoterieError if the plugins do not fit together */
@@ -47,7 +47,7 @@ export class Executive {
     return this.node.database;
   }
 
-  /** The problems that engines have with the configuration, with their lines. Ask before {@link start}. */
+  /** Returns the problems that engines find in the configuration, with their lines. Call it before {@link start}. */
   check(): readonly Problem[] {
     const { engines, configuration } = this.node;
     const { file } = configuration;
@@ -88,12 +88,12 @@ export class Executive {
     totem.start();
   }
 
-  /** Says goodbye to the other members and stops everything. */
+  /** Leaves the ring and stops everything. */
   leave(reason: string): Promise<Ending> {
     return this.stop({ kind: 'asked', reason });
   }
 
-  /** As {@link leave}, after an error that the executive cannot mend: it ends in `failure`. */
+  /** Like {@link leave}, after an error from which the executive cannot recover. The ending is a `failure`. */
   fail(error: unknown): Promise<Ending> {
     this.log.error(
       `the daemon has to stop: ${error instanceof Error ? (error.stack ?? error.message) : String(error)}`,
@@ -106,12 +106,12 @@ export class Executive {
     });
   }
 
-  /** As {@link leave}, without waiting: for a process that ends at once. */
+  /** Like {@link leave}, but without waiting, for a process that exits at once. */
   abandon(): void {
     while (this.started.length > 0) void this.stopLast();
   }
 
-  /** Puts a planned reload into force. The plan must have no errors. */
+  /** Applies a planned reload. The plan must have no errors. */
   reload({ configuration, deleted, set }: Reload): void {
     const { database, plugins } = this.node;
     // The tools of corosync read these keys.
@@ -133,13 +133,13 @@ export class Executive {
     this.log.info(`reloaded ${configuration.file}`);
   }
 
-  /** The engine of this class, for tests of engines. Undefined: none is running. */
+  /** Returns the running engine of this class, if any, for tests of engines. */
   engine<T extends object>(type: Injectable<T>): T | undefined {
     const found = this.node.engines.all.find(({ engine }) => engine instanceof type)?.engine;
     return found as T | undefined;
   }
 
-  /** The state of the node, for people who look for the cause of a failure. JSON can hold it. */
+  /** Returns the node's state as a JSON value, for the diagnosis of a failure. */
   dump(): Record<string, unknown> {
     const { state, totem, plugins, clientRouter, engineRouter, monitor } = this.node;
     const { nodeId, view, verdict, synchronising, open } = state;
@@ -177,7 +177,10 @@ export class Executive {
     });
   }
 
-  /** Starts a part, unless the executive was told to leave in the meantime. @throws what its start throws, and CoterieError if that takes too long */
+  /**
+   * Starts a part, unless the executive was asked to leave in the meantime.
+   * @throws what its start throws, and CoterieError if that takes too long
+   */
   private async begin(what: string, part: Part): Promise<void> {
     const { state } = this.node;
     if (state.leaving) return;
@@ -198,7 +201,7 @@ export class Executive {
     monitor.stop();
     progress.stop();
     silentMembers.stop();
-    await this.farewell(ending.kind !== 'failure');
+    await this.sendLastMessages(ending.kind !== 'failure');
     try {
       totem.leave();
     } catch (error) {
@@ -210,8 +213,11 @@ export class Executive {
     return ending;
   }
 
-  /** Disconnects the clients and lets the engines send their last messages; `wait` until those have gone out. */
-  private async farewell(wait: boolean): Promise<void> {
+  /**
+   * Disconnects the clients and lets the engines send their last messages. With `wait`, it resolves when those have
+   * been sent.
+   */
+  private async sendLastMessages(wait: boolean): Promise<void> {
     const { engineRouter, clientRouter, state } = this.node;
     const before = engineRouter.messagesSent;
     state.open = false;
@@ -220,7 +226,7 @@ export class Executive {
     if (!wait || engineRouter.messagesSent === before || state.synchronising) return;
     await new Promise<void>((resolve) => {
       const timer = this.ports.timers.timer(resolve);
-      timer.start(FAREWELL_TIMEOUT);
+      timer.start(LAST_MESSAGES_TIMEOUT_MS);
       // The ring sends them at the next visit of the token, and forwards the token after them.
       this.node.tokenSeen = () => {
         timer.stop();
@@ -237,7 +243,7 @@ export class Executive {
     while (this.started.length > 0) await this.stopLast();
   }
 
-  /** A part that fails, or takes too long, is logged and left behind. */
+  /** A part that fails to stop, or times out, is logged and abandoned. */
   private async stopLast(): Promise<void> {
     const [what, part] = this.started.pop()!;
     try {

@@ -1,6 +1,7 @@
 /*
- * A plugin imports `@coterie/sdk`, which the package `coterie` has inside. An alias is a package of that name that only exports
- * the host's. So the package manager finds the plugin's peer dependency in the project, and does not ask a registry for it.
+ * A plugin imports `@coterie/sdk`, which the package `coterie` has inside. An alias is a package of that name that only
+ * exports the host's. So the package manager finds the plugin's peer dependency in the project, and does not ask a
+ * registry for it.
  */
 import { existsSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
@@ -12,7 +13,10 @@ import { readPackageJson, textOfJson, writePackageJson } from './package-json.js
 const HOST = 'coterie';
 const ALIAS = /^file:(vendor\/alias-[\w.-]+\.tgz)$/;
 
-/** Writes the aliases into `vendor/` of a project that depends on `coterie`, and lists them. It leaves other projects alone. */
+/**
+ * Writes the aliases into `vendor/` of a project that depends on `coterie`, and lists them. It leaves other projects
+ * alone.
+ */
 export function writeAliases(project: string): void {
   const json = readPackageJson(project);
   const list = [json.dependencies, json.devDependencies].find((each) => each?.[HOST] !== undefined);
@@ -33,7 +37,8 @@ export function writeAliases(project: string): void {
     // The lock file has its checksum.
     if (!existsSync(join(project, path))) writeFileSync(join(project, path), aliasOf(name, version, parts));
     if (before !== undefined && before !== path) rmSync(join(project, before), { force: true });
-    // npm asks the registry for the peers of an indirect dependency, even if it has them. Overrides spare bundled packages.
+    // npm asks the registry for the peers of an indirect dependency, even if it has them. Overrides spare bundled
+    // packages.
     (json.overrides ??= {})[`@coterie/${name}`] = list[`@coterie/${name}`] = `file:${path}`;
   }
   writePackageJson(project, json);

@@ -68,7 +68,10 @@ function terminal(): Asker | undefined {
   };
 }
 
-/** Ends the program after Ctrl-C or Ctrl-D at a question, as Ctrl-C does elsewhere. Otherwise the user would see an error. */
+/**
+ * Ends the program after Ctrl-C or Ctrl-D at a question, as Ctrl-C does elsewhere. Otherwise the user would see an
+ * error.
+ */
 function interrupt(): void {
   process.stdout.write('\n');
   process.kill(process.pid, 'SIGINT');

@@ -8,7 +8,7 @@ export const errors = declareErrors({
   COTERIE_E_KEY_EXISTS: {
     meaning:
       'The file that the message names exists already. The command does not replace a key, because nodes may be using it.',
-    remedy: 'Name another file. To give a running cluster a new key, see docs/operating.md.',
+    remedy: 'Name another file. To give a running cluster a new key, see docs/operating/operating.md.',
   },
   COTERIE_E_KEY_WRITE: {
     meaning: 'The command cannot write the key of the cluster to the file that the message names.',

@@ -17,8 +17,9 @@ export interface LocalPackage {
 }
 
 /**
- * Makes `npm install` work in a new project, and in its clones. If this package came from a registry, that registry has the others
- * of Coterie too. Otherwise the project gets tarballs of the packages beside this one, also of what they need of each other.
+ * Makes `npm install` work in a new project, and in its clones. If this package came from a registry, that registry has
+ * the others of Coterie too. Otherwise the project gets tarballs of the packages beside this one, also of what they
+ * need of each other.
  * @returns the changed files, and the package for the path of each tarball
  */
 export function withLocalPackages(
@@ -50,7 +51,8 @@ export function vendor(json: PackageJson, folder: string = here): ReadonlyMap<st
     const path = `vendor/${tarball(name, found.json.version)}`;
     tarballs.set(path, found);
     list[name] = `file:${path}`;
-    // Otherwise npm asks the registry for a package that another one depends on, before it has seen the project's own entry.
+    // Otherwise npm asks the registry for a package that another one depends on, before it has seen the project's own
+    // entry.
     (json.overrides ??= {})[name] = list[name];
     for (const more of Object.keys({ ...found.json.dependencies, ...found.json.optionalDependencies }))
       needed.add(more);

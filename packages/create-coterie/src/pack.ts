@@ -9,8 +9,8 @@ import { TEMPLATES } from './templates.js';
 const BLOCK_BYTES = 512;
 
 /**
- * Returns the tarball of an installed or built package. `npm pack` takes seconds, and runs the package's scripts, which write into
- * a folder that may be read-only, or in use.
+ * Returns the tarball of an installed or built package. `npm pack` takes seconds, and runs the package's scripts, which
+ * write into a folder that may be read-only, or in use.
  */
 export function pack({ path, json }: LocalPackage): Buffer {
   const own = filesIn(path, ['package.json', ...(json.files ?? []), '!templates'], '');

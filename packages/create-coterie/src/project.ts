@@ -16,9 +16,9 @@ export interface Project {
   readonly service: number;
   /** An absolute path. */
   readonly directory: string;
-  /** For a daemon: whether packets between its nodes are encrypted, with a new key. */
+  /** Whether a daemon's packets are encrypted, with a new key. */
   readonly encrypt: boolean;
-  /** For an engine: decorators and fixed layouts in place of `defineEngine`. */
+  /** Whether an engine has decorators and fixed layouts instead of `defineEngine`. */
   readonly lowLevel: boolean;
 }
 
@@ -31,9 +31,9 @@ export interface Wishes {
   readonly packageName: string;
   readonly service?: number | undefined;
   readonly directory?: string | undefined;
-  /** For a daemon; true by default. */
+  /** Applies to a daemon. The default is true. */
   readonly encrypt?: boolean | undefined;
-  /** For an engine; false by default. */
+  /** Applies to an engine. The default is false. */
   readonly lowLevel?: boolean | undefined;
 }
 

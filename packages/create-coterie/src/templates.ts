@@ -12,8 +12,8 @@ export interface File {
 }
 
 /**
- * The templates are inside the package once it is packed, and at the root of the repository before that. There, a copy in
- * the package is one that npm is packing, or an old one.
+ * The templates are inside the package once it is packed, and at the root of the repository before that. There, a copy
+ * in the package is one that npm is packing, or an old one.
  */
 const isPacked = !existsSync(new URL('../src', import.meta.url));
 export const TEMPLATES: string = fileURLToPath(

@@ -1,4 +1,5 @@
 import { definePlugin, inject, type Injectable, ServiceEngine } from '@coterie/contract';
+import { invalidArgument } from '@coterie/contract/portable';
 import type {
   CallsOf,
   CommandContext,
@@ -47,15 +48,14 @@ export function defineEngine<
   Old = never,
 >(spec: EngineSpec<S, N, C, Q, E, T, I, Old>): EngineDefinition<S, CallsOf<C & Q> & WatchesOf<Q>, E>;
 /**
- * Makes a replicated service of tables and the transactions that change and read them. The result is a plugin, and `use` makes a
- * typed client of it. Quorum, flow control, state transfer, retries and safe answers are taken care of: see docs/sdk.md.
+ * Makes a replicated service of tables and the transactions that change and read them. The result is a plugin, and
+ * `use` makes a typed client of it. Quorum, flow control, state transfer, retries and safe answers are taken care of:
+ * see docs/reference/sdk.md.
  *
- * @example
- * export const counter = defineEngine({
+ * @example export const counter = defineEngine({
  *   name: 'counter',
  *   tables: { sums: table<number>() },
- *   commands: { add: ({ sums }, key: string, amount: number) => sums.set(key, (sums.get(key) ?? 0) + amount) },
- * });
+ *   commands: { add: ({ sums }, key: string, amount: number) => sums.set(key, (sums.get(key) ?? 0) + amount) }, });
  * @throws TypeError that says what is wrong with the definition
  */
 export function defineEngine<
@@ -121,7 +121,7 @@ function checkFirstState({ name, state }: Spec): void {
     if (first === state()) throw new TypeError('it must be a new object each time');
     writeState(first);
   } catch (error) {
-    throw new TypeError(`defineEngine ${name}: the first state: ${(error as Error).message}`, {
+    throw invalidArgument(`defineEngine ${name}: the first state: ${(error as Error).message}`, {
       cause: error,
     });
   }

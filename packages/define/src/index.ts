@@ -2,6 +2,7 @@ import './errors.js';
 
 export type { ActionOptions } from './definition/action.js';
 export {
+  /** For hosts and tools. An engine does not need it. */
   clientOn,
   type CallOptions,
   type ClientBase,
@@ -10,7 +11,11 @@ export {
 } from './client/client.js';
 export type { ClockReport } from './wire/reports.js';
 export { defineEngine } from './define-engine.js';
-export { isEngineDefinition, serviceOf } from './definition/identify.js';
+export {
+  /** For hosts and tools. An engine does not need it. */
+  isEngineDefinition,
+  serviceOf,
+} from './definition/identify.js';
 export {
   event,
   type ActionContext,
@@ -33,7 +38,14 @@ export {
   type WatchesOf,
   type Widened,
 } from './definition/spec.js';
-export type { ClientHost, Link, LinkListener } from './client/host.js';
+export type {
+  /** For hosts and tools. An engine does not need it. */
+  ClientHost,
+  /** For hosts and tools. An engine does not need it. */
+  Link,
+  /** For hosts and tools. An engine does not need it. */
+  LinkListener,
+} from './client/host.js';
 export {
   EngineInspector,
   type EngineOverview,
@@ -42,9 +54,17 @@ export {
   type InspectedTimer,
   type PageRequest,
 } from './client/admin/inspector.js';
-export { parsePlainJson, toPlainJson } from './wire/plain-json.js';
+export {
+  /** For hosts and tools. An engine does not need it. */
+  parsePlainJson,
+  /** For hosts and tools. An engine does not need it. */
+  toPlainJson,
+} from './wire/plain-json.js';
 export { EngineAdmin } from './client/admin/admin.js';
-export { snapshotOfEntries } from './client/admin/table-snapshot.js';
+export {
+  /** For hosts and tools. An engine does not need it. */
+  snapshotOfEntries,
+} from './client/admin/table-snapshot.js';
 export type {
   EngineSchema,
   LoadCounts,
@@ -73,5 +93,11 @@ export {
 } from './definition/table.js';
 export { describeEngine, use } from './client/use.js';
 export type { EventFilter, Exposure } from './definition/exposure.js';
-export { checkIdentity, identity, type Identity, type IdentityType } from './definition/identity.js';
+export {
+  /** For hosts and tools. An engine does not need it. */
+  checkIdentity,
+  identity,
+  type Identity,
+  type IdentityType,
+} from './definition/identity.js';
 export { TerminalError } from './definition/terminal-error.js';

@@ -159,7 +159,7 @@ describe('an action', function () {
       assert.deepEqual(attempts(), [1, 2]);
     });
 
-  it('goes on while another node restarts', async () => {
+  it('continues while another node restarts', async () => {
     let finish!: () => void;
     c.actions.fake(mail, { deliver: () => new Promise<void>((resolve) => (finish = resolve)) });
     await c.use(mail).send('a');

@@ -125,7 +125,7 @@ describe('an engine of defineEngine', () => {
     assert.equal(left, 3);
   });
 
-  it('does nothing without quorum, and goes on when it is back', async () => {
+  it('does nothing without quorum, and continues when it is back', async () => {
     const c = await started([ledger]);
     const [hasty, patient] = [c.use(ledger, 3, { timeout: 1000 }), c.use(ledger, 3)];
     await Promise.all([hasty.add('a'), patient.add('b')]);
@@ -258,7 +258,7 @@ describe('an engine of defineEngine', () => {
     assert.deepEqual([...c.node(3).engine(graph.engine).state.byName.keys()], ['z', 'a']);
   });
 
-  it('goes on where the state is if that cannot be serialised, and says why on the node that lacks it', async () => {
+  it('continues where the state is if that cannot be serialised, and says why on the node that lacks it', async () => {
     const sloppy = defineEngine({
       name: 'sloppy',
       state: () => [] as unknown[],

@@ -55,7 +55,7 @@ describe('the store of tables', () => {
   }
 
   for (const seed of [1, 2, 3])
-    it(`behaves as a sorted map, and a copy from its disk goes on exactly as it does, seed ${seed}`, () => {
+    it(`behaves as a sorted map, and a copy from its disk continues exactly as it does, seed ${seed}`, () => {
       const random = new Prng(seed);
       const key = (): string => `k${random.below(seed * 300)}`;
       const [store, model, disk] = [new PagedStore(), new Map<string, string>(), new Map<string, string>()];

@@ -198,7 +198,7 @@ describe('an engine with tables', function () {
     );
   });
 
-  it('refuses to grow beyond maxBytes, and goes on when there is room', async () => {
+  it('refuses to grow beyond maxBytes, and continues when there is room', async () => {
     const put = (key: string) => run(({ any }) => any.set(key, 'x'.repeat(999_000)));
     for (const key of 'abc') await put(key);
     await assert.rejects(put('d'), /more than 3000000 bytes \(maxBytes\)/);

@@ -60,7 +60,7 @@ describe('an upgrade of a defined engine', () => {
     assert.deepEqual(states(), [{ sum: 6 }, { sum: 6 }, { sum: 6 }]);
   });
 
-  it('disables earlier code that comes after the migration, and the others go on', async () => {
+  it('disables earlier code that comes after the migration, and the others continue', async () => {
     const { c, code, install } = await installed();
     await c.use(v1).add(1);
     c.crash(3);

@@ -5,7 +5,7 @@ import {
   AdminRequest,
   ApplyAnswer,
   ApplyRequest,
-  LONGEST,
+  MAX_LENGTH,
   LocalFile,
   SERVICE,
   Stop,
@@ -36,13 +36,13 @@ export class AdminClient implements AsyncDisposable {
   }
 
   /**
-   * Checks the text on all members, then installs and reloads it on all of them or on none. It raises `totem.config_version`, and
-   * stops the members that the text does not list.
+   * Checks the text on all members, then installs and reloads it on all of them or on none. It raises
+   * `totem.config_version`, and stops the members that the text does not list.
    * @throws CoterieError COTERIE_E_APPLY with all reasons
    */
   async apply(text: string, options: ApplyOptions = {}): Promise<ApplyResult> {
-    if (Buffer.byteLength(text) > LONGEST)
-      throw new CoterieError('COTERIE_E_APPLY', `the file has more than ${LONGEST / 1024} KiB`);
+    if (Buffer.byteLength(text) > MAX_LENGTH)
+      throw new CoterieError('COTERIE_E_APPLY', `the file has more than ${MAX_LENGTH / 1024} KiB`);
     const given = Object.entries(options).filter(([, value]) => value !== undefined);
     const request = { ...Object.fromEntries(given), text };
     const { failures, ...result } = await retry(

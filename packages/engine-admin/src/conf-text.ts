@@ -1,12 +1,8 @@
-/** Reads corosync.conf, and edits it at the lines that the parser gives, so that its comments and its layout survive. */
-import {
-  CoterieError,
-  confSections,
-  confValue,
-  parseConf,
-  type ConfEntry,
-  type ConfSection,
-} from '@coterie/sdk';
+/**
+ * Reads corosync.conf, and edits it at the lines that the parser gives, so that its comments and its layout survive.
+ */
+import { CoterieError } from '@coterie/sdk';
+import { type ConfEntry, type ConfSection, confSections, confValue, parseConf } from '@coterie/sdk/host';
 import './errors.js';
 
 export interface ListedNode {
@@ -89,7 +85,7 @@ export function nodesOf(text: string): readonly ListedNode[] {
   }));
 }
 
-/** Of the first link. */
+/** Returns the port of the first link. */
 export function mcastportOf(text: string): number {
   const link = sectionsAt(text, 'totem', 'interface').findLast(
     (section) => Number(confValue([section], 'linknumber') ?? 0) === 0,
@@ -100,7 +96,8 @@ export function mcastportOf(text: string): number {
 export function endpointsOf(text: string): readonly Endpoint[] {
   const usual = mcastportOf(text);
   return nodeSections(text).flatMap((node) => {
-    const [id, host] = [Number(confValue([node], 'nodeid')), confValue([node], 'ring0_addr')];
+    const id = Number(confValue([node], 'nodeid'));
+    const host = confValue([node], 'ring0_addr');
     return host === undefined ? [] : { id, host, port: Number(confValue([node], 'ring0_port') ?? usual) };
   });
 }

@@ -1,13 +1,5 @@
-import {
-  ChangeRound,
-  listedNodes,
-  type AgreedSettings,
-  type Cluster,
-  type NodeId,
-  type Outbox,
-  type Timers,
-  type Votes,
-} from '@coterie/sdk';
+import type { AgreedSettings, Cluster, NodeId, Outbox, Timers, Votes } from '@coterie/sdk';
+import { ChangeRound, listedNodes } from '@coterie/sdk/host';
 import { normalised } from './conf-text.js';
 import type { Peers } from './peers.js';
 import { quorumRisk, voterRisk } from './quorum-risk.js';
@@ -17,7 +9,7 @@ import { stamped, versionOf } from './stamp.js';
 import {
   AdminMessage,
   Cancel,
-  LONGEST,
+  MAX_LENGTH,
   Proposal,
   type ApplyAnswer,
   type ApplyOptions,
@@ -27,7 +19,7 @@ import {
 const PHASE_TIMEOUT_MS = 15_000;
 const UNCHANGED = 'Nothing has changed.';
 
-/** Undefined: nothing has changed, and the program should try again. */
+/** Gets undefined if nothing has changed, and the program should try again. */
 type Done = (answer: ApplyAnswer | undefined) => void;
 
 type Phase = 'local' | 'voting' | 'committed';
@@ -52,8 +44,8 @@ export interface CoordinatorPorts {
 }
 
 /**
- * The two-phase commit of an apply, on the node that a program has asked. No member blocks if this node fails: a change of
- * the ring cancels the first phase, and a member that misses the second one catches up from any that has not.
+ * The two-phase commit of an apply, on the node that a program has asked. No member blocks if this node fails: a change
+ * of the ring cancels the first phase, and a member that misses the second one catches up from any that has not.
  */
 export class Coordinator {
   private readonly round: ChangeRound<Change, Phase, Verdict>;
@@ -67,7 +59,8 @@ export class Coordinator {
     const { cluster, peers, replica, outbox } = this.ports;
     const { round } = this;
     if (round.change !== undefined || cluster.synchronising || replica.installing) return done(undefined);
-    const [own, next] = [versionOf(file), peers.highestVersion + 1n];
+    const own = versionOf(file);
+    const next = peers.highestVersion + 1n;
     const text = stamped(file, { version: `${own > next ? own : next}`, ring: cluster.view.ring.sequence });
     const change: Change = { file, text, options, done, absent: [] };
     round.begin(change);
@@ -145,7 +138,7 @@ export class Coordinator {
 
   private obstacles(file: string, { base }: ApplyOptions): string[] {
     const { peers, replica } = this.ports;
-    if (Buffer.byteLength(file) > LONGEST) return [`the file has more than ${LONGEST / 1024} KiB`];
+    if (Buffer.byteLength(file) > MAX_LENGTH) return [`the file has more than ${MAX_LENGTH / 1024} KiB`];
     if (base !== undefined && base !== replica.text) return [`${replica.file.path} has changed meanwhile`];
     return peers.foreign.map(
       (node) =>

@@ -1,27 +1,26 @@
 import {
-  CATCHING_UP,
+  type Client,
   Cluster,
   ConfigurationEditor,
   CsError,
   Database,
   Delivery,
+  empty,
+  type Engine,
+  type Infer,
+  inject,
   Logger,
+  type NodeId,
   Outbox,
   Request,
   ServiceEngine,
-  Timers,
-  Votes,
-  empty,
-  inject,
-  isAdministrator,
-  value,
-  type Client,
-  type Engine,
-  type Infer,
-  type NodeId,
   type Synchroniser,
   type Timer,
+  Timers,
+  value,
+  Votes,
 } from '@coterie/sdk';
+import { CATCHING_UP, isAdministrator } from '@coterie/sdk/host';
 import { Coordinator } from './coordinator.js';
 import './errors.js';
 import { Offers } from './offers.js';

@@ -14,7 +14,7 @@ import type { Peers } from './peers.js';
 import { HANDSHAKE_TIMEOUT, PskServer, connectWithPsk } from './psk.js';
 import type { Replica } from './replica.js';
 import { stampOf } from './stamp.js';
-import { LONGEST } from './wire.js';
+import { MAX_LENGTH } from './wire.js';
 
 /** Milliseconds between two offers, and for one. */
 const INTERVAL = 2000;
@@ -36,9 +36,9 @@ export interface OfferPorts {
 }
 
 /**
- * Brings the newest file to a node that cannot get it on the ring, because its nodelist lacks a member or the members no longer
- * list it. A node that may be outside listens on TCP, and one member of a ring with quorum connects to the absent nodes.
- * Invitations use the same port, but only with quorum.
+ * Brings the newest file to a node that cannot get it on the ring, because its nodelist lacks a member or the members
+ * no longer list it. A node that may be outside listens on TCP, and one member of a ring with quorum connects to the
+ * absent nodes. Invitations use the same port, but only with quorum.
  */
 export class Offers {
   private readonly timer: Timer;
@@ -86,7 +86,8 @@ export class Offers {
   private offer(): void {
     const { cluster, database, replica } = this.ports;
     const { view } = cluster;
-    // The address of a removed node may belong to anybody now, so it is called only while an unlisted machine sends packets.
+    // The address of a removed node may belong to anybody now, so it is called only while an unlisted machine sends
+    // packets.
     const dropped = database.get(STRANGERS)?.value;
     const hasStrangers = Boolean(dropped) && dropped !== this.strangers;
     this.strangers = dropped;
@@ -136,7 +137,7 @@ export class Offers {
     socket
       .setEncoding('utf8')
       .setTimeout(HANDSHAKE_TIMEOUT, () => socket.destroy())
-      .on('data', (more: string) => (text += more).length > 2 * LONGEST && socket.destroy())
+      .on('data', (more: string) => (text += more).length > 2 * MAX_LENGTH && socket.destroy())
       .on('error', () => undefined)
       .once('end', () => this.listener !== undefined && stampOf(text) && this.ports.received(text));
   }
@@ -147,7 +148,7 @@ export class Offers {
   }
 }
 
-/** Undefined: there is no key file, or it cannot be read. */
+/** Returns undefined if there is no key file, or it cannot be read. */
 function pskOf(file: KeyFileEditor | undefined): Buffer | undefined {
   const key = attempt(() => file?.read());
   if (key === undefined || key.length === 0) return undefined;

@@ -1,16 +1,10 @@
-import {
-  settingDifferences,
-  value,
-  type AgreedSettings,
-  type Cluster,
-  type Database,
-  type NodeId,
-} from '@coterie/sdk';
+import { type AgreedSettings, type Cluster, type Database, type NodeId, value } from '@coterie/sdk';
+import { settingDifferences } from '@coterie/sdk/host';
 import { supersedes, type Stamp } from './stamp.js';
 import type { NodeState } from './wire.js';
 
 const DIFFERENCES = 'runtime.admin.differences';
-const MOST_DIFFERENCES = 10;
+const MAX_DIFFERENCES = 10;
 
 /** The configurations of the members that run this plugin. */
 export class Peers {
@@ -31,7 +25,7 @@ export class Peers {
     return versions.reduce((a, b) => (a > b ? a : b), 0n);
   }
 
-  /** The newest file, and the member that hands it out. Undefined: it was edited by hand, so it is not handed out. */
+  /** The newest file, and the member that hands it out. Undefined if it was edited by hand, so it is not handed out. */
   get newest(): { readonly node: NodeId; readonly stamp: Stamp } | undefined {
     const highest = `${this.highestVersion}`;
     const offers = [...this.states].flatMap(([node, { stamp }]) =>
@@ -56,14 +50,16 @@ export class Peers {
     this.states.set(node, state);
   }
 
-  /** Shows the differences to `coterie status`: those of the files, or else those that a reload or restart would end. */
+  /**
+   * Shows the differences to `coterie status`: those of the files, or else those that a reload or restart would end.
+   */
   publish(): void {
     const compare = (pick: (state: NodeState) => AgreedSettings): string[] =>
       settingDifferences(new Map([...this.states].map(([node, state]) => [node, pick(state)])));
     const files = compare(({ inForce, onDisk }) => onDisk ?? inForce);
     const running = files.length > 0 ? [] : compare(({ inForce }) => inForce);
     for (const [kind, lines] of Object.entries({ files, running })) {
-      const text = lines.slice(0, MOST_DIFFERENCES).join('; ').replaceAll('\0', '').slice(0, 2000);
+      const text = lines.slice(0, MAX_DIFFERENCES).join('; ').replaceAll('\0', '').slice(0, 2000);
       if (text !== '') this.database.set(`${DIFFERENCES}.${kind}`, value.string(text));
       else if (this.database.get(`${DIFFERENCES}.${kind}`)) this.database.delete(`${DIFFERENCES}.${kind}`);
     }

@@ -7,8 +7,8 @@ import type { Server, TLSSocket } from 'node:tls';
 const tls = (): typeof import('node:tls') => process.getBuiltinModule('node:tls');
 
 /**
- * One cipher suite, which has forward secrecy and no certificates. In TLS 1.3 a server may ignore the pre-shared key and
- * show a certificate, and a resumed session would skip the check of the key.
+ * One cipher suite, which has forward secrecy and no certificates. In TLS 1.3 a server may ignore the pre-shared key
+ * and show a certificate, and a resumed session would skip the check of the key.
  */
 export const TLS = {
   ciphers: 'ECDHE-PSK-CHACHA20-POLY1305',
@@ -19,7 +19,7 @@ export const TLS = {
 
 export const HANDSHAKE_TIMEOUT = 20_000;
 /** Connections that have not shown a key yet. */
-const MOST_PENDING = 64;
+const MAX_PENDING = 64;
 
 export function connectWithPsk(host: string, port: number, identity: string, psk: Buffer): TLSSocket {
   // There is no certificate: the handshake proves that the server has the key.
@@ -48,7 +48,7 @@ export class PskServer {
     this.server.on('tlsClientError', (_error, socket) => socket.destroy());
   }
 
-  /** Connections that have shown a key go on. */
+  /** Connections that have shown a key continue. */
   close(): void {
     if (this.server.listening) this.server.close();
     for (const socket of this.pending.values()) socket.destroy();
@@ -59,7 +59,7 @@ export class PskServer {
     const peer = peerOf(socket);
     pending.set(peer, socket);
     socket.once('close', () => pending.get(peer) === socket && pending.delete(peer));
-    if (pending.size <= MOST_PENDING) return;
+    if (pending.size <= MAX_PENDING) return;
     // The oldest of the address that has the most, so that one host cannot displace the handshakes of another.
     const all = [...pending];
     const counts = all.map(

@@ -1,7 +1,9 @@
-import { listedNodes, type AgreedSettings, type NodeId } from '@coterie/sdk';
+import type { AgreedSettings, NodeId } from '@coterie/sdk';
+import { listedNodes } from '@coterie/sdk/host';
 
 /**
- * Why these members would have no quorum with the settings; undefined if they would have it. A tie-breaker does not count.
+ * Why these members would have no quorum with the settings; undefined if they would have it. A tie-breaker does not
+ * count.
  * @param device the votes that a quorum device casts now
  */
 export function quorumRisk(
@@ -25,8 +27,8 @@ export function quorumRisk(
 }
 
 /**
- * Why the replicated state would wait for the members that the settings unlist; undefined if it would not. Its voters change
- * only with a majority of the old ones.
+ * Why the replicated state would wait for the members that the settings unlist; undefined if it would not. Its voters
+ * change only with a majority of the old ones.
  */
 export function voterRisk(
   old: AgreedSettings,

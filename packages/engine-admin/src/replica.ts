@@ -1,16 +1,14 @@
 import { basename, dirname } from 'node:path';
 import {
-  truncatedReport,
-  attempt,
-  settingDifferences,
-  withRemovalMark,
   type AgreedSettings,
+  attempt,
   type ConfigurationEditor,
   type KeyFileEditor,
   type Logger,
   type NodeId,
   type ReloadReport,
 } from '@coterie/sdk';
+import { settingDifferences, truncatedReport, withRemovalMark } from '@coterie/sdk/host';
 import { ownerOf } from './owner.js';
 import { hasStampLine, stampOf, stamped, supersedes, versionOf, type Stamp } from './stamp.js';
 import type { LocalFile, NodeState, Proposal, Vote } from './wire.js';
@@ -37,7 +35,7 @@ export class Replica {
     return this.pending.length > 0;
   }
 
-  /** The file as it is about to be. Empty: it cannot be read. */
+  /** The file as it is about to be. Empty if it cannot be read. */
   get text(): string {
     return this.pending.at(-1) ?? this.read();
   }
@@ -51,7 +49,10 @@ export class Replica {
     return attempt(() => this.editor.keyFile?.());
   }
 
-  /** Whether this node takes a newer file from outside its ring. A cluster whose files Coterie has never written opens no port. */
+  /**
+   * Whether this node takes a newer file from outside its ring. A cluster whose files Coterie has never written opens
+   * no port.
+   */
   get acceptsOffers(): boolean {
     const { path, text, owner } = this.file;
     const isManaged = hasStampLine(text) || basename(dirname(path)) === 'coterie';
@@ -62,7 +63,8 @@ export class Replica {
   get state(): NodeState {
     const { text, onDisk } = this;
     const inForce = this.editor.settings;
-    const [written, running] = [versionOf(text), this.runningVersion];
+    const written = versionOf(text);
+    const running = this.runningVersion;
     const version = `${written > running ? written : running}`;
     const stamp = stampOf(text);
     return { version, stamp: stamp?.version === version ? stamp : undefined, inForce, onDisk };

@@ -6,11 +6,12 @@ import { hasStampLine } from './stamp.js';
 const SPLITTING = ['quorum.provider', 'totem.cluster_name', 'totem.transport'];
 
 /**
- * Why a file seems to be cut off; undefined if it does not. A cut between two sections leaves a valid file. An edited copy of
- * an installed file shows that it is whole by the stamp in its last line.
+ * Why a file seems to be cut off; undefined if it does not. A cut between two sections leaves a valid file. An edited
+ * copy of an installed file shows that it is whole by the stamp in its last line.
  */
 export function truncationRisk(old: string, text: string): string | undefined {
-  const [before, after] = [outlineOf(old), outlineOf(text)];
+  const before = outlineOf(old);
+  const after = outlineOf(text);
   const isPrefix = after.length < before.length && after.every((name, at) => name === before[at]);
   if (!isPrefix || hasStampLine(text)) return undefined;
   const missing = [...new Set(before.slice(after.length))].join(', ');

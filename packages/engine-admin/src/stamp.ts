@@ -1,12 +1,15 @@
 import { createHash } from 'node:crypto';
-import type { ConfEntry } from '@coterie/sdk';
+import type { ConfEntry } from '@coterie/sdk/host';
 import { entriesOf, linesOf, normalised, sectionsAt } from './conf-text.js';
 
 /** Identifies a file that `config apply` has installed, and that nobody has edited since. */
 export interface Stamp {
   /** `totem.config_version`, in decimal. */
   readonly version: string;
-  /** The sequence of the ring that agreed on it. It orders two files with one version, of which a partition hid the first. */
+  /**
+   * The sequence of the ring that agreed on it. It orders two files with one version, of which a partition hid the
+   * first.
+   */
   readonly ring: number;
 }
 

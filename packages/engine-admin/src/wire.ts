@@ -4,7 +4,7 @@ import type { Stamp } from './stamp.js';
 
 export const SERVICE = 75;
 /** The longest file, in bytes. */
-export const LONGEST = 128 * 1024;
+export const MAX_LENGTH = 128 * 1024;
 
 /** The requests of programs. Each response has the number of its request. */
 export const AdminRequest = { read: 0, apply: 1, stop: 2 } as const;
@@ -67,7 +67,7 @@ export interface NodeState {
   readonly version: string;
   readonly stamp?: Stamp | undefined;
   readonly inForce: AgreedSettings;
-  /** Absent: the same as `inForce`, or the file has errors. */
+  /** Absent if the same as `inForce`, or the file has errors. */
   readonly onDisk?: AgreedSettings | undefined;
 }
 

@@ -224,7 +224,10 @@ export class CfgEngine implements Engine {
     };
   }
 
-  /** The room in a packet behind the headers of two messages of totem (totemsrp_net_mtu_adjust), with IPv4 and IPv6 alike. */
+  /**
+   * The room in a packet behind the headers of two messages of totem (totemsrp_net_mtu_adjust), with IPv4 and IPv6
+   * alike.
+   */
   private mtu(): number {
     return (this.number('totem.netmtu') || NET_MTU) - 2 * MESSAGE_HEADER;
   }

@@ -83,7 +83,10 @@ export class CfgClient implements AsyncDisposable {
     return { nodeId: answer.node, reachable, link, links };
   }
 
-  /** Makes a node stop at once. Throws NOT_EXIST if it is not in the ring. @param reason at most 255 bytes, for the log of that node */
+  /**
+   * Makes a node stop at once. Throws NOT_EXIST if it is not in the ring.
+   * @param reason at most 255 bytes, for the log of that node
+   */
   async kill(node: NodeId, reason: string): Promise<void> {
     await this.channel.call(CfgRequest.kill, lib.KillRequest, { node, reason }, empty);
   }
@@ -97,8 +100,9 @@ export class CfgClient implements AsyncDisposable {
   }
 
   /**
-   * Reloads corosync.conf on all nodes, unless one of them finds an error in its file. Throws ServiceError with TRY_AGAIN if
-   * another reload is in progress or the ring has changed, and with TIMEOUT if a node has not answered within 10 s.
+   * Reloads corosync.conf on all nodes, unless one of them finds an error in its file. Throws ServiceError with
+   * TRY_AGAIN if another reload is in progress or the ring has changed, and with TIMEOUT if a node has not answered
+   * within 10 s.
    */
   async reload(): Promise<ReloadResult> {
     const { ReloadAnswer, ReloadRequest } = await import('./reload-wire.js');
@@ -108,8 +112,8 @@ export class CfgClient implements AsyncDisposable {
   }
 
   /**
-   * Gives all nodes a new key file, and resolves when they refuse the old key. Only for root and the user of the daemon. Throws
-   * ServiceError with TRY_AGAIN if another rotation is in progress.
+   * Gives all nodes a new key file, and resolves when they refuse the old key. Only for root and the user of the
+   * daemon. Throws ServiceError with TRY_AGAIN if another rotation is in progress.
    * @throws CoterieError COTERIE_E_KEY_ROTATION
    */
   async rotateKey(): Promise<void> {
@@ -125,8 +129,8 @@ export class CfgClient implements AsyncDisposable {
   }
 
   /**
-   * Yields the shutdowns about which the local daemon asks, until the loop ends or this client is closed. If a program does not answer in
-   * time, the shutdown is refused.
+   * Yields the shutdowns about which the local daemon asks, until the loop ends or this client is closed. If a program
+   * does not answer in time, the shutdown is refused.
    */
   shutdowns(options: { readonly signal?: AbortSignal } = {}): AsyncGenerator<ShutdownQuestion, void> {
     const own = new Connections(this.connections);

@@ -1,16 +1,15 @@
 import {
-  ChangeRound,
   ConfigurationFile,
   CsError,
-  Logger,
-  Timers,
   inject,
-  truncatedReport,
+  Logger,
   type NodeId,
   type Protection,
   type ReloadReport,
+  Timers,
   type Token,
 } from '@coterie/sdk';
+import { ChangeRound, truncatedReport } from '@coterie/sdk/host';
 import { FileComparison } from './file-comparison.js';
 import { findOutliers } from './protection.js';
 import type { NodeReport } from './reload-wire.js';
@@ -135,7 +134,9 @@ export class ClusterReload {
     for (const error of errors) this.log.error(`the reload was cancelled: on node ${node} ${error}`);
   }
 
-  /** If the keys of the files differ, adds an error to the report of each node that could no longer talk to the others. */
+  /**
+   * If the keys of the files differ, adds an error to the report of each node that could no longer talk to the others.
+   */
   private compare({ nodes, protections }: Change): void {
     for (const [outlier, error] of findOutliers(protections)) {
       this.log.error(`the reload was cancelled: ${error}`);

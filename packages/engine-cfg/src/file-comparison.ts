@@ -1,13 +1,8 @@
-import {
-  listedNodes,
-  settingDifferences,
-  type AgreedSettings,
-  type NodeId,
-  type ReloadReport,
-} from '@coterie/sdk';
+import type { AgreedSettings, NodeId, ReloadReport } from '@coterie/sdk';
+import { listedNodes, settingDifferences } from '@coterie/sdk/host';
 import type { ReloadResult } from './reload-wire.js';
 
-const MOST_DIFFERENCES = 50;
+const MAX_DIFFERENCES = 50;
 
 /** Compares the files of the nodes in a reload. */
 export class FileComparison {
@@ -27,7 +22,7 @@ export class FileComparison {
   }
 
   get differences(): string[] {
-    return settingDifferences(this.settings).slice(0, MOST_DIFFERENCES);
+    return settingDifferences(this.settings).slice(0, MAX_DIFFERENCES);
   }
 
   summary(

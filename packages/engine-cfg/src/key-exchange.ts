@@ -6,8 +6,8 @@ const TAG = 16;
 const NONCE = Buffer.alloc(12);
 
 /**
- * One side of an ephemeral Diffie-Hellman exchange. The ring alone would not keep a new key from somebody who has the old one
- * and records the packets, such as a removed machine. All texts are base64.
+ * One side of an ephemeral Diffie-Hellman exchange. The ring alone would not keep a new key from somebody who has the
+ * old one and records the packets, such as a removed machine. All texts are base64.
  */
 export class KeyExchange {
   private readonly ecdh = createECDH('prime256v1');

@@ -20,13 +20,13 @@ export interface RolloverRing {
 const STEP_TIMEOUT_MS = 10_000;
 
 /**
- * Changes the key of this node without losing contact to a member. A reload brings the new key, which at first only opens packets, and
- * the node reports that. When all members have reported it, the node sends under the new key, and reports that too. It drops the old key
- * when all members have stopped using it.
+ * Changes the key of this node without losing contact to a member. A reload brings the new key, which at first only
+ * opens packets, and the node reports that. When all members have reported it, the node sends under the new key, and
+ * reports that too. It drops the old key when all members have stopped using it.
  *
- * corosync nodes do not wait. They refuse the old key two rotations of the token after the message to read their files. By then this
- * node may not have read its own file. So with a corosync node in the ring, this node uses the new key as soon as it has it. Otherwise
- * the others could not read any of its packets, not even its report.
+ * corosync nodes do not wait. They refuse the old key two rotations of the token after the message to read their files.
+ * By then this node may not have read its own file. So with a corosync node in the ring, this node uses the new key as
+ * soon as it has it. Otherwise the others could not read any of its packets, not even its report.
  */
 export class KeyRollover {
   private stage: 'none' | 'understands' | 'uses' = 'none';
@@ -74,8 +74,8 @@ export class KeyRollover {
     }
     this.understanding.add(from);
     if (phase === Phase.uses) this.using.add(from);
-    // Messages of the old ring are delivered just before the new one is announced, and that may have other members. So this step waits
-    // for the next turn of the event loop.
+    // Messages of the old ring are delivered just before the new one is announced, and that may have other members. So
+    // this step waits for the next turn of the event loop.
     this.step.start(0);
   }
 

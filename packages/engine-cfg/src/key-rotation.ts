@@ -1,13 +1,6 @@
 import { randomBytes } from 'node:crypto';
-import {
-  ChangeRound,
-  CsError,
-  attempt,
-  type Cluster,
-  type NodeId,
-  type Timer,
-  type Timers,
-} from '@coterie/sdk';
+import { attempt, type Cluster, CsError, type NodeId, type Timer, type Timers } from '@coterie/sdk';
+import { ChangeRound } from '@coterie/sdk/host';
 import type { ClusterReload } from './cluster-reload.js';
 import { KeyExchange } from './key-exchange.js';
 import type { KeyAnswer, KeyStep } from './reload-wire.js';
@@ -18,7 +11,7 @@ const KEY_BYTES = 256;
 const STEP_TIMEOUT_MS = 15_000;
 const POLL_MS = 50;
 
-/** Gets why the rotation has failed, a line each. Empty: all nodes use the new key. */
+/** Gets the reasons why the rotation has failed, one per line. The list is empty if all nodes use the new key. */
 type Done = (failures: readonly string[]) => void;
 
 type Step = 'offer' | 'stage' | 'install' | 'reload' | 'rollover';
@@ -44,7 +37,9 @@ const OUTCOMES: Readonly<Record<Step, string>> = {
   rollover: 'Run "coterie status" to see whether all nodes have followed.',
 };
 
-/** On the node that a program has asked: replaces the key files of all nodes in a two-phase commit, and reloads them. */
+/**
+ * On the node that a program has asked: replaces the key files of all nodes in a two-phase commit, and reloads them.
+ */
 export class KeyRotation {
   private readonly round: ChangeRound<Change, Step, Vote>;
   private readonly poll: Timer;
@@ -59,7 +54,7 @@ export class KeyRotation {
     this.poll = timers.timer(() => this.checkRollover());
   }
 
-  /** False: try again later. */
+  /** Returns false if the caller has to try again later. */
   begin(done: Done): boolean {
     const { participants, keys } = this.reload;
     if (this.round.change !== undefined || participants === undefined || keys?.underway) return false;

@@ -61,7 +61,8 @@ export class SeveralLinks implements LinkReport {
     const ids = nodes.map(({ nodeId }) => nodeId).sort((a, b) => a - b);
     return this.links.status().map(({ link, address, peers = [] }) => {
       const up = new Set(peers.filter((peer) => peer.up).map(({ nodeId }) => nodeId));
-      // The status has a character for each node: n for this node, 1 for a link that is in use, and 3 if it is also connected.
+      // The status has a character for each node: n for this node, 1 for a link that is in use, and 3 if it is also
+      // connected.
       const status = ids.map((id) => (id === local.nodeId ? 'n' : up.has(id) ? '3' : '1')).join('');
       return { link, address, status };
     });

@@ -29,14 +29,18 @@ export function parseAddress(text: string): SocketAddress | undefined {
   const [head = '', rest] = new URL(`http://[${text}]`).hostname.slice(1, -1).split('::');
   const words = (side: string): number[] =>
     side === '' ? [] : side.split(':').map((word) => parseInt(word, 16));
-  const [left, right] = [words(head), words(rest ?? '')];
+  const left = words(head);
+  const right = words(rest ?? '');
   const all = [...left, ...Array<number>(8 - left.length - right.length).fill(0), ...right];
   const view = new DataView(bytes.buffer);
   all.forEach((word, i) => view.setUint16(2 * i, word));
   return { family: AF_INET6, bytes };
 }
 
-/** Encodes the valid addresses that have the family of the first one, because libcfg has one family for all. Undefined without any. */
+/**
+ * Encodes the valid addresses that have the family of the first one, because libcfg has one family for all. Undefined
+ * without any.
+ */
 export function addressesTail(
   texts: readonly string[],
 ): { readonly family: number; readonly count: number; readonly tail: Uint8Array } | undefined {

@@ -3,7 +3,10 @@ import './errors.js';
 
 const CODE: ErrorCode = 'COTERIE_E_KEYS_DIFFER';
 
-/** Finds the nodes whose packets most others could not read, with the reason. Of two equal parts, the one with the lowest node wins. */
+/**
+ * Finds the nodes whose packets most others could not read, with the reason. Of two equal parts, the one with the
+ * lowest node wins.
+ */
 export function findOutliers(protections: ReadonlyMap<NodeId, Protection>): ReadonlyMap<NodeId, string> {
   const groups = new Map<string, NodeId[]>();
   for (const [node, { method, fingerprint }] of [...protections].sort(([a], [b]) => a - b)) {

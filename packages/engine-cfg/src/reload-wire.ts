@@ -82,7 +82,7 @@ export const ReloadAnswer = struct({
 export interface KeyStep {
   readonly round: number;
   readonly step: 'offer' | 'stage' | 'install' | 'cancel';
-  /** Of the sender, with `offer`. */
+  /** The sender's public key, in an `offer`. */
   readonly publicKey?: string;
   /** With `stage`: by node id, the new key that only this node can open. */
   readonly sealed?: Readonly<Record<string, string>>;

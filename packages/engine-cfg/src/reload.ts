@@ -1,24 +1,24 @@
 import {
+  type Client,
   Cluster,
   ConfigurationEditor,
   CsError,
   Delivery,
+  empty,
+  type Engine,
+  formatRing,
+  type Infer,
+  inject,
+  type NodeId,
   Outbox,
   Request,
-  ServiceEngine,
-  Timers,
-  empty,
-  formatRing,
-  inject,
-  isAdministrator,
   sameRing,
-  type Client,
-  type Engine,
-  type Infer,
-  type NodeId,
-  type SyncView,
+  ServiceEngine,
   type Synchroniser,
+  type SyncView,
+  Timers,
 } from '@coterie/sdk';
+import { isAdministrator } from '@coterie/sdk/host';
 import { Reload, type ClusterReload } from './cluster-reload.js';
 import { KeyReceiver } from './key-receiver.js';
 import { KeyRotation } from './key-rotation.js';

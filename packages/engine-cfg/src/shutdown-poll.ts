@@ -12,7 +12,8 @@ interface Poll {
 
 /**
  * Asks all programs that track shutdowns, except the one that has requested it, whether they object (exec/cfg.c,
- * check_shutdown_status). A program that disconnects does not object, whatever it has answered. One that does not answer in time does.
+ * check_shutdown_status). A program that disconnects does not object, whatever it has answered. One that does not
+ * answer in time does.
  */
 export class ShutdownPoll {
   private readonly trackers = new Set<Client>();

@@ -44,7 +44,7 @@ describe('a change of keys', () => {
     assert.deepEqual(members.map(state), Array(3).fill('new: new'));
   });
 
-  it('goes on without a member whose file was forgotten, after a timeout and with a warning that names it', () => {
+  it('continues without a member whose file was forgotten, after a timeout and with a warning that names it', () => {
     const members = three();
     const cluster = new KeyCluster(members);
     cluster.newKey(members.slice(0, 2));

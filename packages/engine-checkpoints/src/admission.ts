@@ -31,7 +31,7 @@ export class Admission {
     private readonly replication: StateSynchroniser,
   ) {}
 
-  /** Only a quorate member takes a request that changes something. Undefined: it has refused this one. */
+  /** Only a quorate member takes a request that changes something. Returns undefined if it has refused this one. */
   accept(client: Client, request: number, durable = false, reply: Responder = client): Accepted | undefined {
     const { quorate, view } = this.cluster;
     const refusal = !quorate ? CsError.TRY_AGAIN : durable ? this.durabilityRefusal(false) : undefined;
@@ -45,8 +45,8 @@ export class Admission {
   }
 
   /**
-   * Why this node does not take a value of this size. Only the node of the program asks, before it sends anything, so members
-   * with different limits cannot diverge.
+   * Why this node does not take a value of this size. Only the node of the program asks, before it sends anything, so
+   * members with different limits cannot diverge.
    */
   refusal(client: Client, table: Table, key: Uint8Array, size: number): CsError | undefined {
     if (key.length > MAX_KEY) return CsError.NAME_TOO_LONG;

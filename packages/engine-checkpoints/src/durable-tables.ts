@@ -4,8 +4,8 @@ import type { Table } from './table.js';
 const LAST = '';
 
 /**
- * The durable tables, as entries with keys. The key of a table is the beginning of the keys of its entries, so it is loaded before
- * them. Who has a table open is not stored, because no session outlasts its node.
+ * The durable tables, as entries with keys. The key of a table is the beginning of the keys of its entries, so it is
+ * loaded before them. Who has a table open is not stored, because no session outlasts its node.
  */
 export class DurableTables {
   readonly all = new Set<Table>();

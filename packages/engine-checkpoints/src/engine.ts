@@ -51,13 +51,16 @@ type Kind = keyof typeof CheckpointsRequest & keyof typeof RingMessage;
 
 const NO_QUORUM: RingId = { sequence: 0, representative: 0 };
 
-/** Tables in the memory of all members, and on their disks if they are durable. Programs read the copy of their node, and the ring carries the changes. */
+/**
+ * Tables in the memory of all members, and on their disks if they are durable. Programs read the copy of their node,
+ * and the ring carries the changes.
+ */
 @ServiceEngine({ name: 'checkpoints', service: SERVICE, onFailure: 'restart' })
 export class CheckpointsEngine extends TableReader implements Engine {
   readonly tables: Tables;
   private readonly uploads = new Uploads();
   private readonly followers = new Followers();
-  /** False: this node is still getting the tables of the other members. */
+  /** False if this node is still getting the tables of the other members. */
   private complete = true;
   private readonly admission: Admission;
   private readonly answers: Answers;
@@ -222,7 +225,8 @@ export class CheckpointsEngine extends TableReader implements Engine {
     const message = this.admission.accept(client, CheckpointsRequest.write, table.record.durable, reply);
     if (message === undefined) return;
     const { session, accepted } = message;
-    const [until, updated] = [this.until(expires), Math.max(0, this.clock.wall())];
+    const until = this.until(expires);
+    const updated = Math.max(0, this.clock.wall());
     const change = {
       session,
       accepted,
@@ -313,7 +317,7 @@ export class CheckpointsEngine extends TableReader implements Engine {
     this.tables.retain(table, closed, until);
   }
 
-  /** True: another partition may have changed the tables. Quorum can come back before their state does. */
+  /** Whether another partition may have changed the tables. Quorum can come back before their state does. */
   private get stale(): boolean {
     return !this.cluster.quorate || this.cluster.synchronising || !this.complete;
   }

@@ -3,14 +3,14 @@ import { text, type Section } from './state-entry.js';
 import type { Table, Watcher } from './table.js';
 import { CHANGE_EVENT, Change, ChangeKind, Entry, MAX_PIECE } from './wire.js';
 
-const MOST_LISTS = 64;
+const MAX_LISTS = 64;
 const NOTHING = new Uint8Array(0);
 
 interface List {
   readonly table: Table;
   readonly sections: readonly Section[];
   next: number;
-  /** Undefined: the program does not watch the table. */
+  /** Undefined if the program does not watch the table. */
   readonly watcher: Watcher | undefined;
 }
 
@@ -21,13 +21,13 @@ export class Lists {
 
   constructor(private readonly client: Client) {}
 
-  /** Begins a list of the entries whose keys start with `prefix`. Undefined: the program has too many. */
+  /** Begins a list of the entries whose keys start with `prefix`. Returns undefined if the program has too many. */
   begin(
     table: Table,
     prefix: Uint8Array,
     watch: boolean,
   ): Infer<typeof import('./wire.js').Listed> | undefined {
-    if (this.all.size === MOST_LISTS) return undefined;
+    if (this.all.size === MAX_LISTS) return undefined;
     const list = ++this.last;
     const start = text(prefix);
     const found = [...table.sections.values()];
@@ -38,7 +38,7 @@ export class Lists {
     return { list, entries: sections.length };
   }
 
-  /** The next entries: one at least, unless that was all. Undefined: there is no such list. */
+  /** The next entries: one at least, unless that was all. Returns undefined if there is no such list. */
   next(id: number): readonly Infer<typeof Entry>[] | undefined {
     const list = this.all.get(id);
     if (list === undefined) return undefined;
@@ -56,7 +56,7 @@ export class Lists {
     return entries;
   }
 
-  /** False: there is no such list. */
+  /** Returns false if there is no such list. */
   end(id: number): boolean {
     const list = this.all.get(id);
     if (list?.watcher !== undefined) list.table.watchers.delete(list.watcher);

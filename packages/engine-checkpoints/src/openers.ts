@@ -22,7 +22,7 @@ export class Openers {
     this.bySession.set(session, (this.bySession.get(session) ?? new Set<number>()).add(table));
   }
 
-  /** Undoes one {@link open}. False: there was none. */
+  /** Undoes one {@link open}. Returns false if there was none. */
   close(table: number, session: Session): boolean {
     const sessions = this.byTable.get(table);
     const times = sessions?.get(session);

@@ -2,8 +2,8 @@ import { Session, bytes, f64, safeU64, struct, u32 } from '@coterie/sdk';
 import { Limits } from './wire.js';
 
 /*
- * What the members say to each other. `session` is the program that has asked. `accepted` is the quorate ring on which its node
- * has taken the request: on another ring nobody carries it out, because the cluster may have split since.
+ * What the members say to each other. `session` is the program that has asked. `accepted` is the quorate ring on which
+ * its node has taken the request: on another ring nobody carries it out, because the cluster may have split since.
  */
 
 export const RingMessage = {

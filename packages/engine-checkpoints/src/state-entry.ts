@@ -29,17 +29,19 @@ export interface Section {
 /** What is known of a table besides its entries. It never changes either. */
 export interface TableRecord {
   readonly id: number;
-  /** One character for each byte. Undefined: the table has no name any more. */
+  /** One character for each byte. Undefined if the table has no name any more. */
   readonly name: string | undefined;
   readonly limits: Infer<typeof Limits>;
   readonly keepFor: number;
-  /** True: it is on the disks, too. */
+  /** Whether it is on the disks, too. */
   readonly durable: boolean;
   /** Once for each time that a program has opened it. */
   readonly openBy: readonly Session[];
   /** The number of the change with which the last program has closed it. */
   readonly closed: number;
-  /** The agreed time at which it ends. Infinity: somebody has it open, or the members have not agreed on the time yet. */
+  /**
+   * The agreed time at which it ends. Infinity: somebody has it open, or the members have not agreed on the time yet.
+   */
   readonly until: number;
 }
 

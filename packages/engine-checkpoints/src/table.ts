@@ -45,7 +45,7 @@ export class Table {
     return old === undefined ? ENTRY_SIZE + key.length + size : size - old.value.length;
   }
 
-  /** Why the entry cannot be changed by somebody who expects this version. Undefined: it can. */
+  /** Returns why a caller that expects this version cannot change the entry, or undefined if it can. */
   conflict(key: string, ifVersion: number): CsError | undefined {
     if (ifVersion === ANY_VERSION) return undefined;
     const found = this.sections.get(key)?.version ?? 0;
@@ -53,7 +53,7 @@ export class Table {
     return ifVersion === 0 ? CsError.EXIST : CsError.FAILED_OPERATION;
   }
 
-  /** Why there is no room for this value. Undefined: there is. */
+  /** Returns why there is no room for this value, or undefined if there is. */
   refusal(key: string, size: number): CsError | undefined {
     const { limits } = this.record;
     const old = this.sections.get(key);

@@ -39,7 +39,7 @@ export class Tables implements ReplicatedEntries<StateEntry> {
     this.ending = new Deadlines(time, (table) => this.remove(table));
   }
 
-  /** True: some tables are in memory only. */
+  /** Returns whether some tables are in memory only. */
   partial(): boolean {
     return this.all.size > this.durable.all.size;
   }
@@ -216,7 +216,9 @@ export class Tables implements ReplicatedEntries<StateEntry> {
     }
   }
 
-  /** The number of a change. It is higher than that of all changes before, also of those on earlier rings that got lost. */
+  /**
+   * The number of a change. It is higher than that of all changes before, also of those on earlier rings that got lost.
+   */
   private count(): number {
     const { sequence } = this.ring();
     return (this.last = Math.max(this.last + 1, firstVersion(sequence)));

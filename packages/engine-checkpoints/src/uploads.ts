@@ -9,7 +9,9 @@ interface Upload {
   size: number;
 }
 
-/** The first pieces of values that programs are sending. Each ring begins without any, so no new member can miss one. */
+/**
+ * The first pieces of values that programs are sending. Each ring begins without any, so no new member can miss one.
+ */
 export class Uploads {
   private readonly all = new BySession<Upload>();
   /** Bytes of all pieces. */
@@ -31,7 +33,7 @@ export class Uploads {
     return CsError.OK;
   }
 
-  /** The whole value, with the data of this message as its end. Undefined: earlier pieces are missing. */
+  /** The whole value, with the data of this message as its end. Returns undefined if earlier pieces are missing. */
   complete(message: Infer<typeof WriteMessage>): Uint8Array | undefined {
     const { session, offset, data } = message;
     if (offset === 0) return data.slice();

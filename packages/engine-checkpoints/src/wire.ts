@@ -1,8 +1,9 @@
 import { bytes, list, padding, safeU64, struct, u32 } from '@coterie/sdk';
 
 /*
- * What programs and the daemon say to each other. All structs have the layout that C gives them on x86-64, little-endian;
- * the bytes of keys and values follow the fixed part without a gap. Points in time are milliseconds since 1970.
+ * What programs and the daemon say to each other. All structs have the layout that C gives them on x86-64,
+ * little-endian; the bytes of keys and values follow the fixed part without a gap. Points in time are milliseconds
+ * since 1970.
  */
 
 export const SERVICE = 81;
@@ -21,7 +22,10 @@ export const CheckpointsRequest = {
   keep: 3,
   /** {@link Table}, {@link Status} */
   status: 4,
-  /** {@link Write}, {@link Version}: creates, replaces or changes an entry. A daemon that knows `follow` answers pipelined writes in their order. */
+  /**
+   * {@link Write}, {@link Version}: creates, replaces or changes an entry. A daemon that knows `follow` answers
+   * pipelined writes in their order.
+   */
   write: 5,
   /** {@link Read}, {@link Entry}: reads from this node's copy. NOT_EXIST: there is no such key. */
   read: 6,
@@ -29,7 +33,10 @@ export const CheckpointsRequest = {
   expire: 7,
   /** {@link Delete}: NOT_EXIST; FAILED_OPERATION: it has another version. */
   delete: 8,
-  /** {@link List}, {@link Listed}: begins a list of the entries that there are now, and may watch what changes after that. */
+  /**
+   * {@link List}, {@link Listed}: begins a list of the entries that there are now, and may watch what changes after
+   * that.
+   */
   list: 9,
   /** {@link ListId}, {@link Entries}: the next ones. NO_SECTIONS: that was all. */
   next: 10,
@@ -37,7 +44,10 @@ export const CheckpointsRequest = {
   end: 11,
   /** No body: answered when this node has everything that any program had written before. */
   catchUp: 12,
-  /** {@link Room}: would a value of this size fit now? Ask before you upload a long one. The errors are those of {@link Write}. */
+  /**
+   * {@link Room}: would a value of this size fit now? Ask before you upload a long one. The errors are those of
+   * {@link Write}.
+   */
   room: 13,
   /** No body: the event {@link Staleness} comes before the answer, and with each change from then on. */
   follow: 14,
@@ -71,8 +81,9 @@ export const Limits = struct({
 });
 
 /**
- * `durable`: the table is, or becomes, one that survives a stop of all nodes. NOT_SUPPORTED: this node has no folder or no store, or
- * a member runs a release without durable tables. NO_SPACE, also for changes of such a table: too many disks are full.
+ * `durable`: the table is, or becomes, one that survives a stop of all nodes. NOT_SUPPORTED: this node has no folder or
+ * no store, or a member runs a release without durable tables. NO_SPACE, also for changes of such a table: too many
+ * disks are full.
  */
 export const OpenFlag = { create: 1, durable: 2 } as const;
 export const Open = struct({
@@ -105,9 +116,9 @@ export const WriteFlag = {
   /** Writes `data` at `offset` and leaves the rest of the value as it is. The value becomes longer if it has to. */
   part: 2,
   /**
-   * The rest of the value follows in the next requests, with the same key. Only the last one, without this flag, changes the entry.
-   * In all of them `offset` is the number of bytes of the value that were sent before. Not together with `part`. An empty
-   * first piece discards what was sent before.
+   * The rest of the value follows in the next requests, with the same key. Only the last one, without this flag,
+   * changes the entry. In all of them `offset` is the number of bytes of the value that were sent before. Not together
+   * with `part`. An empty first piece discards what was sent before.
    */
   more: 4,
   /** Leaves the time at which the entry ends as it is. */
@@ -116,9 +127,10 @@ export const WriteFlag = {
   soon: 16,
 } as const;
 /**
- * Errors: EXIST (`ifVersion` is 0, and there is such a key), FAILED_OPERATION (it has another version), NO_SPACE (a limit of the
- * table, or the memory for all tables), NAME_TOO_LONG (the key), TOO_BIG (the value), TRY_AGAIN (nothing has changed: the cluster
- * is not quorate or was changing; begin again with the first piece), TIMEOUT (the change can still be lost).
+ * Errors: EXIST (`ifVersion` is 0, and there is such a key), FAILED_OPERATION (it has another version), NO_SPACE (a
+ * limit of the table, or the memory for all tables), NAME_TOO_LONG (the key), TOO_BIG (the value), TRY_AGAIN (nothing
+ * has changed: the cluster is not quorate or was changing; begin again with the first piece), TIMEOUT (the change can
+ * still be lost).
  */
 export const Write = struct({
   table: safeU64,
@@ -178,7 +190,7 @@ export const Entries = list(Entry);
 
 /** Without `watch`, entries that are deleted meanwhile are left out, and changed ones are as they are then. */
 export const ListFlag = { watch: 1 } as const;
-/** Of the keys that start with `prefix`. */
+/** Lists the keys that start with `prefix`. */
 export const List = struct({ table: safeU64, flags: u32, prefixSize: u32, prefix: bytes('prefixSize') });
 export const Listed = struct({ list: u32, entries: u32 });
 export const ListId = struct({ list: u32 });

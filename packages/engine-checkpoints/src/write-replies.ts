@@ -18,8 +18,8 @@ class Reply implements Responder {
 }
 
 /**
- * Answers the writes of one program in their order, so that it can pipeline them. Otherwise a refusal, or a write to a table in
- * memory, would overtake one that waits for the disks.
+ * Answers the writes of one program in their order, so that it can pipeline them. Otherwise a refusal, or a write to a
+ * table in memory, would overtake one that waits for the disks.
  */
 export class WriteReplies {
   /** Each list begins behind its first item, which is done. */
@@ -30,7 +30,7 @@ export class WriteReplies {
 
   constructor(private readonly client: Responder) {}
 
-  /** For the write that has just come. */
+  /** Adds the responder of the write that has just arrived. */
   add(): Responder {
     return (this.latest = this.latest.next = new Reply(this));
   }
@@ -40,7 +40,7 @@ export class WriteReplies {
     this.latestSent = this.latestSent.nextSent = this.latest;
   }
 
-  /** For the write that is being delivered: the ring keeps the order of a sender. */
+  /** Returns the responder of the write that is being delivered. The ring keeps the order of a sender's messages. */
   nextDelivered(): Responder | undefined {
     const reply = this.delivered.nextSent;
     if (reply !== undefined) this.delivered = reply;

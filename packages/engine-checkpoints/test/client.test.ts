@@ -159,7 +159,7 @@ describe('the client of tables', function () {
       assert.equal(stored('k'), JSON.stringify(value));
     });
 
-    it('goes on with a loop, and yields each entry once', async () => {
+    it('continues with a loop, and yields each entry once', async () => {
       const table = await start();
       for (const key of ['a', 'b', 'c']) await put(key, key.repeat(200_000));
       const keys: string[] = [];
@@ -312,7 +312,7 @@ describe('the client of tables', function () {
       return table;
     }
 
-    it('reports the entry, and goes on with the others in loops and watches', async () => {
+    it('reports the entry, and continues with the others in loops and watches', async () => {
       await spoil();
       const reported: string[] = [];
       const table = await open({ value: json<string>(), onUnreadable: ({ key }) => reported.push(key) });

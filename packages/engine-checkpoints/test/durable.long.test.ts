@@ -99,7 +99,7 @@ describe('durable tables', function () {
     assert.equal(await (await writer(c, 1)).get('c'), 'c');
   });
 
-  it('wait for slow disks of a majority in groups, while the ring and tables in memory go on', async () => {
+  it('wait for slow disks of a majority in groups, while the ring and tables in memory continue', async () => {
     const c = await started({ nodes: 3 });
     const writers = [];
     for (let n = 0; n < 30; n++) writers.push(await writer(c, 1 + (n % 3)));
@@ -151,7 +151,7 @@ describe('durable tables', function () {
     assert.equal(await set('a'), 'CS_ERR_TIMEOUT');
   });
 
-  it('work with one full disk, refuse writes with two, and go on when there is space', async () => {
+  it('work with one full disk, refuse writes with two, and continue when there is space', async () => {
     const c = await started({ nodes: 3 });
     const { set, get } = await writer(c, 1);
     c.disk(1).full = true;
@@ -250,7 +250,7 @@ describe('durable tables', function () {
     assert.equal(await after.get('a'), 'CS_ERR_NOT_EXIST');
   });
 
-  it('go on from the time of the stop, also on a node that stopped without quorum', async () => {
+  it('continue from the time of the stop, also on a node that stopped without quorum', async () => {
     const c = await started({ nodes: 3 });
     const inSeconds = (seconds: number) => ({
       expires: Math.round(c.node(1).process.wall()) + 1000 * seconds,

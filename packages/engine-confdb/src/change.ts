@@ -19,9 +19,10 @@ export type Change =
 export type ChangeDone = (error: CsError, value?: DatabaseValue) => void;
 
 /**
- * Makes a change and returns the answer for the client: NAME_TOO_LONG for an invalid key, INVALID_PARAM for a value that does not fit its
- * type or for a step on a key that is not an integer, NOT_EXIST, or FAILED_OPERATION if the key does not have the expected value.
- * The answer depends only on the keys, so members with the same keys give the same answer.
+ * Makes a change and returns the answer for the client: NAME_TOO_LONG for an invalid key, INVALID_PARAM for a value
+ * that does not fit its type or for a step on a key that is not an integer, NOT_EXIST, or FAILED_OPERATION if the key
+ * does not have the expected value. The answer depends only on the keys, so members with the same keys give the same
+ * answer.
  */
 export function apply(database: Database, change: Change): CsError {
   switch (change.kind) {

@@ -45,7 +45,7 @@ export const Exchange = message({
 });
 export const Handle = message({ handle: safeU64 });
 export const Item = message({ key: KeyName, length: safeU64, type: slot(u8) });
-/** `handle` is a number of the client, which each event returns to it. */
+/** `handle` is chosen by the client, and each event returns it. */
 export const Track = message({ key: KeyName, flags: i32, handle: u64 });
 export const ClientHandle = message({ handle: u64 });
 export const SelectMap = message({ map: i32 });

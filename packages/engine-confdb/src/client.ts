@@ -13,12 +13,12 @@ import { CHANGE_EVENT, MapNumber, MapRequest, TrackFlag } from './client-wire.js
 
 const SERVICE = 0;
 /** The size in bytes of the longest value (icmap), with the NUL of a string. */
-const LARGEST_VALUE = 16 * 1024 + 1;
+const MAX_VALUE_BYTES = 16 * 1024 + 1;
 
 export interface ConfdbClientOptions extends DaemonOptions {
   /**
-   * The map to use. `icmap` is the default and has everything but the statistics. `stats` has the statistics. `cluster` has only the
-   * keys below `cluster.`, which all members share.
+   * The map to use. `icmap` is the default and has everything but the statistics. `stats` has the statistics. `cluster`
+   * has only the keys below `cluster.`, which all members share.
    */
   readonly map?: keyof typeof MapNumber;
 }
@@ -30,13 +30,14 @@ export interface TrackOptions {
 }
 
 /**
- * Reads and writes the daemon's database by key. Methods throw a ServiceError (of '@coterie/sdk/client') with the answer
- * of the service: ACCESS (the key is read-only), NAME_TOO_LONG (the key is invalid), INVALID_PARAM (the value does not fit its type),
- * NO_RESOURCES (too many iterators or trackers). They also throw the errors of `Connection.call`.
+ * Reads and writes the daemon's database by key. Methods throw a ServiceError (of '@coterie/sdk/client') with the
+ * answer of the service: ACCESS (the key is read-only), NAME_TOO_LONG (the key is invalid), INVALID_PARAM (the value
+ * does not fit its type), NO_RESOURCES (too many iterators or trackers). They also throw the errors of
+ * `Connection.call`.
  *
- * A key below `cluster.` changes on all members: the promise resolves when all of them have the change. After TIMEOUT it may or may not last.
- * TRY_AGAIN means that nothing has changed, because the node is not quorate, waits for the latest map, or the ring was changing. NO_SPACE means that these
- * keys and their values would have more than 4 MiB.
+ * A key below `cluster.` changes on all members: the promise resolves when all of them have the change. After TIMEOUT
+ * it may or may not last. TRY_AGAIN means that nothing has changed, because the node is not quorate, waits for the
+ * latest map, or the ring was changing. NO_SPACE means that these keys and their values would have more than 4 MiB.
  */
 export class ConfdbClient implements AsyncDisposable {
   private trackers = 0n;
@@ -63,7 +64,7 @@ export class ConfdbClient implements AsyncDisposable {
 
   /** Returns the value of a key; undefined if there is no such key. */
   async get(key: string): Promise<DatabaseValue | undefined> {
-    const answer = this.channel.ask(MapRequest.get, lib.Get, { key, length: LARGEST_VALUE }, lib.Value);
+    const answer = this.channel.ask(MapRequest.get, lib.Get, { key, length: MAX_VALUE_BYTES }, lib.Value);
     const found = await unless(undefined, [CsError.NOT_EXIST], answer);
     return found && read(found.type, found.value, key);
   }
@@ -99,12 +100,18 @@ export class ConfdbClient implements AsyncDisposable {
     return unless(false, [CsError.FAILED_OPERATION], answer);
   }
 
-  /** Adds `step` (i32) to an integer, which may wrap around. Throws NOT_EXIST for a missing key, and INVALID_PARAM for another type. */
+  /**
+   * Adds `step` (i32) to an integer, which may wrap around. Throws NOT_EXIST for a missing key, and INVALID_PARAM for
+   * another type.
+   */
   async adjust(key: string, step: number): Promise<void> {
     await this.channel.call(MapRequest.adjust, lib.Adjust, { key, step }, empty);
   }
 
-  /** Yields the keys that start with `prefix`, and their values, in ascending order. Keys that are added during the loop are left out. */
+  /**
+   * Yields the keys that start with `prefix`, and their values, in ascending order. Keys that are added during the loop
+   * are left out.
+   */
   async *iterate(prefix = ''): AsyncGenerator<{ readonly key: string; readonly value: DatabaseValue }, void> {
     const connection = await this.channel.connected();
     const iterator = await connection.call(MapRequest.iterate, lib.Key, { key: prefix }, lib.Handle);
@@ -122,7 +129,9 @@ export class ConfdbClient implements AsyncDisposable {
     }
   }
 
-  /** Tracks changes of `key`, or of all keys that start with it, until the loop over them ends or this client is closed. */
+  /**
+   * Tracks changes of `key`, or of all keys that start with it, until the loop over them ends or this client is closed.
+   */
   async track(
     key: string,
     { prefix = false, signal }: TrackOptions = {},

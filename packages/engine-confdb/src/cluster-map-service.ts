@@ -31,12 +31,12 @@ export class ClusterMapService implements ClusterMap {
     return this.submit({ kind: 'exchange', key, expected, value }, CsError.FAILED_OPERATION);
   }
 
-  /** @param no the answer for which it resolves with false */
+  /** @param no the answer for which the promise resolves with false */
   private async submit(change: Change, no?: CsError): Promise<boolean> {
     checked(change.key);
     if ('value' in change) checkRange(change.key, change.value);
     if ('expected' in change) checkRange(change.key, change.expected);
-    // The caller may be a delivery.
+    // This is deferred, because the caller may be a delivery handler.
     await Promise.resolve();
     const error = await new Promise<CsError>((resolve) => this.map.submit(change, resolve));
     if (error === CsError.OK || error === no) return error === CsError.OK;
@@ -53,7 +53,7 @@ function checked(key: string): string {
   );
 }
 
-/** A number outside its type would be sent as another one. */
+/** A number outside the range of its type would wrap around on the wire. */
 function checkRange(key: string, given: DatabaseValue | undefined): void {
   if (given === undefined || codecOf(given.type)?.check?.(given.value as number | bigint) === undefined)
     return;

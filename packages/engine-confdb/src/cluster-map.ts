@@ -47,7 +47,7 @@ export class ClusterMapEngine implements Engine {
       replicate(MapState, { ...state, ...merging }, { onDemand: true }),
     );
     this.replication = replication;
-    // A refused change does not count: nodes would wait for a map that was never written to.
+    // A refused change is not a write. Otherwise nodes would wait for a map that was never written to.
     this.sync = { ...replication, delivered: () => undefined };
     this.made = counters.counter('made');
     this.refused = counters.counter('refused');

@@ -12,7 +12,7 @@ const ChangeKind = { set: 0, delete: 1, adjust: 2, exchange: 3 } as const;
 export const ChangeMessage = message({
   /** The sequence of the ring in which it was sent. */
   ring: safeU64,
-  /** The sender's number of this change. */
+  /** The sender's serial number for this change. */
   number: slot(u32),
   kind: slot(u8),
   step: slot(i32),

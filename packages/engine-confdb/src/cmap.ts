@@ -33,7 +33,10 @@ import { ANNOUNCE, Announcement } from './wire.js';
 
 const ALL_FLAGS = TrackFlag.add | TrackFlag.delete | TrackFlag.modify | TrackFlag.prefix;
 
-/** Gives clients access to the node's database, and compares the version of its configuration with those of other members (cmap.c). */
+/**
+ * Gives clients access to the node's database, and compares the version of its configuration with those of other
+ * members (cmap.c).
+ */
 @ServiceEngine({ name: 'cmap', service: 0 })
 export class CmapEngine implements Engine {
   readonly sync: ConfigVersion;

@@ -1,20 +1,21 @@
+import { value, ValueType } from '@coterie/sdk';
 import type { Cluster, Database, Infer, Logger, NodeId, Outbox, SyncView, Synchroniser } from '@coterie/sdk';
-import { CATCHING_UP, ValueType, value } from '@coterie/sdk';
+import { CATCHING_UP } from '@coterie/sdk/host';
 import { valueFromBytes, valueToBytes } from './value-bytes.js';
 import { ANNOUNCE, Announcement, Reason } from './wire.js';
 
 const KEY = 'totem.config_version';
 
 /**
- * Compares the members' versions of the configuration. A node that joins with an older version than that of another member
- * stops (cmap_sync_activate). A node without a version, or with version 0, does not stop.
+ * Compares the members' versions of the configuration. A node that joins with an older version than that of another
+ * member stops (cmap_sync_activate). A node without a version, or with version 0, does not stop.
  */
 export class ConfigVersion implements Synchroniser {
   private highest = 0n;
   /** Whether a member of the previous ring is in this one too. After a start there is none, not even this node. */
   private accompanied = false;
   private compared = false;
-  /** The version that this node must have when it has tried to catch up. */
+  /** The version that this node must have after its attempt to catch up. */
   private required: bigint | undefined;
 
   constructor(

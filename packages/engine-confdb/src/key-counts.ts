@@ -1,6 +1,6 @@
 import { objectsAbove } from './object-tree.js';
 
-/** The number of keys below each object. So it is known without a search when an object appears or disappears. */
+/** Counts the keys below each object, which shows without a search when an object appears or disappears. */
 export class KeyCounts {
   private readonly counts = new Map<string, number>();
 

@@ -18,7 +18,10 @@ export abstract class KeyMap {
   protected abstract shows(key: string): boolean;
   /** Whether this client may change the key. */
   abstract writable(key: string, client: Client): boolean;
-  /** Makes a change that the client is allowed to make. `done` gets the result, for shared keys once all members have made the change. */
+  /**
+   * Makes a change that the client is allowed to make. `done` gets the result, for shared keys once all members have
+   * made the change.
+   */
   abstract change(change: Change, done: ChangeDone): void;
 
   get(key: string): DatabaseValue | undefined {
@@ -30,7 +33,7 @@ export abstract class KeyMap {
     return this.database.keys(prefix).filter((key) => this.shows(key));
   }
 
-  /** Whether a tracker may have these of {@link TrackFlag}. */
+  /** Returns whether a tracker may have these flags of {@link TrackFlag}. */
   trackable(_flags: number): boolean {
     return true;
   }

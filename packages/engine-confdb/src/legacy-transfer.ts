@@ -25,7 +25,7 @@ import { KeyValue } from './wire.js';
 const LEGACY_WIRE = 1;
 export const LegacyMessage = { here: 1, snapshot: 2 } as const;
 
-/** Tells that the sender runs the cluster map. */
+/** Announces that the sender runs the cluster map. */
 const Here = message({ ring: safeU64 });
 
 /** A part of a member's map. The parts arrive in order. */
@@ -46,7 +46,10 @@ const PART_SIZE = 32 * 1024;
 export interface TransferredMap {
   readonly stamp: Stamp;
   entries(): Iterable<[string, DatabaseValue]>;
-  /** Whether the map of another member can have this key. @param bytes the size of all keys and values up to this one */
+  /**
+   * Returns whether another member's map may have this key.
+   * @param bytes the size of all keys and values up to this one
+   */
   fits(key: string, bytes: number): boolean;
   /** Called when all members of a ring with quorum have this map. */
   agreed(ring: number): void;
@@ -103,21 +106,22 @@ export function withLegacyTransfer(
 }
 
 /**
- * Gives all members of a ring the same map. Members that have stayed together since they last agreed have the same one, and the
- * lowest of them sends it if there are other members. All members then use the newest map: the one that was quorate in the
- * newest ring, then the one with the most changes, then that of the lowest node. A map without changes is not sent.
+ * Gives all members of a ring the same map. Members that have stayed together since they last agreed have the same one,
+ * and the lowest of them sends it if there are other members. All members then use the newest map: the one that was
+ * quorate in the newest ring, then the one with the most changes, then that of the lowest node. A map without changes
+ * is not sent.
  */
 export class LegacyTransfer implements Synchroniser {
   readonly deliveries: readonly SyncDelivery[] = [
-    { fn: LegacyMessage.here, codec: Here, deliver: this.heardHere.bind(this) },
-    { fn: LegacyMessage.snapshot, codec: Snapshot, deliver: this.heardSnapshot.bind(this) },
+    { fn: LegacyMessage.here, codec: Here, deliver: this.receiveHere.bind(this) },
+    { fn: LegacyMessage.snapshot, codec: Snapshot, deliver: this.receiveSnapshot.bind(this) },
   ];
-  /** The members with which this node last agreed and which have been in all its rings since, with this node. */
+  /** This node, and the members that have been in all its rings since they last agreed with it. */
   private peers: ReadonlySet<NodeId>;
   private running = false;
   private readonly present = new Set<NodeId>();
   private readonly offers = new Map<NodeId, Offer>();
-  /** The parts of this node's map that were not made yet, and the next one to send. */
+  /** The parts of this node's map that have not been created yet, and the next one to send. */
   private unsent: Iterator<Part, undefined> = [].values();
   private part: Part | undefined;
   private announced = false;
@@ -162,7 +166,7 @@ export class LegacyTransfer implements Synchroniser {
     this.running = false;
     const best = this.best();
     const { agreement } = this.cluster;
-    // Changes that wait for their acknowledgement end with this node's map.
+    // Changes that wait for their acknowledgement fail when this node's map is replaced.
     if (best !== undefined && ![...this.peers].some((node) => this.offers.get(node) === best))
       agreement?.reached(false, agreement.time);
     this.peers = new Set(this.present);
@@ -180,11 +184,11 @@ export class LegacyTransfer implements Synchroniser {
     this.offers.clear();
   }
 
-  heardHere({ ring }: Infer<typeof Here>, from: NodeId): void {
+  receiveHere({ ring }: Infer<typeof Here>, from: NodeId): void {
     if (this.isCurrent(ring)) this.present.add(from);
   }
 
-  heardSnapshot({ ring, quorateIn, changes, last, items }: Part, from: NodeId): void {
+  receiveSnapshot({ ring, quorateIn, changes, last, items }: Part, from: NodeId): void {
     if (!this.isCurrent(ring)) return;
     let offer = this.offers.get(from);
     if (offer === undefined) {
@@ -230,7 +234,10 @@ export class LegacyTransfer implements Synchroniser {
     return best;
   }
 
-  /** Makes each part when there is room to send it. All parts at once would delay the token. The map does not change in this time. */
+  /**
+   * Creates each part when there is room to send it, because all parts at once would delay the token. The map does not
+   * change meanwhile.
+   */
   private *parts(): Generator<Part, undefined> {
     const ring = this.cluster.view.ring.sequence;
     const { stamp } = this.map;

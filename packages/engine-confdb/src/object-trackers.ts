@@ -25,7 +25,7 @@ interface Tracker {
   readonly asVersion14: boolean;
 }
 
-/** Tells clients about changes of the objects that they track, and of the keys of these objects. */
+/** Notifies clients of changes to the objects that they track, and to the keys of those objects. */
 export class ObjectTrackers {
   private readonly trackers = new Map<Client, Tracker[]>();
   private stop: (() => void) | undefined;
@@ -129,7 +129,7 @@ export class ObjectTrackers {
     }
   }
 
-  /** A copy, because an event can disconnect its client. */
+  /** Returns a copy, because an event can disconnect its client. */
   private all(): Tracker[] {
     return [...this.trackers.values()].flat();
   }

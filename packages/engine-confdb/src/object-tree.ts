@@ -6,10 +6,10 @@ const NAME = /^[A-Za-z0-9_\-/:]+$/;
 const NUMBER = /^[0-9]+$/;
 /** Below these, a number such as a node id is the name of an object. */
 const NAMED_BY_NUMBERS = /^runtime\.(config|links|members|ring|services|state)(\.|$)/;
-/** The most objects that can exist without keys. */
+/** The maximum number of objects without keys. */
 const MAX_CREATED = 4096;
 /** If there are more handles than this, those of deleted objects are forgotten. */
-const MANY_HANDLES = 16_384;
+const MAX_CACHED_HANDLES = 16_384;
 
 /** An object. Its keys begin with its path and a full stop. */
 export interface TreeObject {
@@ -23,9 +23,10 @@ export interface TreeObject {
 }
 
 /**
- * The keys of the database as a tree of objects. `totem.token` is the key `token` of the object `totem`. A number in the middle
- * distinguishes objects of the same name: `nodelist.node.0.nodeid` is the key `nodeid` of an object `node` in `nodelist`.
- * An object exists while there is a key below it. An object that a client has created exists until it is destroyed.
+ * The keys of the database as a tree of objects. `totem.token` is the key `token` of the object `totem`. A number in
+ * the middle distinguishes objects of the same name: `nodelist.node.0.nodeid` is the key `nodeid` of an object `node`
+ * in `nodelist`. An object exists while there is a key below it. An object that a client has created exists until it is
+ * destroyed.
  */
 export class ObjectTree {
   /** The objects to which a client may have a handle. */
@@ -33,7 +34,10 @@ export class ObjectTree {
   private readonly byHandle = new Map<bigint, TreeObject>();
   private readonly created = new Set<string>();
   private lastHandle = 0n;
-  /** The counts of keys, which the owner of this tree sets and updates. Without them, each question needs a search of the keys. */
+  /**
+   * The counts of keys, which the owner of this tree sets and updates. Without them, each question needs a search of
+   * the keys.
+   */
   counts: KeyCounts | undefined;
 
   constructor(private readonly database: Pick<KeyMap, 'keys'>) {
@@ -83,8 +87,8 @@ export class ObjectTree {
   }
 
   /**
-   * Creates an object. The first one of a name has no number. Returns undefined if the name is invalid or too long, or if there are too
-   * many created objects.
+   * Creates an object. The first one of a name has no number. Returns undefined if the name is invalid or too long, or
+   * if there are too many created objects.
    */
   create(parent: TreeObject, name: string): TreeObject | undefined {
     const path = this.key(parent, name);
@@ -97,7 +101,10 @@ export class ObjectTree {
     return this.at(free);
   }
 
-  /** Forgets that the object and those below it were created. The caller deletes its keys. Returns false if it had not been created. */
+  /**
+   * Forgets that the object and those below it were created. The caller deletes its keys. Returns false if it had not
+   * been created.
+   */
   forget({ path }: TreeObject): boolean {
     const there = this.exists(path);
     for (const other of [...this.created]) {
@@ -137,7 +144,7 @@ export class ObjectTree {
   at(path: string): TreeObject {
     let object = this.byPath.get(path);
     if (object === undefined) {
-      if (this.byPath.size >= MANY_HANDLES) this.dropHandles((known) => !this.exists(known));
+      if (this.byPath.size >= MAX_CACHED_HANDLES) this.dropHandles((known) => !this.exists(known));
       const { name, parent } = placeOf(path);
       object = { handle: ++this.lastHandle, path, name, parent };
       this.byPath.set(path, object);
@@ -162,7 +169,10 @@ export function* objectsAbove(key: string): Iterable<string> {
   }
 }
 
-/** Whether `other` is the path itself or below it. `node.0` is not below `node`, because it is another object of that name. */
+/**
+ * Whether `other` is the path itself or below it. `node.0` is not below `node`, because it is another object of that
+ * name.
+ */
 export function isBelow(path: string, other: string): boolean {
   return path === '' ? other !== '' : other.startsWith(`${path}.`) && !isNumbered(path, `${other}.`);
 }
@@ -173,7 +183,10 @@ function isNumbered(path: string, key: string): boolean {
   return /^[0-9]+\./.test(key.slice(path.length + 1)) && !NUMBER.test(path.slice(path.lastIndexOf('.') + 1));
 }
 
-/** Adds the path of a child, whose name begins at `from`. Below `a`, the path `a.b.c` gives `a.b`, and `a.b.0.c` gives `a.b.0`. */
+/**
+ * Adds the path of a child, whose name begins at `from`. Below `a`, the path `a.b.c` gives `a.b`, and `a.b.0.c` gives
+ * `a.b.0`.
+ */
 function addChild(paths: Set<string>, from: number, path: string): void {
   const [name, number] = path.slice(from).split('.');
   if (name === undefined || name === '') return;

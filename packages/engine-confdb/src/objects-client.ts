@@ -31,10 +31,11 @@ export type ObjectChange =
   | { readonly kind: 'reload'; readonly phase: keyof typeof ReloadPhase };
 
 /**
- * The daemon's database as a tree of objects with keys, as programs for confdb.h of corosync 1.4 see it. Methods throw a ServiceError
- * (of '@coterie/sdk/client') with the answer of the service. ACCESS: the object or key does not exist, is read-only, or has an
- * invalid name. NO_RESOURCES: the connection has too many searches (64). TRY_AGAIN, only below the object
- * `cluster`: the node is not quorate or the ring is changing. They also throw the errors of `Connection.call`.
+ * The daemon's database as a tree of objects with keys, as programs for confdb.h of corosync 1.4 see it. Methods throw
+ * a ServiceError (of '@coterie/sdk/client') with the answer of the service. ACCESS: the object or key does not exist,
+ * is read-only, or has an invalid name. NO_RESOURCES: the connection has too many searches (64). TRY_AGAIN, only below
+ * the object `cluster`: the node is not quorate or the ring is changing. They also throw the errors of
+ * `Connection.call`.
  */
 export class ObjectClient implements AsyncDisposable {
   readonly root: ConfdbObject;
@@ -93,7 +94,10 @@ export class ConfdbObject {
     return this.at(object, name);
   }
 
-  /** Deletes the object with all keys and objects below it. If one of them is read-only, it throws ACCESS and deletes nothing. */
+  /**
+   * Deletes the object with all keys and objects below it. If one of them is read-only, it throws ACCESS and deletes
+   * nothing.
+   */
   async destroy(): Promise<void> {
     await this.call(ObjectsRequest.destroy, lib.ObjectHandle, { object: this.handle }, lib.Nothing);
   }
@@ -103,12 +107,18 @@ export class ConfdbObject {
     return this.search(name);
   }
 
-  /** The direct children by name and number, as they are at the start. Objects that are deleted during the loop are left out. */
+  /**
+   * The direct children by name and number, as they are at the start. Objects that are deleted during the loop are left
+   * out.
+   */
   objects(): AsyncGenerator<ConfdbObject, void> {
     return this.search('');
   }
 
-  /** The keys of this object, by name. If keys are added or deleted during the loop, it may miss some keys or yield them twice. */
+  /**
+   * The keys of this object, by name. If keys are added or deleted during the loop, it may miss some keys or yield them
+   * twice.
+   */
   async *keys(): AsyncGenerator<{ readonly name: string; readonly value: DatabaseValue }, void> {
     for (let position = 0; ; position++) {
       const request = { object: this.handle, position };
@@ -150,8 +160,8 @@ export class ConfdbObject {
   }
 
   /**
-   * Yields changes of this object's keys and of its direct children, until the loop ends or the client is closed. The loop has a
-   * connection of its own.
+   * Yields changes of this object's keys and of its direct children, until the loop ends or the client is closed. The
+   * loop has a connection of its own.
    */
   async track({ recursive = false, signal }: ObjectTrackOptions = {}): Promise<
     AsyncGenerator<ObjectChange, void>

@@ -21,11 +21,11 @@ import { ObjectsRequest } from './objects-wire.js';
 import { Replicated, type ReplicatedMap } from './replicated-map.js';
 import { valueFromBytes, valueToBytes } from './value-bytes.js';
 
-/** The most searches and trackers of a connection. */
+/** The maximum numbers of searches and trackers for each connection. */
 const MAX_SEARCHES = 64;
 const MAX_TRACKERS = 256;
 
-/** A connection and its searches. Each search has the objects from the moment when it began. */
+/** A connection and its searches. Each search has a snapshot of the objects. */
 class Session {
   /** Whether the client wants the values of the file as text. */
   readsText = false;
@@ -40,8 +40,8 @@ class Session {
 }
 
 /**
- * The database as a tree of objects with keys, as in corosync 1.4 (services/confdb.c). As there, ACCESS is the answer to
- * all errors but one: with too many searches or trackers it is NO_RESOURCES.
+ * The database as a tree of objects with keys, as in corosync 1.4 (services/confdb.c). As there, ACCESS is the answer
+ * to all errors but one: with too many searches or trackers it is NO_RESOURCES.
  */
 @ServiceEngine({ name: 'confdb', service: 70 })
 export class ObjectsEngine implements Engine {
@@ -232,7 +232,9 @@ export class ObjectsEngine implements Engine {
     client.respond(ObjectsRequest.readText, CsError.OK);
   }
 
-  /** The new value of a key that keeps its type. Undefined: there is no such key, or the bytes do not fit. */
+  /**
+   * Returns the new value of a key that keeps its type, or undefined if there is no such key or the bytes do not fit.
+   */
   private replacement(client: Client, key: string, bytes: Uint8Array): DatabaseValue | undefined {
     const old = this.map.get(key);
     if (old === undefined) return undefined;
@@ -270,8 +272,8 @@ function sessionOf(client: Client): Session {
 }
 
 /**
- * corosync 1.4 treats a key without a type (see confdb_key_create) as an int if it has four bytes. This function turns the adjustment
- * into a change that all members understand, even if they do not know that rule.
+ * corosync 1.4 treats a key without a type (see confdb_key_create) as an int if it has four bytes. This function turns
+ * the adjustment into a change that all members understand, even if they do not know that rule.
  */
 function adjustment(key: string, old: DatabaseValue | undefined, step: number): Change {
   if (old?.type !== ValueType.binary || old.value.length !== 4) return { kind: 'adjust', key, step };

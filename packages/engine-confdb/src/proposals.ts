@@ -19,9 +19,9 @@ const MAX_QUEUED = 1024;
 export class Proposals {
   private readonly queued: (readonly [ChangeMessage, ChangeDone])[] = [];
   private readonly timer: Timer;
-  /** The sequence of the ring on which changes have waited in vain. */
+  /** The sequence of the ring on which waiting changes have timed out. */
   private timedOutIn = 0;
-  /** By number, the changes that were sent and not delivered yet. */
+  /** The changes that were sent but not yet delivered, by serial number. */
   private readonly sent = new Map<number, ChangeDone>();
   private lastNumber = 0;
 
@@ -37,7 +37,10 @@ export class Proposals {
     });
   }
 
-  /** TRY_AGAIN: nothing has changed. TIMEOUT: the ring fell apart, and the change may or may not last. */
+  /**
+   * Submits a change. TRY_AGAIN means that nothing has changed. TIMEOUT means that the ring was partitioned, and the
+   * change may or may not persist.
+   */
   submit(change: Change, done: ChangeDone): void {
     const { cluster, queued, timer } = this;
     const ring = cluster.view.ring.sequence;
@@ -56,7 +59,7 @@ export class Proposals {
     if (!timer.running) timer.start(EPOCH_TIMEOUT_MS);
   }
 
-  /** A refusal waits too: it may rest on an earlier change that can still be lost. */
+  /** A refusal waits too, because it may depend on an earlier change that can still be lost. */
   delivered(number: number, error: CsError, value: DatabaseValue | undefined): void {
     const done = this.sent.get(number);
     if (done === undefined) return;

@@ -8,7 +8,7 @@ import { valueFromBytes, valueToBytes } from './value-bytes.js';
 
 /** The keys that start with this are the same on all members. */
 export const CLUSTER = 'cluster.';
-/** The most bytes of all keys and values together. Members send them all when they meet after a separation. */
+/** The maximum size of all keys and values together. Members transfer them all when partitions merge. */
 const MAX_BYTES = 4 * 1024 * 1024;
 
 export const Replicated = token<ReplicatedMap>('ReplicatedMap');
@@ -72,7 +72,7 @@ export class ReplicatedMap implements ReplicatedState<MapState>, TransferredMap 
     this.stamp = { ...this.stamp, quorateIn: ring };
   }
 
-  /** Takes over the map of another member. Trackers get the differences. */
+  /** Adopts another member's map. Trackers get the differences. */
   adopt(stamp: Stamp, entries: ReadonlyMap<string, DatabaseValue>): void {
     for (const key of this.database.keys(CLUSTER)) if (!entries.has(key)) this.database.delete(key);
     for (const [key, value] of entries) apply(this.database, { kind: 'set', key, value });
@@ -81,7 +81,7 @@ export class ReplicatedMap implements ReplicatedState<MapState>, TransferredMap 
     this.stamp = stamp;
   }
 
-  /** Makes a change that was delivered. NO_SPACE: the map is full. */
+  /** Applies a delivered change. Returns NO_SPACE if the map is full. */
   apply(message: ChangeMessage): CsError {
     const change = decodeChange(message);
     if (change === undefined || !change.key.startsWith(CLUSTER)) return CsError.INVALID_PARAM;

@@ -1,6 +1,6 @@
 import type { KeyMap } from './key-map.js';
 
-/** The most iterators and trackers of a connection. */
+/** The maximum numbers of iterators and trackers for each connection. */
 const MAX_ITERATORS = 64;
 const MAX_TRACKERS = 1024;
 

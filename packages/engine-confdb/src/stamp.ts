@@ -1,4 +1,6 @@
-/** The version of a map. It decides where there are no epochs: without a quorum provider, or beside an earlier release. */
+/**
+ * The version of a map. It decides where there are no epochs: without a quorum provider, or beside an earlier release.
+ */
 export interface Stamp {
   /** The sequence of the last ring with quorum in which the map was; 0 if there was none. */
   readonly quorateIn: number;

@@ -14,6 +14,7 @@ import {
   type DatabaseValue,
   type Field,
 } from '@coterie/sdk';
+import { invalidArgument } from '@coterie/sdk/portable';
 
 const numbers = new Map<number, Field<number | bigint>>([
   [ValueType.int8, i8],
@@ -38,20 +39,20 @@ export function valueToBytes(stored: DatabaseValue | undefined): Uint8Array {
   if (typeof value === 'string') return Buffer.from(`${value}\0`);
   if (value instanceof Uint8Array) return value;
   const field = codecOf(type);
-  if (!field) throw new TypeError(`no value has type ${type}`);
+  if (!field) throw invalidArgument(`no value has type ${type}`);
   const bytes = new Uint8Array(field.least);
   field.encode(value, new DataView(bytes.buffer), 0);
   return bytes;
 }
 
-/** The codec of a number type. Undefined: it is another type. */
+/** Returns the codec of a number type, or undefined for another type. */
 export function codecOf(type: number): Field<number | bigint> | undefined {
   return numbers.get(type);
 }
 
 /**
- * Decodes a value; undefined if `bytes` do not fit the type. A string ends at its first NUL, which may be missing. Bytes
- * after it are refused, as in icmap, and so is text that is not UTF-8.
+ * Decodes a value; undefined if `bytes` do not fit the type. A string ends at its first NUL, which may be missing.
+ * Bytes after it are refused, as in icmap, and so is text that is not UTF-8.
  */
 export function valueFromBytes(type: number, bytes: Uint8Array): DatabaseValue | undefined {
   if (type === ValueType.binary) return { type, value: bytes };

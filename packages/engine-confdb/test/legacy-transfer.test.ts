@@ -50,8 +50,8 @@ describe('the transfer of a map with many keys', () => {
     const multicast = (fn: number, _codec: unknown, message: unknown) => {
       if (room === 0) return false;
       room--;
-      if (fn === LegacyMessage.here) receiver.heardHere(message as never, 1);
-      else receiver.heardSnapshot(message as never, 1);
+      if (fn === LegacyMessage.here) receiver.receiveHere(message as never, 1);
+      else receiver.receiveSnapshot(message as never, 1);
       return true;
     };
     const sender = new LegacyTransfer({ ...member, nodeId: 1, multicast } as never, map, silent);

@@ -52,23 +52,35 @@ export const ClientEvent = {
   DELIVER: 5,
   RING: 13,
   PARTIAL_DELIVER: 17,
-  /** Only Coterie has this event. It precedes a message with safe delivery, for clients that have set {@link TELL_STABLE}. */
+  /**
+   * Only Coterie has this event. It precedes a message with safe delivery, for clients that have set
+   * {@link TELL_STABLE}.
+   */
   STABLE: 64,
 } as const;
 
-/** The size in bytes of the longest message that is sent in one piece: 1 MiB minus the room that corosync reserves for headers. */
+/**
+ * The size in bytes of the longest message that is sent in one piece: 1 MiB minus the room that corosync reserves for
+ * headers.
+ */
 export const MAX_MESSAGE = 1048576 - 1024;
 
-/** The most processes in a list that libcpg can read (CPG_MEMBERS_MAX). A longer list would overrun the client's stack. */
+/**
+ * The maximum number of processes in a list that libcpg can read (CPG_MEMBERS_MAX). A longer list would overrun the
+ * client's stack.
+ */
 export const MAX_MEMBERS = 128;
 
-/** A flag of join requests: send the members of the ring after the first configuration (CPG_MODEL_V1_DELIVER_INITIAL_TOTEM_CONF). */
+/**
+ * A flag of join requests: send the members of the ring after the first configuration
+ * (CPG_MODEL_V1_DELIVER_INITIAL_TOTEM_CONF).
+ */
 export const DELIVER_RING = 1;
 
-/** A flag of Coterie's own clients: say of messages with safe delivery whether every member has them. */
+/** A flag of Coterie's own clients, which asks whether each message with safe delivery is stable. */
 export const TELL_STABLE = 0x10000;
 
-/** What a sender may ask of the delivery (cpg_guarantee_t). corosync treats all of them as agreed. */
+/** The delivery guarantees that a sender may request (cpg_guarantee_t). corosync treats all of them as agreed. */
 export const Guarantee = { AGREED: 2, SAFE: 3 } as const;
 
 /** The place of a fragment in its message (lib_cpg_partial_types). */
@@ -80,7 +92,7 @@ export const IterationType = { NAMES: 1, ONE_GROUP: 2, ALL: 3 } as const;
 export const Join = message({ group: unboundedName, pid: slot(u32), flags: slot(u32) });
 export const Leave = message({ group: unboundedName, pid: slot(u32) });
 
-/* Messages that carry data have a head, which is what is sent ahead of it, and the whole, which is what is read. */
+/* A message with data has two codecs: the head is encoded before the data, and the whole message is decoded. */
 
 const mcast = { error: padding(8), guarantee: slot(u32), length: slot(u32) };
 /** Follows a 24-byte header, as {@link PartialMcastRequest} does. */
@@ -105,7 +117,9 @@ export type Address = Infer<typeof Address>;
 export const MembershipRequest = message({ group: unboundedName });
 export const MembershipResponse = message({ count: slot(u32), members: array(Address, MAX_NODES, 'count') });
 
-/** The client has made the buffer: a file at this path, which ends with a NUL (mar_req_coroipcc_zc_alloc_t). The file has its size. */
+/**
+ * The client has created the buffer as a file of this size, at this NUL-terminated path (mar_req_coroipcc_zc_alloc_t).
+ */
 export const ZeroCopyAllocate = message({ size: u64, path: bytes(128) });
 export const ZeroCopyFree = message({ size: u64, handle: u64 });
 export const ZeroCopyExecute = message({ handle: u64 });

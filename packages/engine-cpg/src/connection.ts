@@ -10,8 +10,8 @@ import { Iterations } from './iterations.js';
 import { SharedBuffers } from './shared-buffers.js';
 
 /**
- * The state of a connection and its one group (exec/cpg.c, enum cpd_state). It is `joining` or `leaving` from the request until
- * the message has come back from the ring. A connection that has left stays `left`, because it cannot
+ * The state of a connection and its one group (exec/cpg.c, enum cpd_state). It is `joining` or `leaving` from the
+ * request until the message has come back from the ring. A connection that has left stays `left`, because it cannot
  * join again.
  */
 export type ConnectionState = 'unjoined' | 'joining' | 'joined' | 'leaving' | 'left';
@@ -22,14 +22,14 @@ export class Connection {
   /** The name of the group, from the state `joining` on. */
   group = '';
   pid = 0;
-  /** True until the client has got the members of the ring that it asked for. */
+  /** Whether the client still has to get the ring's members, which it has asked for. */
   wantsRing = false;
-  /** The client hears whether every member has a message with safe delivery. */
-  tellsStable = false;
+  /** Whether the client is told if a message with safe delivery is stable. */
+  reportsStable = false;
   readonly iterations = new Iterations();
   readonly buffers: SharedBuffers;
 
-  /** The number of configurations that were sent to the client, and the same number when the current fragmented message began. */
+  /** The number of configurations sent to the client, and its value when the current fragmented message began. */
   private configurations = 0;
   private configurationsAtFirst = 0;
   /** The size in bytes of the current fragmented message. */
@@ -52,7 +52,7 @@ export class Connection {
     this.group = group;
     this.pid = pid;
     this.wantsRing = (flags & DELIVER_RING) !== 0;
-    this.tellsStable = (flags & TELL_STABLE) !== 0;
+    this.reportsStable = (flags & TELL_STABLE) !== 0;
   }
 
   configurationSent(): void {
@@ -60,8 +60,9 @@ export class Connection {
   }
 
   /**
-   * Checks whether a fragment can be sent. If the group has changed since the first one, the answer is INTERRUPT, because the members
-   * could not assemble the message. Lengths are checked here because a receiving libcpg does not check them.
+   * Checks whether a fragment can be sent. If the group has changed since the first one, the answer is INTERRUPT,
+   * because the members could not assemble the message. Lengths are checked here because a receiving libcpg does not
+   * check them.
    */
   fragment({ type, total, data }: PartialMcastRequest): CsError {
     if (type === Fragment.FIRST) {

@@ -64,7 +64,7 @@ import {
 } from './ring-messages.js';
 import { GroupSynchroniser } from './synchronisation.js';
 
-/** The most processes of this node, because all of them have to fit into one message with a join list. */
+/** The maximum number of processes on this node. All of them must fit into one join list. */
 const MAX_LOCAL = Math.floor((MAX_MESSAGE - 24) / 144);
 
 /**
@@ -81,7 +81,7 @@ export class CpgEngine implements Engine {
   private readonly notices: Notices;
   private readonly unknownSender: Counter;
   private readonly refused: Counter;
-  /** The memory for messages of zero copy; undefined until there is one. */
+  /** The buffer for zero-copy messages, which is allocated for the first one. */
   private shared: Uint8Array | undefined;
 
   constructor(
@@ -134,7 +134,10 @@ export class CpgEngine implements Engine {
     client.respond(ClientResponse.JOIN, error);
   }
 
-  /** Checks a join in the same order as corosync. The last two checks are limits of the wire and of libcpg that corosync ignores. */
+  /**
+   * Checks a join in the same order as corosync. The last two checks are limits of the wire and of libcpg that corosync
+   * ignores.
+   */
   private checkJoin(connection: Connection, group: string, pid: number): CsError {
     if (this.local.find(group, pid) !== undefined) return CsError.EXIST;
     if (this.groups.has(group, { nodeId: this.cluster.nodeId, pid }) || this.departures.has(group, pid)) {
@@ -177,14 +180,19 @@ export class CpgEngine implements Engine {
     return this.sender(connection, guarantee).multicast(RingMessage.MCAST, McastHead, head, data);
   }
 
-  /** C programs that ask for safe delivery have only ever had agreed delivery, so the configuration has to allow it. */
-  private sender({ tellsStable }: Connection, guarantee: number): Pick<Cluster, 'multicast'> {
-    const allowed = tellsStable || this.config?.section.safe === 'yes';
+  /**
+   * C programs that request safe delivery have always had agreed delivery, so they get it only if the configuration
+   * enables it.
+   */
+  private sender({ reportsStable }: Connection, guarantee: number): Pick<Cluster, 'multicast'> {
+    const allowed = reportsStable || this.config?.section.safe === 'yes';
     const safe = guarantee === Guarantee.SAFE && allowed;
     return safe && this.safe !== undefined ? this.safe : this.cluster;
   }
 
-  /** The client reads nothing until its last fragment was accepted. So it can only be made to wait before the first one. */
+  /**
+   * The client reads nothing until its last fragment is accepted, so it can be made to wait only before the first one.
+   */
   @Request(ClientRequest.PARTIAL_MCAST, PartialMcastRequest, {
     flowControl: true,
     zeroCopy: true,
@@ -254,7 +262,10 @@ export class CpgEngine implements Engine {
     this.depart(connectionOf(client));
   }
 
-  /** libcpg ignores the type of this response and of the one to freeing. corosync sends both with the id of a join response. */
+  /**
+   * libcpg ignores the type of this response and of the one to freeing. corosync sends both with the id of a join
+   * response.
+   */
   @Request(ClientRequest.ZERO_COPY_ALLOCATE, ZeroCopyAllocate)
   zeroCopyAllocate({ path }: Infer<typeof ZeroCopyAllocate>, client: Client): void {
     client.respond(ClientResponse.JOIN, connectionOf(client).buffers.allocate(path, client.uid));
@@ -316,7 +327,7 @@ export class CpgEngine implements Engine {
     this.pass(group, listeners, ClientEvent.PARTIAL_DELIVER, PartialDeliverHead, head, data);
   }
 
-  /** Passes a message on, now or when it may be heard. */
+  /** Passes a message to the clients, now or when the messages held before it are stable. */
   private pass<T>(
     group: string,
     listeners: readonly Connection[],
@@ -330,8 +341,8 @@ export class CpgEngine implements Engine {
     if (safe?.wanted) {
       const copy = data.slice();
       const send = (stable: boolean) => {
-        for (const { client, tellsStable } of listeners) {
-          if (tellsStable) client.dispatch(ClientEvent.STABLE, Stable, { stable: stable ? 1 : 0 });
+        for (const { client, reportsStable } of listeners) {
+          if (reportsStable) client.dispatch(ClientEvent.STABLE, Stable, { stable: stable ? 1 : 0 });
           client.dispatch(id, codec, head, copy);
         }
       };
@@ -350,8 +361,8 @@ export class CpgEngine implements Engine {
   ignore(_message: Uint8Array, _from: NodeId): void {}
 
   /**
-   * Whether the sender's node has a member in the group. Others may not send. Such a message can arrive if it was queued before this node
-   * saw that node leave.
+   * Returns whether the sender's node has a member in the group, without which it may not send. Such a message can
+   * arrive if it was queued before this node saw that node leave.
    */
   private known(group: string, from: NodeId): boolean {
     const known = this.groups.find(group)?.hasNode(from) ?? false;

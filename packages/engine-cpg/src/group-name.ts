@@ -7,12 +7,12 @@ const name = boundedBytes(slot(u32), MAX_GROUP_NAME);
 /** The size in bytes of the length in front of a name. */
 const HEAD = 8;
 
-/** The names that were read last, by {@link placeOf}: most messages concern few groups. */
+/** A cache of decoded names, indexed by {@link indexOf}. Most messages concern few groups. */
 const recent: (string | undefined)[] = new Array<undefined>(16).fill(undefined);
 
 /**
- * The field `mar_cpg_name_t`. A name is a sequence of bytes with a length. Here it is a string with one character for each byte,
- * which is a cheap key for maps.
+ * The field `mar_cpg_name_t`. A name is a sequence of bytes with a length. Here it is a string with one character for
+ * each byte, which is a cheap key for maps.
  */
 export const groupName: Field<string> = {
   ...name,
@@ -35,15 +35,15 @@ export const groupName: Field<string> = {
   read(from, at, end, count) {
     const length = from.getUint32(at, true);
     if (length === 0) return '';
-    const place = length <= MAX_GROUP_NAME ? placeOf(from, at + HEAD, length) : -1;
-    const last = recent[place];
+    const index = length <= MAX_GROUP_NAME ? indexOf(from, at + HEAD, length) : -1;
+    const last = recent[index];
     if (last !== undefined && isAt(last, length, from, at + HEAD)) return last;
     const value = name.read(from, at, end, count);
-    return value instanceof Uint8Array ? (recent[place] = latin1(value)) : value;
+    return value instanceof Uint8Array ? (recent[index] = latin1(value)) : value;
   },
 };
 
-function placeOf(from: DataView, at: number, length: number): number {
+function indexOf(from: DataView, at: number, length: number): number {
   return (length + from.getUint8(at) + from.getUint8(at + length - 1)) % recent.length;
 }
 

@@ -24,7 +24,7 @@ import {
 import { MAX_GROUP_NAME, unbounded } from './group-name.js';
 
 const SERVICE = 2;
-/** No program has it. */
+/** No program has this pid. */
 const PLUGIN_PID = 0;
 const RETRY_MS = 100;
 const MAX_UNSENT_BYTES = 16 * 1024 * 1024;
@@ -59,7 +59,7 @@ class Membership implements ProcessGroupMember {
   /** The fragments of the long messages that programs are sending, by node and pid. */
   private readonly fragments = new Map<string, Uint8Array[]>();
   private isOver = false;
-  /** Settles `join` if the connection ends first. */
+  /** Rejects `join` if the connection ends first. */
   private failJoin: ((reason: Error) => void) | undefined;
 
   constructor(router: ClientRouter, soon: Soon, listener: GroupListener) {
@@ -89,7 +89,7 @@ class Membership implements ProcessGroupMember {
     });
   }
 
-  /** @param name as the engine has it, with a character for each byte */
+  /** @param name in the engine's form, with one character for each byte */
   join(name: string, group: string): Promise<this> {
     return new Promise((resolve, reject) => {
       this.failJoin = reject;

@@ -96,7 +96,10 @@ export class Groups implements Iterable<Group> {
     return removed.length > 0;
   }
 
-  /** Removes all processes for which `gone` is true. Returns them by group, in the order of the bytes of the groups' names. */
+  /**
+   * Removes all processes for which `gone` is true. Returns them by group, in the order of the bytes of the groups'
+   * names.
+   */
   removeWhere(gone: (process: Process, group: string) => boolean): Map<string, Process[]> {
     const changes = new Map<string, Process[]>();
     for (const name of [...this.byName.keys()].sort()) {

@@ -2,22 +2,24 @@ import type { NodeId } from '@coterie/sdk';
 import type { Address } from './client-messages.js';
 import type { Connection } from './connection.js';
 
-/** A change of a group, and the connections that hear of it. */
+/** A change of a group, and the connections that are notified of it. */
 export interface Change {
   /** The members after the change. */
   readonly members: readonly Address[];
   readonly joined: readonly Address[];
   readonly left: readonly Address[];
   readonly listeners: readonly Connection[];
-  /** The connections that hear what follows. */
+  /** The connections that get the events after the change. */
   readonly remaining: readonly Connection[];
 }
 
-/** What programs know of a group. */
+/** The state of a group, as its programs have seen it so far. */
 export type Known = Pick<Change, 'members' | 'remaining'>;
 
 interface Message {
-  /** Undefined: it is not known yet whether every member has the message. A message without safe delivery is true. */
+  /**
+   * Whether the message is stable, or undefined until that is known. It is true for a message without safe delivery.
+   */
   settled: boolean | undefined;
   readonly send: (stable: boolean) => void;
 }
@@ -30,14 +32,15 @@ interface Queue {
 }
 
 /**
- * The events of groups that wait for a message with safe delivery. The engine has handled them; only its programs hear of them
- * later. If the ring changes before every member is known to have the message, it comes behind the news that nodes have left,
- * and so do the later events of its group. So a program knows by the place of a message who has it.
+ * Holds back the events of groups that wait for a message with safe delivery. The engine has already handled them, and
+ * only its programs get them later. If the ring changes before the message is known to be stable, it is delivered after
+ * the configuration in which nodes have left, and so are the later events of its group. So a message's position tells a
+ * program who has it.
  */
 export class HeldEvents {
   private readonly queues = new Map<string, Queue>();
 
-  /** @param sendChange tells the listeners about a change */
+  /** @param sendChange notifies the listeners of a change */
   constructor(private readonly sendChange: (group: string, change: Change) => void) {}
 
   /** The groups with events that wait. */
@@ -49,7 +52,10 @@ export class HeldEvents {
     return this.queues.has(group);
   }
 
-  /** Holds a message until the function that this returns is called. @param known what programs know if nothing waits yet */
+  /**
+   * Holds a message until the returned function is called.
+   * @param known returns the programs' view, if nothing is held yet
+   */
   hold(group: string, known: () => Known, send: Message['send']): (stable: boolean) => void {
     let queue = this.queues.get(group);
     if (queue === undefined) this.queues.set(group, (queue = { known: known(), steps: [] }));
@@ -58,11 +64,11 @@ export class HeldEvents {
     steps.push(message);
     return (stable) => {
       message.settled = stable;
-      this.goOn(group);
+      this.releaseSettled(group);
     };
   }
 
-  /** Sends a message of a group in which something waits. */
+  /** Queues a message of a group that has held events. */
   follow(group: string, send: () => void): void {
     this.queues.get(group)?.steps.push({ settled: true, send });
   }
@@ -74,9 +80,9 @@ export class HeldEvents {
   }
 
   /**
-   * The ring has changed, so no more is to be found out about messages of the former one. First tells of the members on nodes
-   * that have left, then of everything that waits.
-   * @param reason for which these members have left
+   * Called when the ring has changed, so that no more messages of the former one can become stable. Reports the members
+   * on nodes that have left, and then releases all held events.
+   * @param reason why these members have left
    */
   ringChanged(group: string, departed: ReadonlySet<NodeId>, reason: number): void {
     const queue = this.queues.get(group);
@@ -107,7 +113,7 @@ export class HeldEvents {
     }
   }
 
-  private goOn(group: string): void {
+  private releaseSettled(group: string): void {
     const queue = this.queues.get(group);
     if (queue === undefined) return;
     const { steps } = queue;

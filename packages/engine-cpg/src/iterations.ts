@@ -1,10 +1,10 @@
 import { IterationType, type IterationItem } from './client-messages.js';
 import type { Group, Groups } from './groups.js';
 
-/** The most open iterations of a connection. */
+/** The maximum number of open iterations for each connection. */
 const MAX_ITERATIONS = 64;
 
-/** The open iterations of one connection. Each has a copy of the groups from the moment when it began. */
+/** The open iterations of one connection. Each has a snapshot of the groups. */
 export class Iterations {
   private readonly open = new Map<bigint, Iterator<IterationItem>>();
   private last = 0n;

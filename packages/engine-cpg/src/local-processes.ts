@@ -4,9 +4,15 @@ const none: readonly Connection[] = [];
 
 /** The connections of this node's processes, by their groups. */
 export class LocalProcesses {
-  /** The connections by {@link identity}, from the join request to the end of the connection. So a process can join a group only once. */
+  /**
+   * The connections by {@link identity}, from the join request to the end of the connection. So a process can join a
+   * group only once.
+   */
   private readonly byIdentity = new Map<string, Connection>();
-  /** The connections that get the events of a group. A list is replaced and never changed, because an event may end a connection. */
+  /**
+   * The connections that get the events of a group. A list is replaced and never changed, because an event may end a
+   * connection.
+   */
   private readonly byGroup = new Map<string, readonly Connection[]>();
 
   get size(): number {

@@ -27,7 +27,9 @@ export class Notices implements SynchronisationEvents {
     this.view = cluster.view;
   }
 
-  /** Sends a change of a group. For a process that has joined it is the first event, and for one that has left the last. */
+  /**
+   * Sends a change of a group. For a process that has joined it is the first event, and for one that has left the last.
+   */
   changed(group: string, joined: readonly Address[], left: readonly Address[]): void {
     const arrived = this.own(group, joined);
     for (const connection of arrived) {
@@ -60,7 +62,7 @@ export class Notices implements SynchronisationEvents {
     }
   }
 
-  /** What programs know of a group in which nothing waits. */
+  /** Returns the programs' view of a group without held events. */
   known(group: string): Known {
     const processes = this.groups.find(group)?.processes ?? [];
     return { members: processes.map(addressOf), remaining: this.local.in(group) };

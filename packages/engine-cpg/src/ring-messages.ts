@@ -18,7 +18,10 @@ export const Reason = { JOIN: 1, LEAVE: 2, NODE_DOWN: 3, NODE_UP: 4, PROCESS_DOW
 /** JOIN and LEAVE concern a process of the sender. Receivers ignore the reason of a join. */
 export const Membership = message({ group: groupName, pid: slot(u32), reason: slot(u32) });
 
-/** JOIN_LIST has all processes of the sender. It follows a 24-byte header, because the body starts with an unused error field. */
+/**
+ * JOIN_LIST has all processes of the sender. It follows a 24-byte header, because the body starts with an unused error
+ * field.
+ */
 export const JoinList = message({
   error: padding(8),
   processes: list(struct({ pid: slot(u32), group: groupName })),

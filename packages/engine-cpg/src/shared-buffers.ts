@@ -10,8 +10,9 @@ const LENGTH_AT = REQUEST_AT + 32;
 const DATA_AT = REQUEST_AT + 40;
 
 /**
- * The buffers that a client of libcpg has allocated for zero copy (cpg_zcb_alloc). They are files. The client writes a message to one,
- * and the daemon reads it on request. The daemon does not map these files, because a client that truncates one would crash it.
+ * The buffers that a client of libcpg has allocated for zero copy (cpg_zcb_alloc). They are files. The client writes a
+ * message to one, and the daemon reads it on request. The daemon does not map these files, because a client that
+ * truncates one would crash it.
  */
 export class SharedBuffers {
   private readonly open = new Map<bigint, ClientFile>();
@@ -37,7 +38,10 @@ export class SharedBuffers {
     return CsError.OK;
   }
 
-  /** Reads the message of a buffer into `memory`, which must have room for the longest one. Returns an error if there is none. */
+  /**
+   * Reads the message of a buffer into `memory`, which must have room for the longest one. Returns an error if there is
+   * none.
+   */
   message(handle: bigint, memory: Uint8Array): Uint8Array | CsError {
     const file = this.open.get(handle);
     if (file === undefined) return CsError.BAD_HANDLE;
@@ -48,7 +52,7 @@ export class SharedBuffers {
     return file.read(DATA_AT, message) ? message : CsError.INVALID_PARAM;
   }
 
-  /** What the client asks of the delivery of this message: a `Guarantee`. */
+  /** Returns the `Guarantee` that the client requests for this message. */
   guarantee(handle: bigint): number {
     const memory = new DataView(new ArrayBuffer(4));
     this.open.get(handle)?.read(GUARANTEE_AT, new Uint8Array(memory.buffer));

@@ -18,8 +18,8 @@ export interface SynchronisationEvents {
 
 /**
  * Makes the members agree about the groups after a change of the ring (exec/cpg.c, cpg_sync_*). Each member sends its
- * own processes. Then each removes the processes of nodes that have left, adds those of nodes that have come, and removes those
- * that have ended while this node could not know.
+ * own processes. Then each removes the processes of nodes that have left, adds those of nodes that have joined, and
+ * removes those that have ended while it was separated from their node.
  */
 export class GroupSynchroniser implements Synchroniser {
   /** The members of the configuration that was activated last. */
@@ -42,8 +42,8 @@ export class GroupSynchroniser implements Synchroniser {
   ) {}
 
   /**
-   * A node counts as departed if it has missed a configuration since the last activation, even if it is back. It may have told
-   * its clients that the processes of this node have left.
+   * A node counts as departed if it has missed a configuration since the last activation, even if it is back. It may
+   * have reported to its clients that the processes of this node have left.
    */
   init(view: SyncView): void {
     this.view = view;
@@ -83,7 +83,7 @@ export class GroupSynchroniser implements Synchroniser {
     this.view = undefined;
   }
 
-  /** Takes the list of a member's processes. A list of an aborted round may arrive before the current one. */
+  /** Records the list of a member's processes. A list of an aborted round may arrive before the current one. */
   listed(from: NodeId, processes: JoinList['processes']): void {
     this.joinLists.set(from, processes);
   }
@@ -130,7 +130,10 @@ export class GroupSynchroniser implements Synchroniser {
     }
   }
 
-  /** Removes processes that have ended while this node was paused or apart (exec/cpg.c, joinlist_remove_zombie_pi_entries). */
+  /**
+   * Removes processes that have ended while this node was paused or partitioned (exec/cpg.c,
+   * joinlist_remove_zombie_pi_entries).
+   */
   private removeUnlisted(): void {
     const alive = new Set(this.joined);
     for (const [group, process] of this.latestFirst()) alive.add(key(group, process));
@@ -141,7 +144,7 @@ export class GroupSynchroniser implements Synchroniser {
     }
   }
 
-  /** The processes of all join lists, in the order in which corosync tells its clients: the last one first. */
+  /** The processes of all join lists, in the order in which corosync notifies its clients: the last one first. */
   private *latestFirst(): Generator<[group: string, process: Process]> {
     for (const [nodeId, processes] of [...this.joinLists].reverse()) {
       for (let i = processes.length - 1; i >= 0; i--) {

@@ -282,7 +282,7 @@ describe('the assembly of long messages', () => {
     data: Buffer.from(content),
   });
 
-  it('keeps senders apart', () => {
+  it('keeps the fragments of senders separate', () => {
     const assembly = new Assembly();
     assert.equal(assembly.add(piece(1, 'ab')), undefined);
     assert.equal(assembly.add(piece(1, 'xyz', 6, 2)), undefined);

@@ -27,7 +27,10 @@ export interface HistoryPage extends LinePage {
 
 const states = Object.keys(State) as (keyof typeof State)[];
 
-/** Reads what the nodes of the cluster have recorded, through the local daemon. Every method throws the errors of `Connection.call`. */
+/**
+ * Reads what the nodes of the cluster have recorded, through the local daemon. Every method throws the errors of
+ * `Connection.call`.
+ */
 export class HistoryClient implements AsyncDisposable {
   private constructor(
     private readonly connections: Connections,
@@ -53,8 +56,8 @@ export class HistoryClient implements AsyncDisposable {
   }
 
   /**
-   * Reads a page of a node, by default the newest. Throws ServiceError with NOT_EXIST if the node is not in the ring, with
-   * TIMEOUT if it does not answer in five seconds, and with NOT_SUPPORTED if it does not keep these lines.
+   * Reads a page of a node, by default the newest. Throws ServiceError with NOT_EXIST if the node is not in the ring,
+   * with TIMEOUT if it does not answer in five seconds, and with NOT_SUPPORTED if it does not keep these lines.
    */
   async read(node: NodeId, kind: KeptKind, wanted: LinesWanted = {}): Promise<HistoryPage> {
     const [direction, position] =

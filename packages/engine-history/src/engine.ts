@@ -37,7 +37,10 @@ import {
   SERVICE,
 } from './wire.js';
 
-/** Shows programs what all nodes have recorded, and their present problems. The members have no common state, so they synchronise nothing. */
+/**
+ * Shows programs what all nodes have recorded, and their present problems. The members have no common state, so they
+ * synchronise nothing.
+ */
 @ServiceEngine({ name: 'history', service: SERVICE })
 export class HistoryEngine implements Engine {
   private readonly roll: RollCall;

@@ -1,12 +1,5 @@
-import {
-  PROBLEM_KEYS,
-  value,
-  type Database,
-  type NodeId,
-  type Outbox,
-  type Timer,
-  type Timers,
-} from '@coterie/sdk';
+import { type Database, type NodeId, type Outbox, type Timer, type Timers, value } from '@coterie/sdk';
+import { PROBLEM_KEYS } from '@coterie/sdk/host';
 import { HistoryMessage, Problems } from './wire.js';
 
 const OWN = 'runtime.';
@@ -20,7 +13,9 @@ const MAX_KEYS = 100;
 const MAX_CHARS = 2000;
 const utf8 = new TextDecoder();
 
-/** Copies the keys that say what is wrong with a node's plugins to all members. A node without problems sends nothing. */
+/**
+ * Copies the keys that say what is wrong with a node's plugins to all members. A node without problems sends nothing.
+ */
 export class ProblemExchange {
   private readonly timer: Timer;
   /** What the members have from this node, as JSON. */

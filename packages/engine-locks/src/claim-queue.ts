@@ -7,13 +7,16 @@ export interface Place<C> {
   next: Place<C> | undefined;
 }
 
-/** The claims on one lock: first its holders, then the waiters in order of arrival. A linked list, so each change is O(1). */
+/**
+ * The claims on one lock: first its holders, then the waiters in order of arrival. A linked list, so each change is
+ * O(1).
+ */
 export class ClaimQueue<C> {
   first: Place<C> | undefined;
   firstWaiter: Place<C> | undefined;
   holders = 0;
   waiters = 0;
-  /** Undefined: the lock has never had one. */
+  /** Undefined if the lock has never had one. */
   orphans: Set<Place<C>> | undefined;
   private last: Place<C> | undefined;
 

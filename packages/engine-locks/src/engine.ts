@@ -48,8 +48,8 @@ const LISTED_AT_ONCE = 1000;
 const ALL_FLAGS = Flag.ifAvailable | Flag.keep | Flag.steal;
 
 /**
- * Locks for programs on all nodes. All members have the same {@link LockTable}, which changes in deliveries and when sessions
- * end. Each node tells its own programs what becomes of their claims.
+ * Locks for programs on all nodes. All members have the same {@link LockTable}, which changes in deliveries and when
+ * sessions end. Each node tells its own programs what becomes of their claims.
  */
 @ServiceEngine({ name: 'locks', service: SERVICE, onFailure: 'restart' })
 export class LocksEngine implements Engine, ClaimListener {
@@ -232,7 +232,9 @@ export class LocksEngine implements Engine, ClaimListener {
     this.watches.changed(name);
   }
 
-  /** True: programs may be told what this node knows, because no other part of the cluster can know better. */
+  /**
+   * Returns whether programs may be told what this node knows, because no other part of the cluster can know better.
+   */
   private counts(name: string): boolean {
     return this.cluster.quorate && !this.cluster.synchronising && !this.delay?.covers(name);
   }

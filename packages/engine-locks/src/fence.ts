@@ -1,21 +1,21 @@
 import type { RingId } from '@coterie/sdk';
 
 /**
- * Where the number of the ring stands in its fencing tokens. A new ring has a higher number than the rings of its members before.
- * So its fencing tokens are higher, too.
+ * Where the number of the ring stands in its fencing tokens. A new ring has a higher number than the rings of its
+ * members before. So its fencing tokens are higher, too.
  */
 const RING_SHIFT = 36n;
 /**
- * From here on, the numbers of rings follow the wall clock: see `HybridClock` of the SDK. There are more of them, but each stands for
- * a moment only, so it needs fewer numbers: 2 ** 26.
+ * From here on, the numbers of rings follow the wall clock: see `HybridClock` of the SDK. There are more of them, but
+ * each stands for a moment only, so it needs fewer numbers: 2 ** 26.
  */
 const FIRST_BY_CLOCK = 2 ** 26;
 const CLOCK_SHIFT = 26n;
-/** The highest number of a ring that has numbers of its own. On later rings the numbers just go on. */
+/** The highest number of a ring that has numbers of its own. On later rings the numbers just continue. */
 const LAST_RING = 2 ** 36;
 /**
- * Two rings that exist at the same time can have the same number, but not the same representative. The lowest bits say which
- * ring it was, so that no two grants have the same fencing token.
+ * Two rings that exist at the same time can have the same number, but not the same representative. The lowest bits say
+ * which ring it was, so that no two grants have the same fencing token.
  */
 const RINGS_AT_ONCE = 1024;
 

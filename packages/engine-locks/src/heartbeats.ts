@@ -5,8 +5,8 @@ import { Heartbeat, LockEvent } from './wire.js';
 const PER_TIMEOUT = 8;
 
 /**
- * Shows programs that this daemon still runs. These are events and not answers, because a request may wait behind one that flow
- * control holds back.
+ * Shows programs that this daemon still runs. These are events and not answers, because a request may wait behind one
+ * that flow control holds back.
  */
 export class Heartbeats {
   /** The programs that have asked, with the timeout that each was told last. */
@@ -22,8 +22,8 @@ export class Heartbeats {
   }
 
   /**
-   * The others give up a silent node after `token` plus `consensus`. If a join begins the round, corosync nodes and rings without a
-   * quorum provider wait only for `consensus`.
+   * The others give up a silent node after `token` plus `consensus`. If a join begins the round, corosync nodes and
+   * rings without a quorum provider wait only for `consensus`.
    */
   get terms(): Heartbeat {
     const { token, consensus } = this.timeouts();

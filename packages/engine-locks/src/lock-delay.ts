@@ -4,9 +4,10 @@ import type { Timer, Timers } from '@coterie/sdk';
 export const LOCK_DELAY_MS = 200;
 
 /**
- * A program can outlive its node, and then learns of the loss from its closed connection. The others hear the node's LEAVE at the
- * same moment. So the locks that it held are announced to nobody for a while: the lock-delay of Burrows, "The Chubby lock service for
- * loosely-coupled distributed systems", 2006. The table is not affected, so the members need not agree on the time.
+ * A program can outlive its node, and then learns of the loss from its closed connection. The others hear the node's
+ * LEAVE at the same moment. So the locks that it held are announced to nobody for a while: the lock-delay of Burrows,
+ * "The Chubby lock service for loosely-coupled distributed systems", 2006. The table is not affected, so the members
+ * need not agree on the time.
  */
 export class LockDelay {
   private readonly names = new Set<string>();

@@ -19,7 +19,7 @@ export interface Claim {
   readonly flags: number;
   /** The fencing token. 0: the program waits. */
   fence: bigint;
-  /** True: the program has died with the lock. */
+  /** Whether the program has died with the lock. */
   orphan: boolean;
 }
 
@@ -38,12 +38,16 @@ export interface ClaimListener {
 
 type Queue = ClaimQueue<Claim>;
 
-/** Telling each holder of each waiter is quadratic. So above this number of holders, only so many waiters are announced. */
-const MOST_ANNOUNCED = 16;
+/**
+ * Telling each holder of each waiter is quadratic. So above this number of holders, only this many waiters are
+ * announced.
+ */
+const MAX_ANNOUNCED = 16;
 
 /**
- * Who has which lock, and who waits: the state that all members share. It changes at the same places in the order with the
- * same arguments, so it must depend on nothing else. The cost of a change is proportional to the claims that it affects.
+ * Who has which lock, and who waits: the state that all members share. It changes at the same places in the order with
+ * the same arguments, so it must depend on nothing else. The cost of a change is proportional to the claims that it
+ * affects.
  */
 export class LockTable {
   /** The number of all claims. */
@@ -73,7 +77,7 @@ export class LockTable {
     }
     this.settle(queue, holder, ring);
     if (claim.fence > 0n || bothShared(queue.first!.claim, claim)) return;
-    if (Math.min(queue.holders, queue.waiters) > MOST_ANNOUNCED) return;
+    if (Math.min(queue.holders, queue.waiters) > MAX_ANNOUNCED) return;
     for (const each of queue.held()) this.listener.wanted(each, claim);
   }
 
@@ -85,7 +89,9 @@ export class LockTable {
     else this.drop(place.queue, [place], ring);
   }
 
-  /** The sessions of some programs have ended. `ended` and `only` are the arguments of a listener of `Sessions.onEnd`. */
+  /**
+   * The sessions of some programs have ended. `ended` and `only` are the arguments of a listener of `Sessions.onEnd`.
+   */
   end(ended: (session: Session) => boolean, ring: RingId, only?: Session): void {
     const gone = new Map<Queue, Place<Claim>[]>();
     for (const [, places] of this.owned.ended(ended, only))
@@ -106,8 +112,8 @@ export class LockTable {
   }
 
   /**
-   * Gives all grants new fencing tokens, because members that were apart may have seen higher ones than those of the side whose state
-   * counts now.
+   * Gives all grants new fencing tokens, because members that were apart may have seen higher ones than those of the
+   * side whose state counts now.
    */
   renumber(ring: RingId): void {
     for (const queue of this.queues.values())

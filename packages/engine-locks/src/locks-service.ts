@@ -33,7 +33,7 @@ interface Request {
   readonly mode: number;
   readonly granted: (lock: HeldLock) => void;
   readonly failed: (error: unknown) => void;
-  /** Its claim on the present connection. Undefined: it has yet to be sent. */
+  /** Its claim on the present connection. Undefined if it has yet to be sent. */
   number?: number | undefined;
   /** Set from the grant on. */
   held?: AbortController;

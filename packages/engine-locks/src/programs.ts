@@ -59,7 +59,7 @@ export class Programs {
     return wishesOf(client)?.size ?? 0;
   }
 
-  /** Returns the session of the program. Undefined: it has used this number before, or a higher one. */
+  /** Returns the session of the program. Returns undefined if it has used this number before, or a higher one. */
   add(client: Client, number: number, name: string, flags: number): Session | undefined {
     const wishes = wishesOf(client) ?? new Wishes(this.sessions.of(client));
     client.state = wishes;
@@ -69,7 +69,7 @@ export class Programs {
     return wishes.owner;
   }
 
-  /** The program gives a lock back, or does not want it any more. Undefined: there is no such wish. */
+  /** Releases a lock, or withdraws the request for it. Returns undefined if there is no such request. */
   release(client: Client, number: number, keep: boolean): GivenUp | undefined {
     const wishes = wishesOf(client);
     const wish = wishes?.get(number);
@@ -122,8 +122,8 @@ export class Programs {
   }
 
   /**
-   * There is no quorum: takes the locks away from all programs. Those that wait go on waiting, unless they want the lock at
-   * once or not at all.
+   * There is no quorum: takes the locks away from all programs. Those that wait continue waiting, unless they want the
+   * lock at once or not at all.
    */
   giveUp(): readonly GivenUp[] {
     const all: GivenUp[] = [];

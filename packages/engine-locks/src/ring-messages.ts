@@ -9,7 +9,10 @@ const named = { length: u8, name: bytes('length') };
 /** A program wants a lock. `mode` and `flags` are those of its request. */
 export const Claimed = struct({ ...claim, ...named });
 
-/** A program no longer has a lock, or does not want it any more. `keep` is 1 if the lock stays as an orphan where it can. */
+/**
+ * A program no longer has a lock, or does not want it any more. `keep` is 1 if the lock stays as an orphan where it
+ * can.
+ */
 export const Released = struct({ number: safeU64, owner: Session, keep: u8, ...named });
 
 /** The orphans of a lock are to go. */

@@ -6,7 +6,10 @@ interface Watch {
   readonly client: Client;
   readonly number: number;
   readonly name: string;
-  /** The claim that the program knows. Null: it knows that nobody has the lock. Undefined: it knows nothing yet. */
+  /**
+   * The claim that the program has seen. It is null if the program has seen that nobody has the lock, and undefined if
+   * it has seen nothing yet.
+   */
   holder: Claim | null | undefined;
 }
 
@@ -40,7 +43,7 @@ export class Watches {
     this.tell(watch);
   }
 
-  /** False: there is no such watch. */
+  /** Returns false if there is no such watch. */
   delete(client: Client, number: number): boolean {
     const watch = this.byClient.get(client)?.get(number);
     if (watch === undefined) return false;

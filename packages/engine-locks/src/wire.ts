@@ -16,9 +16,9 @@ import {
  * What programs and the engine say to each other. The layout is that of C structs on x86-64, so that programs in C can
  * use it too.
  *
- * The engine answers each request at once, with a cs_error_t and no body. Whatever happens to a lock later comes as an event
- * with the number that the program has chosen for it. Numbers are chosen separately on each connection, and each has to be
- * higher than those before it.
+ * The engine answers each request at once, with a cs_error_t and no body. Whatever happens to a lock later comes as an
+ * event with the number that the program has chosen for it. Numbers are chosen separately on each connection, and each
+ * has to be higher than those before it.
  */
 
 /** The number of the service. */
@@ -26,9 +26,9 @@ export const SERVICE = 80;
 
 /** The length of the longest name in bytes of UTF-8. The shortest has 1. */
 export const LONGEST_NAME = 255;
-/** The most claims in the cluster, on all locks together. */
+/** The maximum number of claims in the cluster, on all locks together. */
 export const MOST_CLAIMS = 50_000;
-/** The most locks that a program can have or wait for, and the most that it can follow. */
+/** The maximum number of locks that a program can have or wait for, and the most that it can follow. */
 export const MOST_OF_A_PROGRAM = 10_000;
 
 export const LockRequest = {
@@ -72,8 +72,8 @@ const Name = boundedString(u16, 256);
 /**
  * A program wants a lock. {@link Granted} or {@link Denied} follows.
  *
- * NO_RESOURCES: there are too many claims. TRY_AGAIN: `ifAvailable`, and this partition has no quorum.
- * NAME_TOO_LONG, INVALID_PARAM (no name, or an unknown mode), BAD_FLAGS. EXIST: the number is not higher than those before it.
+ * NO_RESOURCES: there are too many claims. TRY_AGAIN: `ifAvailable`, and this partition has no quorum. NAME_TOO_LONG,
+ * INVALID_PARAM (no name, or an unknown mode), BAD_FLAGS. EXIST: the number is not higher than those before it.
  */
 export const Claim = message({
   number: safeU64,
@@ -87,8 +87,8 @@ export const Claim = message({
 });
 
 /**
- * The program no longer needs a lock, or no longer waits for it. No event about the claim follows the answer. NOT_EXIST: there
- * is no such claim.
+ * The program no longer needs a lock, or no longer waits for it. No event about the claim follows the answer.
+ * NOT_EXIST: there is no such claim.
  */
 export const Release = message({
   number: safeU64,
@@ -96,15 +96,17 @@ export const Release = message({
   orphan: u32,
 });
 
-/** Returns the claims on one lock, or on all for an empty name: {@link Listed} comes some times, and then the answer. */
+/**
+ * Returns the claims on one lock, or on all for an empty name: {@link Listed} comes some times, and then the answer.
+ */
 export const List = message({ number: safeU64, name: Name });
 
 /** Removes the orphans of a lock. NOT_EXIST: it has none. */
 export const Purge = message({ name: Name });
 
 /**
- * The program follows who has the lock: {@link Holder} comes at once, and with each change. The numbers are separate from
- * those of claims. EXIST: the number is in use. NO_RESOURCES, NAME_TOO_LONG, INVALID_PARAM.
+ * The program follows who has the lock: {@link Holder} comes at once, and with each change. The numbers are separate
+ * from those of claims. EXIST: the number is in use. NO_RESOURCES, NAME_TOO_LONG, INVALID_PARAM.
  */
 export const Watch = message({ number: safeU64, name: Name });
 
@@ -112,8 +114,8 @@ export const Watch = message({ number: safeU64, name: Name });
 export const Unwatch = message({ number: safeU64 });
 
 /**
- * The program has the lock. After a change of the ring the grant gets a new fencing token, which comes as event `renumbered` with the
- * same layout.
+ * The program has the lock. After a change of the ring the grant gets a new fencing token, which comes as event
+ * `renumbered` with the same layout.
  */
 export const Granted = message({
   number: safeU64,
@@ -122,8 +124,8 @@ export const Granted = message({
 });
 
 /**
- * The answer to the request `heartbeats`, which has no body, and from then on an event while the program has claims. Earlier releases
- * refuse the request with INVALID_PARAM.
+ * The answer to the request `heartbeats`, which has no body, and from then on an event while the program has claims.
+ * Earlier releases refuse the request with INVALID_PARAM.
  */
 export const Heartbeat = message({
   /** Milliseconds without a heartbeat or a grant after which the program has to give up its locks. */
@@ -155,8 +157,8 @@ export const LostReason = {
 } as const;
 
 /**
- * The program no longer has the lock. It can lose a lock before it was told that it has it. It also loses all its locks when
- * its connection ends.
+ * The program no longer has the lock. It can lose a lock before it was told that it has it. It also loses all its locks
+ * when its connection ends.
  */
 export const Lost = message({ number: safeU64, reason: u32 });
 

@@ -201,7 +201,7 @@ describe('after failures, locks', () => {
     assert.ok(two.has(1));
   });
 
-  it('of programs on a node that has failed go on to others (L2)', async () => {
+  it('of programs on a node that has failed pass to others (L2)', async () => {
     const c = await started({ nodes: 3 });
     const [one, two] = [program(c, 1), program(c, 2)];
     const before = await gets(c, one, one.claim('a'));
@@ -252,7 +252,7 @@ describe('after failures, locks', () => {
     }
   });
 
-  it('are lost where there is no quorum, and waiting programs go on waiting', async () => {
+  it('are lost where there is no quorum, and waiting programs continue waiting', async () => {
     const c = await started({ nodes: 3 });
     const [one, other, two] = [program(c, 1), program(c, 1), program(c, 2)];
     await gets(c, one, one.claim('a'));
@@ -271,7 +271,7 @@ describe('after failures, locks', () => {
     await gets(c, other, 1);
   });
 
-  it('are taken from a node that was apart, once others can have them', async () => {
+  it('are taken from a node that was partitioned, once others can have them', async () => {
     const c = await started({ nodes: 3 });
     const [one, two] = [program(c, 1), program(c, 2)];
     const before = await gets(c, one, one.claim('a'));

@@ -22,9 +22,9 @@ export function tally({ members }: NodeTable, deviceVotes: number | undefined): 
 }
 
 /**
- * The votes for a majority: more than half of the expected votes, and more than half of those that are present (the rule of
- * OpenVMS clusters). corosync keeps the result in 8 bits, so with 510 or more expected votes its quorum is modulo 256. Coterie does
- * not copy that.
+ * The votes for a majority: more than half of the expected votes, and more than half of those that are present (the
+ * rule of OpenVMS clusters). corosync keeps the result in 8 bits, so with 510 or more expected votes its quorum is
+ * modulo 256. Coterie does not copy that.
  */
 export function majority(expectedVotes: number, totalVotes: number): number {
   return Math.floor((Math.max(expectedVotes, totalVotes) + 2) / 2);
@@ -41,13 +41,14 @@ export function hasTieBreaker(
   if (breaker === 'none') return false;
   if (breaker === 'lowest') return nodes.isMember(extremes.lowest);
   if (breaker === 'highest') return nodes.isMember(extremes.highest);
-  // The first listed node decides. If a node that is listed before ours was a member until now, it may be alive on the other side.
+  // The first listed node decides. If a node that is listed before ours was a member until now, it may be alive on the
+  // other side.
   const position = breaker.findIndex((nodeId) => members.includes(nodeId));
   if (position < 0) return false;
   return !breaker.slice(0, position).some((nodeId) => previousMembers.includes(nodeId));
 }
 
-/** Whether the quorum device of a member votes and says that its side wins. */
+/** Returns whether a member's quorum device casts its vote, and reports that its side wins. */
 export function hasWinningDevice(nodes: NodeTable): boolean {
   const wanted = NodeFlag.deviceMasterWins | NodeFlag.deviceCastsVote;
   return nodes.members.some(({ flags }) => (flags & wanted) === wanted);

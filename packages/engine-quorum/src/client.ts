@@ -90,7 +90,9 @@ export class QuorumClient implements AsyncDisposable {
     return this.channel.ask(QuorumRequest.explain, empty, undefined, ExplanationText);
   }
 
-  /** The votes of a node, by default the local one. Throws ServiceError with NOT_EXIST if the node was never a member. */
+  /**
+   * The votes of a node, by default the local one. Throws ServiceError with NOT_EXIST if the node was never a member.
+   */
   async info(nodeId: NodeId = 0): Promise<VoteInfo> {
     const votes = await this.voting();
     const info = await votes.ask(VoteRequest.info, InfoOf, { nodeId }, Info);
@@ -103,12 +105,18 @@ export class QuorumClient implements AsyncDisposable {
     };
   }
 
-  /** Sets the expected votes. Throws ServiceError with INVALID_PARAM if there are more votes than that, or if quorum would be lost. */
+  /**
+   * Sets the expected votes. Throws ServiceError with INVALID_PARAM if there are more votes than that, or if quorum
+   * would be lost.
+   */
   async setExpected(votes: number): Promise<void> {
     await (await this.voting()).call(VoteRequest.setExpected, SetExpected, { votes }, empty);
   }
 
-  /** Sets the votes of a node. Throws ServiceError with NAME_NOT_FOUND for an unknown node, and INVALID_PARAM if quorum would be lost. */
+  /**
+   * Sets the votes of a node. Throws ServiceError with NAME_NOT_FOUND for an unknown node, and INVALID_PARAM if quorum
+   * would be lost.
+   */
   async setVotes(nodeId: NodeId, votes: number): Promise<void> {
     await (await this.voting()).call(VoteRequest.setVotes, SetVotes, { votes, nodeId }, empty);
   }
@@ -133,7 +141,8 @@ export class QuorumClient implements AsyncDisposable {
     await connection.call(QuorumRequest.trackStart, TrackFlags, { flags: Track.changes }, empty);
     let known: readonly NodeId[] = [];
     for await (const { quorate, ring, members } of verdicts) {
-      // An interrupted synchronisation leaves a node list without a verdict. That node list counts for the next verdict.
+      // An interrupted synchronisation leaves a node list without a verdict. That node list counts for the next
+      // verdict.
       const upTo = nodelists.findLastIndex((nodelist) => sameRing(nodelist.ring, ring));
       const since = nodelists.splice(0, upTo + 1);
       const joined = members.filter((id) => since.some((nodelist) => nodelist.joined.includes(id)));

@@ -11,7 +11,7 @@ import {
 } from '@coterie/sdk';
 import type { Introduction } from './introduction.js';
 import { NodeFlag } from './nodes.js';
-import { DEVICE_SYNC_TIMEOUT, DEVICE_TIMEOUT } from './rules.js';
+import { DEVICE_SYNC_TIMEOUT_MS, DEVICE_TIMEOUT_MS } from './rules.js';
 import { VoteResponse, type DevicePoll } from './votequorum-wire.js';
 import type { Votes } from './votes.js';
 import { DeviceOperation, DeviceRegistration, DeviceRename, Fn } from './wire.js';
@@ -25,7 +25,7 @@ export class QuorumDevice {
   name = '';
   /** Whether synchronisation waits for a poll that names the new ring. */
   awaited = false;
-  /** The client whose registration is on its way round the ring. It gets its answer when that is delivered. */
+  /** The client whose registration is in flight. It gets its answer when that is delivered. */
   private registering: Client | undefined;
   private readonly timer: Timer;
 
@@ -44,10 +44,10 @@ export class QuorumDevice {
     return this.has(NodeFlag.deviceRegistered);
   }
 
-  /** Prepares for a new ring. What the device said about the old one does not count. */
+  /** Prepares for a new ring. The device's vote on the old one does not count. */
   install(): void {
     this.awaited = this.registered && this.has(NodeFlag.deviceAlive);
-    if (this.awaited) this.timer.start(this.votes.rules.device?.syncTimeout ?? DEVICE_SYNC_TIMEOUT);
+    if (this.awaited) this.timer.start(this.votes.rules.device?.syncTimeout ?? DEVICE_SYNC_TIMEOUT_MS);
   }
 
   /** Registers a device. Returns the error, or undefined if the client gets its answer later. */
@@ -119,7 +119,7 @@ export class QuorumDevice {
     if (!sameRing(poll.ring, this.votes.ring)) return CsError.MESSAGE_ERROR;
     if (poll.name !== this.name) return CsError.INVALID_PARAM;
     this.mark(NodeFlag.deviceAlive, true, NodeFlag.deviceCastsVote, poll.castVote !== 0);
-    this.timer.start(this.votes.rules.device?.timeout ?? DEVICE_TIMEOUT);
+    this.timer.start(this.votes.rules.device?.timeout ?? DEVICE_TIMEOUT_MS);
     this.awaited = false;
     return CsError.OK;
   }

@@ -9,8 +9,8 @@ export interface AbsentNode {
 }
 
 /**
- * Finds out on a copy what each event would change: the arrival of each absent node, and the loss of each member. If no single event
- * would change anything, it finds the smallest group of nodes that would.
+ * Simulates on a copy what each event would change: the arrival of each absent node, and the loss of each member. If no
+ * single event would change anything, it finds the smallest group of nodes that would.
  */
 export function explain(votes: Votes, absent: readonly AbsentNode[]): Explanation {
   const { quorate, reason } = votes;
@@ -45,7 +45,7 @@ function gains(votes: Votes, absent: readonly AbsentNode[]): QuorumChange[] {
   return changes;
 }
 
-/** Each element that is enough by itself. If there is none, the shortest start of the list that is enough, if any. */
+/** Returns each element that is enough by itself, or else the shortest prefix of the list that is enough, if any. */
 function fewest<T>(all: readonly T[], enough: (some: readonly T[]) => boolean): T[][] {
   const alone = all.filter((each) => enough([each]));
   if (alone.length > 0) return alone.map((each) => [each]);

@@ -4,8 +4,8 @@ import { NodeFlag, NodeState } from './nodes.js';
 import type { Votes } from './votes.js';
 
 /**
- * Could a ring of these nodes be quorate? What is not known yet counts in favour: a registered quorum device casts its vote, and nodes
- * that have not reported have the votes of the nodelist.
+ * Returns whether a ring of these nodes could be quorate. It is optimistic about what is not known yet: a registered
+ * quorum device casts its vote, and nodes that have not reported have the votes of the nodelist.
  */
 export function mayBeQuorate(votes: Votes, nodes: readonly NodeId[], listed: readonly AbsentNode[]): boolean {
   if (votes.masterWins) return true;

@@ -68,7 +68,10 @@ export class NodeTable implements Iterable<VotingNode> {
     return nodeId === 0 ? this.device : this.known.get(nodeId);
   }
 
-  /** Returns the node, and adds it as dead and without votes if it is new. If the table is full, the new node replaces a dead one. */
+  /**
+   * Returns the node, and adds it as dead and without votes if it is new. If the table is full, the new node replaces a
+   * dead one.
+   */
   enter(nodeId: NodeId): VotingNode | undefined {
     const known = this.known.get(nodeId);
     if (known) return known;

@@ -19,8 +19,8 @@ export interface Verdict {
 }
 
 /**
- * Through this object, a provider of this plugin tells its decisions to the quorum service and the executive. The clients of the
- * quorum service get them before those of the provider.
+ * Carries the decisions of this plugin's providers to the quorum service and the executive. The clients of the quorum
+ * service get them before those of the provider.
  */
 export class PrimaryComponent {
   verdict: Verdict = { quorate: false, ring: { representative: 0, sequence: 0 }, members: [] };
@@ -28,9 +28,12 @@ export class PrimaryComponent {
   explain: (() => Explanation) | undefined;
   /** Counts the votes, if the provider decides by votes. */
   countVotes: (() => VoteCount) | undefined;
-  /** Why quorum was given up ahead of the provider's decision. Undefined once it has decided about a later ring. */
+  /**
+   * Why this node has resigned its quorum before the provider's decision. Undefined once the provider has decided about
+   * a later ring.
+   */
   private resignation: string | undefined;
-  /** The ring that this node was cut off from. What the provider still decides about it does not count. */
+  /** The ring from which this node was cut off. The provider's later verdicts about it are ignored. */
   private cutOffFrom: RingId | undefined;
   private listener: (() => void) | undefined;
 
@@ -43,17 +46,23 @@ export class PrimaryComponent {
     this.listener = listener;
   }
 
-  /** The provider has decided. Returns false if that is no news, because quorum on this ring was given up before. */
+  /**
+   * Records the provider's verdict. Returns false if it is ignored, because this node has already resigned on this
+   * ring.
+   */
   announce(verdict: Verdict): boolean {
     if (this.cutOffFrom !== undefined && sameRing(verdict.ring, this.cutOffFrom)) return false;
     const known =
       this.resignation !== undefined && !verdict.quorate && sameRing(verdict.ring, this.verdict.ring);
     this.resignation = undefined;
-    if (!known) this.tell(verdict);
+    if (!known) this.publish(verdict);
     return !known;
   }
 
-  /** This node is cut off from the ring, and only these nodes are left. Returns true if it was quorate until now. */
+  /**
+   * Called when this node is cut off from the ring, and reaches only these nodes. Returns whether it was quorate until
+   * now.
+   */
   cutOff(ring: RingId, left: readonly NodeId[]): boolean {
     this.cutOffFrom = ring;
     return this.resign(
@@ -62,7 +71,10 @@ export class PrimaryComponent {
     );
   }
 
-  /** A ring was installed that cannot be quorate, however long it synchronises. Returns true if this node was quorate until now. */
+  /**
+   * Called for a ring that cannot be quorate, whatever its synchronisation finds. Returns whether this node was quorate
+   * until now.
+   */
   tooSmall(view: View): boolean {
     return this.resign(view, `nodes ${view.members.join(' ')} cannot have quorum alone`);
   }
@@ -76,17 +88,17 @@ export class PrimaryComponent {
   private resign({ ring, members }: View, reason: string): boolean {
     if (!this.verdict.quorate) return false;
     this.resignation = reason;
-    this.tell({ quorate: false, ring, members });
+    this.publish({ quorate: false, ring, members });
     return true;
   }
 
-  private tell(verdict: Verdict): void {
+  private publish(verdict: Verdict): void {
     this.adopt(verdict);
     this.control.set(verdict.quorate);
     this.listener?.();
   }
 
-  /** Takes the verdict of a provider that belongs to another plugin and has told it to the executive. */
+  /** Adopts the verdict that another plugin's provider has given to the executive. */
   adopt(verdict: Verdict): void {
     if (verdict.quorate !== this.verdict.quorate) {
       this.logger[verdict.quorate ? 'info' : 'warn'](

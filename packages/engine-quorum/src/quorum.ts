@@ -43,15 +43,15 @@ interface Tracker {
   tracking: boolean;
 }
 
-/** The quorum service tells clients which nodes are members, and whether they are quorate (vsf_quorum.c). */
+/** The quorum service reports to clients which nodes are members, and whether they are quorate (vsf_quorum.c). */
 @ServiceEngine({ name: 'quorum', service: 3 })
 export class QuorumEngine implements Engine {
   private readonly hasProvider: boolean;
   /** The last ring that was installed, even if its synchronisation did not finish. */
   private ring: RingId;
   private members: readonly NodeId[] = [];
-  /** Clients have not got the node list of {@link ring} yet. */
-  private untold = false;
+  /** Whether the clients still have to get the node list of {@link ring}. */
+  private isNodelistPending = false;
   /** The members in the last node list that clients got. */
   private settled: readonly NodeId[] = [];
   private joined: readonly NodeId[] = [];
@@ -73,7 +73,7 @@ export class QuorumEngine implements Engine {
   ) {
     this.ring = cluster.view.ring;
     this.hasProvider = database.get(PROVIDER) !== undefined;
-    primary.onVerdict(() => this.tellVerdict());
+    primary.onVerdict(() => this.broadcastVerdict());
   }
 
   check(): readonly ConfigurationFault[] {
@@ -155,17 +155,17 @@ export class QuorumEngine implements Engine {
     };
   }
 
-  /** Takes the verdict of a provider that belongs to another plugin. */
+  /** Adopts the verdict of another plugin's provider. */
   private followProvider(): void {
     const { ring, members } = this;
     this.primary.adopt({ quorate: this.cluster.quorate, ring, members });
-    this.tellVerdict();
+    this.broadcastVerdict();
   }
 
   private install(view: SyncView): void {
     this.ring = view.ring;
     this.members = view.members;
-    this.untold = true;
+    this.isNodelistPending = true;
     const stayed = (nodeId: NodeId) =>
       view.transitional.includes(nodeId) && view.members.includes(nodeId) && this.settled.includes(nodeId);
     // A node that left and came back between two rings is in both lists.
@@ -173,17 +173,20 @@ export class QuorumEngine implements Engine {
     this.joined = view.members.filter((nodeId) => !stayed(nodeId));
   }
 
-  /** Runs before `activate` of the provider, whose service number is higher. So clients get the node list before the verdict. */
+  /**
+   * Runs before `activate` of the provider, whose service number is higher. So clients get the node list before the
+   * verdict.
+   */
   private activate(): void {
-    this.tellNodelist();
+    this.broadcastNodelist();
     if (!this.hasProvider) {
       this.primary.announce({ quorate: true, ring: this.ring, members: this.members });
     }
   }
 
-  private tellNodelist(): void {
-    if (!this.untold) return;
-    this.untold = false;
+  private broadcastNodelist(): void {
+    if (!this.isNodelistPending) return;
+    this.isNodelistPending = false;
     this.settled = this.members;
     for (const client of this.clients) {
       const { tracking, model } = trackerOf(client);
@@ -191,9 +194,9 @@ export class QuorumEngine implements Engine {
     }
   }
 
-  private tellVerdict(): void {
-    // A loss of quorum does not wait for the synchronisation, and its node list comes first all the same.
-    if (sameRing(this.primary.verdict.ring, this.ring)) this.tellNodelist();
+  private broadcastVerdict(): void {
+    // A loss of quorum does not wait for the synchronisation, but its node list must still come first.
+    if (sameRing(this.primary.verdict.ring, this.ring)) this.broadcastNodelist();
     for (const client of this.clients) {
       if (trackerOf(client).tracking) this.sendVerdict(client);
     }

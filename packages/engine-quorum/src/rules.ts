@@ -14,7 +14,7 @@ export interface DeviceRules {
 
 /** Options that can only change with a restart of the daemon. */
 export interface FixedRules {
-  /** Undefined if the setting two_node decides. */
+  /** If this is undefined, the setting two_node decides. */
   readonly waitForAll: boolean | undefined;
   readonly lastManStanding: boolean;
   /** The time in milliseconds between the loss of a node and the reduction of the expected votes. */
@@ -52,7 +52,7 @@ export interface Rules {
 }
 
 /** Messages and the database have 32 bits for votes. */
-const MOST_VOTES = 0xffff_ffff;
+const MAX_VOTES = 0xffff_ffff;
 
 /** The settings from which the rules are made. */
 export interface Settings {
@@ -67,9 +67,9 @@ export interface Settings {
 }
 
 /** These defaults also apply to a device that polls without being configured. */
-export const DEVICE_TIMEOUT = 10_000;
-export const DEVICE_SYNC_TIMEOUT = 30_000;
-const LAST_MAN_STANDING_WINDOW = 10_000;
+export const DEVICE_TIMEOUT_MS = 10_000;
+export const DEVICE_SYNC_TIMEOUT_MS = 30_000;
+const LAST_MAN_STANDING_WINDOW_MS = 10_000;
 
 /** Any number but 0 means yes, as in corosync. */
 function isOn(settings: Settings, name: string): boolean {
@@ -82,7 +82,7 @@ export function readFixedRules(settings: Settings): FixedRules {
   return {
     waitForAll: waitForAll === undefined ? undefined : waitForAll !== 0,
     lastManStanding: isOn(settings, 'last_man_standing'),
-    lastManStandingWindow: settings.number('last_man_standing_window') ?? LAST_MAN_STANDING_WINDOW,
+    lastManStandingWindow: settings.number('last_man_standing_window') ?? LAST_MAN_STANDING_WINDOW_MS,
     tieBreaker: readTieBreaker(settings),
     allowDownscale,
     // A node that was downscaled and restarts needs the barrier on disk, to know how many votes to expect.
@@ -106,8 +106,9 @@ function readTieBreaker(settings: Settings): TieBreaker {
 }
 
 /**
- * Makes the rules, and finds settings that contradict each other (votequorum_readconfig). At start, a conflict is an error. Later, the
- * rules that are returned are safe ones, which do not allow a device. If no expected votes are configured, they are 0.
+ * Makes the rules, and finds settings that contradict each other (votequorum_readconfig). At start, a conflict is an
+ * error. Later, the rules that are returned are safe ones, which do not allow a device. If no expected votes are
+ * configured, they are 0.
  */
 export function readRules(
   settings: Settings,
@@ -128,11 +129,11 @@ export function readRules(
 
   const device = readDevice(settings, configured, sum, conflicts);
   const all = sum + (device?.votes ?? 0);
-  if (all > MOST_VOTES) {
+  if (all > MAX_VOTES) {
     conflicts.push({
       code: 'COTERIE_E_QUORUM_EXPECTED_VOTES',
       setting: 'nodelist',
-      message: `nodelist: all votes together are ${all}, and a cluster has at most ${MOST_VOTES}`,
+      message: `nodelist: all votes together are ${all}, and a cluster has at most ${MAX_VOTES}`,
     });
   }
   let twoNode = isOn(settings, 'two_node');
@@ -174,8 +175,8 @@ export function readRules(
 }
 
 /**
- * The votes to add to the expected ones for the device. If the configuration sets the device's votes, this is 0, because they are
- * expected once the device is there.
+ * Returns the votes to add to the expected ones for the device. If the configuration sets the device's votes, this is
+ * 0, because they are expected once the device has registered.
  */
 function ownVotes(settings: Settings, device: DeviceRules | undefined): number {
   return settings.number('device.votes') === undefined ? (device?.votes ?? 0) : 0;
@@ -208,8 +209,8 @@ function readDevice(
   return {
     // The cluster can then lose all nodes but one as long as the device is there.
     votes: configured ?? Math.max(0, nodeVotes - 1),
-    timeout: settings.number('device.timeout') ?? DEVICE_TIMEOUT,
-    syncTimeout: settings.number('device.sync_timeout') ?? DEVICE_SYNC_TIMEOUT,
+    timeout: settings.number('device.timeout') ?? DEVICE_TIMEOUT_MS,
+    syncTimeout: settings.number('device.sync_timeout') ?? DEVICE_SYNC_TIMEOUT_MS,
   };
 }
 

@@ -3,7 +3,7 @@ import { NodeFlag } from './nodes.js';
 import { Primary, type PrimaryComponent } from './primary.js';
 import type { Votes } from './votes.js';
 
-/** Shows the votes to other plugins. */
+/** Provides the votes to other plugins. */
 export class CountedVotes implements VotesPort {
   constructor(@inject(Primary) private readonly primary: PrimaryComponent) {}
 

@@ -9,8 +9,8 @@ const DEVICE = { nodeId: 0, state: 0 };
 /** Sends changes to the clients of votequorum that track them. */
 export class VoteTrackers {
   /** The ring of the last node list, and the states of the nodes in the last event about quorum. */
-  private toldRing: RingId | undefined;
-  private toldStates = '';
+  private sentRing: RingId | undefined;
+  private sentStates = '';
 
   constructor(
     private readonly clients: Clients,
@@ -40,19 +40,19 @@ export class VoteTrackers {
 
   /** Clients get the node list of each ring once. */
   nodelistChanged(): void {
-    if (this.toldRing === this.votes.ring) return;
-    this.toldRing = this.votes.ring;
+    if (this.sentRing === this.votes.ring) return;
+    this.sentRing = this.votes.ring;
     for (const [client, context] of this.trackers()) this.sendNodelist(client, context);
   }
 
   quorumChanged(): void {
-    this.toldStates = this.states();
+    this.sentStates = this.states();
     for (const [client, context] of this.trackers()) this.sendQuorum(client, context);
   }
 
   /** Clients know the verdict, but may have got it before all members had reported. */
   statesMayHaveChanged(): void {
-    if (this.toldStates !== this.states()) this.quorumChanged();
+    if (this.sentStates !== this.states()) this.quorumChanged();
   }
 
   expectedVotesChanged(): void {

@@ -48,7 +48,10 @@ import { DeviceOperation, Fn, Parameter } from './wire.js';
 
 const CANCEL_WAIT_FOR_ALL = 'quorum.cancel_wait_for_all';
 const EXPECTED_VOTES = 'quorum.expected_votes';
-/** Each reload changes this key. The settings are read again after each reload, whether or not it has changed them, as in corosync. */
+/**
+ * Each reload changes this key. The settings are read again after each reload, whether or not it has changed them, as
+ * in corosync.
+ */
 const RELOAD = 'config.totemconfig_reload_in_progress';
 
 /** Decides by votes whether this node's partition is quorate (votequorum.c). */
@@ -59,7 +62,7 @@ export class VotequorumEngine implements Engine {
   private readonly conflicts: readonly ConfigurationFault[];
   private readonly votes: Votes;
   private readonly outbox: Outbox;
-  /** For requests, which fail rather than wait. The message overtakes none of the outbox. */
+  /** Sends for requests, which fail rather than wait. The message overtakes none in the outbox. */
   private readonly sendNow: Cluster['multicast'] = (fn, codec, body) =>
     this.outbox.flush() && this.cluster.multicast(fn, codec, body);
   private readonly introduction: Introduction;
@@ -125,12 +128,12 @@ export class VotequorumEngine implements Engine {
     if (first) throw new CoterieError(first.code, this.conflicts.map(({ message }) => message).join('; '));
     for (const warning of this.votes.rules.warnings) this.logger.warn(warning);
     this.change(() => undefined);
-    this.tellVerdict();
+    this.sendVerdict();
     this.database.onChange(['quorum.', RELOAD], (keys) => this.keysChanged(keys));
     this.introduction.self();
   }
 
-  /** Tells the others that this node leaves. With allow_downscale they no longer expect its votes. */
+  /** Announces that this node leaves. With allow_downscale the others then no longer expect its votes. */
   leaving(): void {
     if (!this.active || !this.fixed.allowDownscale) return;
     this.votes.self.flags |= NodeFlag.leaving;
@@ -302,12 +305,12 @@ export class VotequorumEngine implements Engine {
   private activate(): void {
     const { quorate } = this.votes;
     this.change(() => this.votes.settle());
-    if (quorate === this.votes.quorate) this.tellVerdict();
+    if (quorate === this.votes.quorate) this.sendVerdict();
   }
 
   /**
-   * Applies a change, and tells clients and the executive what is different. @param expected whether to send the expected votes
-   * in any case
+   * Applies a change, and notifies the clients and the executive of its effects.
+   * @param expected whether to send the expected votes in any case
    */
   private change(apply: () => void, expected = false): void {
     const { quorate } = this.votes;
@@ -316,10 +319,10 @@ export class VotequorumEngine implements Engine {
     this.storeBarrier();
     publish(this.database, this.votes, this.fixed);
     if (expected || expectedVotes !== this.votes.self.expectedVotes) this.trackers.expectedVotesChanged();
-    if (quorate !== this.votes.quorate) this.tellVerdict();
+    if (quorate !== this.votes.quorate) this.sendVerdict();
   }
 
-  private tellVerdict(): void {
+  private sendVerdict(): void {
     const { quorate, ring, members } = this.votes;
     if (this.primary.announce({ quorate, ring, members })) this.trackers.quorumChanged();
     else this.trackers.statesMayHaveChanged();
@@ -340,14 +343,15 @@ export class VotequorumEngine implements Engine {
   private keysChanged(keys: ReadonlySet<string>): void {
     if (keys.has(CANCEL_WAIT_FOR_ALL) && Number(this.database.get(CANCEL_WAIT_FOR_ALL)?.value ?? 0) > 0) {
       this.database.set(CANCEL_WAIT_FOR_ALL, value.u8(0));
-      this.tell(Parameter.cancelWaitForAll, 0);
+      this.multicastParameter(Parameter.cancelWaitForAll, 0);
     }
     if (keys.size > 1 || !keys.has(CANCEL_WAIT_FOR_ALL)) this.reconfigure(keys.has(EXPECTED_VOTES));
   }
 
   /**
-   * Applies a changed configuration, and tells the members, which then all count again (votequorum_refresh_config).
-   * @param expected whether to send the expected votes in any case. Only that lowers a quorum that a former member has raised
+   * Applies a changed configuration, and notifies the members, which then all count again (votequorum_refresh_config).
+   * @param expected whether to send the expected votes in any case. Only that lowers a quorum that a former member has
+   * raised
    */
   private reconfigure(expected: boolean): void {
     const settings = settingsOf(this.database, this.nodelist);
@@ -360,12 +364,12 @@ export class VotequorumEngine implements Engine {
     this.change(() => this.votes.configure(rules));
     this.introduction.self();
     this.introduction.device();
-    if (self.votes !== before.votes) this.tell(Parameter.nodeVotes, self.votes);
+    if (self.votes !== before.votes) this.multicastParameter(Parameter.nodeVotes, self.votes);
     if (expected || self.expectedVotes !== before.expectedVotes)
-      this.tell(Parameter.expectedVotes, self.expectedVotes);
+      this.multicastParameter(Parameter.expectedVotes, self.expectedVotes);
   }
 
-  private tell(parameter: number, value: number): void {
+  private multicastParameter(parameter: number, value: number): void {
     this.outbox.send(Fn.reconfigure, wire.Reconfigure, { parameter, nodeId: this.cluster.nodeId, value });
   }
 }

@@ -39,13 +39,13 @@ export class Votes {
   /** The lowest and the highest member when this node was last quorate. */
   lowest: NodeId | undefined;
   highest: NodeId | undefined;
-  /** Whether the side wins whose quorum device says so. */
+  /** Whether the partition wins that its quorum device declares the winner. */
   masterWins = false;
   lastManStanding: boolean;
   rules: Rules;
   /** True from a new ring until all its members have reported. Nothing is decided in this time. */
   private synchronising = false;
-  /** Whether the window of last_man_standing has ended in this time. */
+  /** Whether the window of last_man_standing has ended during this synchronisation. */
   private shrinkDue = false;
   /** The members of the last ring in which something was decided, and of all rings since. */
   private previousMembers: readonly NodeId[] = [];
@@ -82,7 +82,8 @@ export class Votes {
     this.rules = rules;
     this.adopt(rules);
     if (!rules.waitForAll) this.setWaiting(false);
-    // Otherwise a node without quorum that now needs only one vote would become quorate alone. corosync has no such check.
+    // Otherwise a node without quorum that now needs only one vote would become quorate alone. corosync has no such
+    // check.
     else if (!followed && !this.quorate) this.setWaiting(true);
   }
 
@@ -97,7 +98,8 @@ export class Votes {
 
   /** Begins a new ring. Returns true if the window of last_man_standing has to start. (votequorum_sync_init) */
   install(view: View): boolean {
-    // If the last ring ended before all its members had reported, nothing was decided in it. The members before it still count.
+    // If the last ring ended before all its members had reported, nothing was decided in it. The members before it
+    // still count.
     const undecided = this.synchronising ? this.previousMembers : [];
     this.previousMembers = [...new Set([...undecided, ...this.members])];
     this.synchronising = true;
@@ -143,7 +145,7 @@ export class Votes {
     this.recalculate({ decrease: false, byMembers: false });
   }
 
-  /** Takes the report of a member about itself. Returns false if the table of nodes is full. */
+  /** Records a member's report about itself. Returns false if the table of nodes is full. */
   takeReport(from: NodeId, report: NodeReport): boolean {
     const known = this.nodes.get(from) !== undefined;
     const node = this.nodes.enter(from);
@@ -181,7 +183,7 @@ export class Votes {
     return nodeId !== this.self.nodeId && state === NodeState.member && (flags & wanted) === NodeFlag.quorate;
   }
 
-  /** Takes the votes of the quorum device from the report of a member. */
+  /** Records the votes of the quorum device from a member's report. */
   takeDeviceVotes(from: NodeId, votes: number): void {
     const sender = this.nodes.get(from);
     const follow = !this.quorate && sender !== undefined && (sender.flags & NodeFlag.quorate) !== 0;
@@ -227,7 +229,8 @@ export class Votes {
     const { totalVotes, highestExpected, voters } = this.tally();
     const present = this.present();
     voter.votes = before;
-    // The votes of a device are expected as soon as they are known, even while it does not cast them (recalculate_quorum).
+    // The votes of a device are expected as soon as they are known, even while it does not cast them
+    // (recalculate_quorum).
     const quorum = this.quorumOf(Math.max(highestExpected, present.totalVotes), totalVotes, voters);
     return quorum >= Math.floor(totalVotes / 2) && quorum <= totalVotes;
   }
@@ -261,7 +264,7 @@ export class Votes {
   }
 
   private quorumOf(expectedVotes: number, totalVotes: number, voters: number): number {
-    // Each of two nodes can go on alone. Fencing decides which one survives.
+    // Each of two nodes can continue alone. Fencing decides which one survives.
     return this.rules.twoNode && voters <= 2 ? 1 : majority(expectedVotes, totalVotes);
   }
 
@@ -270,7 +273,7 @@ export class Votes {
     for (const node of this.nodes.members) node.expectedVotes = votes;
   }
 
-  /** are_we_quorate */
+  /** Decides whether this partition is quorate (are_we_quorate in votequorum.c). */
   private decide(totalVotes: number): void {
     const expected = this.self.expectedVotes;
     if (this.rules.waitForAll && this.waitingForAll) {

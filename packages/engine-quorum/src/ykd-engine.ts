@@ -25,9 +25,9 @@ import { mayBePrimary, nextSession, type Session, type YkdState } from './ykd.js
 const FILE = 'ykd.json';
 
 /**
- * Decides by dynamic voting: the majority of the last primary component becomes the next one, even if the cluster has become very
- * small. All nodes of the ring must run this engine. A node saves each session that it takes part in before it tells the others. So a
- * restart cannot lead to two primary components. corosync's ykd keeps this state only in memory.
+ * Decides by dynamic voting: the majority of the last primary component becomes the next one, even if the cluster has
+ * become very small. All nodes of the ring must run this engine. A node saves each session that it takes part in before
+ * it announces it. So a restart cannot lead to two primary components. corosync's ykd keeps this state only in memory.
  */
 @ServiceEngine({ name: 'ykd', service: 73 })
 export class YkdEngine implements Engine {
@@ -125,7 +125,7 @@ export class YkdEngine implements Engine {
     void this.attempt(session, view.ring);
   }
 
-  /** Tells the others that this node takes part, but only once that is saved, because they rely on it from then on. */
+  /** Announces that this node takes part, but only once that is saved, because the others rely on it from then on. */
   private async attempt(session: Session, ring: RingId): Promise<void> {
     const { lastPrimary, ambiguous } = this.state;
     if (ambiguous.length >= MAX_AMBIGUOUS) {

@@ -5,7 +5,7 @@ import type { YkdState } from './ykd.js';
 /** The messages between members. Each names its ring, so that late ones of an earlier ring can be ignored. */
 export const YkdMessage = { state: 0, attempt: 1 } as const;
 
-/** The most sessions that can be ambiguous at the same time. */
+/** The maximum number of ambiguous sessions. */
 export const MAX_AMBIGUOUS = 64;
 
 const validators = new URL('validators.cjs', import.meta.url);

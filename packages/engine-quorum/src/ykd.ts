@@ -1,6 +1,9 @@
 import type { NodeId } from '@coterie/sdk';
 
-/** A part of the cluster that has tried to become the primary one, and may have succeeded. Later sessions have higher ids. */
+/**
+ * A part of the cluster that has tried to become the primary one, and may have succeeded. Later sessions have higher
+ * ids.
+ */
 export interface Session {
   readonly id: number;
   readonly members: readonly NodeId[];
@@ -16,9 +19,9 @@ export interface YkdState {
 }
 
 /**
- * Returns the session with which the members of a ring may try to become the primary component, if they may. They need a majority of
- * the last primary component, and of each later session that may have been formed without their knowledge (Yeger-Lotem,
- * Keidar, Dolev, "Dynamic Voting for Consistent Primary Components", 1997; corosync's vsf_ykd.c).
+ * Returns the session with which the members of a ring may try to become the primary component, if they may. They need
+ * a majority of the last primary component, and of each later session that may have been formed without their knowledge
+ * (Yeger-Lotem, Keidar, Dolev, "Dynamic Voting for Consistent Primary Components", 1997; corosync's vsf_ykd.c).
  */
 export function nextSession(states: readonly YkdState[], members: readonly NodeId[]): Session | undefined {
   const lastPrimary = states
@@ -29,14 +32,16 @@ export function nextSession(states: readonly YkdState[], members: readonly NodeI
   return { id: Math.max(...states.map(({ id }) => id)) + 1, members };
 }
 
-/** Could these members become primary? It is not known yet which of this node's sessions was formed last. */
+/**
+ * Returns whether these members could become primary, before it is known which of this node's sessions was formed last.
+ */
 export function mayBePrimary({ lastPrimary, ambiguous }: YkdState, members: readonly NodeId[]): boolean {
   return [lastPrimary, ...ambiguous].some((session) => holds(members, session));
 }
 
 /**
- * Whether these members have more than half of the session, or half of it with its lowest node. In corosync any half is enough, so both
- * halves of an even split become primary.
+ * Whether these members have more than half of the session, or half of it with its lowest node. In corosync any half is
+ * enough, so both halves of an even split become primary.
  */
 function holds(members: readonly NodeId[], session: Session): boolean {
   const here = session.members.filter((nodeId) => members.includes(nodeId)).length;

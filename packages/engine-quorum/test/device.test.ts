@@ -86,7 +86,7 @@ describe('quorum device', () => {
     assert.match(lab.node(2).logger.lines.join('\n'), /quorum device "QD" timed out: it has stopped polling/);
   });
 
-  it('can go on polling after it was removed from the configuration', () => {
+  it('can continue polling after it was removed from the configuration', () => {
     const lab = pair();
     const device = new Device(lab, lab.node(2));
     device.register();

@@ -90,7 +90,7 @@ describe('partitions', () => {
     }
   });
 
-  it('lets each of two nodes go on alone with two_node, but not start alone', () => {
+  it('lets each of two nodes continue alone with two_node, but not start alone', () => {
     const lab = cluster(2, { two_node: on });
     lab.form([1], [2]);
     assert.deepEqual(lab.quorate(), []);

@@ -165,7 +165,7 @@ describe('votequorum', () => {
     await until(() => /error The highest expected votes/.test(node.logger.lines.join('\n')));
   });
 
-  it('tells the others that it leaves, with allow_downscale', () => {
+  it('announces that it leaves, with allow_downscale', () => {
     const lab = new Lab({ votes: [1, 1, 1, 1, 1], settings: { allow_downscale: on } });
     lab.form([1, 2, 3, 4, 5]);
     lab.node(5).votequorum.leaving();

@@ -33,7 +33,7 @@ describe('dynamic voting', () => {
     assert.equal(allowed([3, 4], tried, later), 3);
   });
 
-  it('never lets two components go on that formed one after the other', () => {
+  it('never lets two components continue that formed one after the other', () => {
     const splits = fc.array(fc.array(fc.integer({ min: 0, max: 2 }), { minLength: 6, maxLength: 6 }), {
       minLength: 1,
       maxLength: 12,

@@ -7,7 +7,7 @@ export const SERVICE = 65;
 export const SamRequest = { register: 0, report: 1, list: 2, stop: 3, start: 4 } as const;
 export const SamEvent = { quorum: 0, stop: 1 } as const;
 
-/** The most bytes of texts in messages. */
+/** The maximum sizes of the texts in messages. */
 export const NAME_ROOM = 64;
 export const REASON_ROOM = 200;
 
@@ -65,7 +65,7 @@ export const Programs = message({
   ),
 });
 
-/** Returns the start of a text that fits into so many bytes. */
+/** Returns the longest prefix of a text that fits into this many bytes. */
 export function clip(text: string, room: number): string {
   const bytes = Buffer.from(text);
   if (bytes.length <= room) return text;

@@ -38,7 +38,7 @@ export class DaemonPrograms {
     }
   }
 
-  /** Applies a changed configuration. Programs with an unchanged section go on. */
+  /** Applies a changed configuration. Programs with an unchanged section keep running. */
   reload(configured: SamSection): void {
     const sections = byName(configured);
     for (const [name, { supervision }] of [...this.programs]) {

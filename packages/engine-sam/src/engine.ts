@@ -113,8 +113,9 @@ export class SamEngine implements Engine {
   }
 
   /**
-   * Ends a program, and responds when it is gone. NOT_EXIST: the id is unknown. For a program that has failed, this deletes the
-   * record. NOT_SUPPORTED: the program belongs to libsam, whose supervisor does not accept orders.
+   * Stops a program, and responds when it has exited. For a program that has failed, this deletes the record. The
+   * answer is NOT_EXIST for an unknown id, and NOT_SUPPORTED for a program of libsam, whose supervisor accepts no
+   * commands.
    */
   @Request(SamRequest.stop, lib.Program)
   stopProgram({ id }: Infer<typeof lib.Program>, client: Client): void {
@@ -126,7 +127,7 @@ export class SamEngine implements Engine {
     }
   }
 
-  /** Starts a program. NOT_EXIST: the configuration has none with this id. */
+  /** Starts a program. The answer is NOT_EXIST if the configuration has none with this id. */
   @Request(SamRequest.start, lib.Program)
   startProgram({ id }: Infer<typeof lib.Program>, client: Client): void {
     const own = this.programs.find(id);

@@ -3,20 +3,26 @@ import { Streaks } from './streaks.js';
 
 const PREFIX = 'resources.process.';
 const STATE_KEY = /^resources\.process\.([^.]+)\.state$/;
-/** The most programs in a list. Clients can write these keys too, so there must be a limit. */
-const MOST_LISTED = 1000;
+/** The maximum number of programs in a list. Clients can write these keys too, so there must be a limit. */
+const MAX_LISTED = 1000;
 
 /** The record of a supervised program: the four keys of libsam, and some more. */
 export interface Entry {
   /** The process id of the program's supervisor, or the program's name if the daemon supervises it. */
   readonly id: string;
-  /** `running`, `stopped`, `restarting`, `waiting for quorum` or `failed`. The database has `stopped` for `restarting` too. */
+  /**
+   * `running`, `stopped`, `restarting`, `waiting for quorum` or `failed`. The database has `stopped` for `restarting`
+   * too.
+   */
   readonly state: string;
   /** `quit` or `restart`. */
   readonly recovery: string;
   /** The heartbeat timeout in milliseconds; 0 for no limit. */
   readonly pollPeriod: bigint;
-  /** The time of the last heartbeat, in nanoseconds since the start of the machine (cs_timestamp_get); 0 if there was none. */
+  /**
+   * The time of the last heartbeat, in nanoseconds since the start of the machine (cs_timestamp_get); 0 if there was
+   * none.
+   */
   readonly lastUpdated: bigint;
   /** The kind of supervisor; `libsam` if it has not identified itself. */
   readonly supervisor: string;
@@ -29,7 +35,9 @@ export interface Entry {
   readonly reason: string;
 }
 
-/** The keys `resources.process.ID.*` of the database. The first four are libsam's (sam_cmap_update_key in lib/sam.c). */
+/**
+ * The keys `resources.process.ID.*` of the database. The first four are libsam's (sam_cmap_update_key in lib/sam.c).
+ */
 export class Ledger {
   private readonly streaks: Streaks;
 
@@ -47,7 +55,8 @@ export class Ledger {
 
   /**
    * Writes the record, except the time of the last heartbeat.
-   * @param entry `pause` is the time in milliseconds from the program's end to its next start; 0 if it runs or will not be restarted
+   * @param entry `pause` is the time in milliseconds from the program's end to its next start; 0 if it runs or will not
+   * be restarted
    */
   write(entry: Omit<Entry, 'lastUpdated'> & { readonly pause?: number }): void {
     const { pause = 0 } = entry;
@@ -66,7 +75,7 @@ export class Ledger {
     this.put(id, 'state', value.string(state));
   }
 
-  /** Calls `listener` when a supervisor of libsam, which writes its keys itself, gives a program up. */
+  /** Calls `listener` when a supervisor of libsam, which writes its keys itself, marks a program as failed. */
   onLibsamFailure(listener: (id: string) => void): void {
     this.database.track(PREFIX, true, ({ key, value: now }) => {
       const id = text(now) === 'failed' ? STATE_KEY.exec(key)?.[1] : undefined;
@@ -93,7 +102,7 @@ export class Ledger {
   /** Lists all programs with a state, by id. */
   list(): Entry[] {
     const ids = this.database.keys(PREFIX).flatMap((key) => STATE_KEY.exec(key)?.[1] ?? []);
-    return ids.slice(0, MOST_LISTED).map((id) => this.read(id));
+    return ids.slice(0, MAX_LISTED).map((id) => this.read(id));
   }
 
   read(id: string): Entry {
@@ -116,7 +125,7 @@ export class Ledger {
     };
   }
 
-  /** Keeps `failures` and `last_failure`, which also show while a program runs between two failures. */
+  /** Maintains `failures` and `last_failure`, which remain visible while a program runs between two failures. */
   private countFailures(entry: Omit<Entry, 'lastUpdated'> & { readonly pause?: number }): void {
     const { id, pid, restarts, reason, pause = 0, supervisor, state } = entry;
     const held = (key: string): number => number(this.database.get(`${PREFIX}${id}.${key}`));

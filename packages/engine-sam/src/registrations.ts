@@ -10,8 +10,8 @@ import {
 } from './client-wire.js';
 import type { Ledger } from './ledger.js';
 
-/** The shortest time in milliseconds between two warnings about the restarts of one program. */
-const WARNING_INTERVAL = 10_000;
+/** The minimum interval between two warnings about the restarts of one program. */
+const WARNING_INTERVAL_MS = 10_000;
 
 /** The program that a connection supervises, as it has reported it. */
 interface Registration {
@@ -34,7 +34,10 @@ export class Registrations {
     private readonly log: Logger,
   ) {}
 
-  /** Registers a program. EXIST: this connection, or another one for the same process, has done so before. */
+  /**
+   * Registers a program. The answer is EXIST if this connection, or another one for the same process, has done so
+   * before.
+   */
   register(client: Client, { pid, recovery, interval, name }: Infer<typeof Register>): CsError {
     const policy = recoveries[recovery];
     if (policy === undefined || pid === 0 || !fitsDatabase(name)) return CsError.INVALID_PARAM;
@@ -85,7 +88,10 @@ export class Registrations {
     answer(registration.stoppers, CsError.FAILED_OPERATION);
   }
 
-  /** Tells the supervisor to end its program. `asker` gets a response when that is done. Returns false if there is no such supervisor. */
+  /**
+   * Asks the supervisor to stop its program. `asker` gets a response when that is done. Returns false if there is no
+   * such supervisor.
+   */
   stop(id: string, asker: Client): boolean {
     const supervisor = this.find(id);
     if (supervisor === undefined) return false;
@@ -108,7 +114,7 @@ export class Registrations {
   ): void {
     const { warned } = registration;
     const at = this.clock.now();
-    if (restarts <= warned.restarts || at - warned.at < WARNING_INTERVAL) return;
+    if (restarts <= warned.restarts || at - warned.at < WARNING_INTERVAL_MS) return;
     registration.warned = { restarts, at };
     this.log.warn(`${title(registration)}: ${reason}; restarting (restart ${restarts})`);
   }

@@ -1,9 +1,9 @@
 import type { Clock, Timer, Timers } from '@coterie/sdk';
 
-/** Milliseconds that a program has to run until its failures are forgotten: the default of `backoff_max`. */
-const STABLE = 60_000;
+/** How long a program has to run before its failures are forgotten. This is the default of `backoff_max`. */
+const STABLE_AFTER_MS = 60_000;
 
-/** Notices when programs that have failed stay up again. */
+/** Detects when a program that has failed has become stable again. */
 export class Streaks {
   /** For each running program, the time at which it has recovered; the earliest first. */
   private readonly due = new Map<string, number>();
@@ -19,8 +19,8 @@ export class Streaks {
 
   runs(id: string): void {
     if (this.due.has(id)) return;
-    this.due.set(id, this.clock.now() + STABLE);
-    if (!this.timer.running) this.timer.start(STABLE);
+    this.due.set(id, this.clock.now() + STABLE_AFTER_MS);
+    if (!this.timer.running) this.timer.start(STABLE_AFTER_MS);
   }
 
   ended(id: string): void {

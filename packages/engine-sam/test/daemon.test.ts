@@ -180,7 +180,7 @@ describe('the daemon and the programs of its configuration', () => {
     assert.deepEqual(lab.running[0]!.heard, [`ok ${Buffer.from('kept').toString('base64')}`, 'ok']);
   });
 
-  it('refuses invalid messages, and goes on', async () => {
+  it('refuses invalid messages, and continues', async () => {
     const lab = new Lab({ health_check: 'pipe' }, (program) => {
       const words = [
         '',
@@ -254,7 +254,7 @@ describe('the daemon and the programs of its configuration', () => {
     assert.equal(Math.round(lab.starts[1]! - lab.starts[0]!), 1110);
   });
 
-  it('restarts one if it is told to start while it is ending', async () => {
+  it('restarts one if it is asked to start while it is ending', async () => {
     const lab = await Lab.settled(
       {},
       (program) => (program.onSignal = () => lab.cluster.schedule.after(1000, () => program.exit(0))),
@@ -347,7 +347,7 @@ describe('the daemon and the programs of its configuration', () => {
     }
   });
 
-  it('goes on if it cannot write its state', async () => {
+  it('continues if it cannot write its state', async () => {
     const lab = await Lab.settled({ backoff: 100 });
     lab.cluster.disk(1).full = true;
     lab.running[0]!.exit(1);

@@ -222,7 +222,7 @@ describe('the service', () => {
     assert.ok(only!.lastUpdated > 0n);
   });
 
-  it('goes on if a client disconnects before the response', async () => {
+  it('continues if a client disconnects before the response', async () => {
     const supervisor = connect();
     const asker = connect();
     await supervisor.ask(SamRequest.register, Register, registration);

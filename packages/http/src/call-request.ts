@@ -7,7 +7,7 @@ import { Refusal, invalidCall } from './problem.js';
 
 const utf8 = new TextDecoder('utf-8', { fatal: true });
 
-/** @param reserve throws unless there is room for so many more bytes of the body @throws Refusal */
+/** @param reserve throws unless there is room for this many more bytes of the body @throws Refusal */
 export async function readBody(
   request: IncomingMessage & { body?: unknown },
   reserve: (bytes: number) => void,
@@ -104,7 +104,10 @@ export function decoded(part: string): string {
   }
 }
 
-/** Any content type but the typed client's is read as JSON, because curl and others send that of forms by default. @throws Refusal */
+/**
+ * Any content type but the typed client's is read as JSON, because curl and others send that of forms by default.
+ * @throws Refusal
+ */
 export function callOf(text: string, { headers }: IncomingMessage): CallEnvelope {
   if (text.trim() === '') return { args: [] };
   const isTyped = headers['content-type']?.split(';')[0]!.trim().toLowerCase() === TYPED_JSON;

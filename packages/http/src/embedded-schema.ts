@@ -9,8 +9,8 @@ const TUPLE_KEYWORDS = new Map([
 ]);
 
 /**
- * An author's JSON Schema as a part of an OpenAPI 3.1 document, at this pointer. Several methods may share a schema, and a document
- * must not repeat an `$id`. So references by id become pointers.
+ * An author's JSON Schema as a part of an OpenAPI 3.1 document, at this pointer. Several methods may share a schema,
+ * and a document must not repeat an `$id`. So references by id become pointers.
  */
 export function embedded({ $schema: _, ...schema }: { $schema?: unknown }, pointer: string): object {
   const ids = new Map<string, string>();

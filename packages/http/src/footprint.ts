@@ -1,4 +1,4 @@
-/* Upper estimates of the memory that requests hold, in all threads of a node. docs/http.md states them. */
+/* Upper estimates of the memory that requests hold, in all threads of a node. docs/building/http.md states them. */
 import type { IncomingMessage } from 'node:http';
 import type { Identity } from '@coterie/sdk/define';
 import { toTypedJson } from '@coterie/sdk/portable';

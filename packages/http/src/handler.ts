@@ -1,6 +1,7 @@
 import type { IncomingMessage, OutgoingHttpHeader, ServerResponse } from 'node:http';
 import type { Problem } from '@coterie/sdk';
 import type { DaemonOptions } from '@coterie/sdk/client';
+import { invalidArgument } from '@coterie/sdk/portable';
 import type { Authenticate } from './access/authenticator.js';
 import { Tokens, type TokenLists } from './access/tokens.js';
 import { Gateway } from './gateway.js';
@@ -40,19 +41,26 @@ export interface HttpHandler {
     },
     done: () => void,
   ) => void;
-  /** Calls `authenticate` again for all open streams, and ends those that it refuses. It gets the requests that opened them, so it has to ask the session store. */
+  /**
+   * Calls `authenticate` again for all open streams, and ends those that it refuses. It gets the requests that opened
+   * them, so it has to ask the session store.
+   */
   reauthenticate(): Promise<void>;
   /**
-   * Ends the streams of this user on all nodes. Call it after a logout. A client that still has a valid credential opens them again.
+   * Ends the streams of this user on all nodes. Call it after a logout. A client that still has a valid credential
+   * opens them again.
    * @throws CoterieError like a command
    */
   endStreams(user: string): Promise<void>;
-  /** Ends the streams, which a server would wait for, and refuses further requests. Resolves when all calls have their answers. */
+  /**
+   * Ends the streams, which a server would wait for, and refuses further requests. Resolves when all calls have their
+   * answers.
+   */
   close(): Promise<void>;
 }
 
 /**
- * Serves engines of a daemon or a member over HTTP: see docs/http.md.
+ * Serves engines of a daemon or a member over HTTP: see docs/building/http.md.
  * @param report shows a problem in the status of the node, or with undefined removes it
  * @throws TypeError without tokens and `authenticate`, or for an invalid token or origin
  */
@@ -64,7 +72,7 @@ export function httpHandler(
   const { authenticate } = options;
   const tokens = new Tokens(options.tokens ?? {});
   if (tokens.size === 0 && typeof authenticate !== 'function')
-    throw new TypeError('serving HTTP needs a bearer token, or the function "authenticate"');
+    throw invalidArgument('serving HTTP needs a bearer token, or the function "authenticate"');
   const gateway = new Gateway(options, { tokens, authenticate }, daemon, {
     warn: (text) => process.emitWarning(text),
     report,
@@ -84,7 +92,7 @@ export function httpHandler(
     endStreams: (user: string) =>
       typeof user === 'string'
         ? gateway.endStreams(user)
-        : Promise.reject(new TypeError('"endStreams" takes the id of a user, which is a string')),
+        : Promise.reject(invalidArgument('"endStreams" takes the id of a user, which is a string')),
     close: () => gateway.close(),
   });
 }

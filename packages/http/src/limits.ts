@@ -1,7 +1,7 @@
 import { systemMemory } from '@coterie/sdk/host';
 import { CONNECTION_BYTES } from './footprint.js';
 
-/* What one node takes. docs/http.md states these. */
+/* What one node takes. docs/building/http.md states these. */
 
 const MIB = 1024 * 1024;
 const { heapBytes, processBytes } = systemMemory();
@@ -38,7 +38,7 @@ export const MAX_UNREAD_EVENT_BYTES = 4 * 1024 * 1024;
 export const MAX_UNREAD_BYTES = Math.min(256 * MIB, MEMORY_BYTES / 5);
 /** The calls of one end user that the engine has at a time. */
 export const USER_WINDOWS = { commands: 16, queries: 8 };
-/** For a request to arrive, and for a reader to take what was sent. */
+/** How long a request may take to arrive, and a reader to take what was sent. */
 export const PEER_TIMEOUT_MS = 30_000;
-/** Of a daemon's server. */
+/** The maximum number of connections of a daemon's server. */
 export const MAX_CONNECTIONS = Math.min(20_000, Math.floor(MEMORY_BYTES / CONNECTION_BYTES));

@@ -39,7 +39,9 @@ interface Stall {
 
 /** Writes responses, and disconnects peers that do not read them. */
 export class Output {
-  /** The peer that has stalled for the longest time comes first, and is the first to go when all together have too much. */
+  /**
+   * The peer that has stalled for the longest time comes first, and is the first to go when all together have too much.
+   */
   private readonly stalls = new Map<ServerResponse, Stall>();
   private unreadChars = 0;
 

@@ -9,7 +9,10 @@ import { USER_WINDOWS } from './limits.js';
 import { Refusal } from './problem.js';
 import { SharedClient } from './shared-client.js';
 
-/** No engine has this query. Its refusal takes the way of any linearizable answer, so it proves that the node is current. */
+/**
+ * No engine has this query. Its refusal takes the way of any linearizable answer, so it proves that the node is
+ * current.
+ */
 const PING = '';
 /** Has the node try a call in a child process before it runs it. Earlier releases refuse this query. */
 const SUSPECT = '$suspect';
@@ -25,12 +28,15 @@ export interface EngineAddress {
 /** The connections to one engine, which all requests share. */
 export class ServedEngine {
   readonly commands: SharedClient;
-  /** A client of its own, because a query waits for the earlier commands of its client. Any node may get a caller's next request. */
+  /**
+   * A client of its own, because a query waits for the earlier commands of its client. Any node may get a caller's next
+   * request.
+   */
   readonly queries: SharedClient;
 
   /** What the client for queries knows of the engine. */
   private readonly pinged: EngineDescription;
-  /** Undefined: the node may have restarted with other code since it has told its filters. */
+  /** Undefined if the node may have restarted with other code since it has told its filters. */
   private filtersKnown: Promise<void> | undefined;
   /** The ping that has yet to be sent. */
   private nextPing: Promise<void> | undefined;
@@ -62,7 +68,10 @@ export class ServedEngine {
     }
   }
 
-  /** Calls are checked by the node, but events are filtered here. Resolves when the filters are those of the node's present code. */
+  /**
+   * Calls are checked by the node, but events are filtered here. Resolves when the filters are those of the node's
+   * present code.
+   */
   learnFilters(): Promise<void> {
     if (this.filtersKnown !== undefined) return this.filtersKnown;
     const forget = (): void => {
@@ -94,7 +103,10 @@ export class ServedEngine {
       });
   }
 
-  /** Resolves when all nodes have been told to end the streams of this user. Only an engine that exposes something has any. */
+  /**
+   * Resolves when all nodes have been told to end the streams of this user. Only an engine that exposes something has
+   * any.
+   */
   async endStreams(user: string): Promise<void> {
     if (this.description.exposed !== undefined) await this.commands.call(END_STREAMS, [user]);
   }

@@ -3,7 +3,9 @@ import { use, type CallOptions, type EngineClient, type EngineDescription } from
 import { CALL_TIMEOUT_MS } from './limits.js';
 import { UserTurns } from './user-turns.js';
 
-/** Makes the calls of unrelated callers. A client's calls run in order, so those that have to wait get a second client. */
+/**
+ * Makes the calls of unrelated callers. A client's calls run in order, so those that have to wait get a second client.
+ */
 export class SharedClient {
   readonly prompt: EngineClient;
   private readonly patient: EngineClient;

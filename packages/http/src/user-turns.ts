@@ -6,7 +6,10 @@ interface Waiter {
   readonly resume: () => void;
 }
 
-/** Lets each end user have only a few calls in a shared client, so that the calls of others do not queue behind hundreds. */
+/**
+ * Lets each end user have only a few calls in a shared client, so that the calls of others do not queue behind
+ * hundreds.
+ */
 export class UserTurns {
   private readonly users = new Map<string, { running: number; readonly waiting: Set<Waiter> }>();
 

@@ -19,7 +19,7 @@ export interface Addon {
   releaseMemory(): void;
   /** The size of the inbox in bytes. */
   readonly inboxSize: number;
-  /** The most connections at a time. Each has a slot, whose number is below this. */
+  /** The maximum number of connections at a time. Each has a slot, whose number is below this. */
   readonly slots: number;
 }
 
@@ -52,7 +52,10 @@ export const endings: readonly (string | undefined)[] = [
   'a message exceeds its receive buffer',
 ];
 
-/** The values for `hold`. FLOW_CONTROL makes multicasts of the client fail with CS_ERR_TRY_AGAIN. NOT_READ also stops reading from it. */
+/**
+ * The values for `hold`. FLOW_CONTROL makes multicasts of the client fail with CS_ERR_TRY_AGAIN. NOT_READ also stops
+ * reading from it.
+ */
 export const GO = 0;
 export const FLOW_CONTROL = 1;
 export const NOT_READ = 2;

@@ -3,8 +3,9 @@ import { FLOW_CONTROL, GO, NOT_READ } from './addon.js';
 import { HeldRequests } from './held-requests.js';
 
 /**
- * The size in bytes of waiting requests from which a client is no longer read, because it ignores flow control. Requests that were
- * sent before it knew of flow control need less: only what fits into its ring or socket and the addon.
+ * The size in bytes of waiting requests from which a client is no longer read, because it ignores flow control.
+ * Requests that were sent before it knew of flow control need less: only what fits into its ring or socket and the
+ * addon.
  */
 const HELD_LIMIT = 8 * 1024 * 1024;
 

@@ -2,7 +2,10 @@
 const CHUNK = 256 * 1024;
 /** The size in bytes of the length in front of each request. */
 const HEAD = 8;
-/** The most chunks that stay allocated when nothing waits in them: enough for what a client sends before flow control stops it. */
+/**
+ * The maximum number of chunks that stay allocated when nothing waits in them: enough for what a client sends before
+ * flow control stops it.
+ */
 const SPARE = 16;
 
 /** Memory for requests, `filled` from its start. Those before `read` have been taken. */

@@ -21,7 +21,10 @@ const errnos: ReadonlyMap<number, number> = new Map([
   [CsError.NOT_EXIST, constants.errno.ENOENT],
 ]);
 
-/** The clients of libqb. All their messages of a turn of the event loop arrive in one call, and all messages to them leave in one. */
+/**
+ * The clients of libqb. All their messages of a turn of the event loop arrive in one call, and all messages to them
+ * leave in one.
+ */
 export class QbServer implements ConnectionHost {
   private readonly native: NativeServer;
   private readonly inbox: DataView;

@@ -2,7 +2,7 @@ import { dirname } from 'node:path';
 import { hkdfSync } from 'node:crypto';
 import { isChoice, type PluginChoices } from '@coterie/core/project';
 import { attempt } from '@coterie/sdk';
-import { LARGEST_SIZE } from './discovery/roster.js';
+import { MAX_SIZE } from './discovery/roster.js';
 import { localEnginesOf, type LocalEngine } from './local-engines.js';
 import { nodelistOf, ownNodes, type Host, type ListedNode } from './nodelist.js';
 import { nonVoterOf } from './non-voter.js';
@@ -38,13 +38,13 @@ export interface MemberConfiguration {
   readonly nodes: readonly ListedNode[];
   /** The entry of this replica, if `nodes` lacks it. */
   readonly nonVoter: ListedNode | undefined;
-  /** Undefined: the nodes are listed. */
+  /** Undefined if the nodes are listed. */
   readonly discover: Discover | undefined;
   /** As in corosync.conf. The nodelist is added to them. */
   readonly sections: Readonly<Record<string, Settings>>;
   readonly key: Uint8Array | undefined;
   readonly secondaryKey: Uint8Array | undefined;
-  /** The node ids that this program may have. Empty: the executive finds it by the host. */
+  /** The node ids that this program may have. Empty if the executive finds it by the host. */
   readonly candidates: readonly string[];
   /** Names of packages. */
   readonly engines: readonly string[];
@@ -118,10 +118,8 @@ function discoverOf(options: Partial<JoinOptions & DiscoverOptions>): Discover |
   const { name, size }: Partial<Discover> = options.discover ?? {};
   if (typeof name !== 'string' || name === '' || size === undefined)
     throw refused('"discover" needs a name and a size, such as { name: "shop", size: 3 }');
-  if (!Number.isInteger(size) || size < 1 || size > LARGEST_SIZE)
-    throw refused(
-      `discover.size is ${JSON.stringify(size)}: it has to be a number from 1 to ${LARGEST_SIZE}`,
-    );
+  if (!Number.isInteger(size) || size < 1 || size > MAX_SIZE)
+    throw refused(`discover.size is ${JSON.stringify(size)}: it has to be a number from 1 to ${MAX_SIZE}`);
   if (options.members !== undefined || options.node !== undefined)
     throw refused('with "discover" the replicas agree on their ids: leave out "members" and "node"');
   if (options.folder !== undefined)

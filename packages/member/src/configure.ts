@@ -55,8 +55,8 @@ export async function configure(
     for (const problem of problems) warn(problem);
     const { transportSettings: settings } = configuration;
     if (settings.declared === undefined) return configuration;
-    // Discovery decides by itself who has an id. Without block_unlisted_ips, packets may come through NAT, and a node does not know
-    // under which address the others see it.
+    // Discovery decides by itself who has an id. Without block_unlisted_ips, packets may come through NAT, and a node
+    // does not know under which address the others see it.
     const learnsMembers =
       discover === undefined && (settings.encryption?.hash ?? 'none') !== 'none' && settings.blockUnlistedIps;
     if (nonVoter !== undefined && !learnsMembers)

@@ -1,6 +1,6 @@
 import { declareErrors } from '@coterie/sdk';
 
-/** The errors of `join`; docs/errors.md is generated from this table too. */
+/** The errors of `join`; docs/reference/errors.md is generated from this table too. */
 export const errors = declareErrors({
   COTERIE_E_MEMBER_ENDED: {
     meaning: 'The member of this program has ended, or could not start. The message has the reason.',
@@ -8,7 +8,7 @@ export const errors = declareErrors({
   },
   COTERIE_E_MEMBER_OPTIONS: {
     meaning: 'The options of join are wrong. The message has all problems.',
-    remedy: 'Correct the options. docs/configuration.md explains the settings.',
+    remedy: 'Correct the options. docs/reference/configuration.md explains the settings.',
   },
   COTERIE_E_MEMBER_BUNDLED: {
     meaning:

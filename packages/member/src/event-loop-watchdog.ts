@@ -3,7 +3,9 @@ import type { Log } from './log.js';
 
 const TICKS_PER_TIMEOUT = 10;
 
-/** Ends the connections that hold a program's leases, such as locks, when its event loop has been blocked for too long. */
+/**
+ * Ends the connections that hold a program's leases, such as locks, when its event loop has been blocked for too long.
+ */
 export class EventLoopWatchdog {
   private readonly streams = new Set<Duplex>();
   /** Ticks since the ping that has no answer. Ticks do not count a pause of the whole process, as a clock would. */

@@ -40,8 +40,8 @@ function watch(change: 'on' | 'off'): void {
 }
 
 /**
- * Stands in for the default action of each signal, so listens only while the program does not. Handlers such as those of
- * signal-exit count the listeners, remove themselves and raise the signal again, which then arrives here.
+ * Stands in for the default action of each signal, so listens only while the program does not. Handlers such as those
+ * of signal-exit count the listeners, remove themselves and raise the signal again, which then arrives here.
  */
 function updateSignalHandlers(): void {
   for (const signal of SIGNALS) {

@@ -12,9 +12,10 @@ const VOTERS = 'runtime.services.checkpoints.voters';
 const EXPECTED = 'quorum.expected_votes';
 
 /**
- * votequorum expects the most votes that it has seen, until an administrator lowers them. A member has none, so after a scale-down
- * from five to three it would need all three. This lowers them when the listed voters and the agreed ones are all here. Those that a
- * rollout has unlisted are back without a vote by then, so the next restart of a voter keeps the quorum.
+ * votequorum expects the most votes that it has seen, until an administrator lowers them. A member has none, so after a
+ * scale-down from five to three it would need all three. This lowers them when the listed voters and the agreed ones
+ * are all here. Those that a rollout has unlisted are back without a vote by then, so the next restart of a voter keeps
+ * the quorum.
  */
 export class ExpectedVotes {
   private readonly timer: Timer;
@@ -47,7 +48,8 @@ export class ExpectedVotes {
     // The quorum stays high after a member with the longer list has left, even if the others never expected its votes.
     const excessive = count.expected > count.total || count.needed > Math.floor(count.total / 2) + 1;
     if (!complete || !excessive) return;
-    // votequorum takes a changed setting as a reload, and tells all members. It never expects fewer votes than are present.
+    // votequorum takes a changed setting as a reload, and tells all members. It never expects fewer votes than are
+    // present.
     database.set(EXPECTED, value.u32(listed.length));
     database.delete(EXPECTED);
   }

@@ -10,7 +10,9 @@ export interface Readiness {
   readonly ready: boolean;
   /** `ready`, or what is missing. */
   readonly reason: string;
-  /** The members that lack CPU time, and so slow down all others. Absent if there are none. It has no effect on `ready`. */
+  /**
+   * The members that lack CPU time, and so slow down all others. Absent if there are none. It has no effect on `ready`.
+   */
   readonly starved?: readonly NodeId[];
 }
 

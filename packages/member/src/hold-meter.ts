@@ -6,8 +6,9 @@ const TOLERANCE = 0.02;
 const MIN_HOLD_MS = 500;
 
 /**
- * Finds the token timeout of a node that does not tell it. The first node of an idle ring holds the token for a fixed share of its
- * timeout in each rotation (totemconfig.c: `hold`). A lost token or a paused node does not give the same interval twice.
+ * Finds the token timeout of a node that does not tell it. The first node of an idle ring holds the token for a fixed
+ * share of its timeout in each rotation (totemconfig.c: `hold`). A lost token or a paused node does not give the same
+ * interval twice.
  */
 export class HoldMeter {
   private unwatch: (() => void) | undefined;

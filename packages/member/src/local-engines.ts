@@ -47,7 +47,7 @@ export async function definitionsOf(engines: readonly LocalEngine[]): Promise<re
 
 export function needsOwnModule(what: string): Error {
   return refused(
-    `the thread of the member has to import ${what}, and would run the program again: export the engine from a module of its own. With a bundler, see docs/member-reference.md#bundlers-and-bun`,
+    `the thread of the member has to import ${what}, and would run the program again: export the engine from a module of its own. With a bundler, see docs/reference/member-reference.md#bundlers-and-bun`,
   );
 }
 

@@ -102,7 +102,7 @@ export class Member implements AsyncDisposable {
   }
 
   /**
-   * Serves these engines over HTTP, from the program's own server: see docs/http.md.
+   * Serves these engines over HTTP, from the program's own server: see docs/building/http.md.
    *
    * @example app.use('/api', member.http({ engines: [shop], tokens: { full: process.env.API_TOKEN } }));
    * @throws CoterieError COTERIE_E_MEMBER_OPTIONS, or TypeError for the tokens

@@ -4,7 +4,7 @@ import type { HttpAddress, HttpAnswer, HttpHandler, HttpListener, HttpServer } f
 export class Monitoring implements HttpListener {
   private handler: HttpHandler | undefined;
 
-  /** @param network also listens at the plugin's address. Undefined: nothing does */
+  /** @param network if given, it also listens at the plugin's address */
   constructor(private readonly network: HttpListener | undefined) {}
 
   async listen(address: HttpAddress, answer: HttpHandler): Promise<HttpServer> {

@@ -35,15 +35,15 @@ interface Choice extends RunFolder {
 }
 
 /**
- * A program's part of its member. Of the processes of a host that are the same member, one runs the node. The others pass their
- * clients on to it, and one of them takes over when it has gone.
+ * A program's part of its member. Of the processes of a host that are the same member, one runs the node. The others
+ * pass their clients on to it, and one of them takes over when it has gone.
  */
 export class NodeHost {
   /** Resolves with the reason, unless the member was asked to leave. */
   readonly ended: Promise<CoterieError | undefined>;
   private readonly leaving = new AbortController();
   private readonly streams = new Set<PortStream>();
-  /** Hands a client to the node. False: that does not listen now. */
+  /** Hands a client to the node. False if that does not listen now. */
   private serve: ((stream: PortStream) => boolean | Promise<boolean>) | undefined;
   private node: { report(problem: Problem | undefined): void } | undefined;
   private over = false;

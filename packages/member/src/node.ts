@@ -65,7 +65,7 @@ export class MemberNode {
 
   /**
    * Builds the node, and starts nothing.
-   * @param node its id. Undefined: the host tells
+   * @param node its id, or undefined to find it by the host
    * @throws CoterieError with all problems of the options and of the engines
    */
   static async build(

@@ -36,7 +36,10 @@ export function idOf(members: JoinOptions['members'], number: number): string {
   return `${0 in members ? Number(number) + 1 : number}`;
 }
 
-/** The node ids that this program may have, the preferred one first. Empty: the executive finds it by the host. */
+/**
+ * The node ids that this program may have, the preferred one first. The result is empty if the executive finds it by
+ * the host.
+ */
 export function ownNodes(
   { node, members }: JoinOptions,
   nodes: readonly ListedNode[],
@@ -48,7 +51,8 @@ export function ownNodes(
     [host.name, 'localhost', ...host.addresses].includes(address) || address.split('.')[0] === first;
   const here = nodes.filter(isHere);
   const ordinal = Number(/-(\d+)$/.exec(first)?.[1]);
-  // Every host has the loopback addresses, so they say less than its number. But a laptop's name may end in one by chance.
+  // Every host has the loopback addresses, so they say less than its number. But a laptop's name may end in one by
+  // chance.
   const isLaptop = here.length > 1 && typeof members[ordinal] === 'string';
   const isUnsure = here.every(({ ring0_addr: address = '' }) => /^(localhost$|127\.|::1$)/.test(address));
   if (ordinal in members && isUnsure && !isLaptop) return [idOf(members, ordinal)];

@@ -2,12 +2,12 @@ import { idOf, type Host, type ListedNode } from './nodelist.js';
 import type { JoinOptions } from './options.js';
 
 /** knet has 16 bits for a node id. */
-const LARGEST_ID = 0xffff;
+const MAX_NODE_ID = 0xffff;
 
 /**
- * The entry of a replica that a list of numbered hosts lacks: `shop-4.shop` for the host `shop-4` beside `shop-0.shop` to
- * `shop-2.shop`. It has no vote, and the id that a longer list would give it, so its folder stays valid there.
- * Undefined: this host is listed, or its name does not continue the list.
+ * The entry of a replica that a list of numbered hosts lacks: `shop-4.shop` for the host `shop-4` beside `shop-0.shop`
+ * to `shop-2.shop`. It has no vote, and the id that a longer list would give it, so its folder stays valid there.
+ * Returns undefined if this host is listed, or its name does not continue the list.
  */
 export function nonVoterOf(
   { node, members }: JoinOptions,
@@ -17,7 +17,7 @@ export function nonVoterOf(
   const [, stem, digits] = /^([^.]+-)(0|[1-9]\d*)(?:\.|$)/.exec(host.name) ?? [];
   const ordinal = Number(digits);
   const nodeid = Number(idOf(members, ordinal));
-  if (node !== undefined || ordinal in members || !(nodeid >= 1 && nodeid <= LARGEST_ID)) return undefined;
+  if (node !== undefined || ordinal in members || !(nodeid >= 1 && nodeid <= MAX_NODE_ID)) return undefined;
   const domains = Object.keys(members).map((number, i) => {
     const address = nodes[i]!.ring0_addr ?? '';
     return address.split('.')[0] === `${stem}${number}`

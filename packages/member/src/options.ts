@@ -36,8 +36,8 @@ export interface JoinOptions {
    */
   readonly members: Readonly<Record<number, Place>>;
   /**
-   * Encrypts and authenticates what the members send. A secret of at least 16 characters, or the bytes of a key file that
-   * daemons use. Without a key `join` warns, unless this is `false`.
+   * Encrypts and authenticates what the members send. A secret of at least 16 characters, or the bytes of a key file
+   * that daemons use. Without a key `join` warns, unless this is `false`.
    */
   readonly key?: string | Uint8Array | false | undefined;
   /**
@@ -52,11 +52,13 @@ export interface JoinOptions {
   /** The UDP port of the members. Default 5405. */
   readonly port?: number;
   /**
-   * Further engines: definitions from `defineEngine`, URLs of modules that export such definitions, or names of plugins of any kind. The
-   * member's thread imports the module of a definition, so that module must not be the program itself.
+   * Further engines: definitions from `defineEngine`, URLs of modules that export such definitions, or names of plugins
+   * of any kind. The member's thread imports the module of a definition, so that module must not be the program itself.
    */
   readonly engines?: readonly (EngineDefinition | URL | string)[];
-  /** For a built-in plugin, the installed package that takes its place: `{ '@coterie/engine-quorum': '@acme/quorum' }`. */
+  /**
+   * For a built-in plugin, the installed package that takes its place: `{ '@coterie/engine-quorum': '@acme/quorum' }`.
+   */
   readonly replace?: Readonly<Record<string, string>>;
   /** For the name of a token that several plugins provide, the package that counts. */
   readonly providers?: Readonly<Record<string, string>>;

@@ -30,7 +30,7 @@ export class PortListener implements StreamListener {
     setImmediate(run);
   }
 
-  /** False: the node does not listen. */
+  /** Returns false if the node does not listen. */
   connect(stream: StreamSocket): boolean {
     if (this.accepted !== undefined) serve(stream, OWNER, this.accepted);
     return this.accepted !== undefined;

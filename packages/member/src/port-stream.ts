@@ -5,7 +5,7 @@ import type { StreamSocket } from '@coterie/sdk/client';
 /** Bytes, a request for a receipt, that receipt, or the end of what the other side writes. */
 type Note = Uint8Array | 'confirm' | 'taken' | 'end';
 
-/** A writer waits for a receipt after so many bytes. One for each write would double the wake-ups of both threads. */
+/** A writer waits for a receipt after this many bytes. One for each write would double the wake-ups of both threads. */
 const WINDOW_BYTES = 64 * 1024;
 /** What a message costs besides its bytes. */
 const MESSAGE_BYTES = 128;

@@ -24,8 +24,9 @@ export interface Secondary {
 }
 
 /**
- * Elects the primary process of a run folder among the processes of a host. The lock is a listening socket, so it ends with its process.
- * Nobody replaces the socket of a dead primary, because two could do so at once: the next primary links its own to the next number.
+ * Elects the primary process of a run folder among the processes of a host. The lock is a listening socket, so it ends
+ * with its process. Nobody replaces the socket of a dead primary, because two could do so at once: the next primary
+ * links its own to the next number.
  */
 export async function electPrimary(folder: string): Promise<Primary | Secondary> {
   for (let attempt = 1; ; attempt++) {
@@ -48,7 +49,7 @@ export async function electPrimary(folder: string): Promise<Primary | Secondary>
   }
 }
 
-/** Undefined: the primary is dead. */
+/** Returns undefined if the primary is dead. */
 async function connectToPrimary(lock: string): Promise<Secondary | undefined> {
   const socket = connect(lock);
   try {
@@ -62,7 +63,10 @@ async function connectToPrimary(lock: string): Promise<Secondary | undefined> {
   return { role: 'secondary', primaryGone, release: () => void socket.destroy() };
 }
 
-/** Undefined: another process has a lock too. Each looks after it has linked its own, so at least one of two sees the other. */
+/**
+ * Returns undefined if another process has a lock too. Each checks after it has linked its own, so at least one of two
+ * sees the other.
+ */
 async function becomePrimary(folder: string, generation: number): Promise<Primary | undefined> {
   const secondaries = new Set<Socket>();
   const server = createServer((secondary) => {

@@ -26,8 +26,8 @@ export class Relays {
 }
 
 /**
- * Joins a client to the socket of a node in another process. False: the node has not answered the handshake, and the client
- * can go to the next one without noticing.
+ * Joins a client to the socket of a node in another process. Returns false if the node has not answered the handshake,
+ * and the client can go to the next one without noticing.
  */
 async function relay(stream: PortStream, path: string): Promise<boolean> {
   const hello = stream.destroyed ? undefined : await firstChunk(stream);
@@ -47,7 +47,7 @@ async function relay(stream: PortStream, path: string): Promise<boolean> {
   return true;
 }
 
-/** Leaves the stream paused. Undefined: it has closed. */
+/** Leaves the stream paused. Returns undefined if it has closed. */
 function firstChunk(stream: Readable): Promise<Buffer | undefined> {
   return new Promise((resolve) => {
     const closed = (): void => resolve(undefined);

@@ -6,8 +6,9 @@ const EPOCH_SECONDS = 1_767_225_600;
 const SEQUENCES_PER_SECOND = 32;
 
 /**
- * For members without a folder: the number of their first ring comes from the time of day. Each change raises it by 4. So no number
- * comes again after a restart of all members, unless the ring has changed more than eight times a second in the meantime.
+ * For members without a folder: the number of their first ring comes from the time of day. Each change raises it by 4.
+ * So no number comes again after a restart of all members, unless the ring has changed more than eight times a second
+ * in the meantime.
  */
 export function ringIdsFromClock(wall: () => number): ExecutivePorts['ringIds'] {
   return {

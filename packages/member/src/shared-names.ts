@@ -7,7 +7,9 @@ import type { ListedNode } from './nodelist.js';
 const FIRST_INTERVAL_MS = 1000;
 const MAX_INTERVAL_MS = 60_000;
 
-/** Warns of a member's name that stands for several hosts, as that of a service does. Returns the function that ends it. */
+/**
+ * Warns of a member's name that stands for several hosts, as that of a service does. Returns the function that ends it.
+ */
 export function watchSharedNames(nodes: readonly ListedNode[], log: Logger): () => void {
   const names = new Set(
     nodes.flatMap(({ ring0_addr: name }) => name ?? []).filter((name) => isIP(name) === 0),

@@ -6,7 +6,9 @@ import { ConfdbClient } from '@coterie/engine-confdb/client';
 /** Milliseconds between attempts to reach a node that has started again. */
 const RETRY_DELAY_MS = 100;
 
-/** Yields the value of a key of the node's database, and each later one, until `signal` aborts or the member has ended. */
+/**
+ * Yields the value of a key of the node's database, and each later one, until `signal` aborts or the member has ended.
+ */
 export async function* valuesOf(
   member: Pick<DaemonOptions, 'open'>,
   key: string,

@@ -4,8 +4,8 @@ import { CoterieError, type NodeId } from '@coterie/sdk';
 import { attempt } from '@coterie/sdk/internal';
 
 /**
- * A member uses a subfolder of `folder` only while its host has several members. So a new list of members can move it away from
- * its data.
+ * A member uses a subfolder of `folder` only while its host has several members. So a new list of members can move it
+ * away from its data.
  * @throws CoterieError COTERIE_E_STATE_FOREIGN
  */
 export function refuseIgnoredData(folder: string, used: string, node: NodeId): void {

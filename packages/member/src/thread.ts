@@ -8,7 +8,7 @@ export interface ThreadData {
   /** Tells `join` that the module of an engine has called it in this thread. */
   readonly isCoterieMember: true;
   readonly options: MemberConfiguration;
-  /** For `Leavable.running`. */
+  /** The shared memory behind `Leavable.running`. */
   readonly running: SharedArrayBuffer;
 }
 

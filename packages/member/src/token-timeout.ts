@@ -20,7 +20,7 @@ export const SHORT_TOKEN_MS = 400;
 
 /** Milliseconds. A trial of a longer timeout goes no further. */
 const MAX_TRIAL_MS = 60_000;
-/** It ends after so many of its timeouts, which is time for two holds of the token. */
+/** It ends after this many of its timeouts, which is time for two holds of the token. */
 const TRIAL_TIMEOUTS = 4;
 
 /** Its sender is a program that has no timeout of its own. */
@@ -28,9 +28,9 @@ export const HELLO = 0;
 export const Hello = struct({ token: u32 });
 
 /**
- * Programs notice the loss of a member sooner than daemons do. But all members of a ring need the same timeout, or one that is cut
- * off would go on leading while the others have a new leader. So a program follows the members that have a timeout of their own.
- * Who is who becomes known in the synchronisation, and until then the timeout stays as it is.
+ * Programs notice the loss of a member sooner than daemons do. But all members of a ring need the same timeout, or one
+ * that is cut off would continue leading while the others have a new leader. So a program follows the members that have
+ * a timeout of their own. Who is who becomes known in the synchronisation, and until then the timeout stays as it is.
  */
 export class TokenTimeout implements Synchroniser {
   private readonly programs = new Set<NodeId>();
@@ -39,7 +39,7 @@ export class TokenTimeout implements Synchroniser {
   private untold: readonly NodeId[] = [];
   private warned = false;
   private readonly meter: HoldMeter;
-  /** The timeout of those members. Undefined: it is not known, or no longer than corosync's default. */
+  /** The timeout of those members. Undefined if it is not known, or no longer than corosync's default. */
   private measured: number | undefined;
   private isMeasured = false;
   /** A timeout that may be long enough to see them hold the token. */

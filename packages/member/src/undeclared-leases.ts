@@ -4,8 +4,8 @@ import { Hello, REQUEST_HEADER } from '@coterie/sdk/client';
 const LOCKS_SERVICE = 80;
 
 /**
- * Compatibility with a `LocksClient` before 0.1.2, which does not declare its leases. Only its handshake tells them, because the
- * engine may run in another process.
+ * Compatibility with a `LocksClient` before 0.1.2, which does not declare its leases. Only its handshake tells them,
+ * because the engine may run in another process.
  */
 export function onUndeclaredLeases(port: MessagePort, found: () => void): void {
   port.once('message', (frame: unknown) => {

@@ -1,7 +1,10 @@
 import { counter, gauge, type Buckets, type Give, type Metric } from './metric.js';
 import type { Reading } from './reading.js';
 
-/* What the SDK counts for an engine with tables: `stats.ENGINE.call.NAME.*`, `table.NAME.rows` and `data.*`. Both forms have `clock.*`. */
+/*
+ * What the SDK counts for an engine with tables: `stats.ENGINE.call.NAME.*`, `table.NAME.rows` and `data.*`. Both forms
+ * have `clock.*`.
+ */
 
 const CALL = /^call\.([\w-]+)\.(count|errors|microseconds|ms_\d+)$/;
 const BOOKKEEPING = /^data\.(key|failure|caller)_bytes$/;

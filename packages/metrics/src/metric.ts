@@ -6,7 +6,7 @@ export type Give = (value: number, ...labels: readonly string[]) => void;
 
 interface Described {
   readonly name: string;
-  /** For people who choose metrics: a sentence without its full stop. */
+  /** The description for people who choose metrics: a sentence without its full stop. */
   readonly help: string;
 }
 

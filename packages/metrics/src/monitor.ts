@@ -1,22 +1,25 @@
-import {
-  PROBLEM_KEYS,
-  type Clock,
-  type Database,
-  type HttpAnswer,
-  type HttpRequest,
-  type Links,
-  type Nodelist,
-  type Observations,
-  type Timers,
-  type Votes,
+import type {
+  Clock,
+  Database,
+  HttpAnswer,
+  HttpRequest,
+  Links,
+  Nodelist,
+  Observations,
+  Timers,
+  Votes,
 } from '@coterie/sdk';
+import { PROBLEM_KEYS } from '@coterie/sdk/host';
 import { createExposition, type Exposition } from './exposition.js';
 import { LoopDelay } from './loop-delay.js';
 import { plain, readiness } from './readiness.js';
 import { pluginCounts, type Reading } from './reading.js';
 import { RingRecord } from './ring-record.js';
 
-/** Milliseconds for which everybody gets the same text. A little less than a second, so that a scrape a second gets new ones. */
+/**
+ * Milliseconds for which everybody gets the same text. A little less than a second, so that a scrape a second gets new
+ * ones.
+ */
 const FRESH = 900;
 
 export interface MonitorPorts {

@@ -17,7 +17,7 @@ export interface Reading {
   readonly engines: readonly ObservedEngine[];
   readonly links: readonly LinkStatus[];
   readonly nodelist: Nodelist;
-  /** Undefined: nobody counts votes. */
+  /** Undefined if nobody counts votes. */
   readonly votes: VoteCount | undefined;
   readonly rotations: Durations;
   readonly interruptions: Durations;

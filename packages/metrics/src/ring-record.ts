@@ -29,7 +29,9 @@ const LABELS: Readonly<Record<GatherReason, string>> = {
   apart: 'two nodes do not reach each other',
 };
 
-/** The usual reasons to leave a ring. They begin at 0, because Prometheus does not see a series grow that begins at 1. */
+/**
+ * The usual reasons to leave a ring. They begin at 0, because Prometheus does not see a series grow that begins at 1.
+ */
 const USUAL: readonly GatherReason[] = [
   'tokenLost',
   'join',
@@ -39,7 +41,9 @@ const USUAL: readonly GatherReason[] = [
   'interfaceChanged',
 ];
 
-/** What the counters of the daemon do not tell: how long the token takes, and why and how long the ring was interrupted. */
+/**
+ * What the counters of the daemon do not tell: how long the token takes, and why and how long the ring was interrupted.
+ */
 export class RingRecord implements RingWatcher {
   readonly rotations = new Durations([
     ...[0.00005, 0.0001, 0.0002, 0.0005, 0.001, 0.002, 0.005, 0.01],
@@ -50,9 +54,9 @@ export class RingRecord implements RingWatcher {
   readonly changes = new Map<string, number>(USUAL.map((code) => [LABELS[code], 0]));
   /** When the token came last. -1: not yet on this ring. */
   private tokenAt = -1;
-  /** Why there is a new ring. Undefined: the ring works. */
+  /** Why there is a new ring. Undefined if the ring works. */
   private reason: string | undefined;
-  /** When the node stopped work for a new ring. Undefined: the engines work. */
+  /** When the node stopped work for a new ring. Undefined if the engines work. */
   private interruptedAt: number | undefined;
 
   /** @param works false: the node has no ring yet */

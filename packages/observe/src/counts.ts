@@ -24,7 +24,9 @@ export interface CountSources {
   readonly counters: CounterRegistry;
 }
 
-/** Calls `take` with every number that the parts of the daemon have counted since its start, and with its database key. */
+/**
+ * Calls `take` with every number that the parts of the daemon have counted since its start, and with its database key.
+ */
 export function eachCount(
   { totem, transport, router, counters }: CountSources,
   take: (key: string, count: number) => void,

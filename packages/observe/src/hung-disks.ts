@@ -2,7 +2,10 @@ import { value, type Database, type NodeEvent } from '@coterie/contract';
 import type { Totem } from '@coterie/totem';
 import { MirroredKeys } from './mirrored-keys.js';
 
-/** Lists the nodes whose disks keep them from forming a ring in `runtime.ring.hung_disks`. The key is absent while there are none. */
+/**
+ * Lists the nodes whose disks keep them from forming a ring in `runtime.ring.hung_disks`. The key is absent while there
+ * are none.
+ */
 export class HungDisks {
   private readonly keys: MirroredKeys;
 

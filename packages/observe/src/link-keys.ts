@@ -2,8 +2,9 @@ import { value, type DatabaseValue, type LinkStatus, type PeerStatus } from '@co
 
 /**
  * The database keys with the state of the links: `runtime.links.0.address`, `.up` and, while the link is down,
- * `.reason` and perhaps `.code`. If the transport connects to each member by itself, there are also `runtime.links.0.peers.<nodeid>.up`
- * and `.reason`, and `.latency_us`, `.mtu`, `.mtu_uncertain` and `.loss_percent` if they are known.
+ * `.reason` and perhaps `.code`. If the transport connects to each member by itself, there are also
+ * `runtime.links.0.peers.<nodeid>.up` and `.reason`, and `.latency_us`, `.mtu`, `.mtu_uncertain` and `.loss_percent` if
+ * they are known.
  */
 export function linkKeys(links: readonly LinkStatus[]): ReadonlyMap<string, DatabaseValue> {
   const keys = new Map<string, DatabaseValue>();

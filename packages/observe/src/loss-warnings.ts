@@ -1,6 +1,9 @@
 import type { LinkStatus, Logger, NodeEvent, NodeId } from '@coterie/contract';
 
-/** Warns when a member or the link to one is lost. A node that has said goodbye is not lost, and neither are the links to it. */
+/**
+ * Warns when a member or the link to one is lost. A node that has said goodbye is not lost, and neither are the links
+ * to it.
+ */
 export class LossWarnings {
   /** The nodes whose last join was a LEAVE, and not one on behalf of a dead daemon. */
   private readonly departed = new Set<NodeId>();

@@ -4,14 +4,14 @@ import type { NodeState } from './observations.js';
 
 /** Looks between two reports of the same. They also let the others hear this node. */
 const REPEAT = 10;
-/** After so many looks without a new one, a report has expired. */
+/** After this many looks without a new one, a report has expired. */
 const EXPIRY = 3 * REPEAT;
 /** More than a ring has members. */
-const MOST = 1024;
+const MAX_ENTRIES = 1024;
 
 /**
- * The lists that the members send each other about their links, and the latest of each. Older nodes and corosync have not
- * joined the group, and ignore it.
+ * The lists that the members send each other about their links, and the latest of each. Older nodes and corosync have
+ * not joined the group, and ignore it.
  */
 export class MemberReports<T> {
   readonly latest = new Map<NodeId, { readonly items: readonly T[]; age: number }>();
@@ -32,14 +32,14 @@ export class MemberReports<T> {
     this.codec = struct({ count: u32, items: list(item, 'count') });
     totem.join(group, (from, bytes, offset, length) => {
       const report = this.codec.decode(bytes, offset, length);
-      if (!report.ok || report.value.items.length > MOST) return;
+      if (!report.ok || report.value.items.length > MAX_ENTRIES) return;
       if (report.value.items.length === 0) this.latest.delete(from);
       else this.latest.set(from, { items: report.value.items, age: 0 });
       changed();
     });
   }
 
-  /** True: the others should hear this node's report again. */
+  /** Whether the others should hear this node's report again. */
   get due(): boolean {
     return this.silent >= REPEAT;
   }
@@ -52,7 +52,7 @@ export class MemberReports<T> {
     this.changed();
   }
 
-  /** Once a second. True: this node may report. */
+  /** Call this once a second. Returns whether this node may report. */
   look(): boolean {
     const { totem, cluster } = this;
     for (const [node, report] of this.latest) if (++report.age > EXPIRY) this.latest.delete(node);
@@ -64,9 +64,9 @@ export class MemberReports<T> {
     return cluster.open && !cluster.synchronising && moved;
   }
 
-  /** False: the ring has no room. */
+  /** Returns false if the ring has no room. */
   send(items: readonly T[]): boolean {
-    const report = { items: items.slice(0, MOST) };
+    const report = { items: items.slice(0, MAX_ENTRIES) };
     const bytes = new Uint8Array(this.codec.size(report));
     this.codec.encode(report, new DataView(bytes.buffer), 0);
     if (!this.totem.multicast(this.group, bytes)) return false;

@@ -24,7 +24,8 @@ export class MemberKeys {
     if (event.kind !== 'transitional' && event.kind !== 'regular') return;
     const { joined, left, members } = event;
     for (const node of left) this.status(node, 'left');
-    // The name of a member may have been resolved since it joined. A key that a program has deleted stays away, as in corosync.
+    // The name of a member may have been resolved since it joined. A key that a program has deleted stays away, as in
+    // corosync.
     for (const node of members)
       if (joined.includes(node) || this.database.get(key(node, 'ip'))) this.showAddresses(node);
     for (const node of joined) {

@@ -9,8 +9,8 @@ const FIELDS = ['at', 'ring', 'members', 'joined', 'left', 'reason', 'code'] as 
 
 /**
  * Shows in the database since when this daemon runs and each member is in the ring, and the last changes of the members
- * with their reasons: `runtime.ring.*`. Times are milliseconds since the Unix epoch. They follow a step of the wall clock, so
- * that ages stay right.
+ * with their reasons: `runtime.ring.*`. Times are milliseconds since the Unix epoch. They follow a step of the wall
+ * clock, so that ages stay right.
  */
 export class RingKeys {
   private members: readonly NodeId[] = [];

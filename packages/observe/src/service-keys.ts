@@ -3,7 +3,9 @@ import { ValueType, value, type Database, type EngineIdentity } from '@coterie/c
 /** The longest reason that is written to the database: it may quote an error of an engine. */
 const MAX_REASON_CHARS = 4096;
 
-/** Writes to the database that an engine runs here, as corosync does: `runtime.services.*`, `internal_configuration.*`. */
+/**
+ * Writes to the database that an engine runs here, as corosync does: `runtime.services.*`, `internal_configuration.*`.
+ */
 export function describeService(database: Database, { name, service }: EngineIdentity): void {
   database.set(`runtime.services.${name}.service_id`, { type: ValueType.uint16, value: service });
   database.set(`internal_configuration.service.${service}.name`, value.string(`corosync_${name}`));

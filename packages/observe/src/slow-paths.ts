@@ -23,8 +23,9 @@ interface SlowPath {
 }
 
 /**
- * The members tell each other their long round trips, because one node cannot tell a slow member from a slow path. Each shows
- * all of them in its database: `runtime.ring.slow.2` is `3:201` if node 2 needs 201 ms to node 3. A fast ring sends nothing.
+ * The members tell each other their long round trips, because one node cannot tell a slow member from a slow path. Each
+ * shows all of them in its database: `runtime.ring.slow.2` is `3:201` if node 2 needs 201 ms to node 3. A fast ring
+ * sends nothing.
  */
 export class SlowPaths {
   private readonly reports: MemberReports<SlowPath>;

@@ -8,7 +8,7 @@ import type { NodeState } from './observations.js';
 const STARVED_PERCENT = 25;
 const WINDOW_MS = 10_000;
 /** A few freezes are no lack of CPU time. */
-const LEAST_PAUSES = 4;
+const MIN_PAUSES = 4;
 
 /**
  * A member that lacks CPU time tells the others, because it delays the token for all. Each shows that in its database:
@@ -18,7 +18,7 @@ export class StarvedMembers {
   private readonly reports: MemberReports<number>;
   private readonly keys: MirroredKeys;
   private window = { elapsed: 0, paused: 0, longest: 0, pauses: 0 };
-  /** Of the last complete window, and of this node's last report; 0: not starved. */
+  /** The share in the last complete window, and in this node's last report. It is 0 if the node is not starved. */
   private percent = 0;
   private reported = 0;
 
@@ -39,7 +39,7 @@ export class StarvedMembers {
     if (paused > 0) window.pauses++;
     if (window.elapsed < WINDOW_MS) return;
     const percent = Math.floor((100 * (window.paused - window.longest)) / window.elapsed);
-    this.percent = percent >= STARVED_PERCENT && window.pauses >= LEAST_PAUSES ? percent : 0;
+    this.percent = percent >= STARVED_PERCENT && window.pauses >= MIN_PAUSES ? percent : 0;
     this.window = { elapsed: 0, paused: 0, longest: 0, pauses: 0 };
   }
 

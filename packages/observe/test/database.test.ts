@@ -128,7 +128,7 @@ describe('MemoryDatabase', () => {
     assert.deepEqual(heard, ['one key.1', 'one key.2', 'late key.2']);
   });
 
-  it('goes on after a listener that throws, and reports it', () => {
+  it('continues after a listener that throws, and reports it', () => {
     const failures: string[] = [];
     const db = new MemoryDatabase((error) => failures.push(String(error)));
     db.track('', true, () => {

@@ -132,7 +132,7 @@ describe('statistics', () => {
     assert.equal(daemon.detailsCleared, 2);
   });
 
-  it('go on where a plugin counts what no key or no number can hold', () => {
+  it('continue where a plugin counts what no key or no number can hold', () => {
     const daemon = new Daemon();
     daemon.counters.at('stats.cpg.of group a').value = 1;
     for (const [name, count] of Object.entries({ nan: NaN, infinite: Infinity, huge: 1e30 }))
@@ -175,7 +175,7 @@ describe('statistics', () => {
     });
   }
 
-  it('can be cleared again and again, and go on from there', () => {
+  it('can be cleared again and again, and continue from there', () => {
     const daemon = new Daemon();
     daemon.clear('totem');
     daemon.ring.set('srp.mcast_tx', 15);

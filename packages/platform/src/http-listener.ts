@@ -12,10 +12,13 @@ import type {
 import { hostNames } from '@coterie/contract/transport';
 
 const MAX_CONNECTIONS = 4;
-/** Connections that the system keeps for the next turn of the event loop. More than these wait until their client tries again. */
+/**
+ * Connections that the system keeps for the next turn of the event loop. More than these wait until their client tries
+ * again.
+ */
 const BACKLOG = 16;
 /** Milliseconds from the acceptance of a connection to its end. */
-const LONGEST_CONNECTION = 5000;
+const MAX_CONNECTION_MS = 5000;
 /** Bytes of a request with its headers. */
 const MAX_HEADERS = 8192;
 
@@ -50,7 +53,7 @@ function limitConnections(server: Server): ReadonlySet<Socket> {
       oldest!.destroy();
     }
     sockets.add(socket);
-    const deadline = setTimeout(() => socket.destroy(), LONGEST_CONNECTION);
+    const deadline = setTimeout(() => socket.destroy(), MAX_CONNECTION_MS);
     socket.once('close', () => {
       clearTimeout(deadline);
       sockets.delete(socket);

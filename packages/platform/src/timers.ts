@@ -1,7 +1,7 @@
 import type { Clock, Timer, Timers } from '@coterie/contract';
 
 /** The largest number of milliseconds for a timeout of Node, which takes a larger one for 1. */
-const LONGEST = 2 ** 31 - 1;
+const MAX_TIMEOUT_MS = 2 ** 31 - 1;
 
 /** A timeout of this age is replaced at a restart. Waking an idle process in vain costs a hundred times as much. */
 const REPLACE_AFTER_MS = 5;
@@ -9,8 +9,8 @@ const REPLACE_AFTER_MS = 5;
 const PADDED_FROM_MS = 20;
 
 /**
- * Timers on the event loop. A busy ring restarts its timers at every token, but few of them run out. So a restart in quick
- * succession only moves a deadline, and a timeout that fires too early is set again.
+ * Timers on the event loop. A busy ring restarts its timers at every token, but few of them run out. So a restart in
+ * quick succession only moves a deadline, and a timeout that fires too early is set again.
  */
 export class SystemTimers implements Timers {
   constructor(private readonly clock: Clock) {}
@@ -51,7 +51,7 @@ class SystemTimer implements Timer {
   }
 
   private arm(now: number): void {
-    const delay = Math.min(Math.max(0, Math.ceil(this.deadline - now)), LONGEST - 1);
+    const delay = Math.min(Math.max(0, Math.ceil(this.deadline - now)), MAX_TIMEOUT_MS - 1);
     this.armedAt = now;
     this.wake = now + delay;
     this.timeout = setTimeout(this.fire, delay < PADDED_FROM_MS ? delay : delay + 1);

@@ -18,7 +18,7 @@ import {
 /** More than the router accepts, so that it can tell the others why it refuses them. */
 const MAX_SOCKETS = 1024 + 128;
 
-/** The address of a Unix socket has room for so many bytes. The system would cut a longer path without an error. */
+/** The address of a Unix socket has room for this many bytes. The system would cut a longer path without an error. */
 export const LONGEST_PATH = 107;
 
 /** Without this information the permissions of the socket decide. */

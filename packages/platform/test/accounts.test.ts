@@ -21,7 +21,7 @@ describe('the accounts of this machine', () => {
     rmSync(folder, { recursive: true });
   });
 
-  it('are looked up while the ring goes on', async () => {
+  it('are looked up while the ring continues', async () => {
     const goes = join(folder, 'on');
     directory(`n=0; until [ -e ${goes} ]; do n=$((n + 1)); [ $n -lt 400 ] || exit 2; sleep 0.05; done
       echo "$3:x:77:78:::"`);

@@ -22,7 +22,7 @@ describeWith([root], 'a log on a disk that others have filled', () => {
   beforeEach(() => (disk = new SmallDisk()));
   afterEach(() => disk.remove());
 
-  it('goes on where it stopped when there is room again, and says what is missing', async () => {
+  it('continues where it stopped when there is room again, and says what is missing', async () => {
     const logfile = join(disk.folder, 'log');
     const logging = new Logging(settings({ toLogfile: true, logfile }), false);
     const log = logging.logs('main');

@@ -44,14 +44,14 @@ describe('reserved ring sequences', () => {
     answers = [];
   });
 
-  it('go on behind what the file says, which is ahead from the start', () => {
+  it('continue behind what the file says, which is ahead from the start', () => {
     disk.held.writeBigUInt64LE(77n);
     assert.equal(open().load(), 77);
     assert.ok(disk.sequence >= 77 + 512, 'nothing is reserved');
     assert.equal(open().load(), disk.sequence - 1024);
   });
 
-  it('do not wait for the disk as long as the ring goes on by itself', async () => {
+  it('do not wait for the disk as long as the ring continues by itself', async () => {
     const ids = open();
     let sequence = ids.load();
     for (let rings = 0; rings < 1000; rings++) {

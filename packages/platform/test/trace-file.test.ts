@@ -54,7 +54,7 @@ describe('the file of a trace', () => {
     assert.equal(lines().length, 5002);
   });
 
-  it('goes on behind a line over which a former life died', async () => {
+  it('continues behind a line over which a former life died', async () => {
     await open().close('asked: test');
     appendFileSync(path, '  1009.000 3.17       deliver       1.4      #1 0000');
     open();

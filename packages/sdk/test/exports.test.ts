@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import { CoterieError, declareErrors, describeError, type ErrorCode } from '@coterie/sdk';
+import { CoterieError, declareErrors, type ErrorCode } from '@coterie/sdk';
+import { describeError } from '@coterie/sdk/host';
 import '@coterie/sdk/define';
 
 const own = declareErrors({ SHELF_E_FULL: { meaning: 'The shelf is full.', remedy: 'Empty it.' } });

@@ -43,7 +43,7 @@ export function checkBeginning(bytes: Uint8Array, offset: number): void {
 
 /**
  * Reads a backup up to its hash.
- * @param take returns so many bytes, or throws
+ * @param take returns this many bytes, or throws
  * @throws Error with what is wrong
  */
 export function parseBackup(take: (size: number) => Uint8Array): Map<string, StoreRecord[]> {
@@ -53,7 +53,8 @@ export function parseBackup(take: (size: number) => Uint8Array): Map<string, Sto
     const { kind, keySize, valueSize } = decode(Frame, take(FRAME_SIZE))!;
     if (kind === Kind.end) return stores;
     if (keySize % 2 !== 0) throw new Error('it is damaged');
-    const [key, value] = [keyText(take(keySize)), take(valueSize)];
+    const key = keyText(take(keySize));
+    const value = take(valueSize);
     // The name becomes that of a file.
     if (kind === Kind.store && /^[a-z][a-z0-9-]{1,39}$/.test(key)) stores.set(key, (records = []));
     else if (kind === Kind.record && records !== undefined) records.push([key, value]);

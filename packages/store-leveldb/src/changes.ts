@@ -2,7 +2,10 @@ import { RECORD_BYTES, SLICE_BYTES, type Change } from './database.js';
 import { keyBytes } from './format.js';
 import type { Tally } from './tally.js';
 
-/** LevelDB copies a batch whenever its size has doubled. Above this size, one copy would block the event loop for too long. */
+/**
+ * LevelDB copies a batch whenever its size has doubled. Above this size, one copy would block the event loop for too
+ * long.
+ */
 const LARGE_COMMIT_BYTES = 16 * 1024 * 1024;
 
 type Value = Uint8Array | (() => Uint8Array) | undefined;

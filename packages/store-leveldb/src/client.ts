@@ -9,8 +9,8 @@ import { SERVICE, StoreRequest } from './wire.js';
 export { backupEntries } from './backup-entries.js';
 
 /**
- * Writes the durable state of all engines to a new file, while the cluster works. Returns its size in bytes. `coterie restore`
- * reads it.
+ * Writes the durable state of all engines to a new file, while the cluster works. Returns its size in bytes. `coterie
+ * restore` reads it.
  * @throws CoterieError COTERIE_E_BACKUP, and COTERIE_E_CLIENT_* as `connect` of the SDK
  */
 export async function backup(file: string, { signal, ...daemon }: DaemonOptions = {}): Promise<number> {

@@ -5,8 +5,8 @@ import { decode, encode } from './format.js';
 const INTERVAL = 1000;
 
 /**
- * A file beside a store with the number of a recent commit. A store that was deleted, or has lost the end of its log, is
- * consistent in itself. Only the mark shows that it has lost commits.
+ * A file beside a store with the number of a recent commit. A store that was deleted, or has lost the end of its log,
+ * is consistent in itself. Only the mark shows that it has lost commits.
  */
 export class CommitMark {
   private latest = 0;

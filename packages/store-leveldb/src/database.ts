@@ -118,7 +118,9 @@ export class Database {
     if (!this.files.afterWrite()) throw new Corruption(LOST);
   }
 
-  /** Otherwise the next `open` would replay the log, with three copies of it in memory. Compacting any range does this. */
+  /**
+   * Otherwise the next `open` would replay the log, with three copies of it in memory. Compacting any range does this.
+   */
   flushMemtable(): Promise<void> {
     return this.level.compactRange(LAST_KEY, LAST_KEY);
   }

@@ -6,8 +6,8 @@ const TICK_MS = 20;
 const COARSE_TICK_MS = 2000;
 
 /**
- * Notices that files of an open database were deleted or replaced: LevelDB would go on writing to them. While the folder is
- * unchanged, a check takes two calls of stat. The methods throw I/O errors.
+ * Notices that files of an open database were deleted or replaced: LevelDB would continue writing to them. While the
+ * folder is unchanged, a check takes two calls of stat. The methods throw I/O errors.
  */
 export class FileCheck {
   private readonly inode: number;

@@ -4,7 +4,7 @@ import { dirname } from 'node:path';
 /** The folder in which a restore prepares its stores. While there is one, the stores beside it may be incomplete. */
 export const STAGING = /^restore-\w+\.partial$/;
 
-/** For `catch`. */
+/** A handler for `catch` that ignores a missing file. */
 export function ignoreMissing(error: unknown): undefined {
   if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
 }

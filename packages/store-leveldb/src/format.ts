@@ -3,7 +3,10 @@ import { safeU64, struct, u32, type Codec, type Infer } from '@coterie/sdk';
 
 export const FORMAT = 1;
 
-/** Every commit writes this. LevelDB skips damaged parts of its log and reads its tables unchecked, so the sum has to tell. */
+/**
+ * Every commit writes this. LevelDB skips damaged parts of its log and reads its tables unchecked, so the sum has to
+ * tell.
+ */
 export const Seal = struct({ format: u32, sum: u32, commit: safeU64 });
 export type Seal = Infer<typeof Seal>;
 /** Keys of records have an even length, so none is equal to this one. */

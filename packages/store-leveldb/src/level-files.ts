@@ -10,8 +10,8 @@ export const METADATA = /^(CURRENT|MANIFEST-\d+)$/;
 const RESERVE_BYTES = 32 * 1024;
 
 /**
- * Throws the I/O error that LevelDB would meet, before LevelDB changes a file. It would skip a log that it cannot read, and then
- * delete it.
+ * Throws the I/O error that LevelDB would meet, before LevelDB changes a file. It would skip a log that it cannot read,
+ * and then delete it.
  */
 export async function checkUsable(path: string): Promise<void> {
   const trial = join(path, 'WRITE-TEST');
@@ -26,7 +26,10 @@ export async function checkUsable(path: string): Promise<void> {
   await checkReadable(path, LOG);
 }
 
-/** Opens the files of a database, and reads those that match `fully`. Not LOCK: closing it would release this process's lock. */
+/**
+ * Opens the files of a database, and reads those that match `fully`. Not LOCK: closing it would release this process's
+ * lock.
+ */
 export async function checkReadable(path: string, fully = /./): Promise<void> {
   const buffer = Buffer.allocUnsafe(1024 * 1024);
   for (const name of await readdir(path)) {

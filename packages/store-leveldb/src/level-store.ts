@@ -48,7 +48,10 @@ export interface LevelStoreOptions {
   readonly backoff?: Backoff;
 }
 
-/** `absent`: it has no folder yet. `created`: it has one, without a commit. `damaged` and `lost`: a commit begins a new folder. */
+/**
+ * `absent`: it has no folder yet. `created`: it has one, without a commit. `damaged` and `lost`: a commit begins a new
+ * folder.
+ */
 type State = 'unloaded' | 'absent' | 'created' | 'committed' | 'damaged' | 'lost';
 
 /** A LevelDB database in the state folder. It is created by the first commit, and LevelDB is not loaded before. */
@@ -235,7 +238,7 @@ export class LevelStore implements DurableStore {
     database.scheduleCompaction(this.tally.bytes);
   }
 
-  /** For the commit that is underway, once the tally has all its changes. */
+  /** The seal of the commit in flight, once the tally has all its changes. */
   private readonly seal = (): Seal => ({ format: FORMAT, sum: this.tally.sum, commit: this.attempted });
 
   private async writeFirst(changes: Changes): Promise<Database> {

@@ -13,7 +13,9 @@ import { LevelStore } from './level-store.js';
 export type Restored = Record<string, number>;
 
 export interface RestoreOptions {
-  /** Who gets the folder and the files. Default for root: the owner of the folder, or of its parent if it is missing. */
+  /**
+   * Who gets the folder and the files. Default for root: the owner of the folder, or of its parent if it is missing.
+   */
   readonly owner?: { readonly uid: number; readonly gid: number } | undefined;
 }
 
@@ -23,8 +25,8 @@ type Stores = Map<string, StoreRecord[]>;
 const RESTORED = /^[a-z0-9-]+\.store$/;
 
 /**
- * Fills an empty state folder from backups of different engines, after it has checked all of them. A node loads either all of
- * the result or nothing, and a restore that was killed can be repeated.
+ * Fills an empty state folder from backups of different engines, after it has checked all of them. A node loads either
+ * all of the result or nothing, and a restore that was killed can be repeated.
  * @param files paths, also of pipes; `-` is the standard input
  * @throws CoterieError COTERIE_E_RESTORE, COTERIE_E_STATE_WRITE
  */
@@ -89,7 +91,8 @@ async function install(
     for (const name of await readdir(staging, { recursive: true }))
       if (owner) await lchown(join(staging, name), owner.uid, owner.gid);
     for (const name of stores.keys()) {
-      const [from, to] = [join(staging, `${name}.store`), join(folder, `${name}.store`)];
+      const from = join(staging, `${name}.store`);
+      const to = join(folder, `${name}.store`);
       await syncFolder(from);
       await rename(from, to);
       moved.push(to);

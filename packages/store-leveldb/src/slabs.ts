@@ -3,8 +3,8 @@ const SLAB_BYTES = 33 * 1024 * 1024;
 const MIN_VALUE_BYTES = 2048;
 
 /**
- * Memory for the values of a large store while it loads. An engine with tables copies them, and malloc would keep their memory for
- * good. That of a slab returns to the system.
+ * Memory for the values of a large store while it loads. An engine with tables copies them, and malloc would keep their
+ * memory for good. That of a slab returns to the system.
  */
 export class Slabs {
   private slab = new Uint8Array();

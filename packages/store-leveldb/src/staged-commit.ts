@@ -1,6 +1,6 @@
 /*
- * A commit of most of a state, as a node that joins needs it. One batch would take three copies of it in memory. So the slices go into
- * another folder, whose renaming makes them atomic.
+ * A commit of most of a state, as a node that joins needs it. One batch would take three copies of it in memory. So the
+ * slices go into another folder, whose renaming makes them atomic.
  */
 import { existsSync, renameSync } from 'node:fs';
 import { mkdir, rename, rm } from 'node:fs/promises';

@@ -5,6 +5,9 @@ export const StoreRequest = {
   backup: 0,
   /** The next bytes of the backup. None: that was all. BAD_HANDLE: no backup has begun. */
   next: 1,
-  /** The engines that a backup would lack, with the reasons, in UTF-8. Only for a client that `backup` has refused with FAILED_OPERATION. */
+  /**
+   * The engines that a backup would lack, with the reasons, in UTF-8. Only for a client that `backup` has refused with
+   * FAILED_OPERATION.
+   */
   omissions: 2,
 } as const;

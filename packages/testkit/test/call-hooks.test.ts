@@ -145,7 +145,7 @@ describe('A call hook', () => {
     ]);
   });
 
-  it('refuses a command or a query, which changes nothing, and the calls behind it go on', async () => {
+  it('refuses a command or a query, which changes nothing, and the calls behind it continue', async () => {
     await start(refusing('reset', 'secret'));
     const client = c.use(tally, 1);
     const refused = { code: 'COTERIE_E_CALL_FORBIDDEN', message: /not today/ };

@@ -65,7 +65,7 @@ async function programs(c: SimulatedCluster): Promise<CpgProgram[]> {
 }
 
 describe('a simulated cluster', () => {
-  it('forms a ring, goes on without a member, and takes it back', async () => {
+  it('forms a ring, continues without a member, and takes it back', async () => {
     const c = await started(3);
     c.crash(2);
     await c.settled();
@@ -126,7 +126,7 @@ describe('a simulated cluster', () => {
     assert.equal(client.closed, 'lost');
   });
 
-  it('holds what comes to a paused node until it goes on', async () => {
+  it('holds what comes to a paused node until it continues', async () => {
     const c = await started(3);
     c.node(2).process.pause(5000);
     assert.ok(await c.runUntil(() => c.node(1).view?.members.join(' ') === '1 3', 4900));

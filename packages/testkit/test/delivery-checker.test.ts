@@ -42,11 +42,11 @@ describe('the delivery checker', () => {
     assert.equal(verdict(...sent, ...all(2), [2, deliver(4, 3, 1)]), '1.4');
   });
 
-  it('wants a node to deliver its own packets before it goes on (3)', () => {
+  it('wants a node to deliver its own packets before it continues (3)', () => {
     assert.equal(verdict(...sent, ...all(1).slice(0, 2), ...step(1)), '3');
   });
 
-  it('wants the same delivered by those who go on together (4)', () => {
+  it('wants the same delivered by those who continue together (4)', () => {
     assert.equal(verdict(...sent, ...all(1), ...all(2).slice(0, 2), ...step(1), ...step(2)), '4');
     // Not in the same configuration: then no order of packet and configuration fits either.
     const [move, install] = step(2) as [Line, Line];

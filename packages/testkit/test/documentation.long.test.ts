@@ -7,7 +7,7 @@ import { pathToFileURL } from 'node:url';
 import { cluster, type SimulatedCluster } from '@coterie/testkit';
 
 const ROOT = resolve(import.meta.dirname, '../../..');
-const PAGE = join(ROOT, 'docs/testing-an-engine.md');
+const PAGE = join(ROOT, 'docs/reference/testing-an-engine.md');
 
 /** What mocha's JSON reporter tells. */
 interface Result {
@@ -15,7 +15,7 @@ interface Result {
   readonly tests: readonly { readonly duration: number }[];
 }
 
-describe('docs/testing-an-engine.md', function () {
+describe('docs/reference/testing-an-engine.md', function () {
   this.timeout(120_000);
   let folder: string;
   const blocks = new Map<string, string>();

@@ -114,7 +114,7 @@ const logged = (c: SimulatedCluster, id: NodeId, pattern: RegExp) =>
   c.node(id).log.some((line) => pattern.test(line));
 
 describe('an engine that throws where others do not', () => {
-  it('goes on, counted and logged, unless it says something else', async () => {
+  it('continues, counted and logged, unless it says something else', async () => {
     const { c, say, heard } = await started('continue');
     say(1, 'bomb');
     say(1, '!');
@@ -122,7 +122,7 @@ describe('an engine that throws where others do not', () => {
     assert.ok(logged(c, 2, /delivery 0 \(hear\) threw: Error: boom/));
   });
 
-  it('is suspended if that is its policy, and everything else goes on', async () => {
+  it('is suspended if that is its policy, and everything else continues', async () => {
     const { c, say, heard } = await started('disable');
     const client = c.node(2).connect(SERVICE);
     say(1, 'bomb');

@@ -64,7 +64,7 @@ describe('a quorum provider', () => {
     assert.match(c.trace.text(), /COTERIE_E_QUORUM_PROVIDER|quorum\.provider names beacon/);
   });
 
-  it('corosync_ykd: the majority of a majority goes on, the others do not', async () => {
+  it('corosync_ykd: the majority of a majority continues, the others do not', async () => {
     const c = cluster({ nodes: 5, config: { quorum: { provider: 'corosync_ykd' } } });
     c.start();
     await c.settled();

@@ -92,7 +92,7 @@ describe('the strategy replicate', () => {
     assert.equal(texts(c).length, 1);
   });
 
-  it('logs a snapshot that cannot be restored, and goes on', async () => {
+  it('logs a snapshot that cannot be restored, and continues', async () => {
     @ServiceEngine({ name: 'broken', service: SERVICE })
     class BrokenEngine {
       readonly sync = replicate(raw, {

@@ -117,7 +117,7 @@ describe('sessions', () => {
     assert.ok(await everywhere(c, 2));
   });
 
-  it('of a node that was apart end on it too, and their programs are disconnected', async () => {
+  it('of a node that was partitioned end on it too, and their programs are disconnected', async () => {
     const c = await started(3);
     const program = wishes(c, 1, [1, 0]);
     wishes(c, 2, [2, 0]);
@@ -173,7 +173,7 @@ describe('agreed time', () => {
     assert.ok(c.now - since >= 2000, `it was over after ${c.now - since} ms`);
   });
 
-  it('goes on when the node that tells it fails, and on nodes that come later', async () => {
+  it('continues when the node that tells it fails, and on nodes that come later', async () => {
     const c = await started(3);
     wishes(c, 2, [1, 8000]);
     assert.ok(await everywhere(c, 1));

@@ -142,7 +142,7 @@ describe('Simulated UDP sockets', () => {
     assert.equal(received[1], 'short');
   });
 
-  it('hear strangers, and again what was sent before', async () => {
+  it('receive from unlisted nodes, and duplicates', async () => {
     const { c, received, two, send } = await pair();
     send('a');
     await c.run(10);

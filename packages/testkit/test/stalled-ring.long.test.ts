@@ -56,7 +56,7 @@ describe('A ring that makes no progress', () => {
       [3, 3],
       [5, 2],
     ] as const) {
-      it(`names node ${culprit} of ${nodes}, which ${what}, and goes on without it`, async () => {
+      it(`names node ${culprit} of ${nodes}, which ${what}, and continues without it`, async () => {
         const trial = await new TalkingCluster(nodes, { config }).form();
         const { world } = trial;
         const others = world.ids.filter((id) => id !== culprit);
@@ -125,7 +125,7 @@ describe('A ring that makes no progress', () => {
     assert.equal(key(world, 1, 'stall.overdue'), 1);
   });
 
-  it('names an engine that does not finish its synchronisation, and goes on without its node', async () => {
+  it('names an engine that does not finish its synchronisation, and continues without its node', async () => {
     const trial = new TalkingCluster(3, { config, plugins: [hanging(new Set([2]))] });
     assert.ok(await trial.talk(6, undefined, () => trial.together(2)));
     for (const id of [1, 2, 3])

@@ -1,4 +1,5 @@
-import { definePlugin, type Provision } from '@coterie/sdk';
+import { definePlugin } from '@coterie/sdk';
+import type { Provision } from '@coterie/sdk/host';
 import { cluster, type ClusterOptions, type SimulatedCluster, type SimulatedPlugin } from '@coterie/testkit';
 
 /** A plugin without an engine. */

@@ -21,7 +21,10 @@ export interface DevicePort {
   readonly linkLayer: 'Ethernet' | 'InfiniBand';
   /** The size in bytes of the largest datagram. */
   readonly activeMtu: number;
-  /** GIDs in the form of IPv6 addresses. Those of RoCE are the addresses of the interface, with IPv4 as `::ffff:a.b.c.d`. */
+  /**
+   * GIDs in the form of IPv6 addresses. Those of RoCE are the addresses of the interface, with IPv4 as
+   * `::ffff:a.b.c.d`.
+   */
   readonly gids: readonly { readonly gid: string; readonly type: 'InfiniBand' | 'RoCE v1' | 'RoCE v2' }[];
 }
 
@@ -35,10 +38,13 @@ export type Failure =
   | 'port_down'
   | 'queue_pair_failed';
 
-/** The callbacks of an endpoint. They run from the event loop, never during a method of the endpoint. Each may close it. */
+/**
+ * The callbacks of an endpoint. They run from the event loop, never during a method of the endpoint. Each may close it.
+ */
 export interface EndpointEvents {
   /**
-   * `count` packets have arrived in slab number `slab`; the inbox has their places. All packets up to number `sent` have been sent.
+   * Called when `count` packets have arrived in slab number `slab`, with their offsets in the inbox, and all packets up
+   * to number `sent` have been sent.
    * @param exhausted whether the device has used up the slab
    */
   completions(sent: number, slab: number, count: number, exhausted: boolean): void;
@@ -47,7 +53,7 @@ export interface EndpointEvents {
   established(path: number, gid: string, node: number, queuePair: number, mtu: number): void;
   /** @param status an errno */
   pathFailed(path: number, step: string, status: number): void;
-  /** Whether this member may set up its path to this node. */
+  /** Returns whether this member may set up its path to this node. */
   requested(address: string, node: number, queuePair: number): boolean;
 }
 

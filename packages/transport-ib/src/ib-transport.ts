@@ -43,8 +43,9 @@ interface Site {
 }
 
 /**
- * `totem.transport: iba`, for InfiniBand and RoCE. Packets for all members go to a multicast group of the network, and packets for one
- * member to its queue pair. All failures of the device are handled in the same way: the link is closed and opened again.
+ * `totem.transport: iba`, for InfiniBand and RoCE. Packets for all members go to a multicast group of the network, and
+ * packets for one member to its queue pair. All failures of the device are handled in the same way: the link is closed
+ * and opened again.
  */
 export class IbTransport extends QueuedTransport<Counters> implements Transport {
   private readonly checkTimer: Timer;
@@ -109,7 +110,7 @@ export class IbTransport extends QueuedTransport<Counters> implements Transport 
     this.sendQueue();
   }
 
-  /** Tokens cannot overtake messages here, because both take the same way. */
+  /** Tokens cannot overtake messages here, because both take the same path. */
   drain(): void {}
 
   links(): readonly LinkStatus[] {
@@ -133,7 +134,10 @@ export class IbTransport extends QueuedTransport<Counters> implements Transport 
     this.site?.link.close();
   }
 
-  /** Prepares all that does not change while the node runs. @throws CoterieError if the configuration cannot work */
+  /**
+   * Prepares everything that does not change while the node runs.
+   * @throws CoterieError if the configuration cannot work
+   */
   private async prepare(): Promise<Site> {
     const { totem, nodeId } = this.context;
     const { address, family, port } = await ownEnd(this.context, UNRESOLVED, this.resolver);
@@ -192,7 +196,7 @@ export class IbTransport extends QueuedTransport<Counters> implements Transport 
     return true;
   }
 
-  /** The path to a member is up: sends the token that waits for it. */
+  /** Sends the token that was waiting for the path to a member. */
   private pathUp(target: number, held: Held | undefined): void {
     this.applySources();
     if (held === undefined) return;

@@ -6,14 +6,17 @@ import { InFlight } from './in-flight.js';
 import { explainOpenError } from './opening.js';
 import { BUFFERS, depthOf, ReceivePool } from './receive-pool.js';
 
-/** The time in milliseconds to join the group, which may need an answer of a subnet manager. */
-const JOIN_TIMEOUT = 10_000;
-/** The most datagrams that are being sent at once. A token visit sends fewer. */
+/** The timeout for joining the group, which may need an answer from a subnet manager. */
+const JOIN_TIMEOUT_MS = 10_000;
+/** The maximum number of datagrams in flight. A token visit sends fewer. */
 const SENDS = 1024;
 /** The number of memory blocks for sending that stay registered. */
 const REGIONS = 64;
-/** The least number of receive buffers. A window has messages from all members, and recovery, joins and tokens need room as well. */
-const LEAST_RECEIVES = 512;
+/**
+ * The minimum number of receive buffers. A window has messages from all members, and recovery, joins and tokens need
+ * room as well.
+ */
+const MIN_RECEIVES = 512;
 
 export interface LinkOptions {
   readonly address: string;
@@ -49,8 +52,8 @@ export class Link {
     timers: Timers,
     private readonly events: LinkEvents,
   ) {
-    this.receives = Math.max(LEAST_RECEIVES, options.receives);
-    this.joinTimer = timers.timer(() => this.settle(`timeout: no response within ${JOIN_TIMEOUT} ms`));
+    this.receives = Math.max(MIN_RECEIVES, options.receives);
+    this.joinTimer = timers.timer(() => this.settle(`timeout: no response within ${JOIN_TIMEOUT_MS} ms`));
   }
 
   /** The endpoint; undefined while the link is down. */
@@ -64,7 +67,7 @@ export class Link {
       const endpoint = this.openEndpoint();
       this.serve(endpoint);
       endpoint.join(this.options.group);
-      this.joinTimer.start(JOIN_TIMEOUT);
+      this.joinTimer.start(JOIN_TIMEOUT_MS);
       // The answer comes from the event loop.
       const failure = await new Promise<string | undefined>((resolve) => (this.joining = resolve));
       if (failure !== undefined || this.endpoint === undefined)
@@ -116,7 +119,7 @@ export class Link {
   private serve(endpoint: NativeEndpoint): void {
     const { device, port, state, mtu } = endpoint.info();
     if (state !== 'active') throw new CoterieError('COTERIE_E_IB_LINK', `${device} port ${port} is ${state}`);
-    // A pool is used again, because the ring may still retain packets in its slabs.
+    // The pool is reused, because the ring may still retain packets in its slabs.
     if (this.pool?.datagram !== mtu) {
       this.pool = new ReceivePool(mtu, this.receives, this.inbox, this.counters, (batch) =>
         this.events.received(batch),

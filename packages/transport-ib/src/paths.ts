@@ -5,13 +5,13 @@ import type { ResolvedMember } from '@coterie/sdk/transport';
 import type { NativeEndpoint } from './addon.js';
 import type { Counters } from './counters.js';
 
-/** The time in milliseconds to resolve the address of a member. */
-const RESOLVE_TIMEOUT = 1_000;
-/** The time in milliseconds to set up a path. rdma_cm itself would try for a minute to reach a dead member. */
-const ATTEMPT_TIMEOUT = 2_000;
-/** The minimum and maximum backoff in milliseconds. */
-const FIRST_PAUSE = 50;
-const LONGEST_PAUSE = 1_000;
+/** The timeout for resolving a member's address. */
+const RESOLVE_TIMEOUT_MS = 1_000;
+/** The timeout for setting up a path. rdma_cm itself would try for a minute to reach a dead member. */
+const ATTEMPT_TIMEOUT_MS = 2_000;
+/** The minimum and the maximum backoff. */
+const MIN_BACKOFF_MS = 50;
+const MAX_BACKOFF_MS = 1_000;
 
 /** The last packet for a member, which is kept until the path to the member is up. */
 export interface Held {
@@ -42,7 +42,7 @@ class Path {
 }
 
 /**
- * The paths to the members. Each side sets up its own path to the other, and tells it the number of its queue pair.
+ * The paths to the members. Each side sets up its own path to the other, and sends it the number of its queue pair.
  * When a member has a new queue pair, because its daemon or device has restarted, the others renew their paths to it.
  */
 export class Paths {
@@ -58,7 +58,7 @@ export class Paths {
     private readonly timers: Timers,
     private readonly counters: Counters,
     private readonly log: Logger,
-    /** A path is up. The packet that was kept may be sent now, and the accepted sources have changed. */
+    /** Called when a path is up. The held packet may be sent now, and the accepted sources have changed. */
     private readonly pathUp: (number: number, held: Held | undefined) => void,
   ) {}
 
@@ -82,7 +82,7 @@ export class Paths {
     for (const path of this.paths.values()) this.attempt(path);
   }
 
-  /** Gives up all paths, because the endpoint is closed. */
+  /** Abandons all paths, because the endpoint is closed. */
   stop(): void {
     this.endpoint = undefined;
     for (const path of this.paths.values()) {
@@ -111,7 +111,7 @@ export class Paths {
     this.unflushed = true;
   }
 
-  /** Lets the packets that are kept leave once their paths are up. */
+  /** Lets the held packets be sent once their paths are up. */
   flush(): void {
     if (!this.unflushed) return;
     this.unflushed = false;
@@ -163,7 +163,7 @@ export class Paths {
     if (path !== undefined) this.fail(path, `${step}: ${nameOf(status)}`);
   }
 
-  /** A member sets up its path to this node. Returns false if it is not in the nodelist. */
+  /** Called when a member sets up its path to this node. Returns false if it is not in the nodelist. */
   requested(address: string, node: number, queuePair: number): boolean {
     const path = this.paths.get(node);
     if (path === undefined || !this.listed.check(address, familyOf(address))) {
@@ -203,8 +203,8 @@ export class Paths {
     if (this.endpoint === undefined) return;
     const { address, port } = path.member;
     path.attempting = true;
-    const error = this.endpoint.connect(path.number, address, port || this.port, RESOLVE_TIMEOUT);
-    if (error === 0) path.timer.start(ATTEMPT_TIMEOUT);
+    const error = this.endpoint.connect(path.number, address, port || this.port, RESOLVE_TIMEOUT_MS);
+    if (error === 0) path.timer.start(ATTEMPT_TIMEOUT_MS);
     else this.fail(path, nameOf(error));
   }
 
@@ -215,7 +215,7 @@ export class Paths {
     }
     this.endpoint?.cancel(path.number);
     this.counters.add('paths_timed_out');
-    this.fail(path, `timeout: no response within ${ATTEMPT_TIMEOUT} ms`);
+    this.fail(path, `timeout: no response within ${ATTEMPT_TIMEOUT_MS} ms`);
   }
 
   private fail(path: Path, reason: string): void {
@@ -226,7 +226,7 @@ export class Paths {
       this.log.warn(`There is no path to node ${nodeId} (${address}) yet: ${reason}. Retrying.`);
     }
     path.complained = true;
-    path.timer.start(Math.min(LONGEST_PAUSE, FIRST_PAUSE << Math.min(path.failures++, 10)));
+    path.timer.start(Math.min(MAX_BACKOFF_MS, MIN_BACKOFF_MS << Math.min(path.failures++, 10)));
   }
 
   private down(path: Path, reason: string): void {

@@ -14,7 +14,8 @@ const deaf: EndpointEvents = {
 };
 
 /**
- * The size in bytes of the largest datagram that the RDMA port with this address carries. Opens an endpoint for a moment.
+ * The size in bytes of the largest datagram that the RDMA port with this address carries. Opens an endpoint for a
+ * moment.
  * @throws CoterieError if there is no such port
  */
 export function portMtu(address: string, port: number, node: NodeId): number {

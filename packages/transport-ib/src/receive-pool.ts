@@ -4,10 +4,10 @@ import type { Counters } from './counters.js';
 
 /** The size in bytes of the header that the device writes before each datagram. */
 const ROUTE_HEADER = 40;
-/** The number of receive buffers in a slab, and the most packets in a batch. */
+/** The number of receive buffers in a slab, which is also the maximum size of a batch. */
 export const BUFFERS = 64;
-/** For each slab that the device has, the ring may retain packets in this many. */
-const KEPT = 4;
+/** For each slab that the device has, the ring may retain packets in this many slabs. */
+const RETAINED_PER_SLAB = 4;
 
 /** The number of buffers that the device gets when `buffers` are requested. It is rounded up to whole slabs. */
 export function depthOf(buffers: number): number {
@@ -33,13 +33,13 @@ export class ReceivePool extends SlabPool {
   private readonly copies: SlabPool;
   private readonly batch: Batch;
   private readonly wanted: number;
-  private most: number;
+  private maxSlabs: number;
   private endpoint: NativeEndpoint | undefined;
 
   /**
    * @param datagram the size in bytes of the largest datagram
    * @param buffers the number of buffers that the device should always have
-   * @param inbox the arrays to which the endpoint writes the places of packets
+   * @param inbox the arrays to which the endpoint writes the offsets of packets
    */
   constructor(
     readonly datagram: number,
@@ -51,7 +51,7 @@ export class ReceivePool extends SlabPool {
     super(BUFFERS * (ROUTE_HEADER + datagram), 0);
     this.copies = new SlabPool(this.size, 1);
     this.wanted = depthOf(buffers) / BUFFERS;
-    this.most = this.wanted * (1 + KEPT);
+    this.maxSlabs = this.wanted * (1 + RETAINED_PER_SLAB);
     this.idle.push(this.another());
     this.batch = { slab: this.slabs[0]!, count: 0, ...inbox };
   }
@@ -100,7 +100,7 @@ export class ReceivePool extends SlabPool {
   /** Whether the device needs this slab back. Idle slabs do not count if the system has refused to lock them. */
   private get short(): boolean {
     if (this.withDevice.size < this.wanted) return true;
-    return this.idle.length === 0 && this.slabs.length >= this.most;
+    return this.idle.length === 0 && this.slabs.length >= this.maxSlabs;
   }
 
   private deliverCopies(from: Slab): void {
@@ -118,14 +118,14 @@ export class ReceivePool extends SlabPool {
 
   private replenish(): void {
     while (this.endpoint !== undefined && this.withDevice.size < this.wanted) {
-      const slab = this.idle.pop() ?? (this.slabs.length < this.most ? this.another() : undefined);
+      const slab = this.idle.pop() ?? (this.slabs.length < this.maxSlabs ? this.another() : undefined);
       if (slab === undefined) return;
       try {
         this.post(slab);
       } catch {
-        // The system refuses to lock more memory, so the existing slabs must do.
+        // The system refuses to lock more memory, so the existing slabs must suffice.
         this.counters.add('rx_memory_refused');
-        this.most = this.slabs.length;
+        this.maxSlabs = this.slabs.length;
         return;
       }
     }

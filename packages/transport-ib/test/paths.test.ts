@@ -124,7 +124,7 @@ describe('the paths to members', () => {
     assert.equal(timers.running.size, 0);
   });
 
-  it('are given up and tried again if the member does not answer', () => {
+  it('time out and are retried if the member does not answer', () => {
     paths.set([two]);
     paths.start(endpoint);
     assert.deepEqual(timers.pass(), [2000]);

@@ -82,7 +82,7 @@ describe('the pool of receive buffers', () => {
     assert.equal(endpoint.posted.size, 2);
   });
 
-  it('goes on with the memory that it has if the system refuses to lock more', () => {
+  it('continues with the memory that it has if the system refuses to lock more', () => {
     keep = true;
     endpoint.refuses = true;
     arrives('one', true);

@@ -1,6 +1,6 @@
 import type { NodeId, PacketBatch, Slab } from '@coterie/sdk';
 
-/** The most datagrams that sockets hand over at once. */
+/** The maximum number of datagrams that sockets deliver at once. */
 const CAPACITY = 1024;
 
 /** Collects whole frames, and hands them to the ring once all packets that arrived with them have been examined. */

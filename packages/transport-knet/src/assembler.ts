@@ -2,15 +2,15 @@ import type { Slab } from '@coterie/sdk';
 import type { Drops } from './drops.js';
 import type { FrameMemory } from './frame-memory.js';
 import { ahead } from './frame-window.js';
-import { LARGEST_FRAME } from './packet.js';
+import { MAX_FRAME_BYTES } from './packet.js';
 
-/** The most frames of one sender that can be incomplete at a time. A newer one replaces the oldest. */
-export const UNFINISHED = 32;
+/** The maximum number of a sender's incomplete frames. A newer one replaces the oldest. */
+export const MAX_UNFINISHED = 32;
 
 /** A frame whose fragments have not all arrived. */
 export class UnfinishedFrame {
   number = 0;
-  /** The memory of the frame; undefined if this place is free. */
+  /** The frame's memory, or undefined if this slot is free. */
   slab: Slab | undefined;
   offset = 0;
   /** The number of fragments in all, and of those that are missing. */
@@ -43,9 +43,7 @@ export class Assembler {
     private readonly drops: Drops,
   ) {}
 
-  /**
-   * Takes fragment `part` (from 1) of `count`. Returns the frame if it is complete now; the caller has to free it.
-   */
+  /** Adds fragment `part` (from 1) of `count`. Returns the frame if it is now complete, and the caller must free it. */
   add(
     number: number,
     count: number,
@@ -54,28 +52,28 @@ export class Assembler {
     offset: number,
     length: number,
   ): UnfinishedFrame | undefined {
-    const frame = (this.frames[number % UNFINISHED] ??= new UnfinishedFrame());
+    const frame = (this.frames[number % MAX_UNFINISHED] ??= new UnfinishedFrame());
     if (frame.slab !== undefined && frame.number !== number) {
       if (ahead(number, frame.number) < 0) return this.drop('rx_dropped.late');
-      this.giveUp(frame);
+      this.discard(frame);
     }
     const last = part === count;
     if (frame.slab === undefined) {
-      if (!last && (count - 1) * length >= LARGEST_FRAME) return this.drop('rx_dropped.fragment');
+      if (!last && (count - 1) * length >= MAX_FRAME_BYTES) return this.drop('rx_dropped.fragment');
       this.begin(frame, number, count, last ? 0 : length);
     }
     if (frame.count !== count) return this.drop('rx_dropped.fragment');
     if (frame.here[part] !== 0) return this.drop('rx_dropped.double');
-    const place = last ? this.placeOfLast(frame, length) : this.placeOf(frame, part, length);
-    if (place === undefined) return this.drop('rx_dropped.fragment');
-    frame.slab!.bytes.set(bytes.subarray(offset, offset + length), frame.offset + place);
+    const position = last ? this.positionOfLast(frame, length) : this.positionOf(frame, part, length);
+    if (position === undefined) return this.drop('rx_dropped.fragment');
+    frame.slab!.bytes.set(bytes.subarray(offset, offset + length), frame.offset + position);
     frame.here[part] = 1;
     return --frame.missing === 0 ? frame : undefined;
   }
 
   /** Drops all incomplete frames. */
   clear(): void {
-    for (const frame of this.frames) if (frame?.slab !== undefined) this.giveUp(frame);
+    for (const frame of this.frames) if (frame?.slab !== undefined) this.discard(frame);
   }
 
   private begin(frame: UnfinishedFrame, number: number, count: number, size: number): void {
@@ -84,17 +82,17 @@ export class Assembler {
     frame.size = size;
     frame.rest = 0;
     frame.here.fill(0);
-    frame.room = size === 0 ? LARGEST_FRAME : Math.min(LARGEST_FRAME, count * size);
+    frame.room = size === 0 ? MAX_FRAME_BYTES : Math.min(MAX_FRAME_BYTES, count * size);
     frame.offset = this.memory.reserve(frame.room);
     frame.slab = this.memory.slab;
     frame.slab.retain();
   }
 
-  /** The place of a fragment in its frame; undefined if the fragment cannot belong to it. */
-  private placeOf(frame: UnfinishedFrame, part: number, length: number): number | undefined {
+  /** Returns a fragment's offset in its frame, or undefined if the fragment cannot belong to it. */
+  private positionOf(frame: UnfinishedFrame, part: number, length: number): number | undefined {
     if (frame.size === 0) {
       const end = (frame.count - 1) * length;
-      if (frame.rest > length || end + frame.rest > LARGEST_FRAME) return undefined;
+      if (frame.rest > length || end + frame.rest > MAX_FRAME_BYTES) return undefined;
       frame.size = length;
       const { offset, room, rest } = frame;
       frame.slab!.bytes.copyWithin(offset + end, offset + room - rest, offset + room);
@@ -102,15 +100,16 @@ export class Assembler {
     return length === frame.size ? (part - 1) * length : undefined;
   }
 
-  private placeOfLast(frame: UnfinishedFrame, length: number): number | undefined {
-    // The place of the last fragment depends on the size of the others. Until one of them arrives, it waits at the end.
-    const place = frame.size === 0 ? frame.room - length : (frame.count - 1) * frame.size;
-    if (place < 0 || place + length > frame.room) return undefined;
+  private positionOfLast(frame: UnfinishedFrame, length: number): number | undefined {
+    // The offset of the last fragment depends on the size of the others. Until one of them arrives, it is stored at the
+    // end.
+    const position = frame.size === 0 ? frame.room - length : (frame.count - 1) * frame.size;
+    if (position < 0 || position + length > frame.room) return undefined;
     frame.rest = length;
-    return place;
+    return position;
   }
 
-  private giveUp(frame: UnfinishedFrame): void {
+  private discard(frame: UnfinishedFrame): void {
     frame.free();
     this.drops.add('rx_dropped.incomplete');
   }

@@ -1,6 +1,6 @@
 import type { KnetSettings } from '@coterie/sdk';
 
-/** A link to a member, with what decides whether frames take it. */
+/** A link to a member, with the properties that decide whether frames use it. */
 export interface Candidate {
   /** The number of the link. */
   readonly number: number;
@@ -10,8 +10,9 @@ export interface Candidate {
 }
 
 /**
- * Chooses the links over which a frame goes to a member: one choice, or several that take turns in mode `rr`. While the chosen link
- * is doubtful, the frame also takes the next one. So a token is not lost, and the receiver drops the second copy.
+ * Chooses the links over which a frame goes to a member: one choice, or several that alternate in mode `rr`. While the
+ * chosen link is suspect, the frame also takes the next one. So a token is not lost, and the receiver drops the
+ * duplicate.
  */
 export function choose<C extends Candidate>(links: readonly C[], mode: KnetSettings['linkMode']): C[][] {
   const up = links.filter((link) => link.up);

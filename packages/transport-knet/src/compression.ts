@@ -1,6 +1,6 @@
 import type { Clock, KnetSettings } from '@coterie/sdk';
 import { deflateSync, inflateSync } from 'node:zlib';
-import { LARGEST_FRAME } from './packet.js';
+import { MAX_FRAME_BYTES } from './packet.js';
 import { Spans } from './spans.js';
 
 /** How a data packet names the compression of its frame. Only zlib is supported. */
@@ -29,7 +29,7 @@ export class Compression {
       const start = this.clock.now();
       const packed = deflateSync(frame, { level: Math.min(9, Math.max(-1, level)) });
       if (packed.length < frame.length) {
-        this.note(this.sent, start, frame.length, packed.length);
+        this.record(this.sent, start, frame.length, packed.length);
         return packed;
       }
     }
@@ -42,8 +42,8 @@ export class Compression {
     if (how !== Compressed.zlib) return undefined;
     const start = this.clock.now();
     try {
-      const frame = inflateSync(packed, { maxOutputLength: LARGEST_FRAME });
-      this.note(this.received, start, frame.length, packed.length);
+      const frame = inflateSync(packed, { maxOutputLength: MAX_FRAME_BYTES });
+      this.record(this.received, start, frame.length, packed.length);
       return frame;
     } catch {
       // The frame is damaged, or larger than any frame may be.
@@ -59,7 +59,7 @@ export class Compression {
     }
   }
 
-  private note(effect: Effect, start: number, original: number, compressed: number): void {
+  private record(effect: Effect, start: number, original: number, compressed: number): void {
     effect.packets++;
     effect.original += original;
     effect.compressed += compressed;

@@ -1,6 +1,6 @@
 import { declareErrors } from '@coterie/sdk';
 
-/** The errors of this transport; docs/errors.md is generated from this table too. */
+/** The errors of this transport; docs/reference/errors.md is generated from this table too. */
 export const errors = declareErrors({
   COTERIE_E_KNET_ADDRESS: {
     meaning:

@@ -1,6 +1,9 @@
 import { type Slab, SlabPool } from '@coterie/sdk';
 
-/** The size in bytes of a slab, enough for several of the largest frames. A slab stays in memory while one of its frames is in use. */
+/**
+ * The size in bytes of a slab, enough for several of the largest frames. A slab stays in memory while one of its frames
+ * is in use.
+ */
 const SLAB_SIZE = 512 * 1024;
 const SLABS_KEPT = 16;
 

@@ -1,7 +1,9 @@
-/** A frame that is this far behind the newest of its sender can still be put in order (libknet: KNET_CBUFFER_SIZE). */
-const REACH = 4096;
-/** The number of frames that are remembered. It has to exceed REACH. */
-const PLACES = 2 * REACH;
+/**
+ * The reordering window: a frame this far behind its sender's newest is still accepted (libknet: KNET_CBUFFER_SIZE).
+ */
+const REORDER_WINDOW = 4096;
+/** The number of frames that are remembered. It has to exceed the reordering window. */
+const SLOTS = 2 * REORDER_WINDOW;
 
 /** How many frames `a` is ahead of `b`. Frame numbers have 16 bits and wrap around. */
 export function ahead(a: number, b: number): number {
@@ -12,7 +14,7 @@ export function ahead(a: number, b: number): number {
 export class FrameWindow {
   /** The number of the newest frame; undefined before the first one. */
   private newest: number | undefined;
-  private readonly seen = new Uint8Array(PLACES);
+  private readonly seen = new Uint8Array(SLOTS);
 
   forget(): void {
     this.newest = undefined;
@@ -20,20 +22,20 @@ export class FrameWindow {
   }
 
   /**
-   * Tells whether a frame is new. `far` means that it is new and far from all frames that are known, as when the sender has been
-   * silent for long or has restarted. The window then forgets all other frames.
+   * Returns whether a frame is new. `far` means that it is new and far from all known frames, as when the sender has
+   * been silent for long or has restarted. The window then forgets all other frames.
    */
   admit(number: number): 'new' | 'double' | 'far' {
     const newest = this.newest ?? number;
     const distance = ahead(number, newest);
-    if (distance > REACH || distance < -REACH) {
+    if (distance > REORDER_WINDOW || distance < -REORDER_WINDOW) {
       this.forget();
       this.newest = number;
       return 'far';
     }
     this.newest = distance > 0 ? number : newest;
-    if (distance <= 0) return this.seen[number % PLACES] === 0 ? 'new' : 'double';
-    for (let i = 1; i <= distance; i++) this.seen[(newest + i) % PLACES] = 0;
+    if (distance <= 0) return this.seen[number % SLOTS] === 0 ? 'new' : 'double';
+    for (let i = 1; i <= distance; i++) this.seen[(newest + i) % SLOTS] = 0;
     return 'new';
   }
 
@@ -44,6 +46,6 @@ export class FrameWindow {
 
   /** Remembers that the whole frame has arrived. */
   mark(number: number): void {
-    this.seen[number % PLACES] = 1;
+    this.seen[number % SLOTS] = 1;
   }
 }

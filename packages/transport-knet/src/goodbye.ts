@@ -1,17 +1,20 @@
 import type { NodeId } from '@coterie/sdk';
 import { Compressed } from './compression.js';
 import type { Keys } from './keys.js';
-import { MOST_OVERHEAD } from './outbox.js';
+import { MAX_OVERHEAD_BYTES } from './outbox.js';
 import { DATA_HEADER, writeDataHeader } from './packet.js';
 import { Packets } from './packet-list.js';
 
 /**
- * Nobody knows the number of the last frame before a death. Of two numbers that are half the range apart, one lies outside every
- * receiver's window of duplicates. Both are far from the first frames of the next daemon.
+ * The number of the last frame before a crash cannot be known in advance. Of two numbers that are half the range apart,
+ * one lies outside every receiver's duplicate window. Both are far from the first frames of the next daemon.
  */
 const NUMBERS = [0x4000, 0xc000] as const;
 
-/** The datagrams that carry a packet of the ring to all members at any later time. Each is sealed now, with an IV of its own. */
+/**
+ * The datagrams that carry a packet of the ring to all members at any later time. Each is sealed now, with an IV of its
+ * own.
+ */
 export function sealGoodbye(ownId: NodeId, packet: Uint8Array, keys: Keys): Uint8Array[] {
   const size = DATA_HEADER + packet.length;
   const clear = new Uint8Array(NUMBERS.length * size);
@@ -22,7 +25,7 @@ export function sealGoodbye(ownId: NodeId, packet: Uint8Array, keys: Keys): Uint
     packets.add(i * size, size);
   });
   if (!keys.sealed) return split(clear, packets);
-  const bytes = new Uint8Array(NUMBERS.length * (size + MOST_OVERHEAD));
+  const bytes = new Uint8Array(NUMBERS.length * (size + MAX_OVERHEAD_BYTES));
   const sealed = new Packets();
   keys.seal(clear, packets, bytes, sealed);
   return split(bytes, sealed);

@@ -6,7 +6,7 @@ import type { Link } from './link.js';
 import type { Outbox } from './outbox.js';
 import type { Peers } from './peers.js';
 
-/** Gives the introductions the first link of the transport. */
+/** Connects the discovery of addresses to the transport's first link. */
 export class Greeter implements IntroductionOwner {
   constructor(
     private readonly ownId: NodeId,

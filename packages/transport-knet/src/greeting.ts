@@ -1,4 +1,4 @@
-/** The packet with which members without a daemon tell each other their addresses (README.md). It is always sealed. */
+/** The packet with which members without a daemon exchange their addresses (README.md). It is always sealed. */
 import { isIP } from 'node:net';
 import type { NodeId } from '@coterie/sdk';
 import { GREETING_HEADER, PacketKind, senderOf, VERSION } from './packet.js';
@@ -13,16 +13,16 @@ export interface Holder {
 export interface Greeting extends Holder {
   /** The tag of the cluster's name. */
   readonly cluster: number;
-  /** 1 asks, 2 answers and asks back, 3 answers. */
+  /** The step of the handshake: 1 is a challenge, 2 a response with its own challenge, and 3 the final response. */
   readonly step: number;
-  /** Random, and valid for a moment. A greeting that returns it as `echo` is no recording. */
+  /** A short-lived nonce. A greeting that returns it as `echo` is not a replay. */
   readonly challenge: string;
   readonly echo: string;
-  /** Random for each process. */
+  /** A random id of this process's incarnation. */
   readonly life: string;
-  /** Milliseconds since the process has started, or has last waited. */
+  /** Milliseconds since the process started, or last left standby. */
   readonly age: number;
-  /** The process waits for another one with its id. */
+  /** Whether the process is in standby for another one with its id. */
   readonly waiting: boolean;
   /** Some of the members that answer its pings. */
   readonly peers: readonly Holder[];
@@ -38,7 +38,7 @@ export function encodeGreeting(greeting: Greeting): Uint8Array {
   ]);
 }
 
-/** Undefined: it is malformed, or has addresses that are not of this family. */
+/** Returns undefined if the packet is malformed, or has addresses of another family. */
 export function decodeGreeting(packet: Uint8Array, family: number): Greeting | undefined {
   let fields: unknown;
   try {
@@ -52,12 +52,12 @@ export function decodeGreeting(packet: Uint8Array, family: number): Greeting | u
   if (sender === undefined || !isCount(cluster) || !isCount(step) || !isCount(age)) return undefined;
   if (!isWord(challenge) || !isWord(echo) || !isWord(life) || typeof waiting !== 'boolean') return undefined;
   if (!Array.isArray(rows)) return undefined;
-  const peers = rows.slice(0, MOST_PEERS).flatMap((row) => holderOf(row, family) ?? []);
+  const peers = rows.slice(0, MAX_PEERS).flatMap((row) => holderOf(row, family) ?? []);
   return { ...sender, cluster, step, challenge, echo, life, age, waiting, peers };
 }
 
-/** With so many peers a greeting fits the smallest MTU. */
-export const MOST_PEERS = 8;
+/** With this many peers, a greeting fits the smallest MTU. */
+export const MAX_PEERS = 8;
 
 function holderOf(row: unknown, family: number): Holder | undefined {
   if (!Array.isArray(row)) return undefined;

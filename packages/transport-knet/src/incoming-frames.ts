@@ -1,6 +1,6 @@
 import type { NodeId, Slab } from '@coterie/sdk';
 import type { Arrivals } from './arrivals.js';
-import { Assembler, UNFINISHED } from './assembler.js';
+import { Assembler, MAX_UNFINISHED } from './assembler.js';
 import type { Compression } from './compression.js';
 import type { Drops } from './drops.js';
 import type { FrameMemory } from './frame-memory.js';
@@ -35,7 +35,7 @@ export class IncomingFrames {
     this.assembler.clear();
   }
 
-  /** Takes a data packet that has passed {@link faultOf}. */
+  /** Processes a data packet that has passed {@link faultOf}. */
   take(slab: Slab, offset: number, length: number): void {
     const { drops } = this.sink;
     const { bytes } = slab;
@@ -51,8 +51,8 @@ export class IncomingFrames {
     const start = offset + DATA_HEADER;
     const size = length - DATA_HEADER;
     if (count === 1) return this.finish(number, slab, start, size, how);
-    // The frame may have been given up already. Its other fragments would then never arrive.
-    if (this.window.age(number) >= UNFINISHED) return drops.add('rx_dropped.late');
+    // The frame may have been discarded already. Its other fragments would then never arrive.
+    if (this.window.age(number) >= MAX_UNFINISHED) return drops.add('rx_dropped.late');
     const frame = this.assembler.add(number, count, part, bytes, start, size);
     if (frame === undefined) return;
     this.finish(number, frame.slab!, frame.offset, frame.length, how);

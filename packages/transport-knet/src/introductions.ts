@@ -1,37 +1,41 @@
 import { randomBytes } from 'node:crypto';
 import { type Clock, type Logger, MAX_NODES, type Member, type NodeId } from '@coterie/sdk';
-import { endText, type Greeting, type Holder, MOST_PEERS, sameEnd } from './greeting.js';
+import { endText, type Greeting, type Holder, MAX_PEERS, sameEnd } from './greeting.js';
 import { Standby } from './standby.js';
 
-/** Milliseconds between two rounds of greetings. */
-export const ROUND = 200;
+/** The interval between two rounds of greetings. */
+export const ROUND_MS = 200;
 /** The rounds between two challenges, and between two greetings to a member that is up. */
 const SLOW_ROUNDS = 5;
 /** The rounds for which an address from another member's greeting is tried. */
 const HINT_ROUNDS = 10;
-/** The rounds for which a learned address may be silent. Then the nodelist counts again, which a node that sends no greetings needs. */
+/**
+ * The rounds for which a learned address may be silent. Then the nodelist's address applies again, as a node that sends
+ * no greetings needs.
+ */
 const SILENT_ROUNDS = 15;
 /** The rounds for which it is still greeted after that: an hour. */
 const LOST_ROUNDS = 18_000;
-/** The most answers in a round, because recorded greetings get answers too. */
-const MOST_ANSWERS = 256;
-/** Ages that differ by fewer milliseconds count as equal, because each side measures them at another time. */
-const SAME_AGE = 500;
+/** The maximum number of answers in a round, because replayed greetings get answers too. */
+const MAX_ANSWERS = 256;
+/** Ages that differ by less count as equal, because the two sides measure them at different times. */
+const AGE_TOLERANCE_MS = 500;
 
 /** The first link of the transport, as the introductions see it. */
 export interface IntroductionOwner {
-  /** Undefined: the link is not open. */
+  /** Returns undefined if the link is not open. */
   self(): Holder | undefined;
   /** The members with a known address. */
   paths(): readonly (Holder & { readonly up: boolean })[];
   send(to: Holder, greeting: Greeting): void;
-  /** {@link Introductions.apply} has another result. */
+  /** Called when the result of {@link Introductions.apply} has changed. */
   changed(): void;
 }
 
 /**
- * Learns members that the nodelist lacks, and new addresses of those that it has, from their sealed greetings. An address counts when its
- * process has returned a fresh challenge, and only while no other process with that id answers pings.
+ * Learns members that the nodelist lacks, and new addresses of those that it has, from their sealed greetings. An
+ * address is accepted when its process has returned a fresh challenge, and only while no other process with that id
+ * answers pings.
  */
 export class Introductions {
   private readonly learned = new Map<NodeId, { readonly holder: Holder; silent: number }>();
@@ -58,7 +62,10 @@ export class Introductions {
     this.born = clock.now();
   }
 
-  /** The members to connect to. @param listed the nodelist without this node @param link the number of the first link */
+  /**
+   * The members to connect to.
+   * @param listed the nodelist without this node @param link the number of the first link
+   */
   apply(listed: readonly Member[], link: number): Member[] {
     const members = new Map(listed.map((member) => [member.nodeId, member]));
     for (const { holder } of this.learned.values()) {
@@ -69,12 +76,12 @@ export class Introductions {
     return [...members.values()].filter(({ nodeId }) => this.standby.admits(nodeId));
   }
 
-  /** Call it every {@link ROUND} milliseconds. */
+  /** Call it every {@link ROUND_MS} milliseconds. */
   round(): void {
     const slow = ++this.rounds % SLOW_ROUNDS === 0;
     if (slow) this.challenges = [word(), this.challenges[0]];
     this.answers = 0;
-    // A process that has been replaced must not push its successor out.
+    // A process that has been replaced must not displace its successor.
     if (this.standby.waiting) this.born = this.clock.now();
     const up = new Set(this.owner.paths().flatMap((path) => (path.up ? [path.nodeId] : [])));
     this.standby.round((nodeId) => up.has(nodeId));
@@ -92,12 +99,12 @@ export class Introductions {
 
   received(greeting: Greeting): void {
     if (greeting.cluster !== this.cluster || greeting.life === this.life) return;
-    if (this.challenges.includes(greeting.echo)) this.believe(greeting);
-    if (greeting.step < 3 && this.answers++ < MOST_ANSWERS)
+    if (this.challenges.includes(greeting.echo)) this.accept(greeting);
+    if (greeting.step < 3 && this.answers++ < MAX_ANSWERS)
       this.greet(greeting, greeting.step + 1, greeting.challenge);
   }
 
-  private believe(greeting: Greeting): void {
+  private accept(greeting: Greeting): void {
     const self = this.owner.self();
     if (self === undefined || greeting.waiting) return;
     const { nodeId, address, port, peers } = greeting;
@@ -118,7 +125,7 @@ export class Introductions {
   }
 
   private mayReplace(path: Holder & { readonly up: boolean }, by: Holder): boolean {
-    // An address that has just been learned gets time to come up, or two processes would take turns.
+    // A newly learned address gets time to come up. Otherwise two processes would keep replacing each other.
     const isNew = (this.learned.get(path.nodeId)?.silent ?? Infinity) < 2;
     return !path.up && !isNew && !sameEnd(path, by);
   }
@@ -135,7 +142,7 @@ export class Introductions {
       entry.silent = up.has(nodeId) ? 0 : entry.silent + 1;
       if (entry.silent <= SILENT_ROUNDS) continue;
       this.learned.delete(nodeId);
-      // It may only be cut off. If both forgot each other, nobody would greet when the network is back.
+      // The peer may only be partitioned. If both forgot each other, neither would greet when the network heals.
       if (this.hints.size < MAX_NODES)
         this.hints.set(endText(entry.holder), { holder: entry.holder, left: LOST_ROUNDS });
     }
@@ -144,7 +151,9 @@ export class Introductions {
 
   private isOlder({ age, life }: Greeting): boolean {
     const difference = age - this.age;
-    return Math.abs(difference) < SAME_AGE && !this.standby.waiting ? life < this.life : difference > 0;
+    return Math.abs(difference) < AGE_TOLERANCE_MS && !this.standby.waiting
+      ? life < this.life
+      : difference > 0;
   }
 
   private get age(): number {
@@ -156,10 +165,10 @@ export class Introductions {
     if (self === undefined) return;
     const up = this.owner.paths().filter((path) => path.up);
     const first = this.turn++ % (up.length || 1);
-    // The receiver must hear who has its own id. The other peers take turns.
+    // The receiver must learn who has its own id. The other peers are listed in rotation.
     const peers = [...up.slice(first), ...up.slice(0, first)]
       .sort((a, b) => Number(b.nodeId === to.nodeId) - Number(a.nodeId === to.nodeId))
-      .slice(0, MOST_PEERS);
+      .slice(0, MAX_PEERS);
     const { cluster, life, age, challenges, standby } = this;
     const about = { cluster, life, age, waiting: standby.waiting, peers };
     this.owner.send(to, { ...self, ...about, step, challenge: challenges[0], echo });

@@ -16,14 +16,17 @@ interface Seal {
   readonly sealer: Sealer | undefined;
 }
 
-/** The key in use. While the members change to another key, this has both, and opens packets that are sealed under either. */
+/**
+ * The key in use. While the members change to another key, this has both, and opens packets that are sealed under
+ * either.
+ */
 export class Keys implements KeyChange {
   private current: Seal = { name: 'none', key: new Uint8Array(0), sealer: undefined };
   private other: Seal | undefined;
   /** Whether no packet has been sealed under the other key yet. */
   private fresh = false;
   private readonly retried = new Packets();
-  private readonly places = new Uint32Array(this.retried.offsets.length);
+  private readonly indices = new Uint32Array(this.retried.offsets.length);
   readonly sealing = new Spans();
   readonly opening = new Spans();
   /** The number of bytes that sealing has added to packets. */
@@ -55,7 +58,10 @@ export class Keys implements KeyChange {
     return this.current.sealer !== undefined;
   }
 
-  /** Takes the settings and key of a reload. @throws CoterieError COTERIE_E_KNET_CRYPTO, and keeps the old ones */
+  /**
+   * Applies the settings and the key of a reload.
+   * @throws CoterieError COTERIE_E_KNET_CRYPTO, and keeps the old ones
+   */
   learn(settings: KnetSettings, key: Uint8Array | undefined): void {
     const next = this.make(settings, key);
     const known = [this.current, this.other].find((one) => one !== undefined && isSame(one, next));
@@ -66,7 +72,8 @@ export class Keys implements KeyChange {
       return;
     }
     wipe(next);
-    // The change was taken back before the new key was used. During a change that has begun, the old key stays until its end.
+    // The change was reverted before the new key was used. During a change that has begun, the old key stays until its
+    // end.
     if (known === this.current && this.fresh) this.forgetOther();
     this.fresh = known !== this.current;
   }
@@ -143,13 +150,16 @@ export class Keys implements KeyChange {
     this.other = undefined;
   }
 
-  /** Tries the second sealer on packets that the first one did not open. Without a second one, such packets are unencrypted. */
+  /**
+   * Tries the second sealer on packets that the first one did not open. Without a second one, such packets are
+   * unencrypted.
+   */
   private retry(bytes: Uint8Array, packets: PacketList, second: Sealer | undefined): void {
-    const { retried, places } = this;
+    const { retried, indices } = this;
     let count = 0;
     for (let i = 0; i < packets.count; i++) {
       if (packets.lengths[i] !== 0) continue;
-      places[count] = i;
+      indices[count] = i;
       retried.offsets[count] = retried.offsets[i]!;
       retried.lengths[count] = retried.lengths[i]!;
       count++;
@@ -158,8 +168,8 @@ export class Keys implements KeyChange {
     if (count === 0) return;
     second?.open(bytes, retried);
     for (let i = 0; i < count; i++) {
-      packets.offsets[places[i]!] = retried.offsets[i]!;
-      packets.lengths[places[i]!] = retried.lengths[i]!;
+      packets.offsets[indices[i]!] = retried.offsets[i]!;
+      packets.lengths[indices[i]!] = retried.lengths[i]!;
     }
   }
 

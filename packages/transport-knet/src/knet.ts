@@ -16,7 +16,7 @@ import {
   type TransportEvents,
 } from '@coterie/sdk';
 import { Complaints, EVERY_PEER, SelfDelivery, SendQueue } from '@coterie/sdk/transport';
-import { Counters, type OpenSocket, Strangers, warnOfSmallBuffers } from '@coterie/udp-sockets';
+import { Counters, type OpenSocket, UnlistedSenders, warnOfSmallBuffers } from '@coterie/udp-sockets';
 import { Arrivals } from './arrivals.js';
 import { Compression } from './compression.js';
 import { Drops } from './drops.js';
@@ -24,13 +24,13 @@ import { FrameMemory } from './frame-memory.js';
 import { sealGoodbye } from './goodbye.js';
 import { Greeter } from './greeter.js';
 import { decodeGreeting } from './greeting.js';
-import { Introductions, ROUND } from './introductions.js';
+import { Introductions, ROUND_MS } from './introductions.js';
 import { Keys, type OpenSealer } from './keys.js';
 import { BUFFER_SIZE, type Interfaces, type Link } from './link.js';
 import { LinkTable } from './link-table.js';
 import { Outbox } from './outbox.js';
 import { OutgoingFrames } from './outgoing-frames.js';
-import { clusterTag, LARGEST_FRAME, PacketKind } from './packet.js';
+import { clusterTag, MAX_FRAME_BYTES, PacketKind } from './packet.js';
 import type { Path } from './path.js';
 import { Peers } from './peers.js';
 import { Reception } from './reception.js';
@@ -40,10 +40,10 @@ import { KnetStatistics } from './statistics.js';
 import { statusOf } from './status.js';
 import { Traffic } from './traffic.js';
 
-/** If a timer is this many milliseconds late, this process was paused, and the links are not to blame for missing answers. */
-const PAUSE = 20;
-/** The longest time in milliseconds between two checks of the paths. */
-const IDLE = 1000;
+/** If a timer is this late, this process was paused, and missing answers are not the fault of the links. */
+const MIN_PAUSE_MS = 20;
+/** The maximum interval between two checks of the paths. */
+const MAX_CHECK_INTERVAL_MS = 1000;
 /** With a smaller receive buffer, a busy machine may lose packets when all members send a full window. */
 const SMALL_BUFFER = BUFFER_SIZE / 8;
 
@@ -52,7 +52,7 @@ export interface KnetParts {
   /** Opens the socket of a link, at this node's address and port there. */
   readonly openSocket: OpenSocket;
   readonly openSealer: OpenSealer;
-  /** Absent: an open link counts as usable. */
+  /** Without this, an open link counts as usable. */
   readonly interfaces?: Interfaces;
   /** Runs a function in the next turn of the event loop. A simulation has its own. */
   readonly soon?: (run: () => void) => void;
@@ -79,12 +79,12 @@ export class Knet implements Transport {
   private readonly beatTimer: Timer;
   private nextBeat = Infinity;
   private readonly checkTimer: Timer;
-  /** Undefined: the nodelist alone says who the members are. */
+  /** Undefined if only the nodelist defines the members. */
   private readonly introductions: Introductions | undefined;
   private readonly greetTimer: Timer | undefined;
   private settings: KnetSettings;
   private lastCheck = 0;
-  private readonly strangers = new Strangers();
+  private readonly unlistedSenders = new UnlistedSenders();
   private events: TransportEvents | undefined;
   private goodbye: Uint8Array | undefined;
   private closed = false;
@@ -291,14 +291,14 @@ export class Knet implements Transport {
 
   private greet(): void {
     if (this.keys.sealed) this.introductions!.round();
-    this.greetTimer!.start(ROUND);
+    this.greetTimer!.start(ROUND_MS);
   }
 
   private greeted(link: Link, packet: Uint8Array): boolean {
     if (this.introductions === undefined || !this.keys.sealed || link !== this.firstLink) return false;
     const greeting = decodeGreeting(packet, link.family);
     if (greeting === undefined) return false;
-    // The packets in the outbox refer to the members by their places, which may change now.
+    // The packets in the outbox refer to the members by index, which may change now.
     this.outbox.flush();
     this.introductions.received(greeting);
     return true;
@@ -312,7 +312,10 @@ export class Knet implements Transport {
     this.beatSoon();
   }
 
-  /** The goodbye depends on the key and on the addresses. It goes over all links, because any of them may be down by then. */
+  /**
+   * The goodbye depends on the key and on the addresses. It goes over all links, because any of them may be down by
+   * then.
+   */
   private renewGoodbye(): void {
     if (this.closed) return;
     const datagrams = this.goodbye && sealGoodbye(this.context.nodeId, this.goodbye, this.keys);
@@ -324,7 +327,7 @@ export class Knet implements Transport {
 
   private enqueue(target: number, slab: Slab, offset: number, length: number): void {
     if (this.closed) return;
-    if (length > LARGEST_FRAME) return this.tally.add('tx_dropped.too_long');
+    if (length > MAX_FRAME_BYTES) return this.tally.add('tx_dropped.too_long');
     if (this.queue.full) this.sendQueue();
     this.queue.push(target, slab, offset, length);
   }
@@ -361,14 +364,14 @@ export class Knet implements Transport {
   /** Runs when the next check of the paths is due. */
   private wake(): void {
     const late = this.clock.now() - this.nextBeat;
-    if (late > PAUSE) for (const path of this.peers.paths()) path.excusePause(late);
+    if (late > MIN_PAUSE_MS) for (const path of this.peers.paths()) path.excusePause(late);
     this.beat();
   }
 
   /** Checks all paths, and sets the timer for the next check. */
   private beat(): void {
     const now = this.clock.now();
-    let next = now + IDLE;
+    let next = now + MAX_CHECK_INTERVAL_MS;
     for (const path of this.peers.paths()) next = Math.min(next, path.beat(now));
     this.outbox.flush();
     this.nextBeat = next;
@@ -381,7 +384,7 @@ export class Knet implements Transport {
     this.beatTimer.start(0);
   }
 
-  /** Sends a ping to all members, only to tell them the number of the newest frame. */
+  /** Sends a ping to all members, only to announce the number of the newest frame. */
   private sendNumber(): void {
     const now = this.clock.now();
     for (const path of this.peers.paths()) if (path.target >= 0) path.ping(now, false);
@@ -408,11 +411,15 @@ export class Knet implements Transport {
     );
   }
 
-  /** Runs once in a while: opens links that are closed, and logs problems. */
+  /** Periodically opens closed links, and logs problems. */
   private check(): void {
     for (const link of this.table.links.values()) link.retryNames();
     void this.table.retry();
-    this.strangers.report(this.complaints, this.tally.get('rx_dropped.unlisted'), this.table.links.values());
+    this.unlistedSenders.report(
+      this.complaints,
+      this.tally.get('rx_dropped.unlisted'),
+      this.table.links.values(),
+    );
     this.reportOtherKeys();
     this.reportOtherClusters();
     this.lastCheck = this.clock.now();

@@ -2,7 +2,7 @@ import type { CoterieError, KnetSettings, Logger, TransportContext } from '@cote
 import { Link, type LinkOwner } from './link.js';
 import { endOn } from './member-end.js';
 
-/** Errors that may pass, because the address of a link may appear later. */
+/** Errors that may be temporary, because the address of a link may appear later. */
 const TEMPORARY: readonly string[] = ['COTERIE_E_UDP_ADDRESS', 'COTERIE_E_KNET_ADDRESS'];
 
 /** The links of this node, by number. */

@@ -44,9 +44,9 @@ export interface LinkOwner {
   /** Whether packets from addresses outside the nodelist are needed, because they may be greetings. */
   learns(): boolean;
   received(link: Link, batch: PacketBatch): void;
-  /** The system has refused to send a packet. */
+  /** Called when the system has refused to send a packet. */
   refused(link: Link, code: string): void;
-  /** Members have other addresses on the link, or its socket has been opened. */
+  /** Called when members have other addresses on the link, or its socket has been opened. */
   changed(link: Link): void;
 }
 
@@ -56,7 +56,10 @@ export class Link {
   family: Family = 4;
   /** The members whose address is known. Their index here is the target of a packet. */
   members: readonly ResolvedMember[] = [];
-  /** Why the link is down: there is no socket, its address is gone, or its interface has no carrier. Undefined: it is up. */
+  /**
+   * Why the link is down: it has no socket, its address is gone, or its interface has no carrier. Undefined if it is
+   * up.
+   */
   reason: string | undefined = 'not open';
   /** When the last ping left over this link, and when the last pong came from any member. */
   lastPing = -Infinity;
@@ -75,7 +78,7 @@ export class Link {
   private listed: readonly Member[] = [];
   private opening = false;
   private closed = false;
-  /** True while a probe is being sent. If the system refuses a probe, that is an answer and not an error. */
+  /** Whether a probe is being sent. If the system refuses a probe, that is a result and not an error. */
   private probing = false;
   private probeRefused = false;
 
@@ -123,8 +126,8 @@ export class Link {
   }
 
   /**
-   * Notices that the address of an open link has gone or come back. The socket outlives that, unless it is tied to an interface
-   * which has been replaced: then it is closed, so that {@link open} makes a new one.
+   * Detects that the address of an open link has disappeared or returned. The socket survives that, unless it is bound
+   * to an interface that has been replaced. It is then closed, so that {@link open} creates a new one.
    */
   async checkAddress(): Promise<void> {
     const { socket, ownAddress: address } = this;
@@ -213,7 +216,7 @@ export class Link {
     this.queue.clear();
   }
 
-  /** Calls `send` for one packet that may be too long. Returns false if the system says that it is. */
+  /** Calls `send` for one packet that may be too long. Returns false if the system refuses it for that reason. */
   probe(send: () => void): boolean {
     const { counters } = this.owner;
     const before = counters.get('tx_dropped.too_long');

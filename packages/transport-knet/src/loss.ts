@@ -1,15 +1,19 @@
 /** The number of pings that the loss rate covers. */
 const WINDOW = 100;
-/** After so many answers in a row, the loss is over. */
-const RECOVERED = 50;
-/** Fewer separate gaps are no packet loss: a restart of the member or a short outage makes one, too. */
-const LEAST_GAPS = 4;
-/** Milliseconds between pings after a lost one. The regular pings alone would need half a minute to show a loss of 20 %. */
-const INTERVAL = 200;
+/** After this many consecutive answers, the loss is over. */
+const RECOVERY_ANSWERS = 50;
+/**
+ * Fewer separate gaps do not count as packet loss, because a restart of the member or a short outage causes one too.
+ */
+const MIN_GAPS = 4;
+/**
+ * The interval between pings after a lost one. The regular pings alone would need half a minute to show a loss of 20 %.
+ */
+const INTERVAL_MS = 200;
 
 /**
- * Measures the packet loss of a path by its pings. A ping is lost only if a later one is answered before it, so a late answer
- * from a busy or paused member is no loss.
+ * Measures the packet loss of a path by its pings. A ping is lost only if a later one is answered before it, so a late
+ * answer from a busy or paused member is no loss.
  */
 export class Loss {
   /** The number of answers in a row. */
@@ -22,7 +26,7 @@ export class Loss {
 
   /** When an extra ping is due, which serves only this measurement. */
   get due(): number {
-    return this.recent ? this.lastPing + INTERVAL : Infinity;
+    return this.recent ? this.lastPing + INTERVAL_MS : Infinity;
   }
 
   sent(now: number, extra = false): void {
@@ -41,7 +45,7 @@ export class Loss {
     const lost = sentAt - this.pending[0]!.at < outage ? gap : 0;
     this.pending.splice(0, gap + 1);
     this.streak = gap > 0 ? 1 : this.streak + 1;
-    if (this.streak >= RECOVERED) this.outcomes.length = 0;
+    if (this.streak >= RECOVERY_ANSWERS) this.outcomes.length = 0;
     else if (lost > 0 || this.recent)
       this.outcomes = [...this.outcomes, ...Array<boolean>(lost).fill(true), false].slice(-WINDOW);
     return extra;
@@ -62,6 +66,6 @@ export class Loss {
   get rate(): number | undefined {
     const { outcomes } = this;
     const gaps = outcomes.filter((lost, i) => lost && !outcomes[i - 1]).length;
-    return gaps < LEAST_GAPS ? undefined : outcomes.filter(Boolean).length / outcomes.length;
+    return gaps < MIN_GAPS ? undefined : outcomes.filter(Boolean).length / outcomes.length;
   }
 }

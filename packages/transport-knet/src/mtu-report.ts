@@ -1,7 +1,7 @@
 import type { Logger } from '@coterie/sdk';
 
-/** The shortest time in milliseconds between two lines about a path, because each search on a lossy path may end differently. */
-const INTERVAL = 10_000;
+/** The minimum interval between two log lines about a path, because each search on a lossy path may end differently. */
+const LOG_INTERVAL_MS = 10_000;
 
 /** Logs the changes of a path's MTU. */
 export class MtuReport {
@@ -15,12 +15,12 @@ export class MtuReport {
   ) {}
 
   /**
-   * Takes the result of a search. Sizes are in bytes, with the IP header.
+   * Records the result of a search. Sizes are in bytes, with the IP header.
    * @param tooLarge `knet_mtu`, if the path carries less
    */
   settled(size: number, tooLarge: number | undefined, now: number): void {
     const before = this.reported;
-    if (size === before || now - this.reportedAt < INTERVAL) return;
+    if (size === before || now - this.reportedAt < LOG_INTERVAL_MS) return;
     this.reported = size;
     if (before === undefined && tooLarge === undefined) return;
     this.reportedAt = now;

@@ -1,17 +1,20 @@
 /** The size in bytes of an IP packet, headers included, that every path can carry. */
-export const LEAST_MTU = { 4: 576, 6: 1280 } as const;
-export const LARGEST_MTU = 65_535;
+export const MIN_MTU = { 4: 576, 6: 1280 } as const;
+export const MAX_MTU = 65_535;
 
-/** The usual sizes: the minimum of IPv6, tunnels (WireGuard, VXLAN), PPPoE, Ethernet, jumbo frames, the loopback interface. */
-const USUAL = [1280, 1420, 1450, 1492, 1500, 9000, LARGEST_MTU];
+/**
+ * The usual sizes: the minimum of IPv6, tunnels (WireGuard, VXLAN), PPPoE, Ethernet, jumbo frames, the loopback
+ * interface.
+ */
+const USUAL = [1280, 1420, 1450, 1492, 1500, 9000, MAX_MTU];
 
 /** The largest probe that is repeated on an idle path. Only the loopback interface and InfiniBand carry more. */
-export const LARGEST_IDLE_CHECK = 16_384;
-/** The shortest time in milliseconds to wait for a reply. */
-const PATIENCE = 100;
+export const MAX_IDLE_PROBE_BYTES = 16_384;
+/** The minimum timeout of a probe. */
+const MIN_PROBE_TIMEOUT_MS = 100;
 /** The block size of a cipher: the size of sealed packets grows in these steps. */
 const STEP = 16;
-/** How often a probe is sent before its size is blamed, because a probe may get lost for other reasons. */
+/** How often a probe is sent before its size counts as too large, because a probe may get lost for other reasons. */
 const TRIES = 2;
 
 interface Probe {
@@ -23,16 +26,16 @@ interface Probe {
 }
 
 /**
- * Finds the size of the largest packets that the path to a member carries, and notices when it becomes smaller. Traffic does not wait
- * for that: it begins with the smallest size, and then uses the largest one that a reply has confirmed.
+ * Finds the size of the largest packets that the path to a member carries, and notices when it becomes smaller. Traffic
+ * does not wait for that: it begins with the smallest size, and then uses the largest one that a reply has confirmed.
  */
 export class MtuSearch {
   /** The size in bytes of the largest IP packets that may be sent now. */
   size: number;
   /** The largest size that may be used. */
-  private most = LARGEST_MTU;
+  private maxSize = MAX_MTU;
   /** The smallest size that is known to be too long. */
-  private tooLong = LARGEST_MTU + 1;
+  private tooLong = MAX_MTU + 1;
   /** The probe that verifies the size in use. */
   private check: Probe | undefined;
   /** The probe for a larger size. Its size is 0 while all usual sizes are probed at once. */
@@ -40,8 +43,9 @@ export class MtuSearch {
   private nextSearch = Infinity;
 
   /**
-   * @param largestWithin returns the largest size within this one that a packet can have, because sealed packets grow in steps
-   * @param probe sends a probe of a size; returns false if the system says that it is too long for the interface
+   * @param largestWithin returns the largest size within this one that a packet can have, because sealed packets grow
+   * in steps
+   * @param probe sends a probe of a size; returns false if the system refuses it as too long for the interface
    * @param changed is called when {@link size} changes
    */
   constructor(
@@ -58,10 +62,10 @@ export class MtuSearch {
    * @param latency the mean round trip in milliseconds
    */
   begin(configured: number, now: number, latency: number): void {
-    this.most = Math.min(LARGEST_MTU, Math.max(this.least, configured || LARGEST_MTU));
+    this.maxSize = Math.min(MAX_MTU, Math.max(this.least, configured || MAX_MTU));
     if (configured === 0) return this.start(now, latency);
     this.stop();
-    this.use(this.most);
+    this.use(this.maxSize);
     this.verify(now, latency, true);
   }
 
@@ -71,7 +75,7 @@ export class MtuSearch {
 
   /** Whether the path carries less than may be used. */
   get isLimited(): boolean {
-    return this.size < this.largestWithin(this.most);
+    return this.size < this.largestWithin(this.maxSize);
   }
 
   stop(): void {
@@ -79,28 +83,31 @@ export class MtuSearch {
     this.nextSearch = Infinity;
   }
 
-  /** Sends a probe of the size in use, to verify that the path still carries it. @param busy whether packets of any size may be in use */
+  /**
+   * Sends a probe of the size in use, to verify that the path still carries it.
+   * @param busy whether packets of any size may be in use
+   */
   verify(now: number, latency: number, busy: boolean): void {
     if (this.check !== undefined || this.size <= this.least) return;
-    const size = this.largestWithin(busy ? this.size : Math.min(this.size, LARGEST_IDLE_CHECK));
+    const size = this.largestWithin(busy ? this.size : Math.min(this.size, MAX_IDLE_PROBE_BYTES));
     if (this.probe(size)) this.check = this.asked(size, now, latency);
     else this.start(now, latency);
   }
 
   replied(size: number, now: number, latency: number): void {
-    if (size > this.most) return;
+    if (size > this.maxSize) return;
     if (this.check !== undefined && size >= this.check.size) this.check = undefined;
     if (size <= this.size) return;
     this.use(size);
-    if (size >= this.tooLong) this.tooLong = this.most + 1;
+    if (size >= this.tooLong) this.tooLong = this.maxSize + 1;
     // Replies to larger ones of the usual sizes may still arrive.
     if (this.search?.size !== 0) this.narrow(now, latency);
   }
 
   /**
-   * Repeats probes, judges them, and starts the next search when it is due.
+   * Retransmits probes, evaluates them, and starts the next search when it is due.
    *
-   * @param answered when the last ping left that was answered. If a probe is newer, its loss may be the fault of the link
+   * @param answered when the last answered ping was sent. If a probe is newer, its loss may be the fault of the link
    * @param interval the time in milliseconds until the search is repeated
    */
   beat(now: number, latency: number, answered: number, interval: number): void {
@@ -139,8 +146,8 @@ export class MtuSearch {
   private start(now: number, latency: number): void {
     this.stop();
     this.use(this.least);
-    this.tooLong = this.most + 1;
-    for (const usual of [...USUAL.filter((one) => one < this.most), this.most]) {
+    this.tooLong = this.maxSize + 1;
+    for (const usual of [...USUAL.filter((one) => one < this.maxSize), this.maxSize]) {
       const size = this.largestWithin(usual);
       if (size <= this.size || this.probe(size)) continue;
       this.tooLong = size;
@@ -167,7 +174,7 @@ export class MtuSearch {
   /** Probes whether the path carries more now. A reply starts the search again. */
   probeLarger(): void {
     for (const more of [this.size + STEP, ...USUAL]) {
-      const size = this.largestWithin(Math.min(more, this.most));
+      const size = this.largestWithin(Math.min(more, this.maxSize));
       if (size > this.size) this.probe(size);
     }
   }
@@ -190,5 +197,5 @@ export class MtuSearch {
 }
 
 function patience(latency: number): number {
-  return Math.max(PATIENCE, 4 * latency);
+  return Math.max(MIN_PROBE_TIMEOUT_MS, 4 * latency);
 }

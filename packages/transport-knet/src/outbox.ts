@@ -3,21 +3,24 @@ import type { Keys } from './keys.js';
 import { LIST_SIZE, Packets } from './packet-list.js';
 import type { Route } from './route.js';
 
-/** The size in bytes of the packets that are sealed and sent together: several large frames, but few enough for a CPU cache. */
-const ROOM = 256 * 1024;
-/** The most bytes that sealing adds: 16 for an IV, 16 of padding and 64 of a hash. */
-export const MOST_OVERHEAD = 96;
+/**
+ * The size in bytes of the packets that are sealed and sent together: several large frames, but few enough for a CPU
+ * cache.
+ */
+const BUFFER_BYTES = 256 * 1024;
+/** The maximum overhead of sealing: 16 bytes for an IV, 16 of padding and 64 of a hash. */
+export const MAX_OVERHEAD_BYTES = 96;
 
 /**
- * Packets on their way out. Each is written once for all members. The outbox seals many at once, and gives them to the socket of each
- * link on their route.
+ * The outgoing packets. Each is written once for all members. The outbox seals many at once, and passes them to the
+ * socket of each link on their route.
  */
 export class Outbox {
-  private readonly pool = new SlabPool(ROOM + LIST_SIZE * MOST_OVERHEAD, 4);
+  private readonly pool = new SlabPool(BUFFER_BYTES + LIST_SIZE * MAX_OVERHEAD_BYTES, 4);
   /** The memory from which the sockets send. */
   private slab: Slab | undefined;
   /** The packets that are not sealed yet. */
-  private readonly clear = new Uint8Array(ROOM);
+  private readonly clear = new Uint8Array(BUFFER_BYTES);
   private position = 0;
   private readonly packets = new Packets();
   private readonly sealed = new Packets();
@@ -34,7 +37,7 @@ export class Outbox {
 
   /** Makes room for this many packets, so that they leave together. */
   expect(count: number, length: number): void {
-    if (this.packets.count + count > LIST_SIZE || this.position + length > ROOM) this.flush();
+    if (this.packets.count + count > LIST_SIZE || this.position + length > BUFFER_BYTES) this.flush();
   }
 
   /** Reserves room for a packet on this route, and returns its offset in {@link bytes}. */
@@ -45,7 +48,7 @@ export class Outbox {
     this.position += length;
     this.packets.add(offset, length);
     const run = this.routes.length;
-    // V8 looks the index -1 up as a string, in its runtime.
+    // V8 would look the index -1 up as a string, on its slow path.
     if (run > 0 && this.routes[run - 1] === route) {
       this.ends[run - 1] = this.packets.count;
     } else {

@@ -1,25 +1,28 @@
 import type { KnetSettings, NodeId } from '@coterie/sdk';
 import { Compressed, type Compression } from './compression.js';
 import type { Outbox } from './outbox.js';
-import { DATA_HEADER, LARGEST_FRAME, writeDataHeader } from './packet.js';
+import { DATA_HEADER, MAX_FRAME_BYTES, writeDataHeader } from './packet.js';
 import type { Route } from './route.js';
 import { isTotem, writeTarget } from './totem-header.js';
 
-/** After this many frames all members get a ping with the frame number, because some of them may have got few frames (libknet). */
-const TELL_EACH = 8191;
+/**
+ * After this many frames all members get a ping with the frame number, because some of them may have got few frames
+ * (libknet).
+ */
+const ANNOUNCE_EVERY = 8191;
 
-/** Numbers frames and cuts them into packets. */
+/** Numbers frames and fragments them into packets. */
 export class OutgoingFrames {
   /** The number of the newest frame; 0 before the first. */
   number = 0;
-  private readonly whole = new Uint8Array(LARGEST_FRAME);
+  private readonly whole = new Uint8Array(MAX_FRAME_BYTES);
 
   constructor(
     private readonly ownId: NodeId,
     private readonly outbox: Outbox,
     private readonly compression: Compression,
     /** Sends the frame number to all members. */
-    private readonly tell: () => void,
+    private readonly announce: () => void,
   ) {}
 
   /** @param target the node that gets the frame; 0 for all */
@@ -32,7 +35,7 @@ export class OutgoingFrames {
     settings: KnetSettings['compression'],
   ): void {
     this.number = (this.number + 1) & 0xffff || 1;
-    if (this.number % TELL_EACH === 0) this.tell();
+    if (this.number % ANNOUNCE_EVERY === 0) this.announce();
     const totem = isTotem(bytes, offset, length);
     if (settings.model === 'none') {
       this.cut(route, target, totem, bytes, offset, length, Compressed.no);

@@ -1,9 +1,9 @@
 import type { PacketList } from './sealing/sealer.js';
 
-/** The most packets that sockets deliver, or queue, at once. */
+/** The maximum number of packets that sockets deliver, or queue, at once. */
 export const LIST_SIZE = 1024;
 
-/** A list of packets that is used again and again. */
+/** A reusable list of packets. */
 export class Packets implements PacketList {
   count = 0;
   readonly offsets = new Uint32Array(LIST_SIZE);

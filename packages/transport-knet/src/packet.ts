@@ -17,16 +17,19 @@ export const GREETING_HEADER = 6;
 export const PING_SIZE = 26;
 /** The size in bytes of a reply to an MTU probe. The rest of a probe is padding. */
 export const PROBE_SIZE = 9;
-export const LARGEST_FRAME = 65_536;
-/** The most fragments of a frame; libknet refuses more since version 1.35. */
-export const MOST_FRAGMENTS = 254;
+export const MAX_FRAME_BYTES = 65_536;
+/** The maximum number of fragments of a frame. libknet refuses more since version 1.35. */
+export const MAX_FRAGMENTS = 254;
 
 /** The offsets of the fields of a data packet. */
 export const DataField = { number: 6, compression: 8, toAll: 10, count: 11, part: 12, channel: 13 } as const;
 
 /** The offset of the time in a ping. The pong returns these 16 bytes unchanged. */
 const TIME = 7;
-/** Coterie's time has 8 bytes. The others may have {@link TAGGED} and a cluster's tag; libknet has nanoseconds there, which never look so. */
+/**
+ * Coterie's timestamp has 8 bytes. The other 8 may have {@link TAGGED} and a cluster's tag. libknet has nanoseconds
+ * there, which never match that mark.
+ */
 const TAG_MARK = TIME + 8;
 const TAG = TAG_MARK + 4;
 const TAGGED = 0xffff;
@@ -106,7 +109,7 @@ export function writeDataHeader(
   bytes[offset + DataField.channel] = 0;
 }
 
-/** @param number the number of the newest frame; 0 before the first, which tells others that this node has just started */
+/** @param number the number of the newest frame, or 0 before the first, which shows that this node has just started */
 export function writePing(
   bytes: Uint8Array,
   offset: number,
@@ -140,7 +143,7 @@ export function writeTag(bytes: Uint8Array, offset: number, tag: number): void {
   writeU16(bytes, offset + TAG + 2, tag & 0xffff);
 }
 
-/** Undefined: the sender of the ping does not say its cluster. */
+/** Returns undefined if the ping has no cluster tag. */
 export function tagOf(bytes: Uint8Array, offset: number): number | undefined {
   if (readU16(bytes, offset + TAG_MARK) !== TAGGED || readU16(bytes, offset + TAG_MARK + 2) !== TAGGED)
     return undefined;
@@ -157,7 +160,7 @@ export function pingNumber(bytes: Uint8Array, offset: number): number {
   return readU16(bytes, offset + PING_NUMBER);
 }
 
-/** Whether a ping is one of those sent at intervals. The others only tell the frame number. */
+/** Returns whether a ping is a periodic one. The others only announce the frame number. */
 export function isRegular(bytes: Uint8Array, offset: number): boolean {
   return bytes[offset + REGULAR] !== 0;
 }

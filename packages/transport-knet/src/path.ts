@@ -3,8 +3,8 @@ import type { Candidate } from './choice.js';
 import type { Link } from './link.js';
 import { Loss } from './loss.js';
 import { MtuReport } from './mtu-report.js';
-import { LARGEST_IDLE_CHECK, LEAST_MTU, MtuSearch } from './mtu-search.js';
-import { DATA_HEADER, LARGEST_FRAME, MOST_FRAGMENTS, PacketKind, PING_SIZE } from './packet.js';
+import { MAX_IDLE_PROBE_BYTES, MIN_MTU, MtuSearch } from './mtu-search.js';
+import { DATA_HEADER, MAX_FRAME_BYTES, MAX_FRAGMENTS, PacketKind, PING_SIZE } from './packet.js';
 import { Pings } from './pings.js';
 import { RecentLatency } from './recent-latency.js';
 import { Route } from './route.js';
@@ -15,19 +15,24 @@ import { Traffic } from './traffic.js';
 /** The largest probe of the segmentation check, in bytes. Two of them exceed the usual MTU, which some faults need. */
 const SEGMENT = 1280;
 
-/** A smaller MTU is certain after so many answered pings in a row: lost probes alone do not tell it from packet loss. */
-const CERTAIN = 6;
+/**
+ * A smaller MTU is certain after this many consecutive answered pings, because lost probes alone could also be packet
+ * loss.
+ */
+const PINGS_TO_CONFIRM_MTU = 6;
 
-/** The MTU of a path without much traffic is verified at most so often: a probe can be as large as 600 pings. */
+/**
+ * The MTU of a path without much traffic is verified at most this often, because a probe can be as large as 600 pings.
+ */
 const IDLE_PROBE_INTERVAL_MS = 3000;
 
 /** The transport, as its paths see it. */
 export interface PathOwner {
   readonly signals: Signals;
   settings(): KnetSettings;
-  /** The path has become usable or unusable, or its packets have another size. */
+  /** Called when the path has become usable or unusable, or its packet size has changed. */
   changed(): void;
-  /** The path has gone up or down. */
+  /** Called when the path has gone up or down. */
   wentUpOrDown(path: Path): void;
 }
 
@@ -43,14 +48,16 @@ export class Path implements Candidate {
   route: Route;
   /** The address of the member on this link, if it is known. */
   end: { readonly address: string; readonly port: number } | undefined;
-  /** When the last packet came from the member's address that no key opens. */
+  /** When the last packet that no key opens came from the member's address. */
   lastUnopened = -Infinity;
   /** The number of the member's newest frame, from its last ping or data packet over this path. */
-  toldNumber = 0;
+  announcedNumber = 0;
   /** The number of the member's newest frame, from its last ping over this path. */
   pingedNumber = 0;
   private mtu: MtuSearch;
-  /** True if the system has refused a packet as too long for the interface. The size in use may then be too large. */
+  /**
+   * Whether the system has refused a packet as too long for the interface, so that the size in use may be too large.
+   */
   private mtuDoubted = false;
   /** When the MTU was verified last, and the number of data bytes that had been sent then. */
   private verifiedAt = -Infinity;
@@ -95,10 +102,13 @@ export class Path implements Candidate {
   /** The number of bytes of a frame that fit into a packet on this path. */
   get content(): number {
     const length = this.owner.signals.contentOf(this, this.mtu.size) - DATA_HEADER;
-    return Math.max(length, Math.ceil(LARGEST_FRAME / MOST_FRAGMENTS));
+    return Math.max(length, Math.ceil(MAX_FRAME_BYTES / MAX_FRAGMENTS));
   }
 
-  /** The MTU that libknet would show. It is smaller than {@link content}, because libknet reserves room for its longest header. */
+  /**
+   * The MTU that libknet would show. It is smaller than {@link content}, because libknet reserves room for its longest
+   * header.
+   */
   get shownMtu(): number {
     return this.content - (PING_SIZE - DATA_HEADER);
   }
@@ -107,7 +117,11 @@ export class Path implements Candidate {
   get mtuUncertain(): boolean {
     const { loss, pings, sinceShrink } = this;
     // Heavy loss looks like outages, which `loss` does not count.
-    return loss.recent || sinceShrink < CERTAIN || (pings.downs > 0 && loss.streak < CERTAIN);
+    return (
+      loss.recent ||
+      sinceShrink < PINGS_TO_CONFIRM_MTU ||
+      (pings.downs > 0 && loss.streak < PINGS_TO_CONFIRM_MTU)
+    );
   }
 
   /** Sets the index of the member in the list of the link (-1 if it has no address there), and its address. */
@@ -133,7 +147,7 @@ export class Path implements Candidate {
     if (this.up) this.findMtu(now);
   }
 
-  /** Sends pings and probes that are due, and judges the answers. Returns when to call it again. */
+  /** Sends the pings and probes that are due, and evaluates the answers. Returns when to call it again. */
   beat(now: number): number {
     if (this.target < 0) return Infinity;
     const { pings, mtu, owner } = this;
@@ -169,7 +183,7 @@ export class Path implements Candidate {
     this.link.lastPing = now;
   }
 
-  /** Takes a pong. Returns false if it is too old to tell anything. */
+  /** Processes a pong. Returns false if it is too old to be evidence. */
   pongReceived(now: number, sentAt: number): boolean {
     const { up, doubtful } = this;
     if (up && this.loss.answered(sentAt, this.link.settings.pingTimeout)) return true;
@@ -189,12 +203,12 @@ export class Path implements Candidate {
     else this.mtu.replied(size, now, this.pings.latency.mean);
   }
 
-  /** Takes note of a ping from the member. */
+  /** Records a ping from the member. */
   pingReceived(now: number): void {
     this.pings.pingReceived(now, this.isAlone(this));
   }
 
-  /** Takes note of data from the member. */
+  /** Records data from the member. */
   dataReceived(now: number): void {
     if (this.up) return;
     this.pings.dataReceived();
@@ -217,14 +231,14 @@ export class Path implements Candidate {
     this.pings.clearStatistics();
   }
 
-  /** It has no say in whether the path is up, so that a lossy link fails over as it does with libknet. */
+  /** This ping does not affect whether the path is up, so that a lossy link fails over as it does with libknet. */
   private pingForLoss(now: number): void {
     this.owner.signals.ping(this, now, true);
     this.loss.sent(now, true);
   }
 
   private get isBusy(): boolean {
-    return this.traffic.sent.bytes[PacketKind.data]! - this.sentAtVerify > LARGEST_IDLE_CHECK;
+    return this.traffic.sent.bytes[PacketKind.data]! - this.sentAtVerify > MAX_IDLE_PROBE_BYTES;
   }
 
   private verifyMtu(now: number): void {
@@ -258,7 +272,7 @@ export class Path implements Candidate {
 
   private newSearch(): MtuSearch {
     return new MtuSearch(
-      LEAST_MTU[this.link.family],
+      MIN_MTU[this.link.family],
       (size) => this.owner.signals.largestWithin(this, size),
       (size) => this.owner.signals.probe(this, size),
       () => this.owner.changed(),

@@ -9,8 +9,8 @@ export class Peer {
   readonly frames: IncomingFrames;
   /** The paths by number of the link. */
   readonly paths = new Map<number, Path>();
-  /** The frame number in the last ping that was sent only to tell it. */
-  private lastToldNumber = -1;
+  /** The frame number in the last ping that was sent only to announce it. */
+  private lastAnnouncedNumber = -1;
   /** Whether data has arrived since that ping. */
   private gotData = false;
 
@@ -41,27 +41,28 @@ export class Peer {
   }
 
   /**
-   * Takes the number of the member's newest frame from a ping. A member that has restarted says 0 until it sends a frame. If none of its
-   * frames arrives while the numbers wrap around, new ones would look like old ones. The window is then cleared (libknet: process_ping).
+   * Records the number of the member's newest frame from a ping. A member that has restarted reports 0 until it sends a
+   * frame. If none of its frames arrives while the numbers wrap around, new ones would look like old ones. The window
+   * is then cleared (libknet: process_ping).
    */
   numberReceived(path: Path, number: number, regular: boolean): void {
     if (regular) {
-      // Pings on one link arrive in order, so a late ping on another link does not count as a restart. If all pings with 0 got
-      // still goes back.
-      const isNew = number === 0 ? path.toldNumber !== 0 : ahead(number, path.pingedNumber) < 0;
+      // Pings on one link arrive in order, so a late ping on another link does not count as a restart. If all pings
+      // with 0 were lost, the number still goes backwards.
+      const isNew = number === 0 ? path.announcedNumber !== 0 : ahead(number, path.pingedNumber) < 0;
       if (isNew) this.frames.forget();
-      path.toldNumber = path.pingedNumber = number;
-    } else if (number !== this.lastToldNumber) {
-      this.lastToldNumber = number;
+      path.announcedNumber = path.pingedNumber = number;
+    } else if (number !== this.lastAnnouncedNumber) {
+      this.lastAnnouncedNumber = number;
       if (!this.gotData) this.frames.forget();
       this.gotData = false;
     }
   }
 
-  /** Takes note of a data packet of the frame with this number. */
+  /** Records a data packet of the frame with this number. */
   dataReceived(path: Path, number: number): void {
     this.gotData = true;
-    path.toldNumber = number;
+    path.announcedNumber = number;
   }
 
   private readonly isAlone = (path: Path): boolean => {

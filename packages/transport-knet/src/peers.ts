@@ -9,7 +9,9 @@ import { Route } from './route.js';
 /** The other members, and the current routes to them. */
 export class Peers {
   private readonly peers = new Map<NodeId, Peer>();
-  /** The routes to all members, which frames take in turn. Undefined after {@link reroute}, until a frame needs them. */
+  /**
+   * The routes to all members, which frames take in turn. Undefined after {@link reroute}, until a frame needs them.
+   */
   private broadcastRoutes: readonly Route[] | undefined;
   private readonly unicastRoutes = new Map<NodeId, readonly Route[]>();
 
@@ -45,12 +47,12 @@ export class Peers {
 
   /** Updates the paths over a link whose members have changed their order or their addresses. */
   updateTargets(link: Link): void {
-    const places = new Map(link.members.map(({ nodeId }, place) => [nodeId, place]));
+    const indices = new Map(link.members.map(({ nodeId }, index) => [nodeId, index]));
     for (const peer of this.peers.values()) {
-      const place = places.get(peer.nodeId);
+      const index = indices.get(peer.nodeId);
       peer.paths
         .get(link.number)
-        ?.setTarget(place ?? -1, place === undefined ? undefined : link.members[place]);
+        ?.setTarget(index ?? -1, index === undefined ? undefined : link.members[index]);
     }
     this.reroute();
   }
@@ -61,7 +63,10 @@ export class Peers {
     this.unicastRoutes.clear();
   }
 
-  /** The route to all members that are up; undefined if there are none. @param turn a number that differs for each frame */
+  /**
+   * The route to all members that are up; undefined if there are none.
+   * @param turn a number that differs for each frame
+   */
   toAll(turn: number): Route | undefined {
     this.broadcastRoutes ??= this.routes([...this.peers.values()]);
     return this.broadcastRoutes[turn % this.broadcastRoutes.length];

@@ -1,13 +1,19 @@
 import type { KnetLinkSettings } from '@coterie/sdk';
 
-/** The time in milliseconds between pings while a link comes up that is needed urgently. */
-const URGENT_INTERVAL = 50;
-/** The same for a member that no link reaches. The ping interval grows with the cluster, and would delay a merge by seconds. */
-const SEARCH_INTERVAL = 1000;
-/** The part of the timeout after which an unanswered ping makes a link doubtful. */
-const DOUBT = 1 / 8;
-const LEAST_DOUBT = 20;
-/** The only link to a member stays up for this many timeouts. Packets sent meanwhile arrive as soon as the network is back. */
+/** The interval between pings while an urgently needed link comes up. */
+const URGENT_INTERVAL_MS = 50;
+/**
+ * The same for a member that no link reaches. The ping interval grows with the cluster, and would delay a merge by
+ * seconds.
+ */
+const SEARCH_INTERVAL_MS = 1000;
+/** The share of the timeout after which an unanswered ping makes a link suspect. */
+const SUSPECT_SHARE = 1 / 8;
+const MIN_SUSPECT_MS = 20;
+/**
+ * The only link to a member stays up for this many timeouts. Packets sent meanwhile arrive as soon as the network is
+ * back.
+ */
 const TIMEOUTS_OF_ONLY_LINK = 2;
 
 /** Round trips in milliseconds. The mean is over the last `precision` samples, as in libknet. */
@@ -33,10 +39,12 @@ export class Latency {
 /** Decides by pings and pongs whether a link to a member works. */
 export class Pings {
   up = false;
-  /** True if the link is up but an answer is late. */
+  /** Whether the link is up, but an answer is late. */
   doubtful = false;
   readonly latency = new Latency();
-  /** Pings that left, those of them that were answered, however late, and pings of the member that arrived. Never reset. */
+  /**
+   * Pings that left, those of them that were answered, however late, and pings of the member that arrived. Never reset.
+   */
   readonly counts = { sent: 0, answered: 0, received: 0 };
   ups = 0;
   downs = 0;
@@ -49,12 +57,12 @@ export class Pings {
   waitingSince: number | undefined;
   /** The number of answers in a row while the link is down. */
   private pongs = 0;
-  /** True if the link was up before and has gone down. */
+  /** Whether the link was up before and has gone down. */
   private lost = false;
 
   constructor(public settings: KnetLinkSettings) {}
 
-  /** Starts again from nothing, because the member has restarted or has another address. */
+  /** Resets the state, because the member has restarted or has another address. */
   restart(): void {
     if (this.up) this.downs++;
     this.up = this.doubtful = this.lost = false;
@@ -81,7 +89,10 @@ export class Pings {
     this.waitingSince ??= now;
   }
 
-  /** Takes the answer to the ping of `sentAt`. Returns false if it is too old: after a cut, old answers arrive all at once. */
+  /**
+   * Processes the answer to the ping of `sentAt`. Returns false if it is too old: after an outage, old answers arrive
+   * all at once.
+   */
   pongReceived(now: number, sentAt: number): boolean {
     const { pingTimeout, pingPrecision, pongCount } = this.settings;
     const took = now - sentAt;
@@ -97,15 +108,16 @@ export class Pings {
     return true;
   }
 
-  /** Takes note of data on the link. One pong is then enough to bring it up, as in libknet since 1.27. */
+  /** Records data on the link. One pong is then enough to bring it up, as in libknet since 1.27. */
   dataReceived(): void {
     if (!this.up && this.pongs > 0) this.goUp();
   }
 
-  /** Takes note of a ping from the member. The member is there, so this node pings it at once. */
+  /** Records a ping from the member. The member is alive, so this node pings it at once. */
   pingReceived(now: number, alone: boolean): void {
     this.counts.received++;
-    if (!this.up && this.mayHurry(alone) && now - this.lastPing >= URGENT_INTERVAL) this.lastPing = -Infinity;
+    if (!this.up && this.mayHurry(alone) && now - this.lastPing >= URGENT_INTERVAL_MS)
+      this.lastPing = -Infinity;
   }
 
   /** Decides whether the link is up, down or doubtful now. */
@@ -136,15 +148,15 @@ export class Pings {
   /** The time in milliseconds after which an answer is late. */
   get grace(): number {
     const { pingTimeout } = this.settings;
-    return Math.max(LEAST_DOUBT, pingTimeout * DOUBT, 3 * this.latency.mean);
+    return Math.max(MIN_SUSPECT_MS, pingTimeout * SUSPECT_SHARE, 3 * this.latency.mean);
   }
 
   private interval(alone: boolean): number {
     const { pingInterval, solePingInterval = pingInterval } = this.settings;
     if (this.up && alone && !this.doubtful) return solePingInterval;
     if (this.up) return this.doubtful ? Math.min(this.grace, pingInterval) : pingInterval;
-    if (this.pongs > 0 && this.mayHurry(alone)) return Math.min(URGENT_INTERVAL, pingInterval);
-    return alone ? Math.min(SEARCH_INTERVAL, pingInterval) : pingInterval;
+    if (this.pongs > 0 && this.mayHurry(alone)) return Math.min(URGENT_INTERVAL_MS, pingInterval);
+    return alone ? Math.min(SEARCH_INTERVAL_MS, pingInterval) : pingInterval;
   }
 
   /** Whether to ping more often. A lost link must prove itself for longer if other links are up, or it would flap. */

@@ -18,9 +18,9 @@ import type { Path } from './path.js';
 import type { Peers } from './peers.js';
 import type { Signals } from './signals.js';
 
-/** Sorts the packets that arrive over the links. */
+/** Dispatches the packets that arrive over the links. */
 export class Reception {
-  /** Listed nodes that have said another cluster name. */
+  /** The listed nodes that have announced another cluster name. */
   readonly foreigners = new Set<NodeId>();
   private signalled = false;
 
@@ -29,11 +29,11 @@ export class Reception {
     private readonly keys: Keys,
     private readonly signals: Signals,
     private readonly drops: Drops,
-    /** Takes a greeting. Returns false if this node does not expect any, or if it is malformed. */
+    /** Processes a greeting. Returns false if this node does not expect any, or if it is malformed. */
     private readonly greeted: (link: Link, packet: Uint8Array) => boolean,
   ) {}
 
-  /** Takes a batch of packets. Returns true if one of them may have changed the state of a path. */
+  /** Processes a batch of packets. Returns true if one of them may have changed the state of a path. */
   take(link: Link, batch: PacketBatch, now: number): boolean {
     const { slab, count, offsets, lengths, senders } = batch;
     this.signalled = false;
@@ -46,7 +46,9 @@ export class Reception {
     return this.signalled;
   }
 
-  /** @param address the node that the source address of the packet belongs to; 0 if it is not known or several share it */
+  /**
+   * @param address the node that the source address of the packet belongs to; 0 if it is not known or several share it
+   */
   private packet(link: Link, slab: Slab, offset: number, length: number, address: number, now: number): void {
     const { bytes } = slab;
     const fault = faultOf(bytes, offset, length);

@@ -2,7 +2,7 @@
 import type { Logger, NodeId } from '@coterie/sdk';
 import type { UdpSocket } from '@coterie/udp-sockets';
 
-/** What the probes of a check have in the place of their size, and their replies too. No MTU is that small. */
+/** The values that the probes of a check, and their replies, have instead of a size. No MTU is that small. */
 export const ProbeTag = { segmented: 1, control: 2 } as const;
 
 /** The rounds in a row that lose the segmented send and not the control, before that counts as a fault. */
@@ -66,8 +66,8 @@ export class Segmentation {
 }
 
 /**
- * Tests segmented sends to one member. A round is two probes in one send, and then a single one as a control. Replies come in order, so
- * the reply to the control ends the round, and no timer is needed.
+ * Tests segmented sends to one member. A round is two probes in one send, and then a single one as a control. Replies
+ * come in order, so the reply to the control ends the round, and no timer is needed.
  */
 export class SegmentationCheck {
   private state: 'idle' | 'sent' | 'passed' | 'repeat' = 'idle';
@@ -92,7 +92,7 @@ export class SegmentationCheck {
     else if (this.state === 'sent') this.missed();
   }
 
-  /** The path is down: what was known of it no longer counts. */
+  /** Resets the check, because the path is down. */
   reset(): void {
     this.state = 'idle';
     this.misses = this.passes = 0;

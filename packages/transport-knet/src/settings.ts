@@ -1,7 +1,9 @@
 import { CoterieError, type KnetSettings, type TotemTransportSettings } from '@coterie/sdk';
 import './errors.js';
 
-/** With no link to fail over to, more frequent pings would only wake an idle process. It is corosync's shortest default. */
+/**
+ * With no link to fail over to, more frequent pings would only wake an idle process. It is corosync's shortest default.
+ */
 const MIN_SOLE_PING_INTERVAL_MS = 750;
 
 /** The keys that package.json declares in `totem`. */
@@ -29,7 +31,7 @@ interface LinkKeys {
 /** @throws CoterieError COTERIE_E_KNET_EXECUTIVE */
 export function settingsOf({ declared, encryption, knet }: TotemTransportSettings): KnetSettings {
   if (declared === undefined || encryption === undefined) {
-    // A program that makes the context itself may give the settings in their first form.
+    // A program that creates the context itself may pass the settings in the form of the first release.
     if (knet) return knet;
     throw new CoterieError(
       'COTERIE_E_KNET_EXECUTIVE',

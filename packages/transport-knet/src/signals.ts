@@ -8,7 +8,7 @@ import { ProbeTag } from './segmentation.js';
 const IP_HEADER = { 4: 20, 6: 40 } as const;
 const UDP_HEADER = 8;
 
-/** Writes the packets that links exchange about themselves: pings, MTU probes, and the answers to both. */
+/** Writes the control packets of links: pings, MTU probes, and the answers to both. */
 export class Signals {
   constructor(
     private readonly ownId: NodeId,
@@ -16,7 +16,7 @@ export class Signals {
     private readonly keys: Keys,
     /** Has the number of the newest frame. */
     private readonly frames: { readonly number: number },
-    /** Of this node's cluster. Undefined: it does not compare the names of clusters. */
+    /** The tag of this node's cluster, or undefined if it does not compare cluster names. */
     private readonly tag: number | undefined,
   ) {}
 
@@ -27,12 +27,18 @@ export class Signals {
     if (this.tag !== undefined) writeTag(bytes, offset, this.tag);
   }
 
-  /** Whether a ping comes from a node of another cluster. Without an answer its link stays down, so it sends nothing else. */
+  /**
+   * Whether a ping comes from a node of another cluster. Without an answer its link stays down, so it sends nothing
+   * else.
+   */
   isForeign(bytes: Uint8Array, offset: number): boolean {
     return this.tag !== undefined && (tagOf(bytes, offset) ?? this.tag) !== this.tag;
   }
 
-  /** Sends a probe that fills an IP packet of `size` bytes. Returns false if the system says that it is too long for the interface. */
+  /**
+   * Sends a probe that fills an IP packet of `size` bytes. Returns false if the system refuses it as too long for the
+   * interface.
+   */
   probe(path: Path, size: number): boolean {
     this.outbox.flush();
     return this.sendProbes(path, size, size, 1);
@@ -50,7 +56,8 @@ export class Signals {
   }
 
   answerProbe(path: Path, bytes: Uint8Array, offset: number): void {
-    // The reply leaves alone. If this node's segmented sends are lost, pongs must still arrive, and the member must not blame its own.
+    // The reply is sent separately. If this node's segmented sends are lost, pongs must still arrive, and the member
+    // must not blame its own sends.
     this.outbox.flush();
     this.answer(path, bytes, offset, PROBE_SIZE);
     this.outbox.flush();

@@ -1,14 +1,17 @@
 import type { Logger, NodeId } from '@coterie/sdk';
 import { endText, type Holder } from './greeting.js';
 
-/** The rounds of greetings after which a silent process counts as gone. Rounds and not time, so that a pause of this process ends nothing. */
+/**
+ * The rounds of greetings after which a silent process counts as gone. Counting rounds instead of time makes a pause of
+ * this process harmless.
+ */
 const SILENT_ROUNDS = 10;
 /** The rounds for which an older member must be up before the others are admitted. */
 const HEAD_START = 2;
 
 /**
- * Keeps a process out of every ring while an older one has its node id. Otherwise it could found a second cluster with other
- * newcomers. For the same reason it afterwards connects to the older members first.
+ * Keeps a process out of every ring while an older one has its node id. Otherwise it could found a second cluster with
+ * other newcomers. For the same reason it afterwards connects to the older members first.
  */
 export class Standby {
   /** The older processes that have answered, by address. */
@@ -37,7 +40,10 @@ export class Standby {
     return this.watched.some((elder) => elder.nodeId === nodeId);
   }
 
-  /** An older process has answered. @param twin the other process with this node's id, if the older one is that or knows of it */
+  /**
+   * Records the answer of an older process.
+   * @param twin the other process with this node's id, if the older one is that or knows of it
+   */
   answered(elder: Holder, twin: Holder | undefined): void {
     this.elders.set(endText(elder), { holder: elder, blocks: twin !== undefined, silent: 0 });
     if (twin === undefined || this.waiting) return;

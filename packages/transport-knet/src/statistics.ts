@@ -85,7 +85,8 @@ export class KnetStatistics {
   }
 
   private flow(set: (name: string, one: DatabaseValue) => void, way: string, { packets, bytes }: Flow): void {
-    let [allPackets, allBytes] = [0, 0];
+    let allPackets = 0;
+    let allBytes = 0;
     for (const [place, kind] of trafficKinds.entries()) {
       set(`${way}_${kind}_packets`, value.u64(BigInt(packets[place]!)));
       set(`${way}_${kind}_bytes`, value.u64(BigInt(bytes[place]!)));

@@ -21,7 +21,8 @@ export function statusOf(link: Link, peers: Peers, now: number): LinkStatus {
 
 function qualityOf(path: Path | undefined): Pick<PeerStatus, 'loss' | 'mtuUncertain' | 'minLatency'> {
   if (path === undefined) return {};
-  const [loss, minLatency] = [path.loss.rate, path.recentLatency.least];
+  const loss = path.loss.rate;
+  const minLatency = path.recentLatency.least;
   return {
     ...(loss !== undefined && { loss }),
     ...(path.mtuUncertain && { mtuUncertain: true }),

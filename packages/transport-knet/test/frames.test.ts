@@ -102,7 +102,7 @@ describe('frames of knet', () => {
     );
   });
 
-  it('are given up once 32 newer ones have begun, and do not begin again', () => {
+  it('are discarded once 32 newer ones have begun, and do not begin again', () => {
     const inlet = new Inlet();
     const [one, two] = cut(1, frame(1, 2000, 0), 1458);
     inlet.take(one!);

@@ -93,7 +93,7 @@ describe('members that introduce themselves', () => {
     assert.ok(site.connects(moved, two));
   });
 
-  it('give way to the nodelist when the learned address is silent', async () => {
+  it('fall back to the nodelist when the learned address is silent', async () => {
     const site = new Deployment();
     const one = await site.start(1, { 1: 1, 2: 2 });
     const moved = await site.start(2, { 1: 1, 2: 12 });
@@ -160,7 +160,7 @@ describe('second processes with the ids of running members', function () {
     );
   });
 
-  it('go on waiting when the member that has told them is gone', async () => {
+  it('continue waiting when the member that has informed them is gone', async () => {
     const site = new Deployment();
     const [one] = await site.three();
     const fresh = [await site.start(2, next), await site.start(3, next)];

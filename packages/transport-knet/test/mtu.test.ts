@@ -16,7 +16,7 @@ describe('the MTU of a link of knet', () => {
     }
   });
 
-  it('is found to the byte if too long packets get lost on the way', async () => {
+  it('is found to the byte if too long packets get lost in transit', async () => {
     const ring = new FakeRing();
     ring.network.passes = ({ size }) => size <= 1437;
     await ring.open();

@@ -12,10 +12,10 @@ const TRIES_PER_MODE = 2;
 const LAST_TRY = TRIES + 2 * TRIES_PER_MODE;
 /** A message has arrived if the token has left this often without a request for it. */
 const QUIET_VISITS = 4;
-/** With fewer failed retransmissions for each successful one, the loss counts as random. */
+/** With fewer failed retransmissions than this for each successful one, the loss counts as random. */
 const SYSTEMATIC = 4;
-/** Milliseconds until segmented sends are retried. If the fault is still there, that costs some rotations of the token. */
-const RETRY_INTERVAL = 60_000;
+/** The delay before segmented sends are retried. If the fault persists, that costs some rotations of the token. */
+const RETRY_INTERVAL_MS = 60_000;
 
 /** A message that this node is retransmitting. */
 interface Missing {
@@ -34,12 +34,13 @@ interface Missing {
 }
 
 /**
- * Chooses how to send. udp and udpu have no probes, so the ring's retransmissions are the only evidence: if a message is requested again
- * and again, the next mode is tried, and the mode in which it arrives names the fault and stays in use.
+ * Chooses how to send. udp and udpu have no probes, so the ring's retransmissions are the only evidence: if a message
+ * is requested again and again, the next mode is tried, and the mode in which it arrives names the fault and stays in
+ * use.
  */
 export class Fallback {
   mode: Mode = Mode.segmented;
-  /** The mode that was found to work, and until when it stays. */
+  /** The mode that was found to work, and until when it is used. */
   private proven: Mode = Mode.segmented;
   private provenUntil = 0;
   private readonly missing = new Map<number, Missing>();
@@ -49,10 +50,10 @@ export class Fallback {
   /** The messages that were retransmitted at this visit, and at the one before. */
   private answering: Missing[] = [];
   private answered: Missing[] = [];
-  /** Visits in a row at which every retransmission was in vain. */
+  /** The consecutive visits at which every retransmission has failed. */
   private streak = 0;
-  /** The last visit before which another member's fragments came. */
-  private fragmentsHeardAt = -Infinity;
+  /** The last visit before which another member's fragments arrived. */
+  private fragmentsReceivedAt = -Infinity;
   /** The highest sequence number that this node has sent in this ring. */
   private highest: number | undefined;
   /** The fields of the token that left last. */
@@ -101,8 +102,8 @@ export class Fallback {
   }
 
   /** Call it when a packet of another member has arrived in fragments. */
-  fragmentsHeard(): void {
-    this.fragmentsHeardAt = this.visits;
+  fragmentsReceived(): void {
+    this.fragmentsReceivedAt = this.visits;
   }
 
   private forgetRing(): void {
@@ -117,7 +118,8 @@ export class Fallback {
     const message = this.missing.get(seq) ?? this.track(seq, length);
     const before = message.tries;
     if (before > 0) this.failed++;
-    // In a small window the messages take turns, so their failures count together. That is weaker evidence, and twice as much is needed.
+    // In a small window the messages alternate, so their failures count together. That is weaker evidence, so twice as
+    // much is needed.
     message.tries = Math.max(before + 1, this.streak - TRIES);
     this.answering.push(message);
     if (before < TRIES && message.tries >= TRIES) {
@@ -174,9 +176,9 @@ export class Fallback {
   private conclude({ lastMode, lastVisit, length, node }: Missing): void {
     if (lastMode <= this.proven || (lastMode === Mode.fragments && length <= this.fragmentSize)) return;
     // Another member may have answered the last request.
-    if (lastMode === Mode.single && this.fragmentsHeardAt >= lastVisit) return;
+    if (lastMode === Mode.single && this.fragmentsReceivedAt >= lastVisit) return;
     this.proven = lastMode;
-    this.provenUntil = this.clock.now() + RETRY_INTERVAL;
+    this.provenUntil = this.clock.now() + RETRY_INTERVAL_MS;
     if (lastMode === Mode.single) {
       this.complaints.warn(
         `Segmented sends (UDP_SEGMENT) do not reach ${nameOf(node)}, but single packets do: sending single packets, which is slower. ` +

@@ -1,6 +1,7 @@
 /**
- * Fragments of packets that are too long for a path (docs/protocol.md). IP cannot do this: it fragments only at a known MTU, and the ring
- * cannot, because a message keeps its size once it has a number. A fragment looks like a hold cancel for no ring, which corosync ignores.
+ * Fragments of packets that are too long for a path (docs/internals/protocol.md). IP cannot do this: it fragments only at a known
+ * MTU, and the ring cannot, because a message keeps its size once it has a number. A fragment looks like a hold cancel
+ * for no ring, which corosync ignores.
  */
 import { type NodeId, type PacketBatch, type Slab, SlabPool } from '@coterie/sdk';
 import type { Family } from '@coterie/sdk/transport';
@@ -11,10 +12,10 @@ export const FRAGMENT_SIZE: Readonly<Record<Family, number>> = { 4: 548, 6: 1232
 
 const Field = { representative: 13, number: 25, length: 27, position: 29 } as const;
 const HEADER = 31;
-const LARGEST_PACKET = 65_535;
+const MAX_PACKET_BYTES = 65_535;
 const SLAB_SIZE = 128 * 1024;
 
-/** Memory in which packets lie one behind the other. */
+/** A bump allocator for packets. */
 class Arena {
   private readonly pool = new SlabPool(SLAB_SIZE, 2);
   private current: Slab | undefined;
@@ -90,7 +91,10 @@ export class Reassembler {
     private readonly completed?: () => void,
   ) {}
 
-  /** Delivers the packets that the fragments of a batch complete, and then its other packets. It changes the arrays of the batch. */
+  /**
+   * Delivers the packets that the fragments of a batch complete, and then its other packets. It changes the arrays of
+   * the batch.
+   */
   receive(batch: PacketBatch): void {
     const { slab, count, offsets, lengths, senders } = batch;
     let kept = 0;
@@ -136,7 +140,7 @@ export class Reassembler {
 
   private partialOf(node: NodeId): Partial | undefined {
     if (!this.partials.has(node) && this.isMember(node))
-      this.partials.set(node, { number: 0, length: 0, filled: 0, bytes: new Uint8Array(LARGEST_PACKET) });
+      this.partials.set(node, { number: 0, length: 0, filled: 0, bytes: new Uint8Array(MAX_PACKET_BYTES) });
     return this.partials.get(node);
   }
 }

@@ -32,15 +32,15 @@ import {
   plain,
   type SocketOptions,
   sourcesOf,
-  Strangers,
+  UnlistedSenders,
   warnOfSmallBuffers,
   type UdpSocket,
 } from '@coterie/udp-sockets';
 import { Fallback, Mode } from './fallback.js';
 import { FRAGMENT_SIZE, Fragmenter, Reassembler } from './fragments.js';
 
-/** The shortest time in milliseconds between two checks of the interface after a failed send. */
-const RECHECK_INTERVAL = 100;
+/** The minimum interval between two checks of the interface after a failed send. */
+const RECHECK_INTERVAL_MS = 100;
 /** With less than half of the requested buffer, a busy machine may lose packets when all members send a full window. */
 const SMALL_BUFFER = BUFFER_SIZE / 2;
 /** The size in bytes of the headers of IPv6 and UDP, which `netmtu` does not count. */
@@ -73,7 +73,7 @@ export abstract class IpTransport extends QueuedTransport<Counters> implements T
   private readonly checkTimer: Timer;
   private readonly complaints: Complaints;
   private readonly resolver: Resolver;
-  /** True until the sockets have been open once. From then on this node's address stays the same. */
+  /** Whether the sockets have never been open. Once they have, this node's address stays the same. */
   private waiting = true;
   private site: Site | undefined;
   private book: AddressBook | undefined;
@@ -88,7 +88,7 @@ export abstract class IpTransport extends QueuedTransport<Counters> implements T
   private downReason: string | undefined = 'not open';
   private checking = false;
   private lastCheck = -Infinity;
-  private readonly strangers = new Strangers();
+  private readonly unlistedSenders = new UnlistedSenders();
   /** The settings since the last reload. Those of {@link Site} are from the start. */
   private settings: TransportContext['totem'];
   private fallback: Fallback | undefined;
@@ -97,7 +97,7 @@ export abstract class IpTransport extends QueuedTransport<Counters> implements T
     (node) => this.targets.has(node),
     (batch) => this.received(batch),
     () => this.tally.add('rx_dropped.fragment'),
-    () => this.fallback?.fragmentsHeard(),
+    () => this.fallback?.fragmentsReceived(),
   );
   /** The MTU of {@link device} at the last check. */
   private mtu: number | undefined;
@@ -134,7 +134,7 @@ export abstract class IpTransport extends QueuedTransport<Counters> implements T
   broadcast(slab: Slab, offset: number, length: number): void {
     this.fallback?.broadcast(slab.bytes, offset, length);
     this.enqueue(this.everybody, slab, offset, length);
-    // The whole packet leaves too, because corosync nodes ignore the fragments.
+    // The whole packet is sent too, because corosync nodes ignore the fragments.
     if (this.fallback?.mode === Mode.fragments) this.fragmenter!.cut(slab.bytes, offset, length);
   }
 
@@ -278,7 +278,10 @@ export abstract class IpTransport extends QueuedTransport<Counters> implements T
     this.sockets?.sender.setSegmentation?.(this.fallback?.mode === Mode.segmented);
   }
 
-  /** Follows the MTU of the interface. IP fragments this node's own packets to fit it, but the other nodes do not know it. */
+  /**
+   * Follows the MTU of the interface. IP fragments this node's own packets to fit it, but the other nodes do not know
+   * it.
+   */
   private checkMtu(): void {
     const mtu = this.machine.mtuOf?.(this.device);
     if (mtu === undefined || mtu === this.mtu) return;
@@ -296,7 +299,7 @@ export abstract class IpTransport extends QueuedTransport<Counters> implements T
   private onRefused(code: string): void {
     const hint = code === 'EPERM' ? ' (a firewall on this machine?)' : '';
     this.complaints.warn(`The kernel refuses to send packets: ${code}${hint}`, 'refused');
-    if (this.clock.now() - this.lastCheck >= RECHECK_INTERVAL) void this.checkLink();
+    if (this.clock.now() - this.lastCheck >= RECHECK_INTERVAL_MS) void this.checkLink();
   }
 
   /** Gives the sockets the current addresses of the members. */
@@ -358,7 +361,7 @@ export abstract class IpTransport extends QueuedTransport<Counters> implements T
     if (this.closed) return;
     this.book?.retry();
     this.checkMtu();
-    this.strangers.report(
+    this.unlistedSenders.report(
       this.complaints,
       this.tally.get('rx_dropped.unlisted'),
       this.sockets?.receivers ?? [],
@@ -383,9 +386,9 @@ export abstract class IpTransport extends QueuedTransport<Counters> implements T
     if (usable && !this.sockets) await this.returnTo(site);
   }
 
-  /** Only reports: the sockets outlive the loss of the carrier. */
+  /** This only logs, because the sockets survive the loss of the carrier. */
   private followCarrier({ address }: Site): void {
-    // An address that no interface ever had may work all the same, by a local route.
+    // An address that no interface ever had may still work, through a local route.
     const lost = this.device !== undefined && this.machine.isRunning?.(address) === false;
     if (lost === this.noCarrier) return;
     this.noCarrier = lost;
@@ -394,8 +397,8 @@ export abstract class IpTransport extends QueuedTransport<Counters> implements T
   }
 
   /**
-   * Whether the sockets no longer get packets. A group or a link-local address ties a socket to an interface, so this happens when the
-   * interface has been replaced, or the address has moved to another one, since the last check.
+   * Whether the sockets no longer get packets. A group or a link-local address ties a socket to an interface, so this
+   * happens when the interface has been replaced, or the address has moved to another one, since the last check.
    */
   private isDeaf({ address }: Site): boolean {
     const number = this.machine.numberOf(this.device);

@@ -23,8 +23,8 @@ function groupOf({ totem, family }: Site): string {
 }
 
 /**
- * Opens three sockets, like totemudp: one to send, on the port below the ring's, one for messages to the group, and one for tokens.
- * So tokens never wait behind messages.
+ * Opens three sockets, like totemudp: one to send, on the port below the ring's, one for messages to the group, and one
+ * for tokens. So tokens never wait behind messages.
  */
 async function openMulticast(site: Site): Promise<Sockets> {
   const { address, port, totem, family, machine } = site;
@@ -73,7 +73,10 @@ export class MulticastTransport extends IpTransport {
   }
 }
 
-/** `totem.transport: udp`. Packets for all go to a multicast group, or with `broadcast: yes` to the broadcast address of the network. */
+/**
+ * `totem.transport: udp`. Packets for all go to a multicast group, or with `broadcast: yes` to the broadcast address of
+ * the network.
+ */
 export class UdpTransport extends MulticastTransport {
   constructor(
     @inject(TransportContext) context: TransportContext,

@@ -156,7 +156,7 @@ describe('the fallback of udp and udpu', () => {
     sender.visit(1);
     sender.idle(9);
     assert.equal(sender.fallback.mode, Mode.single);
-    sender.fallback.fragmentsHeard();
+    sender.fallback.fragmentsReceived();
     sender.lacking = [];
     sender.idle(10);
     assert.deepEqual([sender.logged, sender.fallback.mode], [[], Mode.segmented]);

@@ -23,7 +23,10 @@ export class Admission {
     this.own = { address: plain(address), port };
   }
 
-  /** Counts a datagram of `length` bytes. Returns the node that sent it (0 if unknown), or undefined if it must be dropped. */
+  /**
+   * Counts a datagram of `length` bytes. Returns the node that sent it (0 if unknown), or undefined if it must be
+   * dropped.
+   */
   admit(address: string, port: number, length: number): NodeId | undefined {
     const { counters, own, sources } = this;
     if (own !== undefined && port === own.port && address === own.address) {

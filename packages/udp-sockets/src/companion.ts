@@ -4,15 +4,19 @@ import { setTimeout } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import type { OpenSocket } from './socket.js';
 
-/** Milliseconds that the companion of a dead daemon may need to send and exit on a busy machine, and between two binds. */
-const PATIENCE = 500;
-const RETRY = 10;
+/**
+ * How long the companion of a dead daemon may need to send and exit on a busy machine, and the delay between two
+ * attempts to bind.
+ */
+const EXIT_TIMEOUT_MS = 500;
+const RETRY_MS = 10;
 
 let program: string | undefined;
 
 /**
- * The path of the program that says goodbye for this process; it is next to the addon. Undefined if this process is to have no
- * companion: the kernel kills all processes of a container with the first one, and the permission model may forbid children.
+ * Returns the path of the program that sends this process's LEAVE if it dies. It is next to the addon. Returns
+ * undefined if there can be no companion: the kernel kills all processes of a container with the first one, and the
+ * permission model may forbid child processes.
  */
 export function companionProgram(): string | undefined {
   if (process.pid === 1 || process.permission?.has('child') === false) return undefined;
@@ -22,10 +26,13 @@ export function companionProgram(): string | undefined {
   return (program = join(dirname(addon), 'coterie-goodbye'));
 }
 
-/** The companion of the last daemon holds the port until its goodbye has left, so the goodbye cannot evict the next daemon. */
+/**
+ * The last daemon's companion holds the port until its LEAVE has been sent, so that the LEAVE cannot evict the next
+ * daemon.
+ */
 export function afterCompanion(open: OpenSocket): OpenSocket {
   return async (options) => {
-    const deadline = performance.now() + PATIENCE + (options.goodbyeDelay ?? 0);
+    const deadline = performance.now() + EXIT_TIMEOUT_MS + (options.goodbyeDelay ?? 0);
     for (;;) {
       const last = performance.now() >= deadline;
       try {
@@ -33,7 +40,7 @@ export function afterCompanion(open: OpenSocket): OpenSocket {
       } catch (error) {
         if (last || (error as NodeJS.ErrnoException).code !== 'EADDRINUSE') throw error;
       }
-      await setTimeout(RETRY);
+      await setTimeout(RETRY_MS);
     }
   };
 }

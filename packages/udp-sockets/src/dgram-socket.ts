@@ -15,7 +15,7 @@ import {
   type UdpSocket,
 } from './socket.js';
 
-/** The most bytes that may wait in libuv for room in the socket buffer. */
+/** The maximum number of bytes that may wait in libuv for room in the socket buffer. */
 const MAX_WAITING_BYTES = 4 * 1024 * 1024;
 
 /** The counter for each error with which the system refuses a packet; the same as in native/sender.cc. */
@@ -32,7 +32,9 @@ const refusals: Readonly<Record<string, CounterName>> = {
   ENOMEM: 'tx_dropped.full',
 };
 
-/** Returns the address itself, because it is resolved already. The lookup of dgram would delay each packet by a tick. */
+/**
+ * Returns the address itself, because it is resolved already. The lookup of dgram would delay each packet by a tick.
+ */
 function noLookup(
   address: string,
   _options: unknown,
@@ -148,7 +150,7 @@ export class DgramSocket implements UdpSocket {
   }
 
   drain(): void {
-    // node:dgram reads only when the event loop tells it to.
+    // node:dgram reads only when the event loop polls it.
   }
 
   stranger(): string | undefined {

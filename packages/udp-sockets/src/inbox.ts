@@ -1,13 +1,17 @@
 import { type NodeId, type PacketBatch, SlabPool } from '@coterie/sdk';
 
-/** The most datagrams in a batch. */
+/** The maximum number of datagrams in a batch. */
 const BATCH = 1024;
-/** The size in bytes of a slab. It must hold the largest datagram. A slab stays in memory as long as one of its packets is in use. */
+/**
+ * The size in bytes of a slab. It must hold the largest datagram. A slab stays in memory as long as one of its packets
+ * is in use.
+ */
 const SLAB_SIZE = 512 * 1024;
 const SLABS_KEPT = 16;
 
 /**
- * The memory that a socket writes datagrams to. They lie in a slab without gaps, and a full slab is replaced by another one.
+ * The memory that a socket writes datagrams to. They lie in a slab without gaps, and a full slab is replaced by another
+ * one.
  */
 export class Inbox {
   readonly offsets = new Uint32Array(BATCH);
@@ -27,7 +31,10 @@ export class Inbox {
     return this.batch.slab.bytes;
   }
 
-  /** Delivers the first `count` datagrams. The socket has written their places and nodes to `offsets`, `lengths` and `senders`. */
+  /**
+   * Delivers the first `count` datagrams. The socket has written their offsets, lengths and nodes to `offsets`,
+   * `lengths` and `senders`.
+   */
   deliver(count: number): void {
     this.batch.count = count;
     this.received(this.batch);

@@ -9,4 +9,9 @@ export { NativeSocket } from './native-socket.js';
 export { chooseSockets, explainOpenError } from './open-socket.js';
 export * from './socket.js';
 export { sourcesOf } from './sources.js';
-export { Strangers, warnOfSmallBuffers } from './warnings.js';
+export {
+  UnlistedSenders,
+  /** @deprecated Use `UnlistedSenders`. */
+  UnlistedSenders as Strangers,
+  warnOfSmallBuffers,
+} from './warnings.js';

@@ -10,8 +10,8 @@ import { networkInterfaces } from 'node:os';
 const IFF_UP = 1;
 
 /**
- * Whether this machine can send from the address now. `device` is the interface that had the address, if known. It is checked too,
- * because Linux keeps the IPv4 addresses of an interface that is switched off.
+ * Whether this machine can send from the address now. `device` is the interface that had the address, if known. It is
+ * checked too, because Linux keeps the IPv4 addresses of an interface that is switched off.
  */
 export async function isUsable(
   address: string,
@@ -40,7 +40,7 @@ async function canBind(address: string | undefined, family: Family): Promise<boo
     await listening;
     return true;
   } catch (error) {
-    // Other errors (no file descriptors left, ...) do not tell anything about the interface.
+    // Other errors, such as a lack of file descriptors, say nothing about the interface.
     return (error as NodeJS.ErrnoException).code !== 'EADDRNOTAVAIL';
   } finally {
     socket.close();
@@ -53,8 +53,8 @@ export function plain(address: string): string {
 }
 
 /**
- * A socket needs the zone of a link-local address. If the address has none, it gets the interface that has it, as in corosync.
- * Undefined: no interface has it.
+ * Adds the zone that a socket needs for a link-local address: the interface that has the address, as in corosync.
+ * Returns undefined if no interface has it.
  */
 export function withZone(address: string): string | undefined {
   if (!isLinkLocal(address)) return address;
@@ -67,7 +67,7 @@ export function isLinkLocal(address: string): boolean {
   return /^fe[89ab][\da-f]:/i.test(address);
 }
 
-/** The name of the interface that has the address; undefined if there is none or if the system cannot tell. */
+/** Returns the name of the interface that has the address, or undefined if there is none or it is unknown. */
 export function interfaceOf(address: string): string | undefined {
   const wanted = plain(address);
   // Several interfaces may have the same link-local address.
@@ -86,7 +86,7 @@ export function interfaceOf(address: string): string | undefined {
     ?.device;
 }
 
-/** False if the interface with the address is switched off or has no carrier: Node.js lists only interfaces that run. */
+/** Returns false if the interface with the address is down or has no carrier. Node.js lists only running interfaces. */
 export function isRunning(address: string): boolean {
   if (address.startsWith('127.')) return true;
   const wanted = plain(address);
@@ -97,7 +97,7 @@ export function isRunning(address: string): boolean {
   }
 }
 
-/** The IPv6 addresses of all interfaces, in whatever state. Only Linux tells. */
+/** Returns the IPv6 addresses of all interfaces, in any state. Only Linux lists them. */
 function ipv6Addresses(): { address: string; device: string }[] {
   try {
     const rows = readFileSync('/proc/net/if_inet6', 'latin1').matchAll(/^([\da-f]{32}) .* (\S+)$/gm);
@@ -110,7 +110,9 @@ function ipv6Addresses(): { address: string; device: string }[] {
   }
 }
 
-/** The system's number of an interface. A new interface of the same name gets another one. Undefined if it is unknown. */
+/**
+ * The system's number of an interface. A new interface of the same name gets another one. Undefined if it is unknown.
+ */
 export function numberOf(device: string | undefined): number | undefined {
   return attributeOf(device, 'ifindex');
 }

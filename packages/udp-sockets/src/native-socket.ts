@@ -50,10 +50,10 @@ export class NativeSocket implements UdpSocket {
   readonly buffers: { readonly receive: number; readonly send: number };
   private readonly handle: NativeHandle;
   /**
-   * What the addon's callbacks use to reach this socket. The addon keeps its callbacks as long as `handle` exists. So {@link close} must
-   * cut this reference. Otherwise neither object could be collected.
+   * The reference through which the addon's callbacks reach this socket. The addon keeps its callbacks as long as
+   * `handle` exists, so {@link close} must clear it. Otherwise neither object could be collected.
    */
-  private readonly way: { socket: NativeSocket | undefined } = { socket: this };
+  private readonly reference: { socket: NativeSocket | undefined } = { socket: this };
   private readonly refused: (code: string) => void;
 
   static opener(addon: Addon): OpenSocket {
@@ -64,12 +64,12 @@ export class NativeSocket implements UdpSocket {
   private constructor(addon: Addon, options: SocketOptions) {
     const { inbox, counters } = options;
     this.refused = options.refused;
-    const { way } = this;
+    const { reference } = this;
     this.handle = new addon.Socket({
       ...options,
       counters: counters.values,
       buffer: options.buffer ?? BUFFER_SIZE,
-      onBatch: (count: number, slabFull: boolean) => way.socket?.onBatch(inbox!, count, slabFull),
+      onBatch: (count: number, slabFull: boolean) => reference.socket?.onBatch(inbox!, count, slabFull),
     });
     if (inbox) this.handle.setSlab(inbox.bytes);
     const [receive, send] = this.handle.buffers();
@@ -119,7 +119,7 @@ export class NativeSocket implements UdpSocket {
   }
 
   close(): void {
-    this.way.socket = undefined;
+    this.reference.socket = undefined;
     this.handle.close();
   }
 

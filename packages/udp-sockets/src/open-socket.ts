@@ -46,7 +46,7 @@ function chooseKind(wanted: string | undefined, log: Logger): OpenSocket {
       cause: found,
     });
   }
-  // Only on Linux can the user do something about it.
+  // Only on Linux can the user fix this.
   log[process.platform === 'linux' ? 'warn' : 'info'](
     `COTERIE_W_NATIVE_PART: packets are sent unbatched through node:dgram, which is slower and cannot set ip_dscp: ${found.message}`,
   );

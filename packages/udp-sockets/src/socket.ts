@@ -14,15 +14,15 @@ export interface SocketOptions {
   readonly share: boolean;
   readonly broadcast: boolean;
   /**
-   * Refuses packets above the MTU with `EMSGSIZE`. Otherwise IP fragments them. node:dgram knows only the MTU of this node's
-   * interface, so packets above the MTU of the path may still be fragmented.
+   * Refuses packets above the MTU with `EMSGSIZE`. Otherwise IP fragments them. node:dgram knows only the MTU of this
+   * node's interface, so packets above the MTU of the path may still be fragmented.
    */
   readonly dontFragment?: boolean;
   /** The class of service (DSCP) of packets; 0 or undefined for none. node:dgram cannot set it. */
   readonly dscp?: number | undefined;
   /** The requested size in bytes of each of the system's two buffers; {@link BUFFER_SIZE} by default. */
   readonly buffer?: number;
-  /** `totem.goodbye_delay`: for so many milliseconds longer, the companion of a dead daemon may hold the port. */
+  /** `totem.goodbye_delay`: the additional milliseconds for which the companion of a dead daemon may hold the port. */
   readonly goodbyeDelay?: number | undefined;
   readonly multicast:
     | {
@@ -37,7 +37,7 @@ export interface SocketOptions {
   readonly counters: Counters;
   /** The queue for all calls of {@link UdpSocket.send}. */
   readonly queue: SendQueue;
-  /** Takes the datagrams that arrive. A socket without an inbox only sends. */
+  /** Receives the datagrams. A socket without an inbox only sends. */
   readonly inbox: Inbox | undefined;
   /** Called when the system refuses a packet, during `send` or later. `code` is the system's error (`EPERM`, ...). */
   readonly refused: (code: string) => void;
@@ -56,7 +56,7 @@ export interface Goodbye {
   /** Each peer gets all of them, in this order. */
   readonly datagrams: readonly Uint8Array[];
   readonly peers: readonly Endpoint[];
-  /** Milliseconds from the death until they leave. */
+  /** The milliseconds from the process's death until they are sent. */
   readonly delay: number;
 }
 
@@ -74,18 +74,18 @@ export interface UdpSocket {
   /** Sets whether other sockets of this machine get the packets that this one sends to a group. */
   setLoopback(on: boolean): void;
   /**
-   * Sets whether packets of equal size to one peer leave in one send (UDP_SEGMENT), as they do at first. It also forgets which sizes
-   * the kernel has refused to segment. Absent: packets always leave one by one.
+   * Sets whether packets of equal size to one peer leave in one send (UDP_SEGMENT), as they do at first. It also
+   * forgets which sizes the kernel has refused to segment. Without this method, packets are always sent one by one.
    */
   setSegmentation?(on: boolean): void;
   /**
-   * Sends all packets of the queue, in order for each peer. The caller may clear the queue afterwards. Packets for which the
-   * system has no room wait in memory, up to a limit.
+   * Sends all packets of the queue, in order for each peer. The caller may clear the queue afterwards. Packets for
+   * which the system has no room wait in memory, up to a limit.
    */
   send(queue: SendQueue): void;
   /**
-   * Replaces what is sent if this process dies while the socket is open; undefined for nothing. The port stays bound until that has
-   * left. Absent: the socket dies silently.
+   * Sets what is sent if this process dies while the socket is open, or undefined for nothing. The port stays bound
+   * until that has been sent. Without this method, the socket sends nothing.
    * @returns why nothing will be sent, if that is so
    */
   setGoodbye?(goodbye: Goodbye | undefined): string | undefined;

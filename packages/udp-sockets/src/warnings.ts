@@ -16,7 +16,7 @@ export function warnOfSmallBuffers(
 }
 
 /** Warns of packets from addresses outside the nodelist, whenever more of them have been dropped. */
-export class Strangers {
+export class UnlistedSenders {
   private reported = 0;
 
   report(

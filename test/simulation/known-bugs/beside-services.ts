@@ -97,7 +97,7 @@ export const rows: readonly KnownBug[] = [
   ),
   found('1135c911', 'Flow control could block a connection for ever.', {
     file: `${core}/routing/client-router.test.ts`,
-    test: 'lets those who wait for room go on in turn',
+    test: 'lets those who wait for room continue in turn',
     property: 'All waiting programs continue when there is room.',
     finds: ['1135c911-held-for-ever'],
   }),

@@ -141,7 +141,7 @@ function projectIn(folder: string): string {
   throw usage(`${resolve(folder)} has no package.json: name the folder of a daemon or of a plugin`);
 }
 
-/** @throws CoterieError COTERIE_E_USAGE if the transport does not declare so many links, or encryption */
+/** @throws CoterieError COTERIE_E_USAGE if the transport does not declare this many links, or encryption */
 async function checkTransport(transport: string, { links, encrypt, plugins }: DevPlan): Promise<void> {
   const { declarationsOf, transportNamed } = await import('@coterie/config');
   const declarations = declarationsOf(await planOf(plugins));

@@ -3,7 +3,8 @@ import { DaemonCommand, type Examined, type Finding, paint, printable, unlessHun
 import { machineService, outputWritten, withCause } from '@coterie/cli-kit/internal';
 import type { Configuration } from '@coterie/config';
 import type { PluginPlan } from '@coterie/core';
-import { CoterieError, describeError } from '@coterie/sdk';
+import { CoterieError } from '@coterie/sdk';
+import { describeError } from '@coterie/sdk/host';
 import { defaultStateDir } from '@coterie/sdk/internal';
 import { Flags } from '@oclif/core';
 import { withOwnAddresses } from '../doctor/addresses.js';

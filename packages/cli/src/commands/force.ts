@@ -31,7 +31,9 @@ export default class Force extends DaemonCommand {
     const absent = (await listedNodes(database)).filter((node) => !members.includes(node));
     if (!quorate) return this.refuse(`This ring has no quorum. ${howToGetQuorum(absent, votes?.total ?? 0)}`);
     const read = async (key: string): Promise<string> => String((await database.get(key))?.value ?? '');
-    const [before, effect, code] = [await read(WAITING), await read(EFFECT), await read(CODE)];
+    const before = await read(WAITING);
+    const effect = await read(EFFECT);
+    const code = await read(CODE);
     if (before === '') {
       this.log('No replicated state is blocked on this node: nothing was changed.');
       return this.adviseRemoval(absent);

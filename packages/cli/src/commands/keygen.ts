@@ -5,7 +5,8 @@ import { KEY_SIZE, writeKey } from 'create-coterie';
 /** The file that daemons read if corosync.conf does not name one. */
 const DEFAULT_FILE = '/etc/corosync/authkey';
 /** Bytes of the keys that daemons accept (TOTEM_PRIVATE_KEY_LEN_MIN and _MAX of totem.h). */
-const [SHORTEST, LONGEST] = [128, 4096];
+const SHORTEST = 128;
+const LONGEST = 4096;
 
 export default class Keygen extends Command {
   static override summary = 'Generate the key that encrypts the packets of a cluster';

@@ -12,7 +12,7 @@ import { severities, type LogEntry, type Severity } from '../logs/entry.js';
 const LINES = 100;
 /** Milliseconds between two looks for new lines. */
 const PAUSE = 1000;
-/** After so many looks, nodes that have come back are found. */
+/** After this many looks, nodes that have come back are found. */
 const LOOKS = 5;
 /** Milliseconds to wait for a daemon that starts again: until the user ends the command. */
 const ALWAYS = 2 ** 31;

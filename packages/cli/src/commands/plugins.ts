@@ -1,6 +1,6 @@
 import { DaemonCommand, paint, printable } from '@coterie/cli-kit';
 import { readKeys } from '@coterie/engine-confdb/internal';
-import { describeError } from '@coterie/sdk';
+import { describeError } from '@coterie/sdk/host';
 import { Flags } from '@oclif/core';
 import { installedPlugins, type InstalledProblem } from '../plugins/installed.js';
 import { showProblems } from '../plugins/problems.js';

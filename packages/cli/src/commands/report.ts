@@ -25,7 +25,7 @@ const run = promisify(execFile);
 
 /** Milliseconds that each of the other commands may take. */
 const TIMEOUT = 60_000;
-const MOST_OUTPUT = 64 * 1024 * 1024;
+const MAX_OUTPUT_BYTES = 64 * 1024 * 1024;
 /** How far back the histories of the other nodes go. */
 const RECENT = '7d';
 /** The folder in the archive. */
@@ -97,7 +97,7 @@ export default class Report extends DaemonCommand {
 
 /** What another command prints, also if it finds problems. */
 async function said(...args: readonly string[]): Promise<string> {
-  const options = { timeout: TIMEOUT, maxBuffer: MOST_OUTPUT };
+  const options = { timeout: TIMEOUT, maxBuffer: MAX_OUTPUT_BYTES };
   try {
     return (await run(process.execPath, [process.argv[1]!, ...args], options)).stdout;
   } catch (error) {

@@ -20,7 +20,8 @@ export default class SetRow extends DaemonCommand {
   async run(): Promise<void> {
     const { args, flags } = await this.parse(SetRow);
     const { engine, table } = args;
-    const [key, row] = [await valueOfWord(args.key), await valueOfWord(args.row)];
+    const key = await valueOfWord(args.key);
+    const row = await valueOfWord(args.row);
     const runDir = this.runDir(flags);
     await administering(engine, runDir, async (admin) => {
       const before = await admin.get(table, key);

@@ -1,4 +1,7 @@
-/* The Extended JSON of MongoDB, in its relaxed and its canonical form. It writes a typed value as an object with one `$` field. */
+/*
+ * The Extended JSON of MongoDB, in its relaxed and its canonical form. It writes a typed value as an object with one
+ * `$` field.
+ */
 import { parsePlainJson } from '@coterie/sdk/define';
 
 /** No plain data stands for these. The last three are from Convex. */
@@ -9,7 +12,10 @@ const UNSUPPORTED = new Set(
 );
 const NON_FINITE = /^(NaN|-?Infinity)$/;
 
-/** Rewrites Extended JSON in the notation of `coterie export`. @throws TypeError or RangeError if a value would change */
+/**
+ * Rewrites Extended JSON in the notation of `coterie export`.
+ * @throws TypeError or RangeError if a value would change
+ */
 export function fromExtendedJson(value: unknown, depth = 0): unknown {
   // `withTypes` refuses what is deeper.
   if (typeof value !== 'object' || value === null || depth > 200) return value;

@@ -57,7 +57,7 @@ export async function openSeekable(path: string): Promise<FileHandle> {
   }
 }
 
-/** For `catch`: turns an error of the system into one for the user. */
+/** Returns a handler for `catch` that turns a system error into one for the user. */
 export function failing(what: 'read' | 'write', name: string): (error: unknown) => never {
   return (error) => {
     const { errno = 0, message } = error as NodeJS.ErrnoException;

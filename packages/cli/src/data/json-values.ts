@@ -1,4 +1,7 @@
-/* Splits a file into JSON values without holding it in memory: JSON Lines, values over several lines, or the items of one array. */
+/*
+ * Splits a file into JSON values without holding it in memory: JSON Lines, values over several lines, or the items of
+ * one array.
+ */
 import { COPY_ADVICE, adviceForBinary, adviceForText } from './file-kinds.js';
 
 /** Above any row, even with its types and its indentation. */
@@ -137,7 +140,7 @@ class Splitter {
     this.isEscaped = !this.isEscaped && char === '\\';
   }
 
-  /** True: the character ends the object. */
+  /** Returns whether the character ends the object. */
   private closes(char: string): boolean {
     this.last = char;
     if (char === '"') this.isInString = true;

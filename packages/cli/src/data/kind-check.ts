@@ -6,7 +6,10 @@ const MAX_FIELDS = 1000;
 /** The samples disagree, so any kind may be meant. */
 const MIXED = '';
 
-/** Finds keys, rows and fields of another kind than the table has. Types exist only in the compiler, so its rows are the only evidence. */
+/**
+ * Finds keys, rows and fields of another kind than the table has. Types exist only in the compiler, so its rows are the
+ * only evidence.
+ */
 export class KindCheck {
   private readonly kinds = new Map<string, string>();
   private hasSample = false;
@@ -21,7 +24,10 @@ export class KindCheck {
     return check;
   }
 
-  /** Returns a warning for each part of the row that differs, once for each part. In an empty table, the first row is the sample. */
+  /**
+   * Returns a warning for each part of the row that differs, once for each part. In an empty table, the first row is
+   * the sample.
+   */
   warnings(row: TableRow): string[] {
     if (!this.hasSample) this.learn(row);
     return partsOf(row).flatMap(([part, kind]) => {

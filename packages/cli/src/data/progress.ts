@@ -1,7 +1,9 @@
 const TERMINAL_INTERVAL_MS = 200;
 const LOG_INTERVAL_MS = 5000;
 
-/** Tells on the standard error how far a long job is: in one line on a terminal, and otherwise in a line now and then. */
+/**
+ * Tells on the standard error how far a long job is: in one line on a terminal, and otherwise in a line now and then.
+ */
 export class Progress implements Disposable {
   private readonly intervalMs = process.stderr.isTTY ? TERMINAL_INTERVAL_MS : LOG_INTERVAL_MS;
   private shownAt = performance.now();

@@ -7,7 +7,7 @@ import { failing } from './files.js';
 import { Progress } from './progress.js';
 import { toRowJson } from './row-json.js';
 
-/** Returns the number of rows. Undefined: the reader has gone, as `head` does. */
+/** Returns the number of rows. Returns undefined if the reader has gone, as `head` does. */
 export async function exportToOutput(snapshot: TableSnapshot): Promise<number | undefined> {
   const write = (text: string): Promise<void> =>
     new Promise((resolve) => process.stdout.write(text, () => resolve()));

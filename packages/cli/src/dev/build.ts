@@ -6,7 +6,8 @@ import { findPackage, packageFiles } from '@coterie/core';
 import { dependenciesOf, packageJsonIn } from './plugin-daemon.js';
 
 /**
- * Installs what a project lacks, and runs its script `build`, or else its TypeScript compiler. Their output goes to the terminal.
+ * Installs what a project lacks, and runs its script `build`, or else its TypeScript compiler. Their output goes to the
+ * terminal.
  * @returns whether all has worked
  */
 export async function build(
@@ -22,7 +23,7 @@ export async function build(
   return command === undefined || run(folder, command, signal);
 }
 
-/** Undefined: the project needs no build. */
+/** Returns undefined if the project needs no build. */
 function buildCommand(folder: string): readonly string[] | undefined {
   if (packageJsonIn(folder).scripts?.['build'] !== undefined) return ['npm', 'run', '--silent', 'build'];
   const typescript =

@@ -6,7 +6,7 @@ import { hasOwnEngines, projectEngines, writePlugin } from './project-engines.js
 
 /** How the code of a project gets into the daemons of a development cluster. */
 export interface Composition {
-  /** The project of the daemons. Undefined: the folder is a daemon itself. */
+  /** The project of the daemons. Undefined if the folder is a daemon itself. */
   readonly daemon: string | undefined;
   /** The names of the plugins under development. */
   readonly names: readonly string[];
@@ -16,7 +16,9 @@ export interface Composition {
   compose(): void;
 }
 
-/** @param work the folder for what is generated @param watch the project will be built, and so its own engines can run */
+/**
+ * @param work the folder for what is generated @param watch the project will be built, and so its own engines can run
+ */
 export function compositionOf(folder: string, work: string, watch: boolean): Composition {
   const daemon = join(work, 'daemon');
   if (isPlugin(folder))

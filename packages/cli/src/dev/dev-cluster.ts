@@ -13,7 +13,7 @@ import type { Ports } from './ports.js';
 const LEAVE_TIMEOUT = 4_000;
 
 export interface DevPlan {
-  /** Undefined: a plain one of those that are installed. */
+  /** If this is undefined, an installed transport without encryption is used. */
   readonly transport: string | undefined;
   readonly nodes: number;
   /** Number of links between two nodes. */

@@ -29,7 +29,7 @@ export class DevLoop {
 
   constructor(private readonly options: DevLoopOptions) {}
 
-  /** For the cluster: a daemon has ended by itself. */
+  /** Called when a daemon of the cluster has exited by itself. */
   died(node: NodeProcess, how: string): void {
     this.showLogs();
     if (this.state === 'up') return this.options.revive(node, how, this.generation.signal);

@@ -3,8 +3,8 @@ import { dirname } from 'node:path';
 import { isMainThread } from 'node:worker_threads';
 
 /**
- * Each daemon of a development cluster loads this module before its own code (`node --import`). It ends the daemon when its
- * standard input ends, because then `coterie dev`, which has the other end, has ended too, for whatever reason.
+ * Each daemon of a development cluster loads this module before its own code (`node --import`). It ends the daemon when
+ * its standard input ends, because then `coterie dev`, which has the other end, has ended too, for whatever reason.
  */
 
 /** Milliseconds that the daemon may take to end before it is killed. */

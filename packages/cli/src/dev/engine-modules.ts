@@ -9,7 +9,10 @@ const DEFINES = /\bdefineEngine\)?\s*[(<]/;
 /** To import such a module would start the program. */
 const JOINS = /\bjoin\b[^;{}]*\}\s*(from|=\s*require\()\s*['"](coterie|@coterie\/member)['"]/;
 
-/** The modules of a project that call `defineEngine`, as source and as built. It skips tests, programs and other packages. */
+/**
+ * The modules of a project that call `defineEngine`, as source and as built. It skips tests, programs and other
+ * packages.
+ */
 export function engineModules(folder: string, isTop = true): string[] {
   const entries = attempt(() => readdirSync(folder, { withFileTypes: true })) ?? [];
   if (!isTop && entries.some(({ name }) => name === 'package.json')) return [];

@@ -1,4 +1,7 @@
-/** Imports the modules that its arguments name, and sends its parent their engines. A process cannot import a module anew. */
+/**
+ * Imports the modules that its arguments name, and sends its parent their engines. A process cannot import a module
+ * anew.
+ */
 import { pathToFileURL } from 'node:url';
 import { isEngineDefinition, type EngineDefinition } from '@coterie/sdk/define';
 

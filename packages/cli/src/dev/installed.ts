@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { textOf } from '@coterie/config';
 import { readPlugins, type PluginPackage } from '@coterie/core';
-import { parseConf } from '@coterie/sdk';
+import { parseConf } from '@coterie/sdk/host';
 import { attempt } from '@coterie/sdk/internal';
 
 /** `dev` writes the first itself. The second starts programs, which would run once for each node. */
@@ -12,7 +12,7 @@ const PLAIN_TRANSPORTS = ['udpu', 'knet'];
 /** What the plugins of a development cluster mean for its configuration. */
 export interface Installed {
   has(capability: string): boolean;
-  /** For one link without encryption. */
+  /** The transport for one link without encryption. */
   readonly plainTransport: string;
   /** The sections of the plugins in the project's corosync.conf, as they stand there. */
   readonly sections: readonly string[];

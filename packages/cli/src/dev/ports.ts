@@ -14,9 +14,9 @@ export interface Ports {
 }
 
 /**
- * Reserves `count` free UDP ports in a row on `address`: from `base` if the user named one, else from the first free block.
- * The daemons open these ports only later. So this process keeps the TCP ports with the same numbers open, which tells other
- * development clusters that the UDP ports are taken.
+ * Reserves `count` free UDP ports in a row on `address`: from `base` if the user named one, else from the first free
+ * block. The daemons open these ports only later. So this process keeps the TCP ports with the same numbers open, which
+ * tells other development clusters that the UDP ports are taken.
  * @throws CoterieError COTERIE_E_DEV_PORTS
  */
 export async function reservePorts(address: string, count: number, base?: number): Promise<Ports> {
@@ -30,7 +30,8 @@ export async function reservePorts(address: string, count: number, base?: number
     if (locks.every(Boolean) && free.every(Boolean)) return { numbers, release };
     release();
   }
-  const [first, last] = [starts[0] ?? FIRST, (starts.at(-1) ?? FIRST) + count - 1];
+  const first = starts[0] ?? FIRST;
+  const last = (starts.at(-1) ?? FIRST) + count - 1;
   throw new CoterieError(
     'COTERIE_E_DEV_PORTS',
     base === undefined

@@ -15,7 +15,7 @@ export async function checkKey(configuration: Configuration, inUse: string): Pro
   ];
 }
 
-/** For a daemon that does not run. One that runs checks its folder itself. */
+/** Checks the folder of a daemon that does not run. A running one checks its folder itself. */
 export async function checkStateFolder(folder: string): Promise<Finding[]> {
   const { stateFolderObstacle } = await import('@coterie/core/internal');
   const obstacle = existsSync(folder) ? stateFolderObstacle(folder) : undefined;

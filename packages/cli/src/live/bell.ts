@@ -8,7 +8,7 @@ export class Bell {
     this.wake();
   }
 
-  /** Resolves at the next ring, or after so many milliseconds. */
+  /** Resolves at the next ring, or after this many milliseconds. */
   async next(milliseconds: number): Promise<void> {
     let timer: NodeJS.Timeout | undefined;
     await new Promise<void>((resolve) => {

@@ -12,13 +12,13 @@ const RING = 'stats.srp.';
 /** The daemon counts each visit of the token, and refreshes all of its statistics in the same moment, once a second. */
 const PULSE = 'stats.srp.orf_token_rx';
 /** Milliseconds between two looks for the first event. */
-const PATIENCE = 1000;
+const TIMEOUT_MS = 1000;
 /** Counters and measurements that change all the time. The next refresh shows them. */
 const RESTLESS = /\.([rt]x|latency_us)$/;
 
 /**
- * The state of a node that stays up to date. The daemon sends the settings that change, and is only asked for statistics:
- * to read all keys each second would take time from the ring.
+ * The state of a node that stays up to date. The daemon sends the settings that change, and is only asked for
+ * statistics: to read all keys each second would take time from the ring.
  */
 export class LiveNode implements AsyncDisposable {
   /** Rings when something has changed. */
@@ -90,8 +90,8 @@ export class LiveNode implements AsyncDisposable {
   }
 
   /**
-   * Keeps these statistics up to date from now on. It costs the daemon much less to tell what has changed than to be asked for
-   * all of them each second.
+   * Keeps these statistics up to date from now on. It costs the daemon much less to tell what has changed than to be
+   * asked for all of them each second.
    */
   async keep(wanted: (key: string) => boolean): Promise<void> {
     const added = [...this.keys.keys()].filter(
@@ -115,7 +115,7 @@ export class LiveNode implements AsyncDisposable {
   private async follow(): Promise<void> {
     const { database, statistics } = this;
     for (const prefix of SETTINGS) this.take(await database.track(prefix, { prefix: true }));
-    // Of statistics the daemon only tells which appear and disappear.
+    // For statistics, the daemon reports only the keys that appear and disappear.
     this.take(await statistics.track(STATISTICS, { prefix: true }));
     this.listen(await statistics.track(PULSE), () => this.counted.ring());
     for (const prefix of SETTINGS)
@@ -125,7 +125,7 @@ export class LiveNode implements AsyncDisposable {
       this.state = state;
       this.changed.ring();
     });
-    while (this.state === undefined && this.loss === undefined) await this.changed.wait(PATIENCE);
+    while (this.state === undefined && this.loss === undefined) await this.changed.wait(TIMEOUT_MS);
   }
 
   private take(changes: Awaited<ReturnType<ConfdbClient['track']>>): void {

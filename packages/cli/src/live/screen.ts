@@ -16,7 +16,7 @@ export type Output = Pick<WriteStream, 'write' | 'on' | 'off'> &
   Partial<Pick<WriteStream, 'columns' | 'rows'>>;
 export type Input = Pick<ReadStream, 'isTTY' | 'setRawMode' | 'on' | 'off' | 'resume' | 'pause'>;
 
-/** Makes the lines of a view for a terminal with so many columns. */
+/** Makes the lines of a view for a terminal with this many columns. */
 export type Render = (columns: number) => readonly string[];
 
 /** A whole terminal that shows the same view again and again. */

@@ -5,8 +5,8 @@ import { entryOf, type LogEntry } from './entry.js';
 
 /** Milliseconds by which clocks may differ without a correction. */
 const TOLERANCE = 1000;
-/** So many pages of a node are read at a time: a daemon may log faster than this command reads. */
-const MOST_PAGES = 32;
+/** This many pages of a node are read at a time: a daemon may log faster than this command reads. */
+const MAX_PAGES = 32;
 
 /** Which lines are wanted. */
 export interface Filter {
@@ -56,7 +56,7 @@ export class ClusterLog {
     const began = Date.now();
     for (const node of this.answering)
       await this.unlessGone(node, async () => {
-        for (let pages = 0; pages < MOST_PAGES; pages++) {
+        for (let pages = 0; pages < MAX_PAGES; pages++) {
           const asked = Date.now();
           const page = await client.read(node, 'log', { from: this.ends.get(node) ?? 0 });
           this.ends.set(node, page.end);

@@ -14,7 +14,7 @@ export interface LogEntry {
   readonly text: string;
 }
 
-/** Undefined: the line makes no sense. @param ahead milliseconds that the clock of the node is ahead */
+/** Returns undefined if the line makes no sense. @param ahead milliseconds that the clock of the node is ahead */
 export function entryOf(line: string, node: NodeId, ahead: number): LogEntry | undefined {
   const said = attempt((): unknown => JSON.parse(line));
   if (typeof said !== 'object' || said === null) return undefined;

@@ -36,8 +36,9 @@ const cli = join(import.meta.dirname, '..', '..');
 const COMMAND = /^([a-z][a-z0-9-]*)(?:\/.+)?\.[cm]?js$/;
 
 /**
- * Finds the packages with commands: the CLI, the plugins that it depends on, and those of the project. The first that has a word
- * keeps it, so only a plugin that the project has chosen as a replacement changes what an existing command does.
+ * Finds the packages with commands: the CLI, the plugins that it depends on, and those of the project. The first that
+ * has a word keeps it, so only a plugin that the project has chosen as a replacement changes what an existing command
+ * does.
  * @param folder where to look for a project; undefined: only the CLI's defaults
  * @param wanted the search ends at the package that has this word
  */
@@ -77,8 +78,8 @@ export function unusable(packageName: string, what: string, cause?: unknown): Co
 }
 
 /**
- * Why the CLI must not run code of this project unasked; undefined if it may. Anybody can put a package.json into /tmp, and
- * root may type `coterie --help` there.
+ * Why the CLI must not run code of this project unasked; undefined if it may. Anybody can put a package.json into /tmp,
+ * and root may type `coterie --help` there.
  */
 export function distrustOf(project: string): string | undefined {
   const file = join(project, 'package.json');
@@ -106,7 +107,10 @@ function* candidates(
   }
 }
 
-/** The plugins whose replacements have commands of their own. The others keep theirs, because a fork speaks their protocol. */
+/**
+ * The plugins whose replacements have commands of their own. The others keep theirs, because a fork speaks their
+ * protocol.
+ */
 function replacedIn(project: string): string[] {
   return Object.entries(choicesOf(project, packageFiles).choices.replace).flatMap(([old, by]) => {
     const folder = findPackage(by, addedProject(project, packageFiles) ?? project, packageFiles);

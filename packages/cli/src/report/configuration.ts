@@ -28,7 +28,7 @@ export interface Cleaned {
 }
 
 /** Shorter words are no secrets, and stand in many texts. */
-const SHORTEST = 8;
+const MIN_SECRET_CHARS = 8;
 
 /**
  * The configuration for people who must not know its secrets.
@@ -65,7 +65,7 @@ export function withoutSecrets(source: string, root: Section): Cleaned {
     .map((line) => (/^\s*#/.test(line) ? '' : line.replace(/^[^:=]*[:=]/, '')));
   const words = values.flatMap((each) => each.split(/[^\x21-\x7e]+|[:={}]+/));
   const secrets = new Set(
-    [...hidden, ...words].filter((each) => each.length >= SHORTEST && !text.includes(each)),
+    [...hidden, ...words].filter((each) => each.length >= MIN_SECRET_CHARS && !text.includes(each)),
   );
   return { text, secrets: [...secrets].sort((a, b) => b.length - a.length) };
 }

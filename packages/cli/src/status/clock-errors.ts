@@ -6,7 +6,7 @@ const SERVICE = /^runtime\.services\.([^.]+)\.service_id$/;
 /** A clock that differs from those of most nodes, as an engine from `defineEngine` has measured it. */
 export interface ClockError {
   readonly engine: string;
-  /** Absent: it is the time of the engine itself. */
+  /** Absent if it is the time of the engine itself. */
   readonly node?: number;
   /** Milliseconds. Negative: it is behind. */
   readonly ahead: number;

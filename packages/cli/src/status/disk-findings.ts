@@ -2,7 +2,7 @@ import type { Finding } from '@coterie/cli-kit';
 import { isMember } from './link-findings.js';
 import type { Snapshot } from './snapshot.js';
 
-/** True: this node's own disk explains why it forms no ring, and has no quorum. */
+/** Returns whether this node's own disk explains why it forms no ring, and has no quorum. */
 export function waitsForDisk({ hungDisks = [], node }: Snapshot): boolean {
   return hungDisks.some((id) => id === node);
 }

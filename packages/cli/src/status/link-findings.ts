@@ -1,7 +1,9 @@
 import type { Finding } from '@coterie/cli-kit';
 import type { LinkStatus, NodeStatus, Snapshot } from './snapshot.js';
 
-/** Bytes that a packet carries with the smallest MTU of IPv6, 1280. If a path carries fewer, its MTU is wrong somewhere. */
+/**
+ * Bytes that a packet carries with the smallest MTU of IPv6, 1280. If a path carries fewer, its MTU is wrong somewhere.
+ */
 const SMALLEST_USUAL = 1100;
 
 type Path = LinkStatus & { readonly peer: number };
@@ -41,7 +43,10 @@ export function nodesWithOtherKey({ links }: Snapshot): number[] {
   return [...new Set(nodes)].sort((a, b) => a - b);
 }
 
-/** Finds links on which this node's name has led it to the loopback interface, while nodes on other machines are missing. */
+/**
+ * Finds links on which this node's name has led it to the loopback interface, while nodes on other machines are
+ * missing.
+ */
 function onLoopback({ links, nodes, node }: Snapshot): Finding[] {
   const isLoopback = (address: string): boolean => /^(127\.|::1$|localhost$)/.test(address);
   const own = nodes.find(({ nodeId }) => nodeId === node);

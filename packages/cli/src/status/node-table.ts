@@ -9,8 +9,9 @@ const WIDTH = 80;
 const ADDRESS = 2;
 
 /**
- * Returns a row for each node. If the transport measures the paths to the members, the rows end with their latencies, and two
- * more rows above have the number and the MTU of each link. So 16 nodes need no more rows with 8 links than with one.
+ * Returns a row for each node. If the transport measures the paths to the members, the rows end with their latencies,
+ * and two more rows above have the number and the MTU of each link. So 16 nodes need no more rows with 8 links than
+ * with one.
  * @param at the present time, if the rows are to say how long each node has been in the ring or missing
  */
 export function nodeTable(now: Snapshot, at?: number): string[] {

@@ -3,7 +3,7 @@ import type { DatabaseValue } from '@coterie/sdk';
 
 /** What a plugin has reported about this node or a member, or what a member has said about one of its engines. */
 export interface PluginProblem extends Finding {
-  /** Undefined: this node. */
+  /** Undefined for this node. */
   readonly node: number | undefined;
   readonly source: string;
   readonly kind: string;

@@ -1,4 +1,6 @@
-/* The ring of a daemon, from whichever plugin it has that can tell. Without the plugin quorum, every ring is quorate. */
+/*
+ * The ring of a daemon, from whichever plugin it has that can tell. Without the plugin quorum, every ring is quorate.
+ */
 import { CpgClient } from '@coterie/engine-cpg/client';
 import { QuorumClient, type QuorumState } from '@coterie/engine-quorum/client';
 import { readRing, type RingStatus } from '@coterie/engine-quorum/internal';

@@ -7,8 +7,8 @@ const SLOW = 50;
 const CONTRAST = 2;
 
 /**
- * Finds the minority of nodes that are much further from most members than those are from each other. Two nodes cannot tell which
- * of them is slow, and a cluster whose nodes are all far apart has no slow node.
+ * Finds the minority of nodes that are much further from most members than those are from each other. Two nodes cannot
+ * tell which of them is slow, and a cluster whose nodes are all far apart has no slow node.
  */
 export function slowFindings({ slow = [], nodes, node: own }: Snapshot): Finding[] {
   if (slow.length === 0) return [];

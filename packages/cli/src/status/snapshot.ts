@@ -19,8 +19,8 @@ export interface NodeStatus {
   /** Undefined for a member that is not in the nodelist. */
   readonly votes: number | undefined;
   /**
-   * Since when the node is in the ring with the one that answers, or is missing there. Undefined: since before that
-   * node knows.
+   * Since when the node has been in the answering node's ring, or missing from it. Undefined if that is before the
+   * answering node's history.
    */
   readonly since: string | undefined;
 }
@@ -44,7 +44,9 @@ export interface PluginStatus {
   readonly version: string;
   readonly provides: readonly string[];
   readonly requires: readonly string[];
-  /** The tokens that it provides for all plugins, and those that it injects from others. Absent if it was not imported. */
+  /**
+   * The tokens that it provides for all plugins, and those that it injects from others. Absent if it was not imported.
+   */
   readonly services?: readonly string[];
   readonly injects?: readonly string[];
   /** The version of its messages that an engine speaks, or can speak; '' for corosync's services, which have one. */
@@ -121,7 +123,9 @@ export interface FailingProgram {
   readonly name: string;
   /** How the program ended. */
   readonly reason: string;
-  /** Milliseconds from the end of the program to its restart; undefined if that is not known, or it does not restart. */
+  /**
+   * Milliseconds from the end of the program to its restart; undefined if that is not known, or it does not restart.
+   */
   readonly pause: number | undefined;
   /** Its failures in a row, while its supervisor restarts it. */
   readonly failures?: number | undefined;
@@ -147,7 +151,7 @@ export interface Snapshot {
   readonly exposed: boolean;
   /** `representative.sequence`, with the sequence in hexadecimal. */
   readonly ring: string;
-  /** When the daemon was started. Undefined: it is of an older version. */
+  /** When the daemon was started. Undefined if it is of an older version. */
   readonly started: string | undefined;
   /** The last changes of the ring, the newest first. */
   readonly changes: readonly RingChange[];
@@ -178,7 +182,10 @@ export interface Snapshot {
   readonly hungDisks?: readonly number[];
   /** Why this node stays away from the others; undefined if it does not. */
   readonly withdrawn: string | undefined;
-  /** True: the ring has quorum, and all replicated state is complete and writable. Undefined: the daemon is of an older version. */
+  /**
+   * Whether the ring has quorum, and all replicated state is complete and writable. Undefined if the daemon is of an
+   * older version.
+   */
   readonly ready: boolean | undefined;
   /** Why the node is not ready. */
   readonly waiting: string | undefined;

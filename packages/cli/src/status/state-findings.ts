@@ -18,7 +18,7 @@ const WAITS: Readonly<Record<string, string>> = {
   lostFiles: 'Put their folders back, or restore a backup. To go on with what is left, run: coterie force',
 };
 
-/** True: {@link stateFindings} says why this engine is suspended. */
+/** Returns whether {@link stateFindings} says why this engine is suspended. */
 export function explainsSuspension({ problems = [] }: Snapshot, name: string): boolean {
   return problems.some(({ engine, kind }) => engine === name && kind in REMEDIES);
 }

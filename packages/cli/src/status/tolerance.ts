@@ -5,7 +5,10 @@ interface Voter {
   readonly votes: number | undefined;
 }
 
-/** How many members may fail at once, whichever they are, without a loss of quorum. Undefined: there is none, or no votes. */
+/**
+ * How many members may fail at once, whichever they are, without a loss of quorum. Returns undefined if there is none,
+ * or no votes.
+ */
 export function toleratedFailures({ votes }: RingStatus, nodes: readonly Voter[]): number | undefined {
   if (!votes?.quorate) return undefined;
   const weights = nodes

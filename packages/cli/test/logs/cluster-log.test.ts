@@ -91,7 +91,7 @@ describe('The logs of all nodes', () => {
     assert.deepEqual(texts(await log.last(daemon.client, 9)), ['possible']);
   });
 
-  it('go on without a node that has left, and with it when it is back', async () => {
+  it('continue without a node that has left, and with it when it is back', async () => {
     await log.look(daemon.client);
     daemon.gone.add(2);
     daemon.add(1, -2, 'one');

@@ -2,7 +2,9 @@ import { open, readFile, realpath, rename, rm, stat } from 'node:fs/promises';
 import type { Stats } from 'node:fs';
 import { dirname } from 'node:path';
 
-/** Replaces a file in two steps, of which only the first needs disk space. After a crash the file is whole, old or new. */
+/**
+ * Replaces a file in two steps, of which only the first needs disk space. After a crash the file is whole, old or new.
+ */
 export class FileReplacement {
   private staged: { readonly file: string; readonly content: Buffer; readonly old: Buffer } | undefined;
 

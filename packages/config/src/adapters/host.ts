@@ -10,12 +10,12 @@ const RESOLUTION = 5000;
 /** The same for a start or a reload, where the answers only serve for warnings. */
 const BRIEF = 1500;
 /** The same for names without which no daemon can start. The resolver's own timeouts usually end sooner. */
-const LONGEST = 120_000;
+const MAX_WAIT_MS = 120_000;
 
 export interface HostOptions {
   /**
-   * `start` and `reload` wait only briefly for names that the transport can resolve later, and `reload` not at all for those that
-   * have had an address. The default is `check`.
+   * `start` and `reload` wait only briefly for names that the transport can resolve later, and `reload` not at all for
+   * those that have had an address. The default is `check`.
    */
   readonly purpose?: 'check' | 'start' | 'reload';
   /** Called once if names that the configuration needs take long. */
@@ -47,7 +47,7 @@ async function readNetwork(
     lookups.ask(aliases);
     await lookups.settle(performance.now() + RESOLUTION, isDone);
     if (unanswered.size > 0 && !isDone()) slow?.([...unanswered]);
-    await lookups.settle(performance.now() + LONGEST, isDone);
+    await lookups.settle(performance.now() + MAX_WAIT_MS, isDone);
   }
   await lookups.settle(lookups.began + (purpose === 'check' ? RESOLUTION : BRIEF));
   return { ...host, resolved: new Map(resolved), unanswered: new Set(unanswered) };

@@ -7,8 +7,8 @@ export function runningAddresses(): string[] {
 }
 
 /**
- * The addresses of all interfaces, in whatever state, as getifaddrs(3) gives them to corosync. Only Linux tells. This reads the
- * routing table, which can be large.
+ * The addresses of all interfaces, in whatever state, as getifaddrs(3) gives them to corosync. Only Linux tells. This
+ * reads the routing table, which can be large.
  */
 export async function configuredAddresses(): Promise<string[]> {
   const read = (name: string): Promise<string> => readFile(`/proc/net/${name}`, 'latin1').catch(() => '');

@@ -1,19 +1,19 @@
 import { closeSync, constants, fstatSync, openSync, readSync } from 'node:fs';
 import type { KeyFile } from '../configuration.js';
 
-/** The key has at most so many bytes, as in corosync (TOTEM_PRIVATE_KEY_LEN_MAX). */
-const LONGEST = 4096;
+/** The key has at most this many bytes, as in corosync (TOTEM_PRIVATE_KEY_LEN_MAX). */
+const MAX_KEY_BYTES = 4096;
 /** These flags do not wait for the other end of a FIFO. */
 const FLAGS = constants.O_RDONLY | constants.O_NONBLOCK;
 
 /** Reads the file with the shared key of the cluster. The configuration reports what is wrong with it. */
 export function readKeyFile(file: string): KeyFile {
-  const room = Buffer.alloc(LONGEST);
+  const room = Buffer.alloc(MAX_KEY_BYTES);
   let descriptor: number | undefined;
   try {
     descriptor = openSync(file, FLAGS);
     const { mode } = fstatSync(descriptor);
-    const length = readSync(descriptor, room, 0, LONGEST, 0);
+    const length = readSync(descriptor, room, 0, MAX_KEY_BYTES, 0);
     return { file, bytes: new Uint8Array(room.subarray(0, length)), readableByOthers: (mode & 0o004) !== 0 };
   } catch (error) {
     return {

@@ -1,6 +1,9 @@
 import type { HostNames, IpVersion } from '@coterie/contract/transport';
 
-/** The lookups for one reading of the configuration. Those that it does not wait for go on, and the transport gets their answers. */
+/**
+ * The lookups for one reading of the configuration. Those that it does not wait for continue, and the transport gets
+ * their answers.
+ */
 export class NameLookups {
   readonly resolved = new Map<string, readonly string[]>();
   readonly unanswered = new Set<string>();

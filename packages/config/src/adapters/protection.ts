@@ -2,10 +2,10 @@ import { createHmac } from 'node:crypto';
 import type { Protection } from '@coterie/contract';
 import type { Configuration } from '../configuration.js';
 
-/** So many hexadecimal digits tell two keys apart, and many wrong guesses at a key have the same ones. */
+/** This many hexadecimal digits tell two keys apart, and many wrong guesses at a key have the same ones. */
 const DIGITS = 8;
 
-/** Describes how a node with this configuration protects its packets. Undefined: its transport cannot. */
+/** Describes how a node with this configuration protects its packets. Returns undefined if its transport cannot. */
 export function protectionOf(
   { transportSettings: { encryption }, key }: Pick<Configuration, 'transportSettings' | 'key'>,
   challenge: string,

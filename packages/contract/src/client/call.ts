@@ -10,7 +10,7 @@ import { ServiceError } from './service-error.js';
 export class Call<T> {
   /** Resolves when {@link result} can be called, whether the request has failed or not. */
   readonly ended: Promise<void>;
-  /** True: the caller has its result. */
+  /** Whether the caller has its result. */
   over = false;
   private resolve!: () => void;
   private value: T | undefined;
@@ -18,7 +18,7 @@ export class Call<T> {
 
   constructor(
     private readonly id: number,
-    /** The encoded request. Undefined: it was sent. */
+    /** The encoded request, until it is sent. */
     public frame: Uint8Array | undefined,
     private readonly answer: Codec<T>,
     private readonly names: RequestNames | undefined,
@@ -36,7 +36,8 @@ export class Call<T> {
     const error = view.getInt32(offset + ERROR_AT, true);
     const isRefused = error === CsError.ACCESS && view.getInt32(offset + ID_AT, true) === REFUSED_ID;
     if ((error === CsError.LIBRARY || isRefused) && length > RESPONSE_HEADER) {
-      // The executive answers for a call hook, or for a delivery handler that has thrown, perhaps after it changed the state.
+      // The executive answers for a call hook, or for a delivery handler that has thrown, perhaps after it changed the
+      // state.
       const why = Buffer.from(view.buffer, view.byteOffset + offset, length).toString(
         'utf8',
         RESPONSE_HEADER,

@@ -9,7 +9,7 @@ import { ReconnectPolicy } from './reconnect-policy.js';
 import { isLost, retry } from './retry.js';
 import { unlessAborted } from '../portable/abort.js';
 
-/** A request that loses so many connections is probably the cause. */
+/** A request that loses this many connections is probably the cause. */
 const MAX_ATTEMPTS = 10;
 
 export interface ChannelOptions<S> extends ServiceOptions {

@@ -133,7 +133,7 @@ function isForbidden(error: unknown): boolean {
   return error instanceof CoterieError && error.code === 'COTERIE_E_CLIENT_ACCESS';
 }
 
-/** What the daemon still has to do before it can answer. Undefined: waiting does not help. */
+/** What the daemon still has to do before it can answer. Returns undefined if waiting does not help. */
 function whatIsMissing(error: unknown, maybeAbsent: boolean): 'ring' | 'daemon' | undefined {
   if (error instanceof ServiceError) return error.csError === CsError.TRY_AGAIN ? 'ring' : undefined;
   if (!maybeAbsent || !(error instanceof CoterieError)) return undefined;

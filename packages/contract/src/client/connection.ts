@@ -65,7 +65,7 @@ export class Connection implements AsyncDisposable {
   private readonly queues = new Map<Pick<EventQueue<unknown>, 'end'>, () => void>();
   private readonly fullQueues = new Set<object>();
   private reading = false;
-  /** Why the connection takes no more requests. Undefined: it takes them. */
+  /** Why the connection accepts no more requests, or undefined while it does. */
   private over: CoterieError | undefined;
   private settleClosed!: (reason: CoterieError | undefined) => void;
 
@@ -102,8 +102,8 @@ export class Connection implements AsyncDisposable {
   }
 
   /**
-   * Sends a request and waits for its answer. Requests are sent in order, each after the answer to the one before, unless
-   * both are `pipelined`.
+   * Sends a request and waits for its answer. Requests are sent in order, each after the answer to the one before,
+   * unless both are `pipelined`.
    *
    * @throws ServiceError COTERIE_E_CLIENT_REQUEST if the service refuses; `csError` has its answer.
    * @throws TypeError for a value that `codec` cannot represent.
@@ -314,7 +314,7 @@ export class Connection implements AsyncDisposable {
   }
 
   /**
-   * Decides whether to read on. Reading stops while the reader of events is slow. It goes on all the same while a
+   * Decides whether to read on. Reading stops while the reader of events is slow. It continues all the same while a
    * call waits for an answer that comes after those events, and while a sender waits: the daemon takes no requests of
    * that kind from a client that leaves much unread, and the sender may be the reader.
    */
@@ -349,7 +349,7 @@ export class Connection implements AsyncDisposable {
     this.outbox.end(reason);
   }
 
-  /** Why the connection has ended. Undefined: {@link close} has ended it. */
+  /** Why the connection has ended. Undefined if {@link close} has ended it. */
   private get loss(): CoterieError | undefined {
     return this.over?.code === 'COTERIE_E_CLIENT_CLOSED' ? undefined : this.over;
   }

@@ -76,7 +76,10 @@ export class Connections implements AsyncDisposable {
     return this.close();
   }
 
-  /** A member that has ended throws an error of its own in `open`. If the program has closed it, its clients are closed too. */
+  /**
+   * A member that has ended throws an error of its own in `open`. If the program has closed it, its clients are closed
+   * too.
+   */
   private async endWithMember(error: unknown): Promise<void> {
     const { closed } = this.daemon as { readonly closed?: unknown };
     if (!this.connected || !(closed instanceof Promise)) return;

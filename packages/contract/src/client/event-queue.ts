@@ -9,7 +9,10 @@ export interface EventQueueOwner {
   left(queue: object): void;
 }
 
-/** The events of a connection for a `for await`, with backpressure. It ends with COTERIE_E_CLIENT_OVERFLOW beyond its limit. */
+/**
+ * The events of a connection for a `for await`, with backpressure. It ends with COTERIE_E_CLIENT_OVERFLOW beyond its
+ * limit.
+ */
 export class EventQueue<T> extends AsyncQueue<T> {
   /** @param limit the largest number of events that wait */
   constructor(

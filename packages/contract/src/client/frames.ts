@@ -4,7 +4,7 @@ import { message, struct } from '../codec/struct.js';
 import { u32 } from '../codec/scalars.js';
 
 /*
- * The frames between a client and the daemon's stream server; docs/protocol.md, "The client stream".
+ * The frames between a client and the daemon's stream server; docs/internals/protocol.md, "The client stream".
  * Request: {i32 id, 4 pad, i32 size, 4 pad} + body. Response and event: {i32 id, u32 kind, i32 size, 4 pad,
  * i32 error, 4 pad} + body. `size` counts the whole frame. All little-endian.
  */

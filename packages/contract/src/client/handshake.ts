@@ -11,7 +11,7 @@ import { ServiceError } from './service-error.js';
 import type { StreamSocket } from './stream-socket.js';
 
 /**
- * Bytes of the daemon's answer to the handshake. The client reads exactly so many, and leaves what follows in the
+ * Bytes of the daemon's answer to the handshake. The client reads exactly this many, and leaves what follows in the
  * socket.
  */
 const WELCOME_FRAME = RESPONSE_HEADER + Welcome.least;

@@ -1,7 +1,9 @@
 import type { OnReadOpts } from 'node:net';
 import type { StreamSocket } from './stream-socket.js';
 
-/** Bytes of a read. Only a peer that fills the small buffer gets a large one, which takes all that its socket can hold. */
+/**
+ * Bytes of a read. Only a peer that fills the small buffer gets a large one, which takes all that its socket can hold.
+ */
 const SMALL_READ_BYTES = 16 * 1024;
 const LARGE_READ_BYTES = 256 * 1024;
 
@@ -50,7 +52,7 @@ export class SocketInflow implements Inflow {
     this.flowing = on;
   }
 
-  /** False: the socket must stop reading. */
+  /** Returns false if the socket must stop reading. */
   private arrived(length: number): boolean {
     const { room } = this;
     if (this.flowing) this.data(room.subarray(0, length));

@@ -7,12 +7,13 @@ import { SOCKET_NAME, SYSTEM_RUN_DIR, defaultRunDir } from './frames.js';
 let reached: { readonly own: string; readonly path: string } | undefined;
 
 /**
- * The sockets that a client tries if it names no daemon: that of the user's own daemon, then that of the system's. A process
- * stays with the daemon that it has reached, so that a restart does not move it to another cluster.
+ * The sockets that a client tries if it names no daemon: that of the user's own daemon, then that of the system's. A
+ * process stays with the daemon that it has reached, so that a restart does not move it to another cluster.
  */
 export function localSockets(): readonly string[] {
   const own = defaultRunDir();
-  const [ownSocket, systemSocket] = [join(own, SOCKET_NAME), join(SYSTEM_RUN_DIR, SOCKET_NAME)];
+  const ownSocket = join(own, SOCKET_NAME);
+  const systemSocket = join(SYSTEM_RUN_DIR, SOCKET_NAME);
   if (process.env['COTERIE_RUN_DIR'] || own === SYSTEM_RUN_DIR) return [ownSocket];
   if (reached?.own === own) return [reached.path];
   // Any user can make the folder in /tmp, and must not be able to pose as the system's daemon.

@@ -27,8 +27,8 @@ export function soonOn(timers: Timers): Soon {
 }
 
 /**
- * The connection of a plugin to an engine of its own node: through the router as any client, but without a socket. Neither side
- * is called back from within its own call.
+ * The connection of a plugin to an engine of its own node: through the router as any client, but without a socket.
+ * Neither side is called back from within its own call.
  */
 export class LocalLink {
   /** The bytes of the requests that the router has yet to take. */

@@ -11,7 +11,7 @@ import { WriteBuffer } from './write-buffer.js';
 const HIGH_WATER_BYTES = 1024 * 1024;
 /** If it has yet to read more than these, further requests are refused. */
 const MAX_QUEUED_BYTES = 64 * 1024 * 1024;
-/** After so many milliseconds with unread requests, the daemon is probably holding them back. */
+/** After this many milliseconds with unread requests, the daemon is probably holding them back. */
 const STUCK_TIMEOUT_MS = 100;
 
 const pool = new BlockPool();

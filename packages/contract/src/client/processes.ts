@@ -161,8 +161,8 @@ class Channel {
 let boot: string | undefined;
 
 /**
- * When a living process was started: the boot, and clock ticks since then. Undefined: the process does not exist, or
- * is a zombie.
+ * When a living process was started: the boot, and clock ticks since then. Returns undefined if the process does not
+ * exist, or is a zombie.
  */
 function birthOf(pid: number): string | undefined {
   try {

@@ -6,9 +6,12 @@ const SHUTDOWN_GRACE_MS = 1000;
 /** `busy`: the daemon has no ring yet. `lost`: the connection has broken. `absent`: no daemon listens. */
 type Failure = 'busy' | 'lost' | 'absent';
 
-/** Decides for every client whether it tries to connect again. It does no input or output, so it also runs in the simulator. */
+/**
+ * Decides forevery client whether it tries to connect again. It does no input or output, so it also runs in the
+ * simulator.
+ */
 export class ReconnectPolicy {
-  /** Undefined: the client has not lost a connection yet. */
+  /** Undefined if the client has not lost a connection yet. */
   private lostAt: number | undefined;
 
   /**
@@ -21,8 +24,9 @@ export class ReconnectPolicy {
   ) {}
 
   /**
-   * For requests without a deadline, which have to fail when the daemon stays away.
-   * @param inProcess the node is a member. The process that runs it may die just now, and another one takes over.
+   * The policy for requests without a deadline, which must fail when the daemon stays away.
+   * @param inProcess whether the node is a member. The process that runs it may be dying, and another one may take
+   * over.
    */
   static bounded(graceMs: number, inProcess: boolean): ReconnectPolicy {
     return new ReconnectPolicy(inProcess ? ['busy', 'lost', 'absent'] : [], {
@@ -33,7 +37,10 @@ export class ReconnectPolicy {
     });
   }
 
-  /** For calls that have deadlines of their own. Even these do not wait for a daemon that the client has never seen. */
+  /**
+   * The policy for calls that have their own deadlines. Even these do not wait for a daemon that the client has never
+   * seen.
+   */
   static unbounded(): ReconnectPolicy {
     return new ReconnectPolicy(['busy', 'lost'], { busy: Infinity, lost: Infinity, absent: Infinity });
   }
@@ -52,7 +59,7 @@ export class ReconnectPolicy {
   }
 }
 
-/** Undefined: another attempt would fail in the same way. */
+/** Returns undefined if another attempt would fail in the same way. */
 function failureOf(error: unknown): Failure | undefined {
   if (isBusy(error)) return 'busy';
   if (!isLost(error)) return undefined;

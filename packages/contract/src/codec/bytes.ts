@@ -1,4 +1,5 @@
 import { isUtf8 } from 'node:buffer';
+import { argumentOutOfRange } from '../portable/invalid-argument.js';
 import { checkBytes, checkText } from './check.js';
 import { type Counted, type Field, Fault, isFault, bytesOf, field, fixed } from './field.js';
 
@@ -14,7 +15,7 @@ function fixedBytes(length: number): Field<Uint8Array> {
   return fixed(1, length, {
     check: checkBytes,
     encode(value, into, offset) {
-      if (value.length !== length) throw new RangeError(`${value.length} bytes instead of ${length}`);
+      if (value.length !== length) throw argumentOutOfRange(`${value.length} bytes instead of ${length}`);
       bytesOf(into).set(value, offset);
       return offset + length;
     },
@@ -59,7 +60,8 @@ export function boundedBytes(length: Field<number>, capacity: number): Field<Uin
   return fixed(length.align, width, {
     check: checkBytes,
     encode(value, into, offset) {
-      if (value.length > capacity) throw new RangeError(`${value.length} bytes, ${capacity} are the most`);
+      if (value.length > capacity)
+        throw argumentOutOfRange(`${value.length} bytes, ${capacity} are the most`);
       const start = length.encode(value.length, into, offset);
       const memory = bytesOf(into);
       memory.set(value, start);
@@ -95,7 +97,7 @@ export function cstring(capacity: number): Field<string> {
     encode(value, into, offset) {
       const text = Buffer.from(value);
       if (text.length >= capacity || text.includes(0)) {
-        throw new RangeError(`text with a NUL or of ${text.length} bytes, ${capacity - 1} are the most`);
+        throw argumentOutOfRange(`text with a NUL or of ${text.length} bytes, ${capacity - 1} are the most`);
       }
       const memory = bytesOf(into);
       memory.set(text, offset);

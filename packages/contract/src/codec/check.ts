@@ -1,10 +1,11 @@
 import { isUint8Array } from 'node:util/types';
+import { invalidArgument } from '../portable/invalid-argument.js';
 import type { Codec } from './codec.js';
 import { type Field, Fault, within } from './field.js';
 
 /**
- * Encodes a value, unless it would not be read back as it was written, such as -1 for a `u32`, or JSON that violates its schema.
- * `Codec.encode` alone does not check that.
+ * Encodes a value, unless it would not be read back as it was written, such as -1 for a `u32`, or JSON that violates
+ * its schema. `Codec.encode` alone does not check that.
  *
  * @param what names the value in the message
  * @throws TypeError for such a value, and what the codec throws
@@ -24,7 +25,7 @@ export function encodeValue<T>(codec: Codec<T>, value: T, what: string): Uint8Ar
 
 /** The error for a value or an option that a client refuses before it sends anything. */
 export function invalidValue(what: string, reason: string): TypeError {
-  return Object.assign(new TypeError(`${what}: ${reason}`), { mayHaveTakenEffect: false });
+  return Object.assign(invalidArgument(`${what}: ${reason}`), { mayHaveTakenEffect: false });
 }
 
 export function faultOf<T>(codec: Codec<T>, value: unknown): Fault | undefined {

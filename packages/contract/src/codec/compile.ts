@@ -9,8 +9,8 @@ export type Compiled<T> = Pick<Field<T>, 'encode' | 'read'>;
 const helpers = { Fault, encodeCount, isFault, validCount, within };
 
 /**
- * Generates the functions of one struct. Code for all structs has to look up each field by its name; this has the names in it, and takes
- * a fifth of the time. Undefined: the process does not allow generated code.
+ * Generates the functions of one struct. Code for all structs has to look up each field by its name; this has the names
+ * in it, and takes a fifth of the time. Returns undefined if the process does not allow generated code.
  */
 export function compile<T>(layout: Layout): Compiled<T> | undefined {
   const placed = [...layout.fixed, ...layout.varying];

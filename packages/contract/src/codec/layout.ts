@@ -1,3 +1,4 @@
+import { invalidArgument } from '../portable/invalid-argument.js';
 import { type Field, roundUp } from './field.js';
 
 export type Fields = Readonly<Record<string, Field<unknown>>>;
@@ -8,7 +9,7 @@ export interface Placed {
   readonly field: Field<unknown>;
   /** Offset from the start of the struct. Of the varying fields only the first one has a fixed offset. */
   readonly at: number;
-  /** False: the field is padding or a count, which the value does not show. */
+  /** False if the field is padding or a count, which the value does not show. */
   readonly shown: boolean;
   /** Position of the field with the count of this one, or -1. */
   readonly count: number;
@@ -62,20 +63,20 @@ function place(fields: Fields, natural: boolean): Placed[] {
   let at = 0;
   let behind: string | undefined;
   for (const [name, field] of Object.entries(fields)) {
-    // JavaScript moves keys that look like array indexes to the front, which would change the layout. Generated code relies on
-    // this check, too.
-    if (!/^[A-Za-z]\w*$/.test(name)) throw new TypeError(`${name} cannot be the name of a field`);
+    // JavaScript moves keys that look like array indexes to the front, which would change the layout. Generated code
+    // relies on this check, too.
+    if (!/^[A-Za-z]\w*$/.test(name)) throw invalidArgument(`${name} cannot be the name of a field`);
     if (behind !== undefined && field.extent === 'fixed') {
-      throw new TypeError(`field ${name} stands behind ${behind}, whose size varies`);
+      throw invalidArgument(`field ${name} stands behind ${behind}, whose size varies`);
     }
     if (behind !== undefined && fields[behind]?.extent === 'rest') {
-      throw new TypeError(`field ${name} stands behind ${behind}, which takes all that is left`);
+      throw invalidArgument(`field ${name} stands behind ${behind}, which takes all that is left`);
     }
     const counts = names.filter((other) => fields[other]?.by === name);
     if (counts.length > 0) checkCount(name, field);
     const count = field.by === undefined ? -1 : placed.findIndex((earlier) => earlier.name === field.by);
     if (field.by !== undefined && count < 0) {
-      throw new TypeError(`field ${name} is counted by ${field.by}, which is no earlier field`);
+      throw invalidArgument(`field ${name} is counted by ${field.by}, which is no earlier field`);
     }
     if (natural) at = roundUp(at, field.align);
     placed.push({ name, field, at, count, counts, shown: counts.length === 0 && !('padding' in field) });
@@ -87,7 +88,7 @@ function place(fields: Fields, natural: boolean): Placed[] {
 
 function checkCount(name: string, field: Field<unknown>): void {
   const zero = field.extent === 'fixed' && field.read(new DataView(new ArrayBuffer(field.least)), 0, 8, 0);
-  if (zero !== 0) throw new TypeError(`field ${name} counts another one, so it must hold a number`);
+  if (zero !== 0) throw invalidArgument(`field ${name} counts another one, so it must hold a number`);
 }
 
 function gaps(fixed: readonly Placed[], end: number): [number, number][] {

@@ -1,3 +1,4 @@
+import { argumentOutOfRange, invalidArgument } from '../portable/invalid-argument.js';
 import { checkItems } from './check.js';
 import { type Counted, type Field, Fault, isFault, bytesOf, field, fixed, roundUp, within } from './field.js';
 
@@ -10,13 +11,14 @@ export function array<T, By extends string>(
   by: By,
 ): Counted<readonly T[], By>;
 export function array<T>(item: Field<T>, capacity: number, by?: string): Field<readonly T[]> {
-  if (item.extent !== 'fixed') throw new TypeError('the items of an array must have a fixed size');
+  if (item.extent !== 'fixed') throw invalidArgument('the items of an array must have a fixed size');
   const width = item.least * capacity;
   return fixed<readonly T[]>(item.align, width, {
     ...(by === undefined ? {} : { by }),
     check: (values) => checkItems(item, values),
     encode(values, into, offset) {
-      if (values.length > capacity) throw new RangeError(`${values.length} items, ${capacity} are the most`);
+      if (values.length > capacity)
+        throw argumentOutOfRange(`${values.length} items, ${capacity} are the most`);
       const end = encodeItems(item, values, into, offset);
       bytesOf(into).fill(0, end, offset + width);
       return offset + width;
@@ -34,8 +36,8 @@ export function list<T>(item: Field<T>): Field<readonly T[]>;
 /** A list whose length is in the earlier field `by`. Encoding fills in that field. */
 export function list<T, By extends string>(item: Field<T>, by: By): Counted<readonly T[], By>;
 export function list<T>(item: Field<T>, by?: string): Field<readonly T[]> {
-  if (item.extent === 'rest') throw new TypeError('an item of a list cannot take all that is left');
-  if (item.least === 0) throw new TypeError('an item of a list takes at least one byte');
+  if (item.extent === 'rest') throw invalidArgument('an item of a list cannot take all that is left');
+  if (item.least === 0) throw invalidArgument('an item of a list takes at least one byte');
   return field<readonly T[]>({
     ...(by === undefined ? {} : { by }),
     align: item.align,

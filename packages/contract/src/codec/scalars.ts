@@ -1,3 +1,4 @@
+import { invalidArgument } from '../portable/invalid-argument.js';
 import { expected, faultOf } from './check.js';
 import { type Field, Fault, bytesOf, fixed } from './field.js';
 import { inlined, inlineOf, inlineScalar, zeros } from './inline.js';
@@ -138,7 +139,7 @@ export const safeU64 = scalar<number>(
 
 /** A scalar that takes 8 bytes, like corosync's `mar_uint32_t`. */
 export function slot<T>(inner: Field<T>): Field<T> {
-  if (inner.extent !== 'fixed' || inner.least > 8) throw new TypeError('a slot holds at most 8 bytes');
+  if (inner.extent !== 'fixed' || inner.least > 8) throw invalidArgument('a slot holds at most 8 bytes');
   const made = fixed<T>(8, 8, {
     encode(value, into, offset) {
       into.setUint32(offset, 0);

@@ -6,8 +6,9 @@ const MAX_REPORT_LINES = 200;
 const MAX_LINE_CHARS = 400;
 
 /**
- * The coordinator's side of a change of the configuration on all nodes, such as a two-phase commit. It numbers the rounds,
- * collects one vote from each node in each phase, and limits the wait. The engine sends the messages, and decides on the votes.
+ * The coordinator's side of a change of the configuration on all nodes, such as a two-phase commit. It numbers the
+ * rounds, collects one vote from each node in each phase, and limits the wait. The engine sends the messages, and
+ * decides on the votes.
  */
 export class ChangeRound<Change, Phase extends string, Vote extends Pick<ReloadReport, 'errors'>> {
   private current: { readonly change: Change; phase?: Phase } | undefined;

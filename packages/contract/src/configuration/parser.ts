@@ -65,7 +65,9 @@ export function parseConf(source: ConfSource): { root: ConfSection; problems: re
   return { root: parser.end(lines.length), problems: parser.problems };
 }
 
-/** True: each character of the text has two bytes or more. In such a file every ASCII character has a zero. */
+/**
+ * Returns whether each character of the text has two bytes or more. In such a file every ASCII character has a zero.
+ */
 function isWide(text: string): boolean {
   const beginning = text.slice(0, 200);
   return beginning.split('\0').length - 1 > beginning.length / 4;
@@ -92,7 +94,7 @@ class Parser {
   readonly problems: ConfProblem[] = [];
   private readonly root: ConfSection = { kind: 'section', name: '', line: 0, items: [] };
   private readonly open: Open[] = [{ section: this.root, path: 0 }];
-  /** True: the line has the shared key, which no message may show. */
+  /** Whether the line has the shared key, which no message may show. */
   private secret = false;
   /** Given sections have no lines, so their items are numbered instead. */
   private givenItems = 0;

@@ -188,7 +188,7 @@ export const errors = {
   COTERIE_E_IB_ADDON: {
     meaning: 'The native part of @coterie/transport-ib does not load on this machine.',
     remedy:
-      'Build it with the command in the message, after you have installed libibverbs-dev and librdmacm-dev. The section "Other machines" of docs/installing.md says what else it takes.',
+      'Build it with the command in the message, after you have installed libibverbs-dev and librdmacm-dev. The section "Other machines" of docs/operating/installing.md says what else it takes.',
   },
   COTERIE_E_IB_ADDRESS: {
     meaning: 'The ring0_addr of this node is not an address of this machine.',
@@ -198,7 +198,7 @@ export const errors = {
   COTERIE_E_IB_DEVICE: {
     meaning: 'No RDMA device of this machine has the ring0_addr of this node.',
     remedy:
-      'Set ring0_addr to the address of an IPoIB interface, or of an Ethernet interface with a RoCE device. "rdma link" lists them. See docs/infiniband.md.',
+      'Set ring0_addr to the address of an IPoIB interface, or of an Ethernet interface with a RoCE device. "rdma link" lists them. See docs/reference/infiniband.md.',
   },
   COTERIE_E_IB_GROUP: {
     meaning: 'The node could not join the multicast group of the ring. The message has the reason.',
@@ -222,7 +222,7 @@ export const errors = {
   COTERIE_E_IB_MEMLOCK: {
     meaning: 'The daemon may not lock as much memory as the RDMA device needs.',
     remedy:
-      'Raise the limit with LimitMEMLOCK=infinity in the systemd unit, or with "ulimit -l unlimited". See docs/infiniband.md.',
+      'Raise the limit with LimitMEMLOCK=infinity in the systemd unit, or with "ulimit -l unlimited". See docs/reference/infiniband.md.',
   },
   COTERIE_E_IB_MTU: {
     meaning: 'totem.netmtu is larger than the largest datagram of the port.',
@@ -501,7 +501,7 @@ export const errors = {
     meaning:
       'The native part of a package does not load on this machine. The daemon works without it. The message names the package, and what is slower or missing.',
     remedy:
-      'Native parts are prebuilt for Linux with glibc on x64 and arm64. Elsewhere, build the part with the command in the message. The section "Other machines" of docs/installing.md says what that takes.',
+      'Native parts are prebuilt for Linux with glibc on x64 and arm64. Elsewhere, build the part with the command in the message. The section "Other machines" of docs/operating/installing.md says what that takes.',
   },
   COTERIE_W_QB_NAME_TAKEN: {
     meaning:

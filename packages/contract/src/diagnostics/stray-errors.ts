@@ -16,7 +16,10 @@ const KEY = Symbol.for('@coterie/sdk/code-origin@1');
 export const codeOrigin = ((globalThis as { [KEY]?: AsyncLocalStorage<CodeOrigin> })[KEY] ??=
   new AsyncLocalStorage());
 
-/** For code that cannot have harmed replicated state. Where nobody intercepts errors, it just runs. */
+/**
+ * Runs code that cannot have harmed replicated state, and claims its uncaught errors. Where nobody intercepts errors,
+ * it just runs.
+ */
 export function claimingStrayErrors<T>(claimant: Claimant, run: () => T): T {
   const origin = codeOrigin.getStore();
   return origin === undefined ? run() : codeOrigin.run({ ...origin, claimant }, run);

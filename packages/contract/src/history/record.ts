@@ -44,18 +44,18 @@ const kinds = {
   link: { link: 'number', peer: 'number', down: 'flag', why: 'text' },
   /** The ring stands, but pings to these members are still lost. */
   pings: { peers: 'numbers' },
-  /** The wall clock has stepped by so many milliseconds. */
+  /** The wall clock has stepped by this many milliseconds. */
   clock: { step: 'number' },
-  /** The process did not run for so many milliseconds, which end now. */
+  /** The process did not run for this many milliseconds, which end now. */
   stall: { time: 'number' },
-  /** The ring has waited so many milliseconds for the disk. */
+  /** The ring has waited this many milliseconds for the disk. */
   disk: { time: 'number' },
   /** Another node has said that it leaves. */
   goodbye: { from: 'number' },
   /** Something other than the network has made the members form a new ring. */
   asked: { why: 'text' },
   end: { how: 'text', why: 'text' },
-  /** So many records are missing here. */
+  /** This many records are missing here. */
   gap: { records: 'number', why: 'text' },
 } as const;
 
@@ -76,7 +76,9 @@ interface Codes {
     readonly code?: GatherReason | undefined;
     readonly stall?: StallCause | undefined;
   };
-  /** `crashed`: the daemon of that node has died, and its companion has sent the leave message. `disk`: its disk hangs. */
+  /**
+   * `crashed`: the daemon of that node has died, and its companion has sent the leave message. `disk`: its disk hangs.
+   */
   readonly goodbye: { readonly crashed?: boolean | undefined; readonly disk?: boolean | undefined };
   readonly link: { readonly code?: LinkDownReason | undefined };
   readonly end: { readonly code?: ShutdownReason | undefined };

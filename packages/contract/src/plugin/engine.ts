@@ -2,6 +2,7 @@ import 'reflect-metadata';
 import type { Client } from '../ports/clients.js';
 import type { Synchroniser } from '../ports/cluster.js';
 import type { Codec } from '../codec/codec.js';
+import { invalidArgument } from '../portable/invalid-argument.js';
 import type { ConfigurationFault } from '../ports/config.js';
 import type { NodeId, ViewChange } from '../ring.js';
 
@@ -93,8 +94,8 @@ export interface EngineOptions extends EngineIdentity {
 
 export interface RequestOptions<T = never> {
   /**
-   * Applies backpressure: the request needs room in the send queue. While there is none, or synchronisation runs, the client has to wait
-   * (or gets TRY_AGAIN). Default false.
+   * Applies backpressure: the request needs room in the send queue. While there is none, or synchronisation runs, the
+   * client has to wait (or gets TRY_AGAIN). Default false.
    */
   readonly flowControl?: boolean;
   /**
@@ -118,8 +119,8 @@ export interface RequestOptions<T = never> {
    */
   readonly zeroCopy?: boolean;
   /**
-   * Hides the request from call hooks, because it is no call, or because the engine shows the calls in it to `CallMonitor`.
-   * Default false.
+   * Hides the request from call hooks, because it is no call, or because the engine shows the calls in it to
+   * `CallMonitor`. Default false.
    */
   readonly unmonitored?: boolean;
 }
@@ -175,10 +176,10 @@ type Class = abstract new (...args: never[]) => unknown;
  */
 export function ServiceEngine(identity: EngineOptions) {
   if (identity.onFailure === 'restart' && identity.service < FIRST_RESTARTABLE) {
-    throw new TypeError(`${identity.name}: a service below ${FIRST_RESTARTABLE} cannot be restarted`);
+    throw invalidArgument(`${identity.name}: a service below ${FIRST_RESTARTABLE} cannot be restarted`);
   }
   if (!((identity.handlerTimeout ?? Infinity) >= MIN_TIMEOUT_MS)) {
-    throw new TypeError(`${identity.name}: handlerTimeout must be at least ${MIN_TIMEOUT_MS} ms`);
+    throw invalidArgument(`${identity.name}: handlerTimeout must be at least ${MIN_TIMEOUT_MS} ms`);
   }
   return (target: new (...args: never[]) => object & Engine): void => {
     Reflect.defineMetadata(ENGINE, identity, target);

@@ -6,12 +6,16 @@ import type { TransportClass } from '../ports/transport.js';
 /** A class with `@inject` at all of its constructor parameters. */
 export type Injectable<T> = new (...args: never[]) => T;
 
-/** An object that a plugin makes for itself (`scope: plugin`) or for every plugin (`scope: daemon`). `provide` makes one. */
+/**
+ * An object that a plugin makes for itself (`scope: plugin`) or forevery plugin (`scope: daemon`). `provide` makes one.
+ */
 export interface Provision<T = unknown> {
   readonly token: Token<T>;
   readonly useClass: Injectable<T>;
   readonly scope: 'plugin' | 'daemon';
-  /** Set by `provide`, whose services are made at the start. Without it, the object is made when it is first injected. */
+  /**
+   * Set by `provide`, whose services are made at the start. Without it, the object is made when it is first injected.
+   */
   readonly lifecycle?: Lifecycle;
 }
 

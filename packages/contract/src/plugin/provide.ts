@@ -1,3 +1,4 @@
+import { invalidArgument } from '../portable/invalid-argument.js';
 import { describeToken, type ExtensionPoint, type Token } from '../ports/token.js';
 import { inject } from './inject.js';
 import type { Injectable, Provision } from './plugin.js';
@@ -16,8 +17,8 @@ export type Recipe<T, D extends Dependencies> = (
   | { readonly inject?: D; readonly useFactory: (dependencies: Resolved<D>) => T }
 ) & {
   /**
-   * Called after the `start` of all that the service injects, and before engines start. It has ten seconds. The node is in no
-   * ring yet, so it must not wait for the cluster. If it throws, the node does not start.
+   * Called after the `start` of all that the service injects, and before engines start. It has ten seconds. The node is
+   * in no ring yet, so it must not wait for the cluster. If it throws, the node does not start.
    */
   start?(service: T): unknown;
   /** Called after the engines have stopped, and before the `stop` of what the service injects. It has two seconds. */
@@ -26,7 +27,8 @@ export type Recipe<T, D extends Dependencies> = (
 
 /**
  * Makes an entry for `provides` of `definePlugin`. Each node has one instance of the service.
- * @param recipe its `scope` is `daemon` by default: every plugin may inject the service. With `plugin`, only this one may.
+ * @param recipe its `scope` is `daemon` by default: every plugin may inject the service. With `plugin`, only this one
+ * may.
  * @throws TypeError for an extension point, and unless the recipe has exactly one way to make the service
  */
 export function provide<T, S extends T = T, D extends Dependencies = Dependencies>(
@@ -34,7 +36,7 @@ export function provide<T, S extends T = T, D extends Dependencies = Dependencie
   recipe: Recipe<S, D> & { readonly scope?: Provision['scope'] },
 ): Provision {
   const { name, isExtensionPoint } = describeToken(token);
-  if (isExtensionPoint) throw new TypeError(`${name} is an extension point: add to it with extend`);
+  if (isExtensionPoint) throw invalidArgument(`${name} is an extension point: add to it with extend`);
   return provisionOf(token, recipe, recipe.scope ?? 'daemon');
 }
 
@@ -44,7 +46,7 @@ export function extend<T, S extends T = T, D extends Dependencies = Dependencies
   recipe: Recipe<S, D>,
 ): Provision {
   const { name, isExtensionPoint } = describeToken(point);
-  if (!isExtensionPoint) throw new TypeError(`${name} is no extension point: use provide`);
+  if (!isExtensionPoint) throw invalidArgument(`${name} is no extension point: use provide`);
   return provisionOf(point, recipe, 'daemon');
 }
 
@@ -55,7 +57,7 @@ function provisionOf<T, D extends Dependencies>(
 ): Provision {
   const { name } = describeToken(token);
   if (['useValue', 'useClass', 'useFactory'].filter((way) => way in recipe).length !== 1)
-    throw new TypeError(`the provider of ${name} needs one of useValue, useClass and useFactory`);
+    throw invalidArgument(`the provider of ${name} needs one of useValue, useClass and useFactory`);
   const { start, stop } = recipe;
   const hooks = { ...(start && { start }), ...(stop && { stop }) };
   if ('useClass' in recipe)
@@ -77,7 +79,10 @@ function provisionOf<T, D extends Dependencies>(
   };
 }
 
-/** A class whose constructor calls the factory, so that the executive checks and resolves its dependencies like any others. */
+/**
+ * A class whose constructor calls the factory, so that the executive checks and resolves its dependencies like any
+ * others.
+ */
 function holderOf(
   name: string,
   dependencies: Dependencies,
@@ -91,12 +96,12 @@ function holderOf(
       this.service = factory(Object.fromEntries(keys.map((key, index) => [key, values[index]])));
       if (!(this.service instanceof Promise)) return;
       this.service.catch(() => undefined);
-      throw new TypeError('a service must not be a promise: wait in its start hook');
+      throw invalidArgument('a service must not be a promise: wait in its start hook');
     }
   }
   keys.forEach((key, index) => {
     if (typeof dependencies[key] !== 'symbol')
-      throw new TypeError(`the provider of ${name}: inject.${key} is no token`);
+      throw invalidArgument(`the provider of ${name}: inject.${key} is no token`);
     inject(dependencies[key], { key })(Holder, undefined, index);
   });
   return Object.defineProperty(Holder, 'name', { value: `the provider of ${name}` });

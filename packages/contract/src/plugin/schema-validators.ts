@@ -1,6 +1,7 @@
 /**
- * Loading ajv would take a large part of a daemon's start-up time. So `scripts/build/schemas.mjs` compiles the schemas of this
- * project at build time, into a file of the package that uses them. Any other schema is compiled when it is needed.
+ * Loading ajv would take a large part of a daemon's start-up time. So `scripts/build/schemas.mjs` compiles the schemas
+ * of this project at build time, into a file of the package that uses them. Any other schema is compiled when it is
+ * needed.
  */
 import { createRequire } from 'node:module';
 import { fileURLToPath } from 'node:url';

@@ -6,7 +6,8 @@ interface Listeners {
 const listeners = new WeakMap<AbortSignal, Listeners>();
 
 /**
- * Calls `listener` when the signal aborts, or at once if it has. However many wait for it, the signal gets one listener.
+ * Calls `listener` when the signal aborts, or at once if it has. However many wait for it, the signal gets one
+ * listener.
  * @returns a function that ends the waiting
  */
 export function onAbort(signal: AbortSignal | undefined, listener: () => void): () => void {
@@ -43,7 +44,7 @@ export async function withController<T>(
   }
 }
 
-/** Rejects with the signal's reason as soon as that aborts. The promise itself goes on, so others may share it. */
+/** Rejects with the signal's reason as soon as that aborts. The promise itself continues, so others may share it. */
 export function unlessAborted<T>(promise: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
   if (signal === undefined) return promise;
   return new Promise((resolve, reject) => {

@@ -21,7 +21,7 @@ export class AsyncQueue<T> implements AsyncIterableIterator<T, undefined> {
     return this.ending !== undefined;
   }
 
-  /** Does nothing after the end. @param keep drops the oldest item if more than so many would wait */
+  /** Does nothing after the end. @param keep drops the oldest item if more than this many would wait */
   push(item: T, keep = Infinity): void {
     if (this.ending !== undefined) return;
     const reader = this.readers.shift();

@@ -3,19 +3,19 @@
 /** Control characters, line separators, and what changes the direction of text. */
 const UNPRINTABLE = /[\u0000-\u001f\u007f-\u009f\u2028-\u202e\u2066-\u2069]/g;
 
-/** For a terminal: writes unprintable characters as `\x1b` or `\u202e`. */
+/** Escapes unprintable characters for a terminal, as `\x1b` or `\u202e`. */
 export function printable(text: string): string {
   return text.replace(UNPRINTABLE, (character) =>
     character > '\xff' ? `\\u${hexOf(character, 4)}` : `\\x${hexOf(character, 2)}`,
   );
 }
 
-/** For a log: as {@link printable}, but a line break is `\n`. */
+/** Like {@link printable}, for a log: a line break becomes `\n`. */
 export function oneLine(text: string): string {
   return printable(text.replaceAll('\n', '\\n'));
 }
 
-/** For JSON without indentation, which leaves some of these characters as they are. Its value stays the same. */
+/** Escapes the unprintable characters that JSON without indentation leaves as they are. Its value stays the same. */
 export function printableJson(json: string): string {
   return json.replace(UNPRINTABLE, (character) => `\\u${hexOf(character, 4)}`);
 }

@@ -2,5 +2,6 @@
 export { onAbort, sleep, unlessAborted, withController } from './abort.js';
 export { AsyncQueue } from './async-queue.js';
 export { oneLine, printable, printableJson } from './escape.js';
+export { argumentOutOfRange, invalidArgument } from './invalid-argument.js';
 export { LatestValue } from './latest-value.js';
 export { fromTypedJson, toTypedJson, withTypes } from './typed-json.js';

@@ -2,7 +2,10 @@ import { AsyncQueue } from './async-queue.js';
 
 type Step<T> = IteratorResult<T, undefined>;
 
-/** A value that changes, for a `for await`. The loop gets only the latest one, and only if it differs from the one before. */
+/**
+ * A value that changes, for a `for await`. The loop gets only the latest one, and only if it differs from the one
+ * before.
+ */
 export class LatestValue<T> implements AsyncIterableIterator<T, undefined> {
   private readonly wakeUps: AsyncQueue<undefined>;
   private unread: { readonly key: string; readonly read: () => T } | undefined;
@@ -13,7 +16,10 @@ export class LatestValue<T> implements AsyncIterableIterator<T, undefined> {
     this.wakeUps = new AsyncQueue(onEnd);
   }
 
-  /** @param key is equal for equal values @param read is called when the loop takes the value, and not for one that it skips */
+  /**
+   * @param key is equal for equal values @param read is called when the loop takes the value, and not for one that it
+   * skips
+   */
   set(key: string, read: () => T): void {
     if (this.wakeUps.ended) return;
     this.unread = key === this.lastKey ? undefined : { key, read };

@@ -1,5 +1,9 @@
-/* JSON for all plain data: what JSON lacks becomes `{ "$": TYPE, "v": VALUE }`, and so does an object that has the key `$`. */
+/*
+ * JSON for all plain data: what JSON lacks becomes `{ "$": TYPE, "v": VALUE }`, and so does an object that has the key
+ * `$`.
+ */
 import { printableJson } from './escape.js';
+import { invalidArgument } from './invalid-argument.js';
 
 const MAX_DEPTH = 100;
 /** Parsing a longer bigint would take more than linear time. */
@@ -9,8 +13,8 @@ const ISO_TIME = /^([+-]\d\d)?\d{4}-\d\d-\d\d([T ]\d\d:\d\d(:\d\d(\.\d+)?)?(Z|[+
 const NUMBER = /^(NaN|-?Infinity|-?\d+(\.\d+)?(e[+-]?\d+)?)$/;
 
 /**
- * @param readable writes for people and other tools: dates as in ISO 8601 instead of milliseconds, numbers beyond the safe
- * integers as typed values, and nothing that could control a terminal
+ * @param readable writes for people and other tools: dates as in ISO 8601 instead of milliseconds, numbers beyond the
+ * safe integers as typed values, and nothing that could control a terminal
  * @throws TypeError unless it is plain data
  */
 export function toTypedJson(value: unknown, { readable = false } = {}): string {
@@ -18,14 +22,17 @@ export function toTypedJson(value: unknown, { readable = false } = {}): string {
   return readable ? printableJson(json) : json;
 }
 
-/** Reads both notations of {@link toTypedJson}. @throws SyntaxError for invalid JSON, and TypeError for a malformed typed value */
+/**
+ * Reads both notations of {@link toTypedJson}.
+ * @throws SyntaxError for invalid JSON, and TypeError for a malformed typed value
+ */
 export function fromTypedJson(text: string): unknown {
   return decode(JSON.parse(text), 0, false);
 }
 
 /**
- * As {@link fromTypedJson}, for parsed JSON that a person may have written. So it also refuses further fields in a typed value,
- * and the key `__proto__`.
+ * As {@link fromTypedJson}, for parsed JSON that a person may have written. So it also refuses further fields in a
+ * typed value, and the key `__proto__`.
  */
 export function withTypes(json: unknown): unknown {
   return decode(json, 0, true);
@@ -41,7 +48,7 @@ function encode(value: unknown, depth: number, readable: boolean): unknown {
     return { $: 'number', v: value === 0 ? '-0' : `${value}` };
   }
   if (typeof value === 'string' || typeof value === 'boolean' || value === null) return value;
-  if (depth > MAX_DEPTH) throw new TypeError(`a value is cyclic, or more than ${MAX_DEPTH} levels deep`);
+  if (depth > MAX_DEPTH) throw invalidArgument(`a value is cyclic, or more than ${MAX_DEPTH} levels deep`);
   const part = (item: unknown): unknown => encode(item, depth + 1, readable);
   if (Array.isArray(value)) return Array.from(value, part);
   if (value instanceof Date) return { $: 'Date', v: (readable && value.toJSON()) || `${value.getTime()}` };
@@ -50,14 +57,14 @@ function encode(value: unknown, depth: number, readable: boolean): unknown {
   if (value instanceof Uint8Array)
     return { $: value.constructor === Uint8Array ? 'Uint8Array' : 'Buffer', v: base64Of(value) };
   if (typeof value !== 'object' || ![Object.prototype, null].includes(Object.getPrototypeOf(value) as null))
-    throw new TypeError(`an instance of ${(value as object).constructor.name} is not plain data`);
+    throw invalidArgument(`an instance of ${(value as object).constructor.name} is not plain data`);
   const fields = mapFields(value, part, false);
   return Object.hasOwn(value, '$') ? { $: 'object', v: fields } : fields;
 }
 
 function decode(value: unknown, depth: number, isStrict: boolean): unknown {
   if (typeof value !== 'object' || value === null) return value;
-  if (depth > MAX_DEPTH + 1) throw new TypeError(`a value is more than ${MAX_DEPTH} levels deep`);
+  if (depth > MAX_DEPTH + 1) throw invalidArgument(`a value is more than ${MAX_DEPTH} levels deep`);
   const part = (item: unknown): unknown => decode(item, depth + 1, isStrict);
   if (Array.isArray(value)) return value.map(part);
   if (!Object.hasOwn(value, '$')) return mapFields(value, part, isStrict);
@@ -80,7 +87,7 @@ function malformed(value: object, type: unknown): TypeError {
     type === 'Date'
       ? 'write a time with its zone, as "2030-01-31T12:00Z"'
       : 'write an object with a field "$" as {"$":"object","v":{…}}';
-  return new TypeError(`${JSON.stringify(value).slice(0, 80)} is no typed value: ${hint}`);
+  return invalidArgument(`${JSON.stringify(value).slice(0, 80)} is no typed value: ${hint}`);
 }
 
 function leafOf(type: unknown, text: string): unknown {
@@ -122,7 +129,7 @@ function mapFields(object: object, map: (field: unknown) => unknown, isStrict: b
   // In the copy, a key `__proto__` is an own property too, so the assignment changes no prototype.
   const fields: Record<string, unknown> = { ...object };
   for (const key of Object.keys(fields)) {
-    if (isStrict && key === '__proto__') throw new TypeError('the key __proto__ is not plain data');
+    if (isStrict && key === '__proto__') throw invalidArgument('the key __proto__ is not plain data');
     fields[key] = map(fields[key]);
   }
   return fields;

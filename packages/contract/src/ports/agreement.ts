@@ -3,8 +3,9 @@ import type { Custody } from './custody.js';
 import type { Durability } from './durability.js';
 
 /**
- * The port between a synchroniser, such as `replicate`, and the executive. A plugin may bring an earlier or a later SDK, so whatever
- * is added to this port or to its parts is optional. `@coterie/sdk/host` exports the types of the parts.
+ * The port between a synchroniser, such as `replicate`, and the executive. A plugin may bring an earlier or a later
+ * SDK, so whatever is added to this port or to its parts is optional. `@coterie/sdk/host` exports the types of the
+ * parts.
  */
 export interface Agreement {
   /** The agreed time of this node's state. */

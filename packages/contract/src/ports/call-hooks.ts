@@ -15,8 +15,8 @@ export interface EngineCall {
 
 export interface CallOutcome {
   /**
-   * `refused`: by a hook. `sent`: the call has no single answer, like a message of cpg or a live query. `unknown`: the call may
-   * have taken effect, but its answer is lost, or its caller has gone.
+   * `refused`: by a hook. `sent`: the call has no single answer, like a message of cpg or a live query. `unknown`: the
+   * call may have taken effect, but its answer is lost, or its caller has gone.
    */
   readonly status: 'ok' | 'failed' | 'refused' | 'sent' | 'unknown';
   /** The code of a failure, such as `COTERIE_E_CALL_FAILED` or `CS_ERR_EXIST`, or the reason of a refusal. */
@@ -25,18 +25,24 @@ export interface CallOutcome {
   readonly durationMs: number;
 }
 
-/** Sees the calls of all engines. Its methods run in the ring's thread, so they must be quick, but never in a delivery. */
+/**
+ * Sees the calls of all engines. Its methods run in the ring's thread, so they must be quick, but never in a delivery.
+ */
 export interface CallHook {
   /** Called first. It may return a function, which gets the outcome once. If either throws, that is only logged. */
   observe?(call: EngineCall): ((outcome: CallOutcome) => unknown) | void;
-  /** Returns a reason to refuse the call before it is sent, or undefined to admit it. If it throws, the call is refused. */
+  /**
+   * Returns a reason to refuse the call before it is sent, or undefined to admit it. If it throws, the call is refused.
+   */
   check?(call: EngineCall): string | undefined;
 }
 export const CallHooks = extensionPoint<CallHook>('@coterie/CallHooks');
 
 /** Runs the hooks for an engine whose requests carry calls of their own. A node without hooks does not offer it. */
 export interface CallMonitor {
-  /** Call it in the handler of a request. Returns undefined for a client that hooks do not see: a plugin of this node. */
+  /**
+   * Call it in the handler of a request. Returns undefined for a client that hooks do not see: a plugin of this node.
+   */
   begin(client: Client, call: Omit<EngineCall, 'caller'>): MonitoredCall | undefined;
 }
 export const CallMonitor = token<CallMonitor>('@coterie/CallMonitor');

@@ -2,8 +2,8 @@ import type { AgreedSettings, ReloadReport } from './config.js';
 import { token } from './token.js';
 
 /**
- * Replaces this daemon's corosync.conf. The caller runs one `stage`, `install` or `discard` at a time. A member has no file,
- * so inject it with `{ optional: true }`.
+ * Replaces this daemon's corosync.conf. The caller runs one `stage`, `install` or `discard` at a time. A member has no
+ * file, so inject it with `{ optional: true }`.
  */
 export interface ConfigurationEditor {
   /** The absolute path of the file. */
@@ -17,7 +17,10 @@ export interface ConfigurationEditor {
    * key is inline in corosync.conf.
    */
   keyFile?(): KeyFileEditor | undefined;
-  /** Reports what a reload would do if the file had this text. Without a key, changes of commands, paths and users are errors. */
+  /**
+   * Reports what a reload would do if the file had this text. Without a key, changes of commands, paths and users are
+   * errors.
+   */
   preview(text: string): Promise<ReloadReport>;
   /** Writes the text and a copy of the file beside the file, so that `install` needs no more disk space. */
   stage(text: string): Promise<void>;

@@ -7,7 +7,10 @@ export interface Config<T = Record<string, unknown>> {
   readonly section: T;
   /** Whether corosync.conf has the section, even an empty one. */
   readonly present: boolean;
-  /** Calls `listener` after each reload that changed, added or removed the section. Returns the function that removes the listener. */
+  /**
+   * Calls `listener` after each reload that changed, added or removed the section. Returns the function that removes
+   * the listener.
+   */
   onReload(listener: (section: T) => void): () => void;
 }
 export const Config = token<Config>('Config');

@@ -88,7 +88,7 @@ export function sameValue(a: DatabaseValue, b: DatabaseValue): boolean {
   return Buffer.compare(a.value, b.value as Uint8Array) === 0;
 }
 
-/** The value plus `step`, wrapped around at the ends of its type. Undefined: the value is not an integer. */
+/** The value plus `step`, wrapped around at the ends of its type. Returns undefined if the value is not an integer. */
 export function stepped(old: DatabaseValue, step: number): DatabaseValue | undefined {
   const integer = integers.get(old.type);
   if (integer === undefined) return undefined;

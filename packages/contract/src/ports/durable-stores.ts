@@ -21,8 +21,8 @@ export interface StoreBatch {
   defer?(key: string, bytes: number, encode: () => Uint8Array): void;
   delete(key: string): void;
   /**
-   * Writes in the background, and calls `done` when the changes would survive a power loss. After an error they may be on the
-   * disk or not, so the next batch has to put or delete the same keys again.
+   * Writes in the background, and calls `done` when the changes would survive a power loss. After an error they may be
+   * on the disk or not, so the next batch has to put or delete the same keys again.
    */
   commit(done: (error?: Error) => void): void;
 }
@@ -45,7 +45,10 @@ export interface DurableStore {
    * committed.
    */
   lost?(): boolean;
-  /** Writes these records of the engine to a file of the state folder, as a backup. It replaces a file of that name atomically. */
+  /**
+   * Writes these records of the engine to a file of the state folder, as a backup. It replaces a file of that name
+   * atomically.
+   */
   setAside?(file: string, records: Iterable<StoreRecord>, done: (error?: Error) => void): void;
   /** Closes the store, after any commit in flight. */
   close(): Promise<void>;
@@ -58,11 +61,11 @@ export interface DurableStore {
 export type CurrentRecords = () => Iterable<StoreRecord> | undefined;
 
 /**
- * Where durable state lives. A plugin such as `@coterie/store-leveldb` provides this (`scope: daemon`). Engines do not use it
- * themselves: they pass `durable: true` to `replicate` or `replicateEntries`.
+ * Where durable state lives. A plugin such as `@coterie/store-leveldb` provides this (`scope: daemon`). Engines do not
+ * use it themselves: they pass `durable: true` to `replicate` or `replicateEntries`.
  *
- * In the state folder a store is named `ENGINE_NODE.store`, or `ENGINE.store` from a restore until a node takes it over. By
- * these names the executive finds data that it would ignore.
+ * In the state folder a store is named `ENGINE_NODE.store`, or `ENGINE.store` from a restore until a node takes it
+ * over. By these names the executive finds data that it would ignore.
  */
 export interface DurableStores {
   /** Returns an engine's store without touching any file yet, or undefined if this node has no state folder. */

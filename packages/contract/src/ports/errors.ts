@@ -1,7 +1,12 @@
 import { declareErrors } from '../diagnostics/declared-errors.js';
 
-/** The error codes with which a store, or the executive, refuses to load an engine's files. */
+/** The error codes for wrong arguments, and those with which a store or the executive refuses an engine's files. */
 export const errors = declareErrors({
+  COTERIE_E_ARGUMENT: {
+    meaning:
+      'A function got an argument that it cannot use, such as a wrong definition, option or value. The error is a TypeError or a RangeError.',
+    remedy: 'Correct the argument that the message names.',
+  },
   COTERIE_E_STATE_FOREIGN: {
     meaning:
       'The state folder has durable data that this node must not use or overwrite: it belongs to another cluster or node, or no engine here would read it. The engine stays suspended, and the files stay as they are.',

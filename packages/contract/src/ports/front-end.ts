@@ -36,7 +36,10 @@ export interface Connection {
   readonly internal?: boolean;
   /** Whether the peer has {@link BEHIND} or more unread bytes. Requests that need no answer are then throttled. */
   readonly behind: boolean;
-  /** Bytes that the peer has not read yet. If this is known, a peer that reads as much as it adds to the traffic never waits. */
+  /**
+   * Bytes that the peer has not read yet. If this is known, a peer that reads as much as it adds to the traffic never
+   * waits.
+   */
   readonly unread?: number;
   /**
    * Whether the peer reads no events while it waits for a response. A paced request that has a response then gets

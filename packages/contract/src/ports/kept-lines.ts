@@ -1,8 +1,8 @@
 import { token } from './token.js';
 
 /**
- * Which lines to read: the last ones before a position, or the first ones from a position on. Without a position, the last
- * ones that there are.
+ * Which lines to read: the last ones before a position, or the first ones from a position on. Without a position, the
+ * last ones that there are.
  */
 export type LinesWanted = { readonly before?: number } | { readonly from: number };
 
@@ -29,5 +29,7 @@ export interface KeptLines {
 /** The history of the node's membership, quorum and links, as JSON lines. `@coterie/engine-history` provides it. */
 export const History = token<KeptLines>('History');
 
-/** The last lines of the node's log, each as a JSON object with `at` (milliseconds since 1970), `severity` and `text`. */
+/**
+ * The last lines of the node's log, each as a JSON object with `at` (milliseconds since 1970), `severity` and `text`.
+ */
 export const RecentLog = token<KeptLines>('RecentLog');

@@ -26,8 +26,8 @@ export type NodeEvent =
       readonly code?: GatherReason | undefined;
     }
   /**
-   * A join has come from another node. `goodbye`: that node leaves. `crashed`: its daemon has died, and did not leave cleanly.
-   * `disk`: it leaves until its disk answers.
+   * A join has come from another node. `goodbye`: that node leaves. `crashed`: its daemon has died, and did not leave
+   * cleanly. `disk`: it leaves until its disk answers.
    */
   | {
       readonly kind: 'join';

@@ -16,7 +16,7 @@ export interface ObservedEngine {
   readonly problems?: readonly EngineProblem[];
 }
 
-/** A problem of an engine that needs an operator's attention. docs/monitoring.md explains each. */
+/** A problem of an engine that needs an operator's attention. docs/reference/monitoring.md explains each. */
 export type EngineProblem =
   | 'failed'
   | 'missing'
@@ -42,9 +42,9 @@ export interface RingWatcher {
 /** A ring that has made no progress for a token timeout or longer. */
 export interface RingStall {
   /**
-   * `token`: it does not come round. `membership`: the nodes do not agree on a new ring. `receive`, `send`: the token passes,
-   * but messages do not reach the nodes, or do not leave them. `flow-control`: they may not send. `synchronisation`: an engine
-   * does not finish on them.
+   * `token`: it does not come round. `membership`: the nodes do not agree on a new ring. `receive`, `send`: the token
+   * passes, but messages do not reach the nodes, or do not leave them. `flow-control`: they may not send.
+   * `synchronisation`: an engine does not finish on them.
    */
   readonly cause: StallCause;
   /** The nodes that the ring waits for; none if that is not known yet. */

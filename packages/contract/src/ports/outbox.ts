@@ -1,7 +1,9 @@
 import type { Codec } from '../codec/codec.js';
 import { token } from './token.js';
 
-/** Queues messages that must not be dropped under backpressure: while the send queue is full, or the ring synchronises. */
+/**
+ * Queues messages that must not be dropped under backpressure: while the send queue is full, or the ring synchronises.
+ */
 export interface Outbox {
   /**
    * Like `Cluster.multicast`, but queues a message that the ring does not accept now, and sends it in order as soon as

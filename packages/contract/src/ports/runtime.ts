@@ -56,6 +56,8 @@ export const Counters = token<Counters>('Counters');
 export function loggerOf(
   write: (level: 'error' | 'warn' | 'info', message: string, fields?: Record<string, unknown>) => void,
 ): Logger {
-  const [error, warn, info] = [write.bind(null, 'error'), write.bind(null, 'warn'), write.bind(null, 'info')];
+  const error = write.bind(null, 'error');
+  const warn = write.bind(null, 'warn');
+  const info = write.bind(null, 'info');
   return { error, warn, info, debug: () => undefined, trace: () => undefined, enabled: () => false };
 }

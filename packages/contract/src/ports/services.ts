@@ -1,14 +1,15 @@
 /*
- * What the reference engines provide to other plugins, beside `Votes` of quorum. None of it is deterministic: each node has its
- * own answers, at its own time. So a delivery must not let its state depend on them.
+ * What the reference engines provide to other plugins, beside `Votes` of quorum. None of it is deterministic: each node
+ * has its own answers, at its own time. So a delivery must not let its state depend on them.
  */
 import type { NodeId } from '../ring.js';
 import type { DatabaseValue } from './database.js';
 import { token } from './token.js';
 
 /**
- * The keys below `cluster.`, which confdb keeps the same on all nodes. Follow them with `Database.track`. A change rejects with
- * a `ServiceError`. TRY_AGAIN: the node has no quorum, and nothing has changed. TIMEOUT: the change may or may not last.
+ * The keys below `cluster.`, which confdb keeps the same on all nodes. Follow them with `Database.track`. A change
+ * rejects with a `ServiceError`. TRY_AGAIN: the node has no quorum, and nothing has changed. TIMEOUT: the change may or
+ * may not last.
  */
 export interface ClusterMap {
   /** Reads this node's copy. */
@@ -17,7 +18,10 @@ export interface ClusterMap {
   set(key: string, value: DatabaseValue): Promise<void>;
   /** Resolves with whether the key has existed. */
   delete(key: string): Promise<boolean>;
-  /** Changes a key only if it has the expected value, and resolves with whether it had. Undefined stands for a missing key. */
+  /**
+   * Changes a key only if it has the expected value, and resolves with whether it had. Undefined stands for a missing
+   * key.
+   */
   exchange(
     key: string,
     expected: DatabaseValue | undefined,
@@ -68,7 +72,8 @@ export interface HeldLock {
 /** The locks of the cluster, which plugins share with programs. */
 export interface Locks {
   /**
-   * Waits for a lock, runs `work`, and releases the lock when that has ended. It waits also while the node has no quorum.
+   * Waits for a lock, runs `work`, and releases the lock when that has ended. It waits also while the node has no
+   * quorum.
    * @param options `signal` ends the waiting. The default `mode` is `exclusive`.
    */
   request<T>(

@@ -2,7 +2,7 @@ import { token } from './token.js';
 
 /**
  * Reports when a message is stable: all members have it, so it cannot be lost. This is the recommended way to delay an
- * acknowledgement. docs/sdk-low-level.md#stable-messages compares it with safe delivery.
+ * acknowledgement. docs/reference/sdk-low-level.md#stable-messages compares it with safe delivery.
  */
 export interface Stability {
   /**

@@ -5,7 +5,7 @@ export interface ByteStream {
   readonly peer: Peer;
   /** Sends `bytes`, and calls `written` when the peer's socket has taken them. After that they are overwritten. */
   write(bytes: Uint8Array, written: () => void): void;
-  /** False: stops calling `data`. True: goes on. */
+  /** Resumes (true) or pauses (false) the calls of `data`. */
   flow(on: boolean): void;
   /** Ends the stream: at once if `now`, otherwise after it has sent everything. */
   close(now: boolean): void;

@@ -16,7 +16,7 @@ export interface Supervised {
   readonly handlerTimeout: number;
   /** Code that the executive has not called has thrown, or a promise of the engine was rejected. */
   failed(where: string, error: unknown): void;
-  /** Its code was terminated together with its callers, so the node cannot go on. */
+  /** Its code was terminated together with its callers, so the node cannot continue. */
   terminated(error: Error): void;
 }
 
@@ -26,6 +26,6 @@ export type Enclose = (where: string, handler: Handler, replicated: boolean) => 
 /** Finds the bugs of third-party engines that `catch` does not. A daemon has one, and so has the simulator. */
 export interface Supervisor {
   supervise(engine: Supervised): Enclose;
-  /** Why this process does not run the engine any more. Undefined: it does. */
+  /** Returns why this process no longer runs the engine, or undefined if it does. */
   banned?(name: string): string | undefined;
 }

@@ -20,7 +20,8 @@ const PROVIDERS = Symbol.for('@coterie/sdk/usualProviders@1');
 const usualProviders = ((globalThis as { [PROVIDERS]?: Map<symbol, string> })[PROVIDERS] ??= new Map());
 
 /**
- * Returns the token for `name`. Equal names give the same token in all plugins, so begin yours with the name of its package.
+ * Returns the token for `name`. Equal names give the same token in all plugins, so begin yours with the name of its
+ * package.
  * @param providedBy the package that usually provides it, which the error names if nothing does
  */
 export function token<T>(name: string, providedBy?: string): Token<T> {

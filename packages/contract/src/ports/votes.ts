@@ -5,7 +5,7 @@ import { token } from './token.js';
 export interface VoteCount {
   /** All votes that this node expects. */
   readonly expected: number;
-  /** The most votes that a member expects. */
+  /** The maximum number of votes that a member expects. */
   readonly highestExpected: number;
   /** The votes that are present. */
   readonly total: number;

@@ -151,7 +151,9 @@ export class Comparison<T> {
 
   private *hash(parts: readonly T[]): Generator<undefined, number> {
     const codec = this.state.codec();
-    let [sum, work, pauseAt] = [0, 0, STEP];
+    let sum = 0;
+    let work = 0;
+    let pauseAt = STEP;
     for (const part of parts) {
       const size = codec.size(part);
       if (size > LARGEST && this.state.whole)

@@ -55,7 +55,8 @@ export function resolve<M extends Member>(
 }
 
 function mayReplace(winner: Report, loser: Report, changed: boolean): boolean {
-  const [theirs, own] = [winner.version[0], loser.version[0]];
+  const theirs = winner.version[0];
+  const own = loser.version[0];
   if (historyOf(loser) === undefined || (theirs === undefined && own === undefined)) return true;
   if (!sameHistory(theirs?.id, historyOf(loser))) {
     // The loser has joined another history but has not received its state yet. Its flags describe the new history, and
@@ -65,7 +66,8 @@ function mayReplace(winner: Report, loser: Report, changed: boolean): boolean {
     return !has(loser, Flag.durable) && !(hasWrites && has(winner, Flag.durable));
   }
   if (!changed || wasForcedOut(winner, loser)) return true;
-  // A member may not know yet that its last write was acknowledged. Only a state that ranks as high may drop such a write.
+  // A member may not know yet that its last write was acknowledged. Only a state that ranks as high may drop such a
+  // write.
   if (compareVersions(theirs, own) < 0) return contains(winner.log, loser.log?.lastWrite) === true;
   return contains(winner.log, loser.log?.commit) ?? !has(loser, Flag.excluded);
 }

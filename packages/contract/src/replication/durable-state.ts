@@ -1,4 +1,5 @@
 import type { Codec } from '../codec/codec.js';
+import { invalidArgument } from '../portable/invalid-argument.js';
 import type { Cluster } from '../ports/cluster.js';
 import type { Custody } from '../ports/custody.js';
 import type { Durability, Keeper } from '../ports/durability.js';
@@ -129,7 +130,7 @@ export class DurableState<T> implements Keeper, Disk {
   /** @throws TypeError if the executive has no durable state */
   connect(cluster: Cluster): void {
     const port = cluster.agreement?.durability;
-    if (port === undefined) throw new TypeError('durable state needs a service number from 64 on');
+    if (port === undefined) throw invalidArgument('durable state needs a service number from 64 on');
     this.cluster = cluster;
     this.port = port;
     this.store = port.keep(this);
@@ -246,7 +247,8 @@ export class DurableState<T> implements Keeper, Disk {
   setAside(label: string, warning?: string): string | undefined {
     const { data, writer } = this;
     if (!data.complete()) return this.backup;
-    const [head, entries] = [this.head(), [...data.keyed()]];
+    const head = this.head();
+    const entries = [...data.keyed()];
     if (entries.length === 0) return undefined;
     this.backup = writer?.setAside(label, () => backupRecords(head, entries, data.codec(head.wire)));
     if (warning !== undefined && this.backup !== undefined) this.port.log.warn(`${warning}: ${this.backup}`);
@@ -353,7 +355,8 @@ export class DurableState<T> implements Keeper, Disk {
     if (members.every((node) => nodes.has(node) || volatile.includes(node))) return true;
     // A quorum device, or a corosync node, can make any single node quorate.
     if (decision === undefined || decision.hasWitness || this.custody?.byMajority !== true) return false;
-    // A listed member may be about to become a voter. The rules of an earlier release take the voters from each nodelist.
+    // A listed member may be about to become a voter. The rules of an earlier release take the voters from each
+    // nodelist.
     const counted = decision.isChecked ? members.filter((node) => decision.isVoter(node)) : members;
     return most(counted, (node) => nodes.has(node)) && decision.isMajority(nodes);
   }

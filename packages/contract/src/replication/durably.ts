@@ -7,7 +7,7 @@ export interface ReplicationOptions {
    * Whether the state survives a stop of all nodes. Each node keeps it in its state folder, and `Stability.reached`
    * reports when a change is on the disks of a majority. Requires a store plugin such as `@coterie/store-leveldb`, a
    * service number of 64 or more, and, on several nodes, a quorum provider or `merge`. Default false. See
-   * docs/durable.md.
+   * docs/reference/durable.md.
    */
   readonly durable?: boolean;
   /**

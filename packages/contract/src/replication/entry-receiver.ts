@@ -17,7 +17,7 @@ import { scratchEncoder } from './scratch-encoder.js';
 const AT_ONCE = 1000;
 const BYTES_AT_ONCE = 256 * 1024;
 /** The maximum number of ranges in one message. */
-const MOST_RANGES = 4000;
+const MAX_RANGES = 4000;
 
 /** Returns the remaining steps if `ReplicatedEntries.add` returned a generator. */
 export function stepsOf(added: unknown): Iterable<undefined> {
@@ -99,9 +99,9 @@ export class EntryReceiver<T> {
       if (index % AT_ONCE === 0) yield;
     }
     while (ranges.length > 0) {
-      const message = { ring, ranges: ranges.slice(0, MOST_RANGES) };
+      const message = { ring, ranges: ranges.slice(0, MAX_RANGES) };
       while (!cluster.multicast(MessageId.missing, Missing, message)) yield;
-      ranges = ranges.slice(MOST_RANGES);
+      ranges = ranges.slice(MAX_RANGES);
     }
   }
 

@@ -15,9 +15,9 @@ import { scratchEncoder } from './scratch-encoder.js';
 
 /** The maximum entry bytes, and the maximum number of entries, in one message. */
 const MESSAGE_SIZE = 64 * 1024;
-const MOST_IN_MESSAGE = 1000;
+const MAX_ENTRIES_PER_MESSAGE = 1000;
 /** The maximum number of messages in flight. More would delay the messages of programs. */
-const MOST_UNDERWAY = 4;
+const MAX_IN_FLIGHT = 4;
 const HASHED_BYTES_AT_ONCE = 256 * 1024;
 
 /** Sends entries to the members that lack them, in steps between which the daemon does other work. */
@@ -70,7 +70,7 @@ export class EntrySender<T> {
     let first = 0;
     do {
       const digests: Uint8Array[] = [];
-      for (let bytes = 0; bytes < HASHED_BYTES_AT_ONCE && digests.length < MOST_IN_MESSAGE;) {
+      for (let bytes = 0; bytes < HASHED_BYTES_AT_ONCE && digests.length < MAX_ENTRIES_PER_MESSAGE;) {
         const entry = entries[first + digests.length];
         if (entry === undefined) break;
         const data = encode(entry);
@@ -89,7 +89,7 @@ export class EntrySender<T> {
 
   private nextParts(): Part[] {
     const parts: Part[] = [];
-    for (let room = MESSAGE_SIZE; room > 0 && parts.length < MOST_IN_MESSAGE;) {
+    for (let room = MESSAGE_SIZE; room > 0 && parts.length < MAX_ENTRIES_PER_MESSAGE;) {
       const current = (this.current ??= this.nextEntry());
       if (current === undefined) break;
       const { index, data, offset } = current;
@@ -117,7 +117,7 @@ export class EntrySender<T> {
   }
 
   private *post<M>(fn: number, codec: Codec<M>, message: M): Generator<undefined, void> {
-    while (this.underway >= MOST_UNDERWAY || !this.cluster.multicast(fn, codec, message)) yield;
+    while (this.underway >= MAX_IN_FLIGHT || !this.cluster.multicast(fn, codec, message)) yield;
     this.underway++;
   }
 }

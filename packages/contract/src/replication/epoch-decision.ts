@@ -32,8 +32,8 @@ export interface Round extends Peers {
 
 /**
  * Decides whether one ring may accept writes, and who the voters are. It depends on the reports only, which all members
- * get in the same order, so all reach the same decision. docs/replication.md explains the rules, and test/survival/simulation/model/ checks
- * them.
+ * get in the same order, so all reach the same decision. docs/internals/replication.md explains the rules, and
+ * test/survival/simulation/model/ checks them.
  *
  * An epoch is writable when a majority of the voters has saved it. So any later majority knows of it, and waits until a
  * member has its state (Liskov and Cowling, Viewstamped Replication Revisited, 4.2 and 4.3).
@@ -157,8 +157,8 @@ export class EpochDecision {
   }
 
   /**
-   * The members of the last epoch, without non-voters that are known to have stopped. Without a state, nothing shows which
-   * of several histories is the cluster's, so the members of each count.
+   * The members of the last epoch, without non-voters that are known to have stopped. Without a state, nothing shows
+   * which of several histories is the cluster's, so the members of each count.
    */
   protected get lastMembers(): readonly NodeId[] {
     const { config, version } = this;

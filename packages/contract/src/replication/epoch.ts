@@ -5,7 +5,7 @@ import { struct } from '../codec/struct.js';
 
 /**
  * Identifies an epoch, which is Raft's term. `founded` (milliseconds since 1970) and `nonce` identify the history that
- * it belongs to. `generation` rises with each force. docs/replication.md defines all terms of this folder.
+ * it belongs to. `generation` rises with each force. docs/internals/replication.md defines all terms of this folder.
  */
 export const EpochId = struct({ founded: safeU64, epoch: safeU64, nonce: u32, generation: u32 });
 export type EpochId = Infer<typeof EpochId>;
@@ -58,7 +58,10 @@ export function compareConfigs(a: EpochConfig, b: EpochConfig): number {
   return compareEpochs(a.id, b.id) || a.step - b.step;
 }
 
-/** Where the state of a node comes from. Within an epoch the higher one wins. `partialDisk` lacks what was in memory only. */
+/**
+ * Where the state of a node comes from. Within an epoch the higher one wins. `partialDisk` lacks what was in memory
+ * only.
+ */
 export const Origin = { partialDisk: 0, disk: 1, memory: 2 } as const;
 
 /**

@@ -74,7 +74,8 @@ export function lossOf(decision: EpochDecision): string | undefined {
  * writes.
  */
 export function whyDiscarded(own: Report, winner: Report, changedInMinority: boolean): string | undefined {
-  const [ours, theirs] = [own.version[0]?.id, winner.version[0]?.id];
+  const ours = own.version[0]?.id;
+  const theirs = winner.version[0]?.id;
   if (ours === undefined || theirs === undefined) return undefined;
   const { fork = 0, members = [] } = winner.config[0] ?? {};
   if (changedInMinority && !own.config[0]?.members.some((node) => members.includes(node)))

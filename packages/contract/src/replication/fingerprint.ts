@@ -38,8 +38,8 @@ const bytesOf = ({ buffer, byteOffset, byteLength }: ArrayBufferView) =>
 const isScalar = (value: unknown) => typeof value !== 'object' || value === null || value instanceof Date;
 
 /**
- * A 32-bit hash of a decoded state that ignores order: members may list the same Map or Set differently. Bytes count as a
- * multiset too, and so does a state that is one text, because an engine may have serialised a Map into them.
+ * A 32-bit hash of a decoded state that ignores order: members may list the same Map or Set differently. Bytes count as
+ * a multiset too, and so does a state that is one text, because an engine may have serialised a Map into them.
  */
 export function fingerprint(state: unknown): number {
   return unordered(typeof state === 'string' ? Buffer.from(state) : state);
@@ -84,7 +84,8 @@ export function fingerprintOfSample(state: unknown, phase: number): number {
     const taken = Math.min(size, Math.max(PER_ITEM, Math.floor(budget / PER_ITEM)));
     const stride = Math.ceil(size / taken);
     const inner = (item: unknown) => visit(item, budget / taken, Math.floor(turn / stride));
-    let [hash, index] = [size, 0];
+    let hash = size;
+    let index = 0;
     const take = (key: unknown, item: unknown): void => {
       if (index++ % stride === turn % stride) hash = pair(pair(hash, inner(key)), inner(item));
     };

@@ -26,7 +26,7 @@ const FIRST_BY_CLOCK = 2 ** 26;
  */
 const UNSAVED = 1024;
 /** The clock skew that is tolerated without a warning. A slow synchronisation adds to the measured skew. */
-const MOST_SKEW_MS = 10_000;
+const MAX_SKEW_MS = 10_000;
 
 export interface HybridClockOptions {
   /** The clock's name. Its file in the state folder is `NAME_NODE.clock`. */
@@ -151,7 +151,7 @@ export class HybridClock {
     if (median === 0) return;
     for (const [node, { wall }] of this.readings) {
       const skew = wall - median;
-      if (Math.abs(skew) <= MOST_SKEW_MS) this.skewed.delete(node);
+      if (Math.abs(skew) <= MAX_SKEW_MS) this.skewed.delete(node);
       else if (!this.skewed.has(node)) {
         this.skewed.add(node);
         const how = `${Math.round(Math.abs(skew) / 1000)} s ${skew > 0 ? 'ahead of' : 'behind'}`;

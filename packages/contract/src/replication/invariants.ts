@@ -8,8 +8,9 @@ import { most } from './majority.js';
 import type { Report } from './report.js';
 
 /**
- * What one node can check of the invariants in docs/replication.md. Each check runs before the step that would do harm, and a
- * violation suspends the engine, with its files as they are. Rings with the rules of an earlier release are not checked.
+ * What one node can check of the invariants in docs/internals/replication.md. Each check runs before the step that would do harm,
+ * and a violation suspends the engine, with its files as they are. Rings with the rules of an earlier release are not
+ * checked.
  */
 
 /** Invariant 2, recounted from the reports when an epoch becomes writable. */

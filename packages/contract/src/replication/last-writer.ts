@@ -36,11 +36,10 @@ const utf8 = new TextDecoder('utf-8', { ignoreBOM: true });
  * The map keeps a tombstone for a deleted key until all nodes of the nodelist have seen the deletion, so that no
  * partition brings the key back. While a node is down, or if there is no nodelist, it keeps all tombstones: use few
  * keys then, or reuse them. A replica outside the nodelist counts too, until every node that has met it has restarted.
- * With a million distinct keys the snapshot nears its limit of 64 MiB, above which the members can no longer synchronise.
+ * With a million distinct keys the snapshot nears its limit of 64 MiB, above which the members can no longer
+ * synchronise.
  *
- * @example
- * readonly owners = new LastWriter(struct({ node: u32 }));
- * readonly sync = this.owners.sync;
+ * @example readonly owners = new LastWriter(struct({ node: u32 })); readonly sync = this.owners.sync;
  */
 export class LastWriter<V> {
   /** The synchroniser to expose as the engine's `sync`. */
@@ -136,7 +135,8 @@ export class LastWriter<V> {
 
   private tell(): void {
     const { ring, written, heard, cluster } = this;
-    // Members prune by the reports of listed nodes alone, so each report also covers the unlisted nodes that its sender knows.
+    // Members prune by the reports of listed nodes alone, so each report also covers the unlisted nodes that its sender
+    // knows.
     const offset = Math.min(written, ...Array.from(this.unlisted, (node) => heard.get(node) ?? 0));
     if (cluster === undefined || offset <= (heard.get(cluster.nodeId) ?? 0)) return;
     const told = cluster.multicast(PIECE, Piece, { ring, total: 0, offset, data: NOTHING });

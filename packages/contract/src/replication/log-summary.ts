@@ -99,7 +99,9 @@ export class RingLog {
   }
 }
 
-/** Positive if `a` is more up to date, as in Raft: its last message is of a later ring, or a later one of the same ring. */
+/**
+ * Positive if `a` is more up to date, as in Raft: its last message is of a later ring, or a later one of the same ring.
+ */
 export function compareLogs(a: LogSummary | undefined, b: LogSummary | undefined): number {
   const [one = START, other = START] = [a?.rings.at(-1), b?.rings.at(-1)];
   return one.ring - other.ring || one.index - other.index;

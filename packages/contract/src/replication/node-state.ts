@@ -27,8 +27,8 @@ const PERSISTENT = Flag.votes | Flag.used | Flag.durable | Flag.excluded | NON_V
 export type Knowledge = Pick<NodeState, 'config' | 'version' | 'used'>;
 
 /**
- * What one node knows about the history of an engine's state, from ring to ring. Only its methods change it. See {@link Flag} for
- * the booleans.
+ * What one node knows about the history of an engine's state, from ring to ring. Only its methods change it. See
+ * {@link Flag} for the booleans.
  */
 export class NodeState {
   role: Role = 'learner';

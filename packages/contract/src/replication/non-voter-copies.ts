@@ -6,8 +6,8 @@ import { Flag } from './report.js';
 export const NON_VOTER_FLAGS: number = Flag.nonVotersLeft | Flag.nonVoterReturned;
 
 /**
- * Tracks which non-voters of the last epoch may still run with its state. Only a later epoch would drop them from the configuration,
- * and none begins when all nodes stop. So each node persists whether it has seen all of them leave.
+ * Tracks which non-voters of the last epoch may still run with its state. Only a later epoch would drop them from the
+ * configuration, and none begins when all nodes stop. So each node persists whether it has seen all of them leave.
  */
 export class NonVoterCopies {
   /** 0, or one of {@link NON_VOTER_FLAGS}. */

@@ -1,3 +1,4 @@
+import { invalidArgument } from '../portable/invalid-argument.js';
 import type { Agreement } from '../ports/agreement.js';
 import type { Cluster, SyncDelivery, SyncView, Synchroniser } from '../ports/cluster.js';
 import { sameRing, type NodeId, type RingId, type View } from '../ring.js';
@@ -46,8 +47,9 @@ export interface ReplicatedEntries<T> {
    */
   track?(changed: (key: string, entry: T | undefined) => void, rescan: () => void): void;
   /**
-   * Called when replication has finished reading an entry: at most once for each time that the entry came from `entries`, `keyed`
-   * or `changed`, or was passed to `add`. An engine can use it to reuse the entry's memory. It may never be called for some entries.
+   * Called when replication has finished reading an entry: at most once for each time that the entry came from
+   * `entries`, `keyed` or `changed`, or was passed to `add`. An engine can use it to reuse the entry's memory. It may
+   * never be called for some entries.
    */
   release?(entry: T): void;
   /**
@@ -178,7 +180,7 @@ class EntryTransfer<T> implements Synchroniser {
   /** @throws TypeError for a state without keys */
   makeDurable(): DurableState<T> {
     const { codecs, state } = this;
-    if (state.keyed === undefined) throw new TypeError('durable entries need the method "keyed"');
+    if (state.keyed === undefined) throw invalidArgument('durable entries need the method "keyed"');
     return (this.durable = new DurableState(this.epochs, {
       codec: (wire) => agreedCodec(codecs, { wire }),
       wire: () => storedWire(codecs, this.cluster),
@@ -196,7 +198,7 @@ class EntryTransfer<T> implements Synchroniser {
   /** @throws TypeError for a service below 64 */
   connect(cluster: Cluster): void {
     if (cluster.agreement === undefined)
-      throw new TypeError('replicateEntries needs a service number from 64 on');
+      throw invalidArgument('replicateEntries needs a service number from 64 on');
     this.cluster = cluster;
     this.comparison.connect(cluster);
     this.election = new Election(cluster.nodeId, this.epochs);

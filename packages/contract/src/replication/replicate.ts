@@ -4,6 +4,7 @@ import type { Codec, Infer } from '../codec/codec.js';
 import type { NodeId } from '../ring.js';
 import { f64, safeU64, u32 } from '../codec/scalars.js';
 import { struct } from '../codec/struct.js';
+import { argumentOutOfRange } from '../portable/invalid-argument.js';
 import { Comparison } from './comparison.js';
 import { decoded } from './decoding.js';
 import { entryOf } from './durable-format.js';
@@ -54,7 +55,7 @@ export type Piece = Infer<typeof Piece>;
  * the state of any other side.
  *
  * `Cluster.quorate` of the engine is true only on a ring that knows that it has the latest state: see
- * docs/guarantees.md. The changes of the other sides are lost. If your engine must not lose changes, make none while
+ * docs/concepts/guarantees.md. The changes of the other sides are lost. If your engine must not lose changes, make none while
  * the cluster is not quorate, or use a state that can be merged: see {@link ReplicatedState.merge} and {@link
  * LastWriter}. The engine must not multicast during synchronisation, and must use no message ids from 0xfff0 on. A
  * snapshot is limited to 64 MiB. During a merge a node holds the snapshots of all sides in memory.
@@ -281,7 +282,7 @@ class SnapshotTransfer<T> implements Synchroniser {
   private encoded(): Uint8Array {
     const value = this.state.snapshot();
     const bytes = new Uint8Array(this.codec.size(value));
-    if (bytes.length > SNAPSHOT_LIMIT) throw new RangeError(`a snapshot of ${bytes.length} bytes`);
+    if (bytes.length > SNAPSHOT_LIMIT) throw argumentOutOfRange(`a snapshot of ${bytes.length} bytes`);
     this.codec.encode(value, new DataView(bytes.buffer), 0);
     return bytes;
   }

@@ -1,4 +1,5 @@
 import type { Codec } from '../codec/codec.js';
+import { invalidArgument } from '../portable/invalid-argument.js';
 import type { Cluster } from '../ports/cluster.js';
 
 /**
@@ -16,7 +17,7 @@ export function agreedCodec<T>(codecs: StateCodec<T>, { wire }: Pick<Cluster, 'w
   if (isCodec(codecs)) return codecs;
   const versions = Object.keys(codecs).map(Number);
   const codec = codecs[Math.max(...versions.filter((each) => each <= wire))];
-  if (codec === undefined) throw new TypeError(`the state has no codec for version ${wire}`);
+  if (codec === undefined) throw invalidArgument(`the state has no codec for version ${wire}`);
   return codec;
 }
 

@@ -6,7 +6,10 @@ const ROOT = '/sys/fs/cgroup';
 
 type Read = (path: string) => string | undefined;
 
-/** The lowest memory limit of this process's cgroup and its ancestors, or Infinity. Node.js reads only that of the cgroup itself. */
+/**
+ * The lowest memory limit of this process's cgroup and its ancestors, or Infinity. Node.js reads only that of the
+ * cgroup itself.
+ */
 export function cgroupLimit(read: Read = (path) => attempt(() => readFileSync(path, 'latin1'))): number {
   const groups = read('/proc/self/cgroup') ?? '';
   const v1 = /^\d+:(?:[^:]*,)?memory(?:,[^:]*)?:(.*)$/m.exec(groups)?.[1];

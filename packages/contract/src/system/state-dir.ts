@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import { attempt } from '../diagnostics/attempt.js';
 
 /**
- * The default state folder: that of the systemd unit (`StateDirectory=`), or else /var/lib/coterie for root and `coterie`
- * in the folder for state of another user.
+ * The default state folder: that of the systemd unit (`StateDirectory=`), or else /var/lib/coterie for root and
+ * `coterie` in the folder for state of another user.
  */
 export function defaultStateDir(): string {
   // The unit may name several folders.

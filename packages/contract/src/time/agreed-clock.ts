@@ -4,14 +4,14 @@ import type { Clock } from '../ports/runtime.js';
 const SLEW_RATE = 0.01;
 
 /**
- * This node's estimate of the time on which the members agree: a time from the ordered messages, plus what the monotonic clock
- * has measured since. So nothing expires early because a node's wall clock is wrong, or is set.
+ * This node's estimate of the time on which the members agree: a time from the ordered messages, plus what the
+ * monotonic clock has measured since. So nothing expires early because a node's wall clock is wrong, or is set.
  *
- * Its user chooses the time of a stopped clock, and so whether downtime counts. The port `AgreedTime` resumes at the time of the
- * state, and `defineEngine` at the time of most wall clocks.
+ * Its user chooses the time of a stopped clock, and so whether downtime counts. The port `AgreedTime` resumes at the
+ * time of the state, and `defineEngine` at the time of most wall clocks.
  */
 export class AgreedClock {
-  /** The agreed time at the monotonic time {@link setAt}. Undefined: the clock is stopped. */
+  /** The agreed time at the monotonic time {@link setAt}. Undefined if the clock is stopped. */
   private base: number | undefined;
   private setAt = 0;
   /** What the clock has yet to gain since {@link setAt}. Negative: to lose. */
@@ -45,7 +45,7 @@ export class AgreedClock {
     this.setAt = now;
   }
 
-  /** Lets a running clock gain so many milliseconds gradually, or lose them. */
+  /** Lets a running clock gain this many milliseconds gradually, or lose them. */
   slew(milliseconds: number): void {
     const now = this.clock.now();
     this.base = this.readAt(now);

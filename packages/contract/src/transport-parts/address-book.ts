@@ -4,7 +4,7 @@ import type { NodeId } from '../ring.js';
 import type { Member } from '../ports/transport.js';
 import type { Family, Resolve } from './resolve.js';
 
-/** After so many retries without an answer, a lookup is reported as slow. */
+/** After this many retries without an answer, a lookup is reported as slow. */
 const SLOW = 2;
 
 interface Entry {
@@ -40,8 +40,8 @@ export class AddressBook {
   ) {}
 
   /**
-   * Takes the new nodelist without this node, and resolves its names again, except those of connected members. An unchanged member
-   * keeps its address and its lookup in flight.
+   * Takes the new nodelist without this node, and resolves its names again, except those of connected members. An
+   * unchanged member keeps its address and its lookup in flight.
    */
   set(members: readonly Member[]): void {
     const entries = new Map<NodeId, Entry>();

@@ -41,8 +41,8 @@ export class HostNames {
 }
 
 /**
- * With two families there is one query for both. A query for each would go to the name server for the family that /etc/hosts does
- * not have.
+ * With two families there is one query for both. A query for each would go to the name server for the family that
+ * /etc/hosts does not have.
  */
 function familyOf(version: IpVersion): 0 | 4 | 6 {
   return version === 'ipv4' ? 4 : version === 'ipv6' ? 6 : 0;
@@ -52,5 +52,7 @@ function keyOf(name: string, version: IpVersion): string {
   return `${familyOf(version)} ${name}`;
 }
 
-/** The names of this machine's resolver. The executive and the transports share them, so both use the same addresses. */
+/**
+ * The names of this machine's resolver. The executive and the transports share them, so both use the same addresses.
+ */
 export const hostNames = new HostNames(getaddrinfo);

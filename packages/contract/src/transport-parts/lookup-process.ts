@@ -26,9 +26,10 @@ const IDLE = 5000;
 const THREADS = 64;
 
 /**
- * Runs getaddrinfo(3) in a child process. The call cannot be cancelled: in this process, a silent name server would occupy the
- * libuv thread pool, which a member shares with its program, and delay the exit. A DNS client of our own would not follow
- * nsswitch.conf and gai.conf, and so could choose another address than corosync. No query keeps this process alive.
+ * Runs getaddrinfo(3) in a child process. The call cannot be cancelled: in this process, a silent name server would
+ * occupy the libuv thread pool, which a member shares with its program, and delay the exit. A DNS client of our own
+ * would not follow nsswitch.conf and gai.conf, and so could choose another address than corosync. No query keeps this
+ * process alive.
  */
 class LookupProcess {
   private child: ChildProcess | undefined;

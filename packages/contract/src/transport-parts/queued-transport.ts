@@ -33,7 +33,8 @@ export abstract class QueuedTransport<Counters extends QueueCounters> {
 
   setMembers(members: readonly Member[]): void {
     const own = (list: readonly Member[]) => list.find((member) => member.nodeId === this.context.nodeId);
-    const [before, after] = [own(this.context.members), own(members)];
+    const before = own(this.context.members);
+    const after = own(members);
     if (before?.address !== after?.address || before?.port !== after?.port) {
       this.log.warn(`The address of this node cannot change while it runs: ${before?.address} stays in use`);
     }

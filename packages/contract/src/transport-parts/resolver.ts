@@ -5,7 +5,10 @@ import { families, type Family, type Resolve } from './resolve.js';
 /** Milliseconds for which a lookup of the own name is waited for. */
 const LOOKUP_TIMEOUT_MS = 3000;
 
-/** Chooses the addresses of the nodes on one link: the first that the resolver returns in the link's family, as corosync does. */
+/**
+ * Chooses the addresses of the nodes on one link: the first that the resolver returns in the link's family, as corosync
+ * does.
+ */
 export class Resolver {
   /** The answers that were used last, by name. */
   private readonly used = new Map<string, readonly string[]>();
@@ -31,8 +34,8 @@ export class Resolver {
   };
 
   /**
-   * Finds this node's address, which decides the family of the link. If the resolver is slow, this rejects after a few seconds,
-   * and a later call gets the answer.
+   * Finds this node's address, which decides the family of the link. If the resolver is slow, this rejects after a few
+   * seconds, and a later call gets the answer.
    */
   async own(name: string): Promise<{ address: string; family: Family }> {
     const found = isIP(name) === 0 ? (this.unused(name) ?? (await this.promptly(name))) : [name];

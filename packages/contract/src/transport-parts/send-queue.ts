@@ -1,6 +1,6 @@
 import type { Slab } from '../ports/slab.js';
 
-/** The target of a packet for every peer. */
+/** The target of a packet forevery peer. */
 export const EVERY_PEER = 0xffffffff;
 
 /**
@@ -25,7 +25,8 @@ export class SendQueue {
   /** Adds a packet and retains its slab until {@link clear}. The queue must not be full. */
   push(target: number, slab: Slab, offset: number, length: number): void {
     let buffer = this.slabs.length - 1;
-    // Most packets come from the same slab as the one before. V8 would look the index -1 up as a string, in its runtime.
+    // Most packets come from the same slab as the one before. V8 would look the index -1 up as a string, in its
+    // runtime.
     if (buffer < 0 || this.slabs[buffer] !== slab) {
       slab.retain();
       this.slabs.push(slab);

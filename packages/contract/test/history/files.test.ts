@@ -60,7 +60,7 @@ describe('the files of a history', () => {
     assert.deepEqual((await files.read({}, 9999)).lines, [head]);
   });
 
-  it('go on behind a line over which a former life died', async () => {
+  it('continue behind a line over which a former life died', async () => {
     await open().close();
     writeFileSync(paths()[0]!, '{"at":1,"up":', { flag: 'a' });
     const files = open();

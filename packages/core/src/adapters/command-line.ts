@@ -21,12 +21,12 @@ export const USAGE = `Usage: coteried [options]
 export interface CommandLine extends Place {
   readonly action: 'run' | 'test' | 'version' | 'help';
   readonly foreground: boolean;
-  /** True: another coteried has started this one in the background, and waits for its report. */
+  /** Whether another coteried has started this one in the background, and waits for its report. */
   readonly detached: boolean;
   readonly runDir: string;
-  /** `--state-dir`. Undefined: the configuration decides. */
+  /** The value of `--state-dir`. If it is undefined, the configuration decides. */
   readonly stateDir: string | undefined;
-  /** The file for the events of the ring. */
+  /** The file to which the ring's events are traced. */
   readonly trace: string | undefined;
 }
 

@@ -39,7 +39,7 @@ export class DaemonConfigurationFile implements ConfigurationFile {
     this.editor = new FileEditor(line.config, daemon, this.log);
   }
 
-  /** Tells which executive to reload. */
+  /** Sets the executive to reload. */
   attach(executive: Executive): void {
     this.executive = executive;
     this.showKey();
@@ -59,10 +59,7 @@ export class DaemonConfigurationFile implements ConfigurationFile {
     return protection === undefined ? report : { ...report, protection };
   }
 
-  /**
-   * Reloads run one after the other. Resolving names can take long, and the version of the file that was read last
-   * has to win.
-   */
+  /** Reloads are serialised. Resolving names can take long, and the version of the file that was read last must win. */
   reload(): Promise<ReloadReport> {
     const next = this.last.then(() => this.readAndApply());
     this.last = next.catch(() => undefined);

@@ -4,7 +4,7 @@ import { SOCKET_NAME } from '@coterie/contract/client';
 import { ImportableEngines, NodeMemory, systemMemory } from '@coterie/contract/host';
 import type { Ports } from '../plugins/container.js';
 
-/** What a daemon offers its plugins beyond the executive's ports. `coteried -t` offers the same. */
+/** Returns the ports that a daemon offers its plugins in addition to the executive's. `coteried -t` offers the same. */
 export function daemonPorts(editor: ConfigurationEditor, runDir: string): Ports {
   return new Map<symbol, unknown>([
     [ConfigurationEditor, editor],

@@ -39,7 +39,7 @@ import { reportKeys, reportPlugins } from '../plugins/report.js';
 import { USAGE, parseCommandLine, type CommandLine } from './command-line.js';
 import { DaemonConfigurationFile } from './configuration-file.js';
 import { daemonPorts } from './daemon-ports.js';
-import { runDetached, tellParent } from './detach.js';
+import { runDetached, reportToParent } from './detach.js';
 import { ExitCode, exitCodeAfter, exitCodeOf } from './exit-codes.js';
 import { publishVersion, readPlugins } from './installation.js';
 import { followLogging } from './logging-keys.js';
@@ -47,16 +47,16 @@ import { packageFiles } from './package-files.js';
 import { rehearse } from './rehearsal.js';
 import { SelfCheck } from './self-check.js';
 
-/** Each does what SIGUSR2 does (fplay_key_change_notify_fn in main.c). */
+/** Setting either key has the effect of SIGUSR2 (fplay_key_change_notify_fn in main.c). */
 const DUMP_KEYS = ['runtime.blackbox.dump_flight_data', 'runtime.blackbox.dump_state'];
 
 const timers = new SystemTimers(systemClock);
-/** The signals so far that have asked the process to end. */
+/** The number of termination signals received so far. */
 let signals = 0;
-/** They remove the listeners of the last executive, when the next one takes its place. */
+/** The functions that remove the previous executive's listeners when the next one replaces it. */
 const removers: (() => void)[] = [];
 
-/** The program coteried. Returns its exit code. */
+/** Runs coteried, and returns its exit code. */
 export async function main(args: readonly string[], program: string): Promise<number> {
   let line: CommandLine | undefined;
   // The reader of the output may have ended, or its disk may be full. Neither is a reason to leave a ring.
@@ -70,10 +70,10 @@ export async function main(args: readonly string[], program: string): Promise<nu
     const { configuration, plan } = await check(line);
     if (line.action === 'test') {
       const { plugins, warnings } = await load(plan);
-      for (const warning of warnings) await complain(formatPluginProblem(warning), line);
+      for (const warning of warnings) await reportError(formatPluginProblem(warning), line);
       const problems = await rehearse(configuration, plugins, line);
       refuse(problems);
-      for (const warning of problems) await complain(formatProblem(warning), line);
+      for (const warning of problems) await reportError(formatProblem(warning), line);
       return print(`${line.config}: no errors`);
     }
     for (let daemon = new Daemon(line, configuration, plan); ;) {
@@ -83,12 +83,12 @@ export async function main(args: readonly string[], program: string): Promise<nu
       daemon = new Daemon(line, fresh.configuration, fresh.plan);
     }
   } catch (error) {
-    await complain(describe(error), line);
+    await reportError(describe(error), line);
     return error instanceof Refused ? error.exitCode : exitCodeOf(error);
   }
 }
 
-/** Several problems. The message has a line for each. */
+/** An error for several problems, with one line for each. */
 class Refused extends Error {
   constructor(
     readonly exitCode: ExitCode,
@@ -105,20 +105,20 @@ function refuse(problems: readonly Problem[]): void {
   throw new Refused(exitCodeOf(new CoterieError(first.code as ErrorCode, '')), problems.map(formatProblem));
 }
 
-/** Makes all checks that need no code of plugins. @throws Refused, CoterieError */
+/** Runs all checks that need no plugin code. @throws Refused, CoterieError */
 async function check(line: CommandLine): Promise<{ configuration: Configuration; plan: PluginPlan }> {
   const plan = readPlugins(line);
   const isTest = line.action === 'test';
   const { configuration, problems } = await readConfiguration(line, plan, isTest, {
     purpose: isTest ? 'check' : 'start',
     slow: (names) =>
-      void complain(`${line.config}: waiting for the resolver to answer for ${names.join(', ')}`, line),
+      void reportError(`${line.config}: waiting for the resolver to answer for ${names.join(', ')}`, line),
   });
   const lines = [...plan.problems.map(formatPluginProblem), ...problems.map(formatProblem)];
   const broken = plan.problems.some(({ severity }) => severity === 'error');
   if (broken) throw new Refused(ExitCode.PLUGINS, lines);
   if (configuration === undefined) throw new Refused(ExitCode.CONFIGURATION, lines);
-  if (lines.length > 0) await complain(lines.join('\n'), line);
+  if (lines.length > 0) await reportError(lines.join('\n'), line);
   return { configuration, plan };
 }
 
@@ -156,7 +156,10 @@ class Daemon {
       this.trace = new TraceFile(line.trace, configuration.local.nodeId, systemClock, this.log);
   }
 
-  /** `again`: the watchdog has terminated an engine together with the executive, which starts again without it. */
+  /**
+   * Returns `again` if the watchdog has terminated an engine together with the executive, which then restarts without
+   * that engine.
+   */
   async run(): Promise<ExitCode | 'again'> {
     this.prioritize(() => takePriority(this.configuration.system.nice ?? 0));
     closeOnExec(this.log);
@@ -209,7 +212,7 @@ class Daemon {
       if (configuration.section('system').sched_rr !== 'no') this.prioritize(() => takeRealtime(idleVisits));
       void this.lockCode(executive.database);
       supervisor.ready();
-      await tellParent({ ready: true });
+      await reportToParent({ ready: true });
     });
     const ending = await executive.ended;
     if (ending.reason === LOOP && signals === 0) {
@@ -307,8 +310,8 @@ function print(text: string): ExitCode {
 }
 
 /** Reports to the terminal, or to the command that has started this daemon in the background. */
-async function complain(text: string, line: CommandLine | undefined): Promise<void> {
-  if (line?.detached) await tellParent({ failed: text });
+async function reportError(text: string, line: CommandLine | undefined): Promise<void> {
+  if (line?.detached) await reportToParent({ failed: text });
   else process.stderr.write(`${text}\n`);
 }
 

@@ -4,9 +4,7 @@ import { ExitCode } from './exit-codes.js';
 /** The report of a daemon in the background to the command that has started it. */
 export type Report = { readonly ready: true } | { readonly failed: string };
 
-/**
- * Starts the same program again in the background, and waits until it runs. Returns the exit code of this process.
- */
+/** Restarts this program in the background, and waits until it is ready. Returns the exit code for this process. */
 export function runDetached(program: string, args: readonly string[]): Promise<number> {
   return new Promise((resolve) => {
     const child = spawn(process.execPath, [...process.execArgv, program, '--detached', ...args], {
@@ -30,7 +28,7 @@ export function runDetached(program: string, args: readonly string[]): Promise<n
 }
 
 /** Reports to the parent process, which may have ended. */
-export function tellParent(report: Report): Promise<void> {
+export function reportToParent(report: Report): Promise<void> {
   return new Promise((resolve) => {
     if (!process.connected || process.send === undefined) return resolve();
     process.send(report, undefined, undefined, () => resolve());

@@ -1,7 +1,7 @@
 import { CoterieError } from '@coterie/contract';
 import type { Ending } from '../executive-ports.js';
 
-/** The exit codes of coteried. docs/errors.md says what to do about each. */
+/** The exit codes of coteried. docs/reference/errors.md says what to do about each. */
 export const ExitCode = {
   LEFT: 0,
   INTERNAL: 1,
@@ -28,13 +28,13 @@ const byPrefix: readonly (readonly [prefix: string, code: ExitCode])[] = [
   ['COTERIE_E_USAGE', ExitCode.USAGE],
 ];
 
-/** The exit code of a daemon that could not start. */
+/** Returns the exit code of a daemon that could not start. */
 export function exitCodeOf(error: unknown): ExitCode {
   if (!(error instanceof CoterieError)) return ExitCode.INTERNAL;
   return byPrefix.find(([prefix]) => error.code.startsWith(prefix))?.[1] ?? ExitCode.START;
 }
 
-/** The exit code of a daemon that has run. */
+/** Returns the exit code of a daemon that has run. */
 export function exitCodeAfter({ kind, error }: Ending): ExitCode {
   if (kind === 'asked') return ExitCode.LEFT;
   return kind === 'engine' ? ExitCode.ENGINE : exitCodeOf(error);

@@ -20,7 +20,7 @@ export function hostSdk(): HostSdk {
   return { version, directory: realpathSync(dirname(file)) };
 }
 
-/** Makes a node tell the others which release it runs. All packages of a release have one version. */
+/** Publishes this node's release to the others. All packages of a release have the same version. */
 export function publishVersion(database: Pick<Database, 'set'>): void {
   database.set(OWN_VERSION, value.string(hostSdk().version));
 }

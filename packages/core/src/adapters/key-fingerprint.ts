@@ -1,9 +1,9 @@
 import { protectionOf, type Configuration } from '@coterie/config';
 
-/** Has the fingerprint of the key in use, for `coterie doctor`. */
+/** The database key with the fingerprint of the key in use, for `coterie doctor`. */
 export const KEY_FINGERPRINT = 'runtime.ring.key_fingerprint';
 
-/** Eight hexadecimal digits. Undefined: there is no key. */
+/** Returns eight hexadecimal digits, or undefined if there is no key. */
 export function keyFingerprint(configuration: Configuration): string | undefined {
   return protectionOf(configuration, KEY_FINGERPRINT)?.fingerprint || undefined;
 }

@@ -2,11 +2,11 @@ import { loadConfiguration, type Loaded, type Settings } from '@coterie/config';
 import type { Logging } from '@coterie/platform';
 import type { Database } from '@coterie/contract';
 
-/** Every reload changes this key, and opens the log itself. */
+/** Every reload changes this key, and reopens the log itself. */
 const RELOAD = 'config.reload_in_progress';
 const KEY = /^logging\.(?:logger_subsys\.(.+)\.)?([a-z_]+)$/;
 
-/** Puts changes that clients make below `logging.` into force (main_logging_notify in logconfig.c). */
+/** Applies the changes that clients make below `logging.` (main_logging_notify in logconfig.c). */
 export function followLogging(database: Database, logging: Logging): void {
   const log = logging.logs('main');
   database.onChange(['logging.', RELOAD], (keys) => {
@@ -26,7 +26,7 @@ export function followLogging(database: Database, logging: Logging): void {
   });
 }
 
-/** The keys as the section of a file. */
+/** Converts the keys to a section of a configuration file. */
 function sectionOf(database: Database, omitted?: ReadonlySet<string>): Settings {
   const general = new Map<string, string>();
   const subsystems = new Map<string, Settings>();
@@ -40,7 +40,7 @@ function sectionOf(database: Database, omitted?: ReadonlySet<string>): Settings 
   return { ...Object.fromEntries(general), logger_subsys: [...subsystems.values()] };
 }
 
-/** Checks the section by the rules of a file. The rest is the least that a file needs. */
+/** Validates the section as part of a minimal configuration file. */
 function interpret(logging: Settings): Loaded {
   const address = '127.0.0.1';
   return loadConfiguration({

@@ -9,9 +9,9 @@ import { type CommandLine } from './command-line.js';
 export type Places = Pick<CommandLine, 'stateDir' | 'runDir' | 'trace'>;
 
 /**
- * Finds out whether the daemon can write its files and folders.
- * @param folders those of the plugins, in the state folder
- * @param places undefined: only the paths that the configuration names
+ * Checks whether the daemon can write its files and folders.
+ * @param folders the plugins' folders, within the state folder
+ * @param places if undefined, only the paths in the configuration are checked
  */
 export function placeProblems(
   configuration: Configuration,
@@ -32,7 +32,7 @@ export function logFileProblems({ logging: { toLogfile, logfile }, file, lineOf 
   return problems(where, `cannot write the log file ${logfile}`, obstacleToFile(logfile, true));
 }
 
-/** Why no daemon can use this state folder. Undefined: one can, perhaps as another user. */
+/** Returns why no daemon can use this state folder, or undefined if one can, perhaps as another user. */
 export function stateFolderObstacle(folder: string): string | undefined {
   const obstacle = obstacleToFolder(folder);
   return obstacle?.certain ? obstacle.reason : undefined;
@@ -51,7 +51,7 @@ function stateProblems(
   const obstacle = obstacleToFolder(folder);
   if (obstacle !== undefined)
     return problems(where, `cannot use the state folder ${folder}`, obstacle, named !== undefined);
-  // The daemon runs without them.
+  // The daemon can run without these folders.
   return folders.flatMap((name) => {
     const path = join(folder, name);
     return problems(where, `cannot keep the ${name} in ${path}`, obstacleToFolder(path), false);
@@ -73,7 +73,7 @@ function traceProblems(file: string, trace: string): Problem[] {
   return problems(where, `cannot write the trace ${trace}`, obstacleToFile(trace, false));
 }
 
-/** @param fatal false: a warning. So it is for a default folder, which a service manager may provide at the start. */
+/** @param fatal false makes it a warning, as for a default folder, which a service manager may create at the start */
 function problems(
   where: Pick<Problem, 'code' | 'file' | 'line'>,
   what: string,

@@ -14,8 +14,8 @@ export {
 export { packageFiles };
 
 /**
- * The project of a program: the one around the path with which it was called, otherwise the one to which that path
- * leads.
+ * Returns the project of a program: the one around the path by which it was called, or else the one around its real
+ * path.
  */
 export function projectOf(program: string): string | undefined {
   const called = resolve(program);
@@ -26,8 +26,8 @@ export function projectOf(program: string): string | undefined {
 }
 
 /**
- * The project of the daemon that a command in `folder` is about: the nearest one at or above it, otherwise the one that has this
- * package. A project that is added to the latter has no daemon of its own.
+ * Returns the project of the daemon that a command in `folder` refers to: the nearest one at or above that folder, or
+ * else the one that contains this package. A project that is added to the latter has no daemon of its own.
  */
 export function projectAround(folder: string): string {
   const near = findProject(resolve(folder), packageFiles);

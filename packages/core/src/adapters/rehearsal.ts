@@ -19,8 +19,8 @@ import { placeProblems, type Places } from './places.js';
 const silent = loggerOf(() => undefined);
 
 /**
- * Builds everything that the daemon would run, and starts nothing. This finds the problems that only the code of
- * plugins knows.
+ * Builds everything that the daemon would run, and starts nothing. This finds the problems that only plugin code can
+ * detect.
  * @param places the paths of the command line
  * @throws CoterieError for the first part that cannot be built
  */

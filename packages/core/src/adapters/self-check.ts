@@ -6,7 +6,7 @@ import { value, type Database, type Logger } from '@coterie/contract';
 const INTERVAL_MS = 1000;
 const UNWRITABLE = 'runtime.state.unwritable';
 
-/** Finds what an idle daemon would only notice when it needs it, which is when another node fails. */
+/** Detects faults that an idle daemon would otherwise notice only when another node fails. */
 export class SelfCheck implements Disposable {
   private readonly timer = setTimeout(() => void this.check(), INTERVAL_MS).unref();
   private stopped = false;
@@ -25,7 +25,7 @@ export class SelfCheck implements Disposable {
 
   private async check(): Promise<void> {
     this.checkDescriptors();
-    // Asynchronous, and without a write: the disk may hang.
+    // This check is asynchronous and writes nothing, because the disk may hang.
     const failure = await access(this.stateDir, constants.W_OK).then(
       () => undefined,
       (error: NodeJS.ErrnoException) => `cannot write to its state folder ${this.stateDir}: ${error.code}`,

@@ -1,6 +1,6 @@
 import { readFileSync, readdirSync } from 'node:fs';
 
-/** Does another thread of this process have work to do? False if the system does not tell. */
+/** Returns whether another thread of this process is runnable, and false if the system does not report that. */
 export function otherThreadsWork(): boolean {
   try {
     return readdirSync('/proc/self/task').some((id) => Number(id) !== process.pid && isRunning(id));
@@ -11,6 +11,6 @@ export function otherThreadsWork(): boolean {
 
 function isRunning(thread: string): boolean {
   const stat = readFileSync(`/proc/self/task/${thread}/stat`, 'latin1');
-  // The name of the thread is in parentheses, and may have some itself.
+  // The thread's name is in parentheses, and may itself contain parentheses.
   return stat.slice(stat.lastIndexOf(')') + 2).startsWith('R');
 }

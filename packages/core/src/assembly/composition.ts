@@ -44,7 +44,7 @@ interface OpenPlugin extends LoadedPlugin {
   readonly guard: Guard;
 }
 
-/** Everything that plugins contribute to this node, built and connected, not started. */
+/** Everything that plugins contribute to this node. It is constructed and connected here, but not started. */
 export class Composition {
   readonly nodelist: LiveNodelist;
   readonly containers: PluginContainers;
@@ -63,7 +63,7 @@ export class Composition {
     const log = logs('main');
     const failed = (error: unknown) => log.error(`a listener of a reload threw: ${String(error)}`);
     this.nodelist = new LiveNodelist(configuration, failed);
-    // Plugins may read, and not write.
+    // Plugins get read-only access.
     const recentLog: KeptLines | undefined = lines && { read: (wanted, bytes) => lines.read(wanted, bytes) };
     const shared = given(
       [Clock, offer.clock],
@@ -97,7 +97,8 @@ export class Composition {
   }
 
   /**
-   * Constructs the services, engines and front-ends, once there is a ring. Returns the engines in the order in which they start.
+   * Constructs the services, engines and front-ends, once there is a ring. Returns the engines in the order in which
+   * they start.
    * @throws CoterieError COTERIE_E_INJECT_*
    */
   constructServices(offer: EngineOffer): readonly RunningEngine[] {
@@ -140,7 +141,7 @@ export class Composition {
     return this.hosts.get(running)!.load(running);
   }
 
-  /** Tells plugins about a reload, each what has changed for it. */
+  /** Notifies each plugin of what a reload has changed for it. */
   reload(configuration: Configuration): void {
     this.nodelist.reload(configuration);
     for (const { section } of this.all) section.reload(configuration);
@@ -166,7 +167,7 @@ export class Composition {
   }
 }
 
-/** Leaves out the ports that this daemon does not have: a plugin that needs one is then refused. */
+/** Omits the ports that this daemon does not have, so that a plugin which needs one is refused. */
 function given(...ports: readonly (readonly [symbol, unknown])[]): Ports {
   return new Map(ports.filter(([, port]) => port !== undefined));
 }

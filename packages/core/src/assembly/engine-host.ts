@@ -33,10 +33,10 @@ import { START_TIMEOUT, STOP_TIMEOUT, within } from '../plugins/load.js';
 import { ringPorts } from './ring-ports.js';
 
 /** The default of `handlerTimeout`: far beyond the token timeout, and within systemd's `WatchdogSec`. */
-const HANDLER_TIMEOUT = 10_000;
-/** After so many restarts within so many milliseconds an engine is disabled. */
+const HANDLER_TIMEOUT_MS = 10_000;
+/** An engine is disabled after this many restarts within this period. */
 const MAX_RESTARTS = 3;
-const RESTART_PERIOD = 60_000;
+const RESTART_PERIOD_MS = 60_000;
 const LOAD_RETRY_MS = 1000;
 const CAUSES: Readonly<Record<Failure, string>> = {
   threw: 'threw',
@@ -44,7 +44,7 @@ const CAUSES: Readonly<Record<Failure, string>> = {
   violated: `has found an invariant of replication violated (${INVARIANT})`,
   outgrown: `has found that its data does not fit into this node (${TOO_LARGE})`,
 };
-/** The errors of a load after which the node runs without the engine. */
+/** The load errors after which the node runs without the engine. */
 const UNLOADED: Readonly<Record<string, Participation['unloaded']>> = {
   COTERIE_E_STATE_FOREIGN: 'foreign',
   COTERIE_E_STATE_IO: 'unreadable',
@@ -52,8 +52,8 @@ const UNLOADED: Readonly<Record<string, Participation['unloaded']>> = {
 };
 
 /**
- * Makes the instances of one engine, one at a time, as its `FailurePolicy` asks. Each has ports of its own, which end
- * with it.
+ * Creates the instances of one engine, one at a time, according to its `FailurePolicy`. Each instance has its own
+ * ports, which end with it.
  */
 export class EngineHost {
   private readonly identity: EngineOptions;
@@ -61,11 +61,11 @@ export class EngineHost {
   private running: RunningEngine | undefined;
   /** The ports of the last instance that follow the ring. */
   private followers: readonly RingFollower[] = [];
-  /** The times of the recent restarts, in milliseconds of the clock. */
+  /** The times of the recent restarts. */
   private restarts: readonly number[] = [];
   private loadRetry: Timer | undefined;
 
-  /** @param range the versions of its messages that the engine speaks */
+  /** @param range the wire versions that the engine supports */
   constructor(
     private readonly type: Injectable<Engine>,
     private readonly container: PluginContainer,
@@ -88,18 +88,18 @@ export class EngineHost {
     if (identity.service < FIRST_FREE_SERVICE || offer.supervisor === undefined) return;
     this.guard.enclose = offer.supervisor.supervise({
       name: identity.name,
-      handlerTimeout: identity.handlerTimeout ?? HANDLER_TIMEOUT,
+      handlerTimeout: identity.handlerTimeout ?? HANDLER_TIMEOUT_MS,
       failed: (where, error) => this.guard.failedReplicated(where, error),
       terminated: (error) => {
         this.guard.log.error(String(error.stack));
-        // With the policy `stop` the failure has another code, so the node does not start again.
+        // With the policy `stop` the failure gets another code, so that the node is not restarted.
         const stopped = new CoterieError('COTERIE_E_ENGINE_FAILED', `${identity.name}: ${error.message}`);
         offer.fail(identity.onFailure === 'stop' ? stopped : error);
       },
     });
   }
 
-  /** Makes the first instance. Undefined: the configuration does not want the engine. */
+  /** Creates the first instance. Returns undefined if the configuration does not enable the engine. */
   open(): RunningEngine | undefined {
     const { identity, guard, offer } = this;
     const banned = offer.supervisor?.banned?.(identity.name);
@@ -110,7 +110,7 @@ export class EngineHost {
       return undefined;
     }
     const participation = new Participation(this.range);
-    // A constructor sends nothing: the configuration may turn out not to want this engine.
+    // A constructor must send nothing, because the configuration may turn out not to enable this engine.
     participation.suspended = 'it is being constructed';
     const engine = this.build(participation);
     participation.suspended = undefined;
@@ -125,7 +125,10 @@ export class EngineHost {
     return this.running;
   }
 
-  /** Loads the files of the instance. False: it is suspended, and a new one starts when they can be loaded. */
+  /**
+   * Loads the instance's files. Returns false if it is suspended, in which case a new instance starts once they can be
+   * loaded.
+   */
   async load(running: RunningEngine): Promise<boolean> {
     try {
       await loadFollowers(running);
@@ -143,18 +146,21 @@ export class EngineHost {
     for (const follower of this.followers) follower.end?.();
   }
 
-  /** The engine has failed, so its state may differ from that of the other members. One that has `looped` cannot continue: it was stopped halfway. */
+  /**
+   * Handles a failure of the engine, whose state may now differ from that of the other members. One that has `looped`
+   * was interrupted, and cannot continue.
+   */
   private suspect(running: RunningEngine, cause: string, failure: Failure): void {
     const { identity, policy, participation } = running;
     if ((policy === 'continue' && failure === 'threw') || participation.disabled) return;
-    // Whatever the policy is: a new instance or process would have no more memory.
+    // The policy does not apply here: a new instance or process would have no more memory.
     if (failure === 'outgrown') return this.disable(running, cause);
     if (policy === 'stop')
       return this.offer.fail(new CoterieError('COTERIE_E_ENGINE_FAILED', `${identity.name}: ${cause}`));
     // A new instance would not know what this one has found, and might replace the files.
     if (policy !== 'restart' || failure === 'violated') return this.disable(running, cause);
     const now = this.offer.clock.now();
-    const lately = this.restarts.filter((at) => now - at < RESTART_PERIOD);
+    const lately = this.restarts.filter((at) => now - at < RESTART_PERIOD_MS);
     if (lately.length >= MAX_RESTARTS)
       return this.disable(running, `${cause}, after ${MAX_RESTARTS} restarts within a minute`);
     this.restarts = [...lately, now];
@@ -168,7 +174,7 @@ export class EngineHost {
     this.later(() => this.stop(running).then(() => this.startAgain(running)));
   }
 
-  /** False: waiting does not help against this error. */
+  /** Returns false if waiting cannot resolve this error. */
   private awaitFiles(running: RunningEngine, error: unknown): boolean {
     const { participation } = running;
     const kind = error instanceof CoterieError ? UNLOADED[error.code] : undefined;
@@ -204,13 +210,16 @@ export class EngineHost {
     });
   }
 
-  /** The other engines go on without the instance. */
+  /** Retires the instance. The other engines continue without it. */
   private retire(running: RunningEngine, reason: string): void {
     this.offer.disable(running, reason);
     this.end();
   }
 
-  /** Waits for the next turn of the event loop: now the ring may still be delivering a message, or the engine may still be running. */
+  /**
+   * Defers a step to the next turn of the event loop, because the ring may still be delivering a message, or the engine
+   * may still be running.
+   */
   private later(step: () => Promise<void>): void {
     this.offer.timers.timer(() => void step()).start(0);
   }
@@ -290,7 +299,7 @@ export class EngineHost {
     return engine;
   }
 
-  /** The engine gets its state later than the others, or has it now. */
+  /** Called with true when the engine will get its state later than the others, and with false when it has it. */
   private incomplete(is: boolean): void {
     const { running, identity, guard, offer } = this;
     if (running === undefined) return;

@@ -5,10 +5,10 @@ import { FIRST_FOREIGN_SERVICE } from '../engines/service-numbers.js';
 import { within } from '../plugins/load.js';
 import type { EngineOffer } from './offer.js';
 
-/** Milliseconds that the engines may take to end the work that needs the ring. */
-const QUIESCE_TIMEOUT = 90_000;
+/** How long the engines may take to finish the work that needs the ring. */
+const QUIESCE_TIMEOUT_MS = 90_000;
 
-/** All engines of this node. Tells them what happens to the node, and shows which of them take part. */
+/** All engines of this node. It notifies them of the node's events, and publishes which of them take part. */
 export class EngineSet {
   constructor(
     readonly all: readonly RunningEngine[],
@@ -21,7 +21,7 @@ export class EngineSet {
     return this.all.filter(({ participation }) => !participation.disabled);
   }
 
-  /** What the engines find wrong with the configuration. */
+  /** Returns the faults that the engines find in the configuration. */
   check(): readonly ConfigurationFault[] {
     return this.all.flatMap(({ engine, guard }) => guard.runLocal('check', () => engine.check?.() ?? [], []));
   }
@@ -37,7 +37,7 @@ export class EngineSet {
     }
   }
 
-  /** A member has reported the position of its disk outside the ring's order. */
+  /** Called when a member has reported its disk position outside the agreed order. */
   stored(from: NodeId, service: number, position: number): void {
     const running = this.all.find(({ identity }) => identity.service === service);
     if (running === undefined || running.participation.suspended !== undefined) return;
@@ -46,19 +46,22 @@ export class EngineSet {
     running.guard.runReplicated('storing the state', report, undefined);
   }
 
-  /** The engines of all members agree. */
+  /** Called when the engines of all members have synchronised. */
   synchronised(): void {
     for (const { followers, guard, engine, identity, participation } of this.working) {
       if (identity.service >= FIRST_FOREIGN_SERVICE)
         this.offer.database.set(`runtime.services.${identity.name}.wire`, value.u32(participation.wire));
       for (const follower of followers) follower.synchronised?.();
-      // It hears of it when it has its state.
+      // This engine is notified once it has its state.
       if (participation.backlog !== undefined) continue;
       guard.runReplicated('onSynchronised', () => engine.onSynchronised?.(), undefined);
     }
   }
 
-  /** Lets the engines end the work that needs the ring, and then hand over their state. Undefined: there is nothing to wait for. */
+  /**
+   * Lets the engines finish the work that needs the ring, and then hand over their state. Returns undefined if there is
+   * nothing to wait for.
+   */
   quiesce(): Promise<unknown> | undefined {
     return this.endWork()?.then(() => this.handOver()) ?? this.handOver();
   }
@@ -74,7 +77,7 @@ export class EngineSet {
     if (busy.length === 0) return undefined;
     const quiet = busy.map(({ identity, engine, guard }) => {
       const ending = (async () => engine.quiesce?.())();
-      return within(QUIESCE_TIMEOUT, this.offer.timers, `quiescing ${identity.name}`, ending).catch(
+      return within(QUIESCE_TIMEOUT_MS, this.offer.timers, `quiescing ${identity.name}`, ending).catch(
         (error: unknown) => guard.failedLocally('quiesce', error),
       );
     });
@@ -88,7 +91,10 @@ export class EngineSet {
     }
   }
 
-  /** Shows that an engine was suspended, or takes part again. A suspended one loses its clients: they have missed something. */
+  /**
+   * Publishes that an engine was suspended, or takes part again. The clients of a suspended one are disconnected,
+   * because they would miss events.
+   */
   participationChanged({ identity, participation }: RunningEngine): void {
     const { name, service } = identity;
     describeBug(this.offer.database, identity, 'held', participation.obstacle);
@@ -103,7 +109,7 @@ export class EngineSet {
     this.offer.clientRouter.closeService(service, message);
   }
 
-  /** The state of each engine, by name; JSON can hold it. */
+  /** Returns the state of each engine by name, as JSON values. */
   dump(): Record<string, unknown> {
     return Object.fromEntries(
       this.all.map(({ identity, engine, guard }) => [

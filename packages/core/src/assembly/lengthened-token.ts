@@ -2,9 +2,12 @@ import { value, type Database, type Logger, type Timer, type Timers } from '@cot
 
 const KEY = 'runtime.ring.lengthened_token';
 
-/** Passes on the token timeout that the ring has lengthened: to operators, and to the transport, whose links would go down in a pause. */
+/**
+ * Publishes the token timeout that the ring has lengthened: to operators, and to the transport, whose links would
+ * otherwise go down in a pause.
+ */
 export class LengthenedToken {
-  /** Milliseconds. Undefined: the configured timeout applies. */
+  /** The timeout in milliseconds, or undefined if the configured one applies. */
   token: number | undefined;
   private readonly publish: Timer;
 
@@ -23,7 +26,7 @@ export class LengthenedToken {
 
   changed(token: number | undefined): void {
     this.token = token;
-    // Not while the transport delivers packets.
+    // This is deferred, because the transport may be delivering packets.
     this.publish.start(0);
   }
 }

@@ -10,9 +10,9 @@ import { START_TIMEOUT, within } from '../plugins/load.js';
 import type { LoadedPlugin } from '../plugins/plugin-package.js';
 
 /**
- * If the file has `netmtu: auto`, asks the transport for its largest datagram. A transport that cannot tell gets the
- * default.
- * @throws CoterieError if the transport fails to find out, or returns an impossible size
+ * Resolves `netmtu: auto` by asking the transport for its largest datagram. The default applies if the transport cannot
+ * determine it.
+ * @throws CoterieError if the transport's probe fails, or returns an impossible size
  */
 export async function settleNetmtu(
   configuration: Configuration,

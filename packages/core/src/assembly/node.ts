@@ -56,11 +56,11 @@ import type { EngineOffer, PluginOffer } from './offer.js';
 import { SilentMembers } from './silent-members.js';
 import { withTransportKeys } from './transport-keys.js';
 
-/** Share of the token timeout that a handler of an engine may take. */
+/** The share of the token timeout that an engine's handler may take. */
 const HANDLER_SHARE = 0.1;
 const FORCE_GATHER = 'runtime.force_gather';
 
-/** The parts of a node, and what passes between them. The executive starts and stops them. */
+/** The parts of a node, and the wiring between them. The executive starts and stops them. */
 export class NodeParts {
   readonly database: MemoryDatabase;
   readonly state: ClusterState;
@@ -74,7 +74,7 @@ export class NodeParts {
   readonly monitor: Monitor;
   readonly progress: ProgressWatch;
   readonly silentMembers: SilentMembers;
-  /** Called when the ring has forwarded the token. Undefined: nothing waits for that. */
+  /** Called when the ring has forwarded the token, if something waits for that. */
   tokenSeen: (() => void) | undefined;
   private readonly outboxes = new Set<EngineOutbox>();
   private readonly tokenHooks = new Set<() => void>();
@@ -82,12 +82,12 @@ export class NodeParts {
   private readonly tokens: TokenKeys;
   private readonly synchronisation: Synchronisation;
   private readonly stable: StableMessages;
-  /** The members of the last ring that did not come along to the next one. */
+  /** The members of the previous ring that are not in the next one. */
   private left: readonly NodeId[] = [];
 
   /**
-   * Builds a node from the bottom up: database, transport, ring, routers, engines and front-ends, synchronisation, and what
-   * observes them.
+   * Builds a node from the bottom up: database, transport, ring, routers, engines and front-ends, synchronisation, and
+   * what observes them.
    * @param configuration the one that is in force
    * @throws CoterieError if the plugins do not fit together
    */
@@ -145,7 +145,7 @@ export class NodeParts {
       inventory,
       participationChanged: (running) => this.engines.participationChanged(running),
       gather: () => {
-        // Otherwise the first ring is still to come.
+        // Otherwise the first ring has yet to form.
         if (state.view.ring.sequence > 0) this.gather('engineRestarted');
       },
     };
@@ -154,16 +154,16 @@ export class NodeParts {
     const credentials = containers.provided(PeerCredentials);
     for (const { identity } of running) describeService(database, identity);
     this.engines = new EngineSet(running, engineOffer, log);
-    const told: SynchronisationEvents = {
+    const syncEvents: SynchronisationEvents = {
       synchronised: () => this.synchronised(),
       participationChanged: (engine) => this.engines.participationChanged(engine),
-      quorumHeard: (ring) => state.hearQuorum(ring),
+      quorumReported: (ring) => state.quorumReported(ring),
     };
-    const synchronisation = new Synchronisation(totem, nodeId, running, logs('sync'), told, stable);
+    const synchronisation = new Synchronisation(totem, nodeId, running, logs('sync'), syncEvents, stable);
     this.synchronisation = synchronisation;
     synchronisation.inventory = inventory;
     this.tokens = synchronisation.tokens = new TokenKeys(database, () => settings().token);
-    state.quorumFound = () => synchronisation.tellQuorum(state.view.ring);
+    state.quorumFound = () => synchronisation.reportQuorum(state.view.ring);
 
     const inForce = () => this.configuration;
     const withKeys = () => withTransportKeys(this.configuration, database, log);
@@ -195,13 +195,13 @@ export class NodeParts {
     frontEnds.unshift(new StreamServer(server));
   }
 
-  /** Asks for a new ring, and says why. */
+  /** Requests a new ring, for this reason. */
   gather(code: GatherRequest, why: string = describeReason(code)): void {
     this.observations.emit({ kind: 'asked', why, code });
     this.totem.gather(code);
   }
 
-  /** Tells the ring and the transport about a configuration. */
+  /** Passes a new configuration to the ring and the transport. */
   adopt(configuration: Configuration): void {
     const { state, totem, configuration: old } = this;
     this.configuration = configuration;
@@ -285,8 +285,8 @@ export class NodeParts {
   }
 
   /**
-   * A member that runs the first release does not send a message again that has been cut. So the members synchronise once more, on
-   * a ring that cuts no message for this node.
+   * A member that runs the first release does not resend a cut message. So the members synchronise once more, on a ring
+   * that cuts no message for this node.
    */
   private catchUp(): void {
     if (!this.synchronisation.missed()) return;

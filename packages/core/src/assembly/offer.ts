@@ -13,7 +13,7 @@ import type { LocalClientRouter } from '../routing/client-router.js';
 import type { EngineRouter } from '../routing/engine-router.js';
 import type { StableMessages } from '../sync/stable-messages.js';
 
-/** What every plugin is built from, the transport included. */
+/** The dependencies of every plugin, including the transport. */
 export interface PluginOffer extends ExecutivePorts {
   readonly configuration: Configuration;
   readonly database: Database;
@@ -21,7 +21,7 @@ export interface PluginOffer extends ExecutivePorts {
   readonly counters: CounterRegistry;
 }
 
-/** What engines and front-ends are built from, once there is a ring. */
+/** The dependencies of engines and front-ends, which exist once there is a ring. */
 export interface EngineOffer extends PluginOffer {
   readonly engineRouter: EngineRouter;
   readonly clientRouter: LocalClientRouter;
@@ -30,14 +30,14 @@ export interface EngineOffer extends PluginOffer {
   readonly totem: Totem;
   /** The outboxes in which messages wait. */
   readonly outboxes: Set<EngineOutbox>;
-  /** What waits for the arrival of the token. */
+  /** The hooks that wait for the token. */
   readonly tokenHooks: Set<() => void>;
   readonly nodelist: Nodelist;
   readonly stateKeys: StateKeys;
   readonly inventory: Inventory;
   readonly containers: PluginContainers;
   readonly shutdown: Cluster['shutdown'];
-  /** The node cannot go on. */
+  /** Stops the node, which cannot continue. */
   fail(error: unknown): void;
   /** Suspends a failed engine, disconnects its clients, and takes it out of synchronisation. */
   disable(running: RunningEngine, reason: string): void;

@@ -14,7 +14,10 @@ import type { RingFollower } from '../engines/ring-follower.js';
 import { FIRST_FOREIGN_SERVICE, FIRST_FREE_SERVICE } from '../engines/service-numbers.js';
 import type { Ports } from '../plugins/container.js';
 
-/** The ports of one instance that follow the ring. Those with messages of their own are not for corosync's services. */
+/**
+ * Creates the ports of an instance that follow the ring. corosync's services do not get those that send messages of
+ * their own.
+ */
 export function ringPorts(instance: Instance): { ports: Ports; followers: readonly RingFollower[] } {
   const { identity, cluster, participation, guard, timers, database } = instance;
   const outbox = new EngineOutbox(cluster, participation, instance.outboxes);

@@ -1,4 +1,7 @@
-/* What the executive does with the services of plugins: it supervises them, starts and stops them, and runs their call hooks. */
+/*
+ * What the executive does with the services of plugins: it supervises them, starts and stops them, and runs their call
+ * hooks.
+ */
 import { CallHooks, CoterieError, type CallHook } from '@coterie/contract';
 import { describeToken } from '@coterie/contract/host';
 import { Guard } from '../engines/guard.js';
@@ -9,7 +12,7 @@ import { HookedCalls, type GuardedHook } from '../routing/call-monitor.js';
 import type { EngineOffer } from './offer.js';
 
 const SERVICE_TIMEOUT_MS = 10_000;
-/** The least that the watchdog can measure. */
+/** The shortest timeout that the watchdog can measure. */
 const HOOK_TIMEOUT_MS = 500;
 
 /** A part of a node that the executive starts and stops. */
@@ -18,7 +21,7 @@ export interface Part {
   stop(): unknown;
 }
 
-/** Keeps the stray errors of a plugin with services from ending the node. Those of engines have their own supervision. */
+/** Keeps the uncaught errors of a plugin with services from stopping the node. Engines have their own supervision. */
 export function superviseServices({ manifest }: LoadedPlugin, guard: Guard, offer: EngineOffer): void {
   if (manifest.kind !== 'service' || offer.supervisor === undefined) return;
   guard.enclose = offer.supervisor.supervise({
@@ -31,7 +34,7 @@ export function superviseServices({ manifest }: LoadedPlugin, guard: Guard, offe
   });
 }
 
-/** The hooks of a service as a part of the node, with a name for messages. Empty if it has none. */
+/** Returns a service's hooks as a part of the node, with a name for messages. The list is empty if it has none. */
 export function partOf({ plugin, provision, value }: Service, guard: Guard): [what: string, part: Part][] {
   const { lifecycle, token } = provision;
   if (lifecycle?.start === undefined && lifecycle?.stop === undefined) return [];
@@ -46,7 +49,7 @@ export function partOf({ plugin, provision, value }: Service, guard: Guard): [wh
   return [[what, { start: () => run('start').catch(refuse), stop: () => run('stop') }]];
 }
 
-/** Undefined: no plugin has a call hook. */
+/** Returns undefined if no plugin has a call hook. */
 export function monitorOf(services: readonly Service[], offer: EngineOffer): HookedCalls | undefined {
   const hooks = services
     .filter(({ provision }) => provision.token === CallHooks)

@@ -1,17 +1,16 @@
 import { isHostName, type NodeSettings } from '@coterie/config';
 import type { NodeId, Timer, Timers } from '@coterie/contract';
 
-/** Milliseconds between two looks. */
-const INTERVAL = 1000;
+const POLL_INTERVAL_MS = 1000;
 
 /**
- * Has the names of nodes resolved again while one of them is not a member: a container that was started again has another address
- * than before. Nodes that are listed by their addresses need no such look.
+ * Re-resolves the names of nodes while one of them is not a member, because a restarted container may have a new
+ * address. Nodes that are listed by address need no lookup.
  */
 export class SilentMembers {
   private readonly timer: Timer;
 
-  /** @param resolve has the transport look up the names of the nodes that are not members */
+  /** @param resolve makes the transport look up the names of the nodes that are not members */
   constructor(
     timers: Timers,
     private readonly nodes: () => readonly NodeSettings[],
@@ -25,7 +24,7 @@ export class SilentMembers {
   }
 
   start(): void {
-    if (this.named.length > 0) this.timer.start(INTERVAL);
+    if (this.named.length > 0) this.timer.start(POLL_INTERVAL_MS);
   }
 
   stop(): void {

@@ -5,8 +5,9 @@ import type { TransportKeys } from '@coterie/contract/manifest';
 type Values = Readonly<Record<string, unknown>>;
 
 /**
- * The configuration with the transport's keys as the database has them, where clients may have changed them (totemknet_refresh_config
- * in totemknet.c). A key that needs a restart, or whose value is invalid, keeps the value in force.
+ * Returns the configuration with the transport's keys from the database, where clients may have changed them
+ * (totemknet_refresh_config in totemknet.c). A key that needs a restart, or whose value is invalid, keeps its current
+ * value.
  */
 export function withTransportKeys(
   configuration: Configuration,

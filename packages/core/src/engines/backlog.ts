@@ -4,23 +4,24 @@ import type { NodeId } from '@coterie/contract';
 export interface KeptMessage {
   readonly from: NodeId;
   readonly view: DataView;
-  /** For {@link DeliveryOptions.when}. */
+  /** The argument for {@link DeliveryOptions.when}. */
   readonly stable: boolean;
 }
 
-/** The memory of a message belongs to the ring. */
+/** Copies a message, because its memory belongs to the ring. */
 export function copyOf(bytes: DataView, offset: number, length: number): DataView {
   const start = bytes.byteOffset + offset;
   return new DataView(bytes.buffer.slice(start, start + length));
 }
 
-/** Messages, and bytes of them, that are delivered between two pauses, in which the token can move. */
-const AT_ONCE = 500;
-const BYTES_AT_ONCE = 64 * 1024;
+/** The maximum number and size of the messages that are delivered before the backlog yields to the token. */
+const MAX_BATCH_MESSAGES = 500;
+const MAX_BATCH_BYTES = 64 * 1024;
 
 /**
- * Keeps the messages to an engine that gets its state later than the other members. Then it delivers them in their order, which
- * leads to the state that the others have by then. The engine's programs have to wait as long as its backlog exists.
+ * Buffers the messages for an engine that gets its state later than the other members. It then delivers them in order,
+ * which brings the engine to the current state of the others. The engine's clients wait for as long as the backlog
+ * exists.
  */
 export class Backlog {
   private kept: KeptMessage[] = [];
@@ -30,16 +31,18 @@ export class Backlog {
   /** @param deliver passes a message to the engine */
   constructor(private readonly deliver: (message: KeptMessage) => void) {}
 
-  /** Keeps a copy of the message. False: nothing waits any more, and the engine can have the message now. */
+  /**
+   * Buffers a copy of the message. Returns false if the backlog is empty, so that the engine can get the message now.
+   */
   keep(from: NodeId, bytes: DataView, offset: number, length: number, stable: boolean): boolean {
     if (this.caughtUp) return false;
     this.kept.push({ from, view: copyOf(bytes, offset, length), stable });
     return true;
   }
 
-  /** Delivers some messages. True: more wait. */
+  /** Delivers a batch of messages. Returns whether more remain. */
   deliverSome(): boolean {
-    for (let left = AT_ONCE, bytes = 0; left > 0 && bytes < BYTES_AT_ONCE; left--) {
+    for (let left = MAX_BATCH_MESSAGES, bytes = 0; left > 0 && bytes < MAX_BATCH_BYTES; left--) {
       const message = this.kept[this.next];
       if (message === undefined) break;
       this.next++;

@@ -1,7 +1,7 @@
 import type { Client, NodeId } from '@coterie/contract';
 import type { Handler } from '@coterie/contract/internal';
 
-/** Where the header of a message names its caller. Earlier releases take these bytes for padding. */
+/** The offset at which a message's header names its caller. Earlier releases treat these bytes as padding. */
 const CLIENT_AT = 4;
 const REQUEST_AT = 12;
 
@@ -9,7 +9,7 @@ const REQUEST_AT = 12;
 export interface Answerable extends Client {
   /** The number of the last request that needs an answer. */
   readonly lastRequest: number;
-  /** Answers that request with an error when it is its turn, unless the engine has answered it. */
+  /** Answers that request with an error, in order, unless the engine has answered it. */
   fail(request: number, reason: string): void;
 }
 
@@ -18,7 +18,9 @@ export interface Caller {
   readonly request: number;
 }
 
-/** Follows a request through the messages that it causes, so that its client gets an answer if their delivery throws. */
+/**
+ * Follows a request through the messages that it causes, so that its client gets an answer if their delivery throws.
+ */
 export class Callers {
   /** The request for which the engine is running. */
   private current: Caller | undefined;
@@ -52,7 +54,7 @@ export class Callers {
     }
   }
 
-  /** For what the engine does later on behalf of the present request. */
+  /** Binds a step that the engine runs later to the current request. */
   bind<T>(step: () => T): () => T {
     const caller = this.current;
     return () => this.run(caller, step) as T;
@@ -63,7 +65,7 @@ export class Callers {
     header.setUint32(REQUEST_AT, this.current?.request ?? 0, true);
   }
 
-  /** The caller of a message, if it is a client of this node. */
+  /** Returns the caller of a message, if it is a client of this node. */
   of(from: NodeId, bytes: DataView, offset: number): Caller | undefined {
     const client = bytes.getUint32(offset + CLIENT_AT, true);
     if (from !== this.nodeId || client === 0) return undefined;

@@ -20,28 +20,28 @@ export class ClusterState implements QuorumControl {
   transitional = false;
   /** True from the installation of a regular configuration to the end of its synchronisation. */
   synchronising = false;
-  /** True: clients may connect. That is from the end of the first synchronisation until the node leaves. */
+  /** Whether clients may connect, as they may from the end of the first synchronisation until the node leaves. */
   open = false;
-  /** True: the daemon is about to leave. */
+  /** Whether the daemon is about to leave. */
   leaving = false;
   /** Undefined while the ring makes progress. */
   stall: RingStall | undefined;
-  /** What the provider has said last; true if there is none. */
+  /** The quorum provider's last verdict, or true if there is no provider. */
   verdict = true;
   provided = false;
   /** See `Cluster.quorateIn`. */
   quorateIn = 0;
   reason = '';
-  /** Called when this node finds the ring quorate and has not heard so from another member. */
+  /** Called when this node finds the ring quorate before another member has reported that. */
   quorumFound: () => void = () => undefined;
   failureTimeouts: () => FailureTimeouts | undefined = () => undefined;
-  /** For the ring. Undefined if there is no provider. */
+  /** The provider's forecast for Totem, or undefined if there is no provider. */
   outlook: QuorumForecast | undefined;
   private readonly changed: Listeners<boolean>;
   private readonly spoken: Listeners<void>;
-  /** The sequence of the ring about which the provider has spoken last. */
+  /** The sequence of the ring that the provider's last verdict is about. */
   private judged = 0;
-  /** An engine has asked about a ring that was not judged yet, and may wait for the verdict. */
+  /** Whether an engine has asked about a ring without a verdict, and may be waiting for one. */
   private awaited = false;
 
   /** @param provider the value of `quorum.provider` */
@@ -84,14 +84,14 @@ export class ClusterState implements QuorumControl {
     };
   }
 
-  /** For engines: see `Cluster.quorate`. */
+  /** See `Cluster.quorate`. */
   get quorate(): boolean {
     if (!this.provided || this.judged === this.view.ring.sequence) return this.verdict;
     this.awaited = true;
     return false;
   }
 
-  /** As {@link quorate}, for those that do not wait for the verdict. */
+  /** Like {@link quorate}, for callers that do not wait for the verdict. */
   get foundQuorate(): boolean {
     return this.verdict && (!this.provided || this.judged === this.view.ring.sequence);
   }
@@ -107,7 +107,7 @@ export class ClusterState implements QuorumControl {
     if (changed) this.changed.call(quorate);
   }
 
-  /** The engines of all members agree: messages come from now on. */
+  /** Called when the engines of all members have synchronised, and ordinary messages resume. */
   synchronised(): void {
     this.synchronising = false;
     this.noteQuorum();
@@ -122,10 +122,10 @@ export class ClusterState implements QuorumControl {
   }
 
   /**
-   * A member finds its ring quorate. The provider may judge differently on another member, for example on one that has just
-   * started. But all have the changes that the quorate ones have allowed.
+   * Called when a member finds its ring quorate. The provider may judge differently on another member, for example on
+   * one that has just started. But all members have the changes that the quorate ones have allowed.
    */
-  hearQuorum(ring: RingId): void {
+  quorumReported(ring: RingId): void {
     if (sameRing(ring, this.view.ring)) this.quorateIn = ring.sequence;
   }
 

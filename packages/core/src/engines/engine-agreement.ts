@@ -1,4 +1,4 @@
-import type { Agreement } from '@coterie/contract';
+import type { Agreement } from '@coterie/contract/host';
 import type { Audit, Custody } from '@coterie/contract/host';
 import { Backlog } from './backlog.js';
 import type { EngineDurability } from './engine-durability.js';
@@ -6,8 +6,8 @@ import type { EngineTime } from './engine-time.js';
 import type { Instance } from './instance.js';
 import type { RingFollower } from './ring-follower.js';
 
-/** Milliseconds between two steps of long work. */
-const PAUSE = 1;
+/** The pause between two steps of long work. */
+const PAUSE_MS = 1;
 
 /** The SDK's `Agreement` for one instance of an engine. */
 export class EngineAgreement implements Agreement {
@@ -38,7 +38,7 @@ export class EngineAgreement implements Agreement {
     const { participation } = this.instance;
     const { backlog } = participation;
     this.work(() => {
-      // The ring may have changed meanwhile, so that another state is on its way.
+      // The ring may have changed meanwhile, so that another state is being transferred.
       if (backlog === undefined || participation.backlog !== backlog) return false;
       if (backlog.deliverSome()) return true;
       then();
@@ -54,8 +54,8 @@ export class EngineAgreement implements Agreement {
 
   work(step: () => boolean): void {
     const timer = this.instance.timers.timer(() => {
-      if (step()) timer.start(PAUSE);
+      if (step()) timer.start(PAUSE_MS);
     });
-    timer.start(PAUSE);
+    timer.start(PAUSE_MS);
   }
 }

@@ -1,11 +1,12 @@
-import type { Agreement, Cluster, Codec, EngineIdentity } from '@coterie/contract';
+import type { Cluster, Codec, EngineIdentity } from '@coterie/contract';
+import type { Agreement } from '@coterie/contract/host';
 import type { ClusterState } from './cluster-state.js';
 import { MESSAGE_HEADER, messageId } from './message-header.js';
 import type { Participation } from './participation.js';
 
 /** Sends the messages of all engines. */
 export interface MessageSender {
-  /** False: the send queue has no room. `header` and `tail` are copied. */
+  /** Returns false if the send queue is full. `header` and `tail` are copied. */
   send(
     identity: EngineIdentity,
     fn: number,
@@ -13,7 +14,7 @@ export interface MessageSender {
     tail: Uint8Array | undefined,
     safe: boolean,
   ): boolean;
-  /** Does the send queue have room for a message of so many bytes? */
+  /** Returns whether the send queue has room for a message of this size. */
   room(bytes: number): boolean;
 }
 
@@ -21,12 +22,12 @@ export interface MessageSender {
 export class EngineCluster implements Cluster {
   private scratch = new Uint8Array(4096);
   private scratchView = new DataView(this.scratch.buffer);
-  /** The first bytes of {@link scratch}, as many as the last message had: most engines send messages of one size. */
+  /** A view of {@link scratch} with the size of the last message. Most engines send messages of one size. */
   private header = this.scratch;
-  /** For each listener to quorum: the function that removes it. */
+  /** Maps each quorum listener to the function that removes it. */
   private readonly listening = new Map<(quorate: boolean) => void, () => void>();
-  /** For replicated state: what the listeners have heard last, and whether the engine has met a ring that was not writable since. */
-  private told = false;
+  /** For replicated state: the last value that the listeners got, and whether a ring has been unwritable since. */
+  private lastNotified = false;
   private awaited = false;
 
   constructor(
@@ -64,22 +65,25 @@ export class EngineCluster implements Cluster {
     return quorate;
   }
 
-  /** True: the ring has quorum, and the members are about to decide whether the engine's state accepts writes. */
+  /** Whether the ring has quorum, but the members have yet to decide whether the engine's state accepts writes. */
   get undecided(): boolean {
     return this.participation.verdict?.kind === 'pending' && this.state.foundQuorate;
   }
 
-  /** Tells the listeners if the provider or the replication has changed {@link quorate}. A pending verdict changes nothing. */
-  judged(tell: (call: () => void) => void): void {
+  /**
+   * Notifies the listeners if the provider or the replication has changed {@link quorate}. A pending verdict changes
+   * nothing.
+   */
+  judged(notify: (call: () => void) => void): void {
     const { participation, state } = this;
     const kind = participation.verdict?.kind;
     if (kind === undefined) return;
     const quorate = kind === 'writable' && state.foundQuorate;
     if (!quorate && kind !== 'waiting' && state.verdict) return;
-    if (quorate === this.told && !(quorate && this.awaited)) return;
-    this.told = quorate;
+    if (quorate === this.lastNotified && !(quorate && this.awaited)) return;
+    this.lastNotified = quorate;
     this.awaited = false;
-    for (const listener of [...this.listening.keys()]) tell(() => listener(quorate));
+    for (const listener of [...this.listening.keys()]) notify(() => listener(quorate));
   }
 
   get quorateIn() {

@@ -7,12 +7,12 @@ import type { RingFollower } from './ring-follower.js';
 import { fileOf, readOrRetry } from './state-folder.js';
 
 /** The defaults of `quorum.founding_timeout` and `quorum.handover_timeout`, in milliseconds. */
-const FOUNDING_TIMEOUT = 10_000;
-const HANDOVER_TIMEOUT = 20_000;
+const FOUNDING_TIMEOUT_MS = 10_000;
+const HANDOVER_TIMEOUT_MS = 20_000;
 const HANDOVER_NOTICE_MS = 1000;
-/** Milliseconds between two looks at a hand-over, and between two steps of a copy. */
+/** The interval at which a hand-over is polled, and the pause between two steps of a copy. */
 const HANDOVER_POLL_MS = 5;
-const COPIED_AT_ONCE = 1024 * 1024;
+const COPY_SLICE_BYTES = 1024 * 1024;
 
 /** The SDK's `Custody` for one instance of an engine. */
 export class EngineCustody implements Custody, RingFollower {
@@ -24,7 +24,7 @@ export class EngineCustody implements Custody, RingFollower {
   /** Cached for each nodelist, because each batch of transactions asks. */
   private voters: { readonly nodes: object; readonly ids: readonly NodeId[] } | undefined;
   private handedOver: () => void = () => undefined;
-  /** What is asked when the node wants to leave. */
+  /** The custodian that hands the state over when the node leaves. */
   private leaver: Pick<Custodian, 'handOver'> | undefined;
 
   constructor(
@@ -69,7 +69,7 @@ export class EngineCustody implements Custody, RingFollower {
     // The first voters of an engine may be a minority of the nodes, so a majority without them proves nothing.
     if (participation.custodian?.voters?.length === 0 && inventory.wasSeenElsewhere(identity.name))
       return Infinity;
-    return (this.setting('founding_timeout') ?? FOUNDING_TIMEOUT) || Infinity;
+    return (this.setting('founding_timeout') ?? FOUNDING_TIMEOUT_MS) || Infinity;
   }
 
   wall(): number {
@@ -175,7 +175,7 @@ export class EngineCustody implements Custody, RingFollower {
   handOver(): Promise<void> | undefined {
     if (this.ask('handOver')) return undefined;
     const { clock, guard } = this.instance;
-    const limit = this.setting('handover_timeout') ?? HANDOVER_TIMEOUT;
+    const limit = this.setting('handover_timeout') ?? HANDOVER_TIMEOUT_MS;
     const deadline = clock.now() + limit;
     let noticeAt = clock.now() + HANDOVER_NOTICE_MS;
     return new Promise((resolve) => {
@@ -204,7 +204,7 @@ export class EngineCustody implements Custody, RingFollower {
     this.handedOver();
   }
 
-  /** The verdict may have changed. */
+  /** Called when the verdict may have changed. */
   private judged(): void {
     const { cluster, guard, stateKeys, clientRouter } = this.instance;
     cluster.judged((call) => guard.runLocal('a listener of quorum', call, undefined));
@@ -213,7 +213,7 @@ export class EngineCustody implements Custody, RingFollower {
     clientRouter.resume();
   }
 
-  /** A number of the section `quorum`. */
+  /** Returns a numeric setting of the section `quorum`. */
   private setting(name: string): number | undefined {
     const found = Number(this.instance.database.get(`quorum.${name}`)?.value);
     return Number.isFinite(found) ? found : undefined;
@@ -242,7 +242,7 @@ export class EngineCustody implements Custody, RingFollower {
       for (let bytes = 0, next = copy.next(); next.done !== true; next = copy.next()) {
         parts.push(next.value);
         bytes += next.value.length;
-        if (bytes >= COPIED_AT_ONCE) return timer.start(HANDOVER_POLL_MS);
+        if (bytes >= COPY_SLICE_BYTES) return timer.start(HANDOVER_POLL_MS);
       }
       storage
         .save(file, Buffer.concat(parts))

@@ -28,7 +28,7 @@ export class EngineOutbox implements Outbox, RingFollower {
   }
 
   flush(): boolean {
-    // Members that have agreed without this engine would not understand what belongs to its old state.
+    // Members that have synchronised without this engine would not understand messages that belong to its old state.
     if (this.participation.suspended !== undefined) this.clear();
     else if (!this.paused) {
       const left = this.waiting.findIndex((attempt) => !attempt());

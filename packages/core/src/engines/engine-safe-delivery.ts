@@ -1,5 +1,5 @@
 import type { Codec, SafeDelivery } from '@coterie/contract';
-import type { Tell } from '../sync/stable-messages.js';
+import type { StabilityCallback } from '../sync/stable-messages.js';
 import type { Instance } from './instance.js';
 
 /** The SDK's `SafeDelivery` for one instance of an engine. */
@@ -14,7 +14,7 @@ export class EngineSafeDelivery implements SafeDelivery {
     return this.instance.cluster.multicast(fn, codec, value, tail, true);
   }
 
-  settled(listener: Tell): void {
+  settled(listener: StabilityCallback): void {
     const { stable: messages, guard } = this.instance;
     messages.wait((stable) =>
       guard.runReplicated('a listener of safe delivery', () => listener(stable), undefined),

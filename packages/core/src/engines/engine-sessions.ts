@@ -13,14 +13,14 @@ import {
 import type { Guard } from './guard.js';
 import type { RingFollower } from './ring-follower.js';
 
-/** Why clients are disconnected when their node comes back. */
+/** The reason with which clients are disconnected when their node rejoins. */
 export const SESSIONS_ENDED = 'this node was apart from the cluster, which has ended its sessions';
 
-/** The function of the engine's service that says which sessions have ended. */
+/** The function number of the message that announces ended sessions. */
 const ENDED = 0xfffd;
 /**
- * In place of a client: the engine has started, so all sessions of its earlier lives have ended. So have those of nodes that are
- * not in the ring: a state that counts again may be older than their leaving.
+ * A client id that means that the engine has started, so all sessions of its earlier incarnations have ended. So have
+ * those of nodes that are not in the ring, because a restored state may predate their departure.
  */
 const EARLIER = 0;
 
@@ -64,13 +64,13 @@ export class EngineSessions implements Sessions, RingFollower {
   }
 
   viewChanged({ left }: ViewChange): void {
-    if (left.length > 0) this.tell((session) => left.includes(session.node));
+    if (left.length > 0) this.notify((session) => left.includes(session.node));
   }
 
   agreed(kept: boolean): void {
     if (kept) return;
     this.introduced = false;
-    // The other members have ended the sessions of this node when it was apart.
+    // The other members ended this node's sessions while it was not in their ring.
     for (const client of [...this.clients.values()]) client.close(SESSIONS_ENDED);
   }
 
@@ -87,14 +87,14 @@ export class EngineSessions implements Sessions, RingFollower {
 
   private ended(message: Session, from: NodeId): void {
     if (message.node !== from) return;
-    if (message.client !== EARLIER) this.tell((session) => sameSession(session, message), message);
+    if (message.client !== EARLIER) this.notify((session) => sameSession(session, message), message);
     else {
       const { members } = this.cluster.view;
-      this.tell(({ node, life }) => (node === from ? life !== message.life : !members.includes(node)));
+      this.notify(({ node, life }) => (node === from ? life !== message.life : !members.includes(node)));
     }
   }
 
-  private tell(ended: (session: Session) => boolean, only?: Session): void {
+  private notify(ended: (session: Session) => boolean, only?: Session): void {
     for (const listener of this.listeners)
       this.guard.runReplicated('a listener of sessions', () => listener(ended, only), undefined);
   }

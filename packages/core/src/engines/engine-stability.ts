@@ -7,23 +7,27 @@ type Listener = Parameters<Stability['reached']>[0];
 
 interface Waiter {
   readonly listener: Listener;
-  /** Undefined: it does not wait for disks. */
+  /** Undefined if the waiter does not wait for disks. */
   readonly keeper: Keeper | undefined;
 }
 
 /**
- * The SDK's `Stability` for one instance of an engine. A message is stable when the members and the disks have confirmed it on one
- * and the same writable ring. So a new ring asks both again: a copy on a disk of the old epoch ranks below the memory of a member
- * that was cut off, and may lack the message (Ongaro and Ousterhout, In Search of an Understandable Consensus Algorithm, figure 8).
+ * The SDK's `Stability` for one instance of an engine. A message is stable when the members and the disks have
+ * confirmed it on one and the same writable ring. So a new ring asks both again: a copy on a disk of the old epoch
+ * ranks below the memory of a member that was cut off, and may lack the message (Ongaro and Ousterhout, In Search of an
+ * Understandable Consensus Algorithm, figure 8).
  */
 export class EngineStability implements Stability, RingFollower {
-  /** In the order of their messages. */
+  /** The waiters, in the order of their messages. */
   private readonly waiters = new Set<Waiter>();
   /** Counts the rings, so that confirmations of an earlier one are ignored. */
   private ring = 0;
-  /** True: the members have not decided yet whether this ring is writable, so no confirmation was asked for. */
+  /** Whether the request for confirmations is deferred until the members have decided whether this ring is writable. */
   private deferred = false;
-  /** All synchronisations since the last complete one have kept the state of this node. Undefined: none has agreed on a state. */
+  /**
+   * Whether all synchronisations since the last complete one have kept this node's state. Undefined if none has agreed
+   * on a state.
+   */
   private kept: boolean | undefined;
 
   constructor(private readonly instance: Instance) {}
@@ -48,7 +52,7 @@ export class EngineStability implements Stability, RingFollower {
   synchronised(): void {
     const { kept } = this;
     this.kept = undefined;
-    if (kept !== true) for (const waiter of [...this.waiters]) this.tell(waiter, false);
+    if (kept !== true) for (const waiter of [...this.waiters]) this.settle(waiter, false);
     this.judged();
   }
 
@@ -58,7 +62,7 @@ export class EngineStability implements Stability, RingFollower {
     this.deferred = false;
     for (const waiter of [...this.waiters]) {
       if (cluster.quorate) this.confirm(waiter);
-      else this.tell(waiter, false);
+      else this.settle(waiter, false);
     }
     // Outside a delivery, the last message may be stable already.
     stable.release();
@@ -72,14 +76,14 @@ export class EngineStability implements Stability, RingFollower {
     const { ring } = this;
     let missing = waiter.keeper === undefined ? 1 : 2;
     const confirmed = (): void => {
-      if (ring === this.ring && --missing === 0) this.tell(waiter, this.instance.cluster.quorate);
+      if (ring === this.ring && --missing === 0) this.settle(waiter, this.instance.cluster.quorate);
     };
-    // False comes only when the ring has ended.
+    // The callback gets false only when the ring has ended.
     this.instance.stable.wait((stable) => stable && confirmed());
-    waiter.keeper?.stored((stored) => (stored ? confirmed() : this.tell(waiter, false)));
+    waiter.keeper?.stored((stored) => (stored ? confirmed() : this.settle(waiter, false)));
   }
 
-  private tell(waiter: Waiter, stable: boolean): void {
+  private settle(waiter: Waiter, stable: boolean): void {
     if (this.waiters.delete(waiter))
       this.instance.guard.runLocal('a listener of stability', () => waiter.listener(stable), undefined);
   }

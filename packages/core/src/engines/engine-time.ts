@@ -14,25 +14,29 @@ import { AgreedClock, Alarm } from '@coterie/contract/host';
 import type { Guard } from './guard.js';
 import type { RingFollower } from './ring-follower.js';
 
-/** The function of the engine's service that says what time it is. */
+/** The function number of the message that announces the time. */
 const TICK = 0xfffc;
 const Tick = struct({ now: f64 });
-/** In place of a time: the node has taken over a state, and does not know for how long the others have waited already. */
+/**
+ * A time value that asks for a tick: the node has received a state, and does not know how long the others have been
+ * waiting.
+ */
 const QUESTION = 0;
 
 /**
- * The SDK's `AgreedTime` for one instance of an engine. While somebody waits, each member measures how much time has passed
- * since the last tick. When a time has come, the first member says so, and all members hear it at the same place in the order.
+ * The SDK's `AgreedTime` for one instance of an engine. While a deadline is pending, each member measures the time
+ * since the last tick. When the deadline has passed, the first member multicasts a tick, which all members deliver at
+ * the same position in the agreed order.
  */
 export class EngineTime implements AgreedTime, RingFollower {
   readonly deliveries: readonly SyncDelivery[] = [
     { fn: TICK, codec: Tick, deliver: (message, from) => this.tick(message as Infer<typeof Tick>, from) },
   ];
   now = 0;
-  /** The earliest time for which somebody waits. */
+  /** The earliest pending deadline. */
   private until = Infinity;
   private adopted = false;
-  /** Runs only while somebody waits. */
+  /** This clock runs only while a deadline is pending. */
   private readonly clock: AgreedClock;
   private readonly alarm: Alarm;
   private readonly listeners: (() => void)[] = [];
@@ -69,12 +73,12 @@ export class EngineTime implements AgreedTime, RingFollower {
     this.listeners.push(listener);
   }
 
-  /** The members have taken over a state, with the time of its side. */
+  /** Called when the members have agreed on a state, with the time of its partition. */
   agreed(kept: boolean, time: number): void {
     if (kept) return;
     this.now = time;
     this.adopted = true;
-    // The state that is restored now says for what it waits.
+    // The restored state registers its deadlines again.
     this.stopWaiting();
   }
 
@@ -99,7 +103,7 @@ export class EngineTime implements AgreedTime, RingFollower {
 
   private tick({ now }: Infer<typeof Tick>, from: NodeId): void {
     if (now === QUESTION && this.clock.read() > this.now && from !== this.cluster.nodeId) this.sendTick();
-    // Two members may have spoken.
+    // Two members may have sent a tick.
     if (!(now > this.now) || now === Infinity) return;
     this.now = now;
     this.stopWaiting();

@@ -4,7 +4,7 @@ import type { Guard } from './guard.js';
 /** The timers of one engine. They end with it, and an error in one of them does not reach the daemon. */
 export class EngineTimers implements Timers {
   /**
-   * Only timers that run: an engine may make one for each connection, and the stopped ones must not stay in memory.
+   * Only the running timers. An engine may create one for each connection, and stopped ones must not stay in memory.
    */
   private readonly running = new Set<Timer>();
   private ended = false;

@@ -21,7 +21,7 @@ export class EngineTokenHook implements RingFollower {
     this.instance.guard.runReplicated('a listener of the token', this.listener, undefined, false);
 }
 
-/** Runs the hooks that wait for the token. False: there was none. */
+/** Runs the hooks that wait for the token. Returns false if there were none. */
 export function runTokenHooks(hooks: Set<() => void>): boolean {
   if (hooks.size === 0) return false;
   for (const hook of [...hooks]) if (hooks.delete(hook)) hook();

@@ -1,7 +1,9 @@
 import { CoterieError, type Counter, type Logger } from '@coterie/contract';
 import { INVARIANT, LOOP, type Enclose, attempt } from '@coterie/contract/internal';
 
-/** `violated`: replication has found one of its invariants violated. `outgrown`: the state does not fit into the memory. */
+/**
+ * `violated`: replication has found one of its invariants violated. `outgrown`: the state does not fit into the memory.
+ */
 export type Failure = 'threw' | 'looped' | 'violated' | 'outgrown';
 
 export const TOO_LARGE = 'COTERIE_E_STATE_TOO_LARGE';
@@ -9,18 +11,18 @@ const UNUSABLE = 'COTERIE_E_STATE_UNUSABLE';
 
 /**
  * Calls the code of one engine and catches what it throws. The failure is logged under the engine's name and counted,
- * and the daemon goes on.
+ * and the daemon continues.
  *
- * Local code concerns this node alone. Replicated code runs on the other members too, with the same input: if it
- * fails here, the state of this node's engine may differ from theirs, and the executive has to know.
+ * Local code concerns this node alone. Replicated code runs on the other members too, with the same input: if it fails
+ * here, the state of this node's engine may differ from theirs, and the executive has to know.
  */
 export class Guard {
   /** Puts a function of the engine under its supervisor, if it has one. */
   enclose: Enclose = (_, handler) => handler;
 
   /**
-   * @param reportFailure called after replicated code has failed, or any code has `looped`. It gets a `cause` if
-   * the error says all, and the place would only mislead.
+   * @param reportFailure called after replicated code has failed, or any code has `looped`. It gets a `cause` if the
+   * error explains itself, and its location would mislead.
    * @param show gets a summary of each failure
    */
   constructor(
@@ -81,7 +83,7 @@ export class Guard {
   }
 }
 
-/** One line about a failure. */
+/** Describes a failure in one line. */
 export function summary(where: string, error: unknown): string {
   return isLoop(error) ? error.message : `${where} threw ${textOf(error).split('\n', 1)[0]!.slice(0, 500)}`;
 }

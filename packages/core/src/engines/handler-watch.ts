@@ -1,17 +1,17 @@
 import type { Clock } from '@coterie/contract';
 import type { Guard } from './guard.js';
 
-/** Milliseconds between two warnings about one engine. */
-const WARNING_INTERVAL = 60_000;
+/** The minimum interval between two warnings about one engine. */
+const WARNING_INTERVAL_MS = 60_000;
 
 type Watched = Pick<Guard, 'log' | 'slow'>;
 
 /**
- * Logs handlers that block the event loop for long. The token does not move meanwhile, and the other members may take
- * this node for dead.
+ * Logs handlers that block the event loop for long. The token does not move meanwhile, and the other members may
+ * declare this node failed.
  */
 export class HandlerWatch {
-  /** When the handler has begun, or the one before it has ended. */
+  /** When the current handler began, or the previous one ended. */
   private since = 0;
   /** True from the first handler of a turn of the event loop to the end of the turn. */
   private running = false;
@@ -23,7 +23,10 @@ export class HandlerWatch {
     private readonly budget: () => number,
   ) {}
 
-  /** Handlers follow each other closely within a turn. So the clock, which takes long to read, is read once for each. */
+  /**
+   * Handlers follow each other closely within a turn, so one reading of the clock serves as the end of one and the
+   * start of the next.
+   */
   begin(): void {
     if (this.running) return;
     this.running = true;
@@ -40,7 +43,7 @@ export class HandlerWatch {
   private over(engine: Watched, handler: string, now: number): void {
     engine.slow.value++;
     const last = this.warned.get(engine);
-    if (last !== undefined && now - last < WARNING_INTERVAL) return;
+    if (last !== undefined && now - last < WARNING_INTERVAL_MS) return;
     this.warned.set(engine, now);
     engine.log.warn(
       `${handler} blocked the daemon for ${Math.round(now - this.since)} ms; it may take ${Math.round(this.budget())} ms`,

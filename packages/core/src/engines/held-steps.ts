@@ -1,12 +1,12 @@
-import type { Tell } from '../sync/stable-messages.js';
+import type { StabilityCallback } from '../sync/stable-messages.js';
 
 interface Step {
-  readonly run: Tell;
-  /** Undefined: this is not known yet. */
+  readonly run: StabilityCallback;
+  /** Undefined until this is known. */
   stable: boolean | undefined;
 }
 
-/** What an engine gets later than the ring delivers it: messages with safe delivery, and everything behind them. */
+/** Holds back an engine's messages with safe delivery until they are stable, and everything that follows them. */
 export class HeldSteps {
   private readonly steps: Step[] = [];
 
@@ -14,8 +14,8 @@ export class HeldSteps {
     return this.steps.length === 0;
   }
 
-  /** The step waits until the function that this returns is called. */
-  hold(run: Tell): Tell {
+  /** Holds the step until the returned function is called. */
+  hold(run: StabilityCallback): StabilityCallback {
     const step: Step = { run, stable: undefined };
     this.steps.push(step);
     return (stable) => {
@@ -24,7 +24,7 @@ export class HeldSteps {
     };
   }
 
-  /** Runs the step behind all that wait, and at once if none does. */
+  /** Runs the step after all held ones, or at once if there are none. */
   follow(run: () => void): void {
     if (this.empty) run();
     else this.steps.push({ run, stable: false });

@@ -13,7 +13,7 @@ import type { Inventory } from './inventory.js';
 import type { Participation } from './participation.js';
 import type { StateKeys } from './state-keys.js';
 
-/** What the ports of one instance of an engine are built from. Its `timers` end with it. */
+/** The dependencies of the ports of one engine instance. Its `timers` end with it. */
 export interface Instance extends ExecutivePorts {
   readonly identity: EngineIdentity;
   readonly cluster: EngineCluster;
@@ -32,9 +32,9 @@ export interface Instance extends ExecutivePorts {
   readonly totem: Pick<Totem, 'deliversSafe' | 'requestToken' | 'reportStored'>;
   readonly engineRouter: { deliverKept(message: KeptMessage): void };
   readonly clientRouter: { resume(): void };
-  /** The engine gets its state later than the others, or has it now. */
+  /** Call this with true when the engine will get its state later than the others, and with false when it has it. */
   incomplete(is: boolean): void;
-  /** The engine was suspended, or takes part again. */
+  /** Call this when the engine was suspended, or takes part again. */
   showParticipation(): void;
   /** Replaces this instance with a new one. */
   restart(reason: string): void;

@@ -33,11 +33,14 @@ interface Item {
 
 interface Missing {
   readonly why: string;
-  /** True: the node is not ready without it. */
+  /** Whether the node is unready without this engine. */
   readonly needed: boolean;
 }
 
-/** Which member has which replicated engine. The members exchange that at the beginning of each synchronisation. */
+/**
+ * Tracks which member has which replicated engine. The members exchange their inventories at the start of each
+ * synchronisation.
+ */
 export class Inventory {
   engines: readonly RunningEngine[] = [];
   /** Why an installed engine was not even constructed, by its name. */
@@ -57,7 +60,7 @@ export class Inventory {
     private readonly storage: Storage,
   ) {}
 
-  /** Reads the folder. True: it has stores without an engine. */
+  /** Scans the folder. Returns whether it has stores without an engine. */
   findOrphans(): boolean {
     const files = attempt(() => this.storage.list?.()) ?? [];
     const ignored = storesIn(files).filter(
@@ -95,10 +98,10 @@ export class Inventory {
   }
 
   /**
-   * Returns the members that have started again since this node has heard them last.
-   * @param inventories those of the members that have sent one
+   * Returns the members that have restarted since their last inventory.
+   * @param inventories the inventories of the members that have sent one
    */
-  heard(inventories: ReadonlyMap<NodeId, Uint8Array>, corosync: readonly NodeId[]): readonly NodeId[] {
+  record(inventories: ReadonlyMap<NodeId, Uint8Array>, corosync: readonly NodeId[]): readonly NodeId[] {
     const before = this.incarnations;
     this.corosync = corosync;
     this.members = new Map();
@@ -117,7 +120,7 @@ export class Inventory {
     return [...before].filter(([node, was]) => this.incarnations.get(node) !== was).map(([node]) => node);
   }
 
-  /** True: this node has seen the engine on other members, while it did not have it itself. */
+  /** Returns whether this node has seen the engine on other members while it did not have it itself. */
   wasSeenElsewhere(engine: string): boolean {
     return attempt(() => this.storage.read(fileOf(engine, this.me, SEEN))) !== undefined;
   }
@@ -135,14 +138,14 @@ export class Inventory {
     return { corosync: this.corosync, retired, suspended: others.filter((node) => !retired.includes(node)) };
   }
 
-  /** By name, the engines of the cluster that this node does not have. */
+  /** Returns the engines of the cluster that this node does not have, by name. */
   missing(): ReadonlyMap<string, Missing> {
     const found = new Map<string, Missing>();
     const listed = this.nodelist.nodes.filter(({ votes }) => votes > 0);
     for (const [member, items] of this.members)
       for (const [name, { status, voters }] of items) {
         if (status !== Status.current || found.get(name)?.needed || this.has(name)) continue;
-        // An engine that is being rolled out has only the nodes that have got it as its voters.
+        // During a rollout, an engine's voters are only the nodes that already have it.
         const needed =
           voters.includes(this.me) ||
           (voters.length > 0 && listed.every(({ nodeId }) => voters.includes(nodeId)));

@@ -1,4 +1,4 @@
-/** Calls listeners. If one throws, the others are called all the same. */
+/** Calls listeners. If one throws, the others are still called. */
 export class Listeners<T> {
   private readonly listeners = new Set<(value: T) => void>();
 

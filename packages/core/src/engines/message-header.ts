@@ -1,4 +1,4 @@
-/** Bytes of the header of a service's message: i32 id at 0, i32 size at 8, the rest is padding. */
+/** The size of a service message's header: i32 id at 0, i32 size at 8, and padding. */
 export const MESSAGE_HEADER = 16;
 
 /** The id of message `fn` of a service. */

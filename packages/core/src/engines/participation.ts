@@ -7,50 +7,63 @@ import type { WireRange } from './wire-range.js';
 
 export interface Problem {
   readonly kind: EngineProblem;
-  /** Follows the name of the engine in a sentence. */
+  /** A predicate that follows the engine's name in a sentence. */
   readonly text: string;
-  /** True: the node is ready all the same. */
+  /** Whether the node is ready despite this problem. */
   readonly serves: boolean;
 }
 
-/** Whether an engine takes part in the cluster, and in which version it talks. Each synchronisation decides both again. */
+/**
+ * Whether an engine takes part in the cluster, and with which wire version. Each synchronisation decides both again.
+ */
 export class Participation {
-  /** The version of its messages that the members agreed on last; before the first agreement, the earliest that it speaks. */
+  /** The wire version that the members last agreed on. Before the first agreement, it is the oldest supported one. */
   wire: number;
-  /** True: it was synchronised and has taken part since, so it has state that the members can rely on. */
+  /** Whether the engine has taken part since it was synchronised, so that the members can rely on its state. */
   active = false;
-  /** True: it has missed a message. Its next synchronisation compares its state with that of the others. */
+  /**
+   * Whether the engine has missed a message, so that its next synchronisation must compare its state with that of the
+   * others.
+   */
   doubtful = false;
-  /** Why it is suspended: it then gets no messages, sends none and has no clients. Undefined: it takes part. */
+  /**
+   * Why the engine is suspended, or undefined if it takes part. A suspended engine neither receives nor sends messages,
+   * and has no clients.
+   */
   suspended: string | undefined = undefined;
-  /** True: it has failed. Synchronisation leaves it out until the engine or the daemon is started again. */
+  /** Whether the engine has failed. Synchronisation leaves it out until the engine or the daemon restarts. */
   disabled = false;
   /** Set if it is disabled because its files cannot be loaded. */
   unloaded: 'foreign' | 'unreadable' | undefined = undefined;
-  /** Why its state must not meet that of the others. It is suspended then, except during a synchronisation. */
+  /**
+   * Why its state must not be merged with that of the others. It is then suspended, except during a synchronisation.
+   */
   excluded: string | undefined = undefined;
-  /** What is wrong while it takes part, by the port that has found it. */
+  /** The problems of an engine that takes part, by the port that has found them. */
   readonly problems = new Map<object, Problem>();
-  /** What waits while the engine gets its state, later than the other members. Undefined: it has everything. */
+  /**
+   * The messages that wait while the engine gets its state later than the other members. Undefined once it is up to
+   * date.
+   */
   backlog: Backlog | undefined = undefined;
   /** The members that run it, as of the last synchronisation. */
   speakers: readonly NodeId[] = [];
-  /** Whether its replicated state accepts writes. Undefined: quorum alone decides that. */
+  /** Whether its replicated state accepts writes. If this is undefined, quorum alone decides. */
   verdict: CustodyVerdict | undefined = undefined;
-  /** Undefined: it has no epochs. */
+  /** Undefined if the engine has no epochs. */
   custodian: Custodian | undefined = undefined;
-  /** Undefined: it has no durable state. */
+  /** Undefined if the engine has no durable state. */
   keeper: Keeper | undefined = undefined;
-  /** Undefined for the engines of Coterie, which do not leave a caller waiting. */
+  /** Undefined for Coterie's own engines, which always answer their callers. */
   callers: Callers | undefined = undefined;
-  /** What waits for a message with safe delivery. */
+  /** The messages that are held back for safe delivery. */
   readonly held = new HeldSteps();
 
   constructor(readonly range: WireRange = { min: 1, max: 1 }) {
     this.wire = range.min;
   }
 
-  /** Why it cannot serve programs. Undefined: it can. */
+  /** Why the engine cannot serve programs, or undefined if it can. */
   get obstacle(): string | undefined {
     return (
       this.suspended ?? this.excluded ?? (this.backlog && 'it still gets its state from the other members')

@@ -6,7 +6,7 @@ import type { RunningEngine } from './running-engine.js';
 /** Whether a replicated engine serves on this node. */
 export interface Readiness {
   readonly name: string;
-  /** Why it does not, as a sentence. */
+  /** Why it does not serve, as a sentence. */
   readonly waiting: string | undefined;
   readonly problems: readonly Problem[];
 }
@@ -29,7 +29,7 @@ export function readinessOf({ identity: { name }, engine, participation }: Runni
   return { name, waiting: reason && `${name} ${reason}`, problems };
 }
 
-/** The engines that this node should have an instance of. */
+/** Returns the engines that this node should run, but has no instance of. */
 export function absentEngines(inventory: Inventory): readonly Readiness[] {
   const remedy = `Install it, or name it in ${RETIRED}`;
   return [

@@ -2,25 +2,27 @@ import type { Client, SyncDelivery, ViewChange } from '@coterie/contract';
 
 /** A port of one engine that has to follow the ring and the clients of the engine. */
 export interface RingFollower {
-  /** Messages of its own, under functions that the engine does not use. */
+  /** The port's own messages, under function numbers that the engine does not use. */
   readonly deliveries?: readonly SyncDelivery[];
-  /** Reads what it has on the disk, before the engine starts. That has no time limit. */
+  /** Loads its files before the engine starts, without a time limit. */
   loadStore?(): Promise<void> | undefined;
-  /** For an instance that has ended because `loadStore` has failed: throws as long as that would fail again. */
+  /** Called for an instance that has ended because `loadStore` failed. Throws for as long as that would fail again. */
   probeStore?(): Promise<void> | undefined;
   /** Releases its files, after the engine has stopped. */
   closeStore?(): Promise<void> | undefined;
-  /** A regular configuration was installed. The engine hears it after this. */
+  /** Called when a regular configuration was installed, before the engine is notified. */
   viewChanged?(change: ViewChange): void;
-  /** The engine's `replicate` has agreed on a state: that of this node's side, or another one. */
+  /**
+   * Called when the engine's `replicate` has agreed on a state. `kept` is true if it is that of this node's partition.
+   */
   agreed?(kept: boolean, time: number): void;
-  /** The engines of all members agree. */
+  /** Called when the engines of all members have synchronised. */
   synchronised?(): void;
-  /** The engine has got its state, later than the other members. */
+  /** Called when the engine has received its state later than the other members. */
   completed?(): void;
-  /** The node was asked to leave. Undefined: the other members need nothing more from it. */
+  /** Called when the node is asked to leave. Returns undefined if the other members need nothing more from it. */
   handOver?(): Promise<void> | undefined;
   disconnected?(client: Client): void;
-  /** The instance of the engine has ended. */
+  /** Called when the engine's instance has ended. */
   end?(): void;
 }

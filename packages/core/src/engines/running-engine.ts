@@ -10,7 +10,9 @@ import type { Guard } from './guard.js';
 import type { Participation } from './participation.js';
 import type { RingFollower } from './ring-follower.js';
 
-/** An engine with its handlers, as the routers run it. A restart replaces `engine` and `participation`; the rest stays. */
+/**
+ * An engine with its handlers, as the routers run it. A restart replaces `engine` and `participation`; the rest stays.
+ */
 export interface RunningEngine {
   readonly identity: EngineIdentity;
   engine: Engine;

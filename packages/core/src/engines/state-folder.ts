@@ -7,7 +7,7 @@ const STORE = /^(.+?)(?:_(\d+))?\.store$/;
 interface StoreName {
   readonly file: string;
   readonly engine: string;
-  /** Undefined: it comes from a restore. */
+  /** Undefined if the store comes from a restore. */
   readonly node: NodeId | undefined;
 }
 
@@ -15,7 +15,7 @@ export function stemOf(engine: string): string {
   return engine.replace(/[^\w-]/g, '_');
 }
 
-/** With the node id, as the file with the ring id. */
+/** The name contains the node id, like that of the ring id's file. */
 export function fileOf(engine: string, node: NodeId, suffix: string): string {
   return `${stemOf(engine)}_${node}.${suffix}`;
 }
@@ -29,7 +29,7 @@ export function storesIn(files: readonly string[]): readonly StoreName[] {
   });
 }
 
-/** Nodes that have shared a folder from their first start on may go on doing so. */
+/** Nodes that have shared a folder since their first start may continue to share it. */
 export function hasUsedFolder(files: readonly string[], engine: string, node: NodeId): boolean {
   return ['standing', 'owner'].some((suffix) => files.includes(fileOf(engine, node, suffix)));
 }
@@ -43,7 +43,9 @@ export function readOrRetry<T>(read: () => T): T {
   }
 }
 
-/** Makes sure that an engine neither loads the durable data of another cluster or node, nor starts empty beside data. */
+/**
+ * Makes sure that an engine neither loads the durable data of another cluster or node, nor starts empty beside data.
+ */
 export class FolderClaim {
   constructor(
     private readonly storage: Storage,
@@ -53,7 +55,7 @@ export class FolderClaim {
   ) {}
 
   /**
-   * @param hasStore false: the engine is not durable, or this node has no plugin with stores
+   * @param hasStore false if the engine is not durable, or this node has no plugin with stores
    * @throws CoterieError COTERIE_E_STATE_FOREIGN, COTERIE_E_STATE_IO
    */
   async check(hasStore: boolean): Promise<void> {
@@ -91,7 +93,7 @@ export class FolderClaim {
     await storage
       .save(file, new TextEncoder().encode(`${JSON.stringify({ cluster, node })}\n`))
       .catch((cause: unknown) => {
-        // A wrong owner would lock this node out of the store that it is about to make. A missing one does not.
+        // A wrong owner would lock this node out of the store that it is about to create. A missing one does not.
         if (owner) throw ioError(cause);
       });
   }
@@ -106,7 +108,7 @@ export class FolderClaim {
   }
 }
 
-/** Undefined: the file is missing or damaged. The members still compare their histories. */
+/** Returns undefined if the file is missing or damaged. The members still compare their histories. */
 function ownerIn(bytes: Uint8Array | undefined): { cluster: string; node: number } | undefined {
   const { cluster, node } =
     attempt(() => JSON.parse(new TextDecoder().decode(bytes)) as Record<string, unknown>) ?? {};

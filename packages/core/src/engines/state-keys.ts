@@ -6,8 +6,8 @@ import { absentEngines, readinessOf, type Readiness } from './readiness.js';
 import type { RunningEngine } from './running-engine.js';
 
 const NO = value.string('no');
-const MAX_TEXT = 4000;
-/** How often a node looks whether data without an engine is still in its folder. */
+const MAX_TEXT_CHARS = 4000;
+/** How often a node checks whether data without an engine is still in its folder. */
 const FOLDER_INTERVAL_MS = 2000;
 
 /** Calls `act` when a client sets `key` to anything but "no", and resets the key (force_gather_notify_fn in main.c). */
@@ -20,7 +20,7 @@ export function onDemand(database: Database, key: string, act: () => void): void
   });
 }
 
-/** Shows whether replicated state is ready (`runtime.state.*`), and takes the order to force it on. */
+/** Publishes whether replicated state is ready (`runtime.state.*`), and receives the operator's request to force it. */
 export class StateKeys {
   /** The engines that this node should run, and has no instance of. */
   absent: readonly Readiness[] = [];
@@ -69,7 +69,7 @@ export class StateKeys {
     this.update();
   }
 
-  /** Shows what a port of an engine has found. Undefined: nothing any more. */
+  /** Publishes the problem that an engine's port has found, or clears it if that is undefined. */
   report({ problems }: Participation, port: object, problem: Problem | undefined): void {
     const before = problems.get(port);
     if (before?.text === problem?.text && before?.serves === problem?.serves) return;
@@ -111,7 +111,7 @@ export class StateKeys {
 
   private show(key: string, text: string): void {
     if (text === '') this.database.delete(key);
-    else this.database.set(key, value.string(text.replaceAll('\0', ' ').slice(0, MAX_TEXT)));
+    else this.database.set(key, value.string(text.replaceAll('\0', ' ').slice(0, MAX_TEXT_CHARS)));
   }
 
   private showProblems(all: readonly Readiness[]): void {

@@ -1,4 +1,4 @@
 import type { ManifestService } from '@coterie/contract/manifest';
 
-/** The versions of its messages that an engine speaks, both ends included. */
+/** The inclusive range of wire versions that an engine supports. */
 export type WireRange = ManifestService['wire'];

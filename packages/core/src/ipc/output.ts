@@ -1,10 +1,7 @@
 import { BEHIND, EVENT_QUEUE_LIMIT } from '@coterie/contract';
 import { type BlockPool, type ByteStream, WriteBuffer } from '@coterie/contract/internal';
 
-/**
- * The frames that wait for one peer. They are written into the block from which they are sent, once in each turn of
- * the event loop.
- */
+/** The output buffer of one peer. Frames are encoded in place, and flushed once per turn of the event loop. */
 export class Output {
   private readonly buffer: WriteBuffer;
   private readonly place: { view: DataView; offset: number };
@@ -29,7 +26,7 @@ export class Output {
     return this.unread >= BEHIND;
   }
 
-  /** Returns room for a frame, with any content. Undefined: the peer has left too much unread. */
+  /** Reserves uninitialised room for a frame. Returns undefined if the peer has left too much unread. */
   reserve(size: number, limit = EVENT_QUEUE_LIMIT): { view: DataView; offset: number } | undefined {
     const { buffer, place } = this;
     if (this.unread + size > limit) return undefined;
@@ -40,7 +37,7 @@ export class Output {
     return place;
   }
 
-  /** The frame in the reserved room is complete. */
+  /** Commits the frame in the reserved room. */
   commit(): void {
     this.buffer.commit(this.reserved);
     this.reserved = 0;

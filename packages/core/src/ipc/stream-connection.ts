@@ -26,10 +26,10 @@ import {
 import type { BlockPool, ByteStream, ByteStreamEvents } from '@coterie/contract/internal';
 import { Output } from './output.js';
 
-/** Characters of the reason for a refusal. */
+/** The maximum length of the reason for a refusal. */
 const MAX_REASON_CHARS = 1000;
 
-/** Bytes of the largest message of an engine, and of the headers around it. */
+/** The size of an engine's largest message, including all headers. */
 export const MAX_FRAME = 1024 * 1024 + 64 * 1024;
 const HELLO_SIZE = REQUEST_HEADER + 8;
 
@@ -39,21 +39,21 @@ export interface ConnectionHost {
   readonly nodeId: NodeId;
   readonly log: Logger;
   readonly pool: BlockPool;
-  /** The connection has frames to flush. */
+  /** Called when the connection has frames to flush. */
   dirty(connection: StreamConnection): void;
-  /** The handshake is over, whether it has succeeded or not. */
+  /** Called when the handshake has succeeded or failed. */
   settled(connection: StreamConnection): void;
   ended(connection: StreamConnection): void;
 }
 
-/** One client on the stream socket (docs/protocol.md, "The client stream"). */
+/** One client on the stream socket (docs/internals/protocol.md, "The client stream"). */
 export class StreamConnection implements Connection, ByteStreamEvents {
   readonly peer: Peer;
   private readonly reader: FrameReader;
   private readonly output: Output;
   private handle: number | undefined;
   private open = true;
-  /** True: the router had no room for the next request, which waits in the reader. */
+  /** Whether the router had no room for the next request, which waits in the reader. */
   private paused = false;
   private flowing = true;
   private place: { view: DataView; offset: number } | undefined;
@@ -119,7 +119,7 @@ export class StreamConnection implements Connection, ByteStreamEvents {
 
   close(reason: string): void {
     if (!this.open) return;
-    // The router logs what it ends. Before the handshake any user can get here, as often as they like.
+    // The router logs its own disconnections. Before the handshake any user can cause this one, as often as they like.
     if (this.handle === undefined)
       this.host.log.debug(`client disconnected: ${reason}`, { pid: this.peer.pid });
     this.shut(true);
@@ -145,7 +145,7 @@ export class StreamConnection implements Connection, ByteStreamEvents {
     }
   }
 
-  /** Passes the next frame to the router. False: the router has not taken it. */
+  /** Passes the next frame to the router. Returns false if the router has not accepted it. */
   private take(): boolean {
     if (this.handle === undefined) {
       this.greet();

@@ -11,11 +11,11 @@ import type {
 import { BlockPool, type ByteStream, type StreamListener } from '@coterie/contract/internal';
 import { StreamConnection, type ConnectionHost } from './stream-connection.js';
 
-/** Milliseconds that a program has for its handshake. */
-const HANDSHAKE = 5000;
+/** The time that a program has for its handshake. */
+const HANDSHAKE_TIMEOUT_MS = 5000;
 /**
- * With more handshakes than these at once, the oldest is ended: it has had the most time. The listener admits so many
- * connections beyond the router's limit.
+ * Beyond this many concurrent handshakes the oldest is closed, because it has had the most time. The listener admits
+ * this many connections above the router's limit.
  */
 const MAX_HANDSHAKES = 128;
 
@@ -36,11 +36,9 @@ export class StreamServer implements FrontEnd, ConnectionHost {
   readonly log: Logger;
   readonly pool = new BlockPool();
   private readonly connections = new Set<StreamConnection>();
-  /** Connections without a handshake, oldest first, with the time at which each is ended. */
+  /** The connections that have not completed their handshake, oldest first, with their deadlines. */
   private readonly unsettled = new Map<StreamConnection, number>();
-  /**
-   * Runs out when the oldest of them is due. A timer for each would stay for five seconds after a short handshake.
-   */
+  /** Expires at the oldest deadline. A timer for each connection would outlive a short handshake by five seconds. */
   private readonly handshakes: Timer;
   private unflushed = new Set<StreamConnection>();
   private readonly flushAll = () => {
@@ -88,8 +86,8 @@ export class StreamServer implements FrontEnd, ConnectionHost {
     }
     const connection = new StreamConnection(stream, this);
     this.connections.add(connection);
-    this.unsettled.set(connection, this.ports.clock.now() + HANDSHAKE);
-    if (!this.handshakes.running) this.handshakes.start(HANDSHAKE);
+    this.unsettled.set(connection, this.ports.clock.now() + HANDSHAKE_TIMEOUT_MS);
+    if (!this.handshakes.running) this.handshakes.start(HANDSHAKE_TIMEOUT_MS);
     return connection;
   }
 

@@ -5,9 +5,9 @@ import type { PackageFiles, PluginProblem } from './plugin-package.js';
 
 /** What only the owner of a daemon may decide. A project has it in the key `coterie` of its package.json. */
 export interface PluginChoices {
-  /** For a plugin that is not to run, the package that takes its place, also with its reserved service numbers. */
+  /** Maps a plugin that must not run to the package that replaces it, and inherits its reserved service numbers. */
   readonly replace: Readonly<Record<string, string>>;
-  /** For the name of a token that several plugins provide, the package that counts. */
+  /** Maps the name of a token that several plugins provide to the chosen package. */
   readonly providers: Readonly<Record<string, string>>;
 }
 

@@ -59,9 +59,12 @@ function lacksSdk({ packageName }: PluginPackage): PluginProblem {
   return { ...problemOf(packageName, 'COTERIE_W_SDK_MISSING', message), severity: 'warning' };
 }
 
-/** True: the versions are compatible. They have the same major version, or before 1.0 the same minor version. */
+/**
+ * Returns whether the versions are compatible: they have the same major version, or before 1.0 the same minor version.
+ */
 function sameLine(a: string, b: string): boolean {
-  const [left, right] = [parse(a), parse(b)];
+  const left = parse(a);
+  const right = parse(b);
   if (left === null || right === null || left.major !== right.major) return false;
   return left.major > 0 || left.minor === right.minor;
 }

@@ -1,5 +1,6 @@
 import 'reflect-metadata';
-import { CoterieError, type Injectable, type Provision, type Token } from '@coterie/contract';
+import { CoterieError, type Injectable, type Token } from '@coterie/contract';
+import type { Provision } from '@coterie/contract/host';
 import { describeToken, injectedParameters, type InjectedParameter } from '@coterie/contract/host';
 import {
   container as globalContainer,
@@ -29,7 +30,7 @@ export interface Service {
 interface Shared {
   readonly root: DependencyContainer;
   readonly plugins: LoadedPlugin[];
-  /** In the order in which they were complete, so each follows those that it injects. */
+  /** The services in the order in which their construction ended, so each follows those that it injects. */
   readonly services: Service[];
   /** For each extension point, the tokens under which its objects are registered. */
   readonly extensions: Map<symbol, symbol[]>;
@@ -40,8 +41,8 @@ interface Shared {
 }
 
 /**
- * The containers of one executive: a root, and below it one for every plugin. tsyringe's global container is not
- * used, so that several executives can run in one process.
+ * The containers of one executive: a root, and below it one forevery plugin. tsyringe's global container is not used,
+ * so that several executives can run in one process.
  */
 export class PluginContainers {
   private readonly root = globalContainer.createChildContainer();
@@ -54,7 +55,7 @@ export class PluginContainers {
     failure: undefined,
   };
 
-  /** @param ports for every plugin */
+  /** @param ports forevery plugin */
   constructor(ports: Ports) {
     registerAll(this.root, ports);
   }
@@ -62,24 +63,24 @@ export class PluginContainers {
   /**
    * Makes a container with the objects that the plugin provides. Other plugins can use those with `scope: daemon`. An
    * object is constructed when it is first needed.
-   * @param ports for everything that the plugin constructs
+   * @param ports foreverything that the plugin constructs
    */
   open(plugin: LoadedPlugin, ports: Ports): PluginContainer {
     this.shared.plugins.push(plugin);
     return new PluginContainer(plugin, ports, this.shared);
   }
 
-  /** What has been constructed so far. Each service follows those that it injects. */
+  /** The services constructed so far. Each follows those that it injects. */
   get services(): readonly Service[] {
     return this.shared.services;
   }
 
-  /** Adds ports for every plugin. Objects that are constructed from now on can use them. */
+  /** Adds ports forevery plugin. Objects that are constructed from now on can use them. */
   add(ports: Ports): void {
     registerAll(this.root, ports);
   }
 
-  /** The object that a plugin provides for the daemon. Undefined: no plugin does. */
+  /** Returns the object that a plugin provides for the daemon, or undefined if none does. */
   provided<T>(token: Token<T>): T | undefined {
     return this.root.isRegistered(token) ? this.root.resolve<T>(token) : undefined;
   }
@@ -110,7 +111,10 @@ export class PluginContainer {
     }
   }
 
-  /** Makes the services of `provide` and `extend`, also those that nobody injects. @throws CoterieError COTERIE_E_INJECT_* */
+  /**
+   * Makes the services of `provide` and `extend`, also those that nobody injects.
+   * @throws CoterieError COTERIE_E_INJECT_*
+   */
   constructServices(): void {
     for (const token of this.eager) this.container.resolve(token);
   }
@@ -135,7 +139,7 @@ export class PluginContainer {
       shared.failure ??= error instanceof CoterieError ? error : this.thrownBy(type, error);
       throw shared.failure;
     } finally {
-      // tsyringe would keep the class for ever, and with a class that was made for one node, that whole node.
+      // tsyringe would retain the class forever, and a class that was created for one node retains that whole node.
       (typeInfo as Map<unknown, unknown>).delete(type);
       shared.stack.pop();
       if (shared.stack.length === 0) shared.failure = undefined;

@@ -22,7 +22,8 @@ export interface Discovered {
 }
 
 /**
- * Finds the plugins of the daemon's project, and those that they bring. Packages without a `coterie` key are no plugins.
+ * Finds the plugins of the daemon's project, and those that they bring. Packages without a `coterie` key are no
+ * plugins.
  * @param replace as in `PluginChoices`
  */
 export function discover(
@@ -44,7 +45,7 @@ export function discover(
     if ('code' in found) problems.push(found);
     else add(found);
   }
-  // The list grows meanwhile.
+  // The list grows during this loop.
   const dependencies = new Map<PluginPackage, InstalledPackage[]>();
   for (const plugin of plugins) {
     dependencies.set(plugin, pluginsBelow(plugin, seen, files));
@@ -64,7 +65,7 @@ export function discover(
   return { plugins: plugins.map(withUnused), problems };
 }
 
-/** The plugins among the npm dependencies of a plugin, without those that are known. */
+/** Returns the plugins among a plugin's npm dependencies, except those that are already known. */
 function pluginsBelow(
   plugin: PluginPackage,
   known: ReadonlySet<string>,
@@ -79,7 +80,10 @@ function pluginsBelow(
   });
 }
 
-/** A plugin may depend on an engine only for its client. So an engine runs only for a required capability that no other provides. */
+/**
+ * A plugin may depend on an engine only for its client. So an engine runs only for a required capability that no other
+ * provides.
+ */
 function isBrought(
   { json }: InstalledPackage,
   by: PluginPackage,
@@ -154,7 +158,7 @@ function hasUsableKeys({ transportCapabilities = {} }: Manifest, report: Report)
   });
 }
 
-/** The real path of a file of the package, or what is wrong with it. */
+/** Returns the real path of a file of the package, or what is wrong with it. */
 function fileInside(directory: string, path: string, files: PackageFiles): string | { fault: string } {
   const real = files.realpath(resolve(directory, path));
   if (real === undefined) return { fault: `does not exist (${resolve(directory, path)})` };

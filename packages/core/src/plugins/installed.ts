@@ -7,7 +7,7 @@ import type { PackageFiles, PluginProblem } from './plugin-package.js';
 export interface InstalledPackage {
   readonly packageName: string;
   readonly directory: string;
-  /** Undefined: its package.json is not a JSON object. */
+  /** Undefined if its package.json is not a JSON object. */
   readonly json: PackageJson | undefined;
 }
 
@@ -15,7 +15,7 @@ export interface InstalledPackage {
 export interface ListedPackage {
   readonly packageName: string;
   readonly directory: string;
-  /** Counts instead of the key `coterie` of its package.json, which it then need not have. */
+  /** Overrides the key `coterie` of its package.json, which may then be missing. */
   readonly manifest?: unknown;
 }
 
@@ -32,8 +32,8 @@ export interface PackageJson {
 const PACKAGE_NAME = /^(@[a-z0-9~-][a-z0-9._~-]*\/)?[a-z0-9~-][a-z0-9._~-]*$/i;
 
 /**
- * The folder of the daemon's project: of the first package.json from `start` upwards that is not this
- * package's own. Undefined if there is none.
+ * Returns the folder of the daemon's project: that of the first package.json from `start` upwards, other than this
+ * package's own.
  */
 export function findProject(start: string, files: PackageFiles): string | undefined {
   for (const directory of upwards(start)) {
@@ -44,8 +44,9 @@ export function findProject(start: string, files: PackageFiles): string | undefi
 }
 
 /**
- * The second project of a daemon, whose plugins come after its own. A project that a package manager of the system has installed
- * names it as `coterie.project`, because nobody else may write into that one. Undefined: there is none, or it has no package.json.
+ * Returns a daemon's second project, whose plugins follow its own. A project that a system package manager has
+ * installed is read-only, so it names such a project in `coterie.project`. Returns undefined if there is none, or it
+ * has no package.json.
  */
 export function addedProject(project: string, files: PackageFiles): string | undefined {
   const { project: added } = objectOrEmpty(readPackageJson(project, files)?.coterie);
@@ -54,7 +55,7 @@ export function addedProject(project: string, files: PackageFiles): string | und
   return files.readFile(join(folder, 'package.json')) === undefined ? undefined : folder;
 }
 
-/** The dependencies of the daemon's project and of the one that is added to it; for each that is missing, a problem. */
+/** Yields the dependencies of the daemon's project and of the added one, and a problem for each that is missing. */
 export function* installedPackages(
   project: string | readonly ListedPackage[],
   files: PackageFiles,
@@ -110,8 +111,8 @@ function* located(
 }
 
 /**
- * The packages for which one stands with `coterie.plugins`: a list of names, or the word `dependencies`. They are looked for from
- * its folder, or from the one in it that `coterie.from` names. Undefined: it stands for itself.
+ * Returns the packages that a meta-package lists in `coterie.plugins`, by name or with the word `dependencies`. They
+ * are resolved from its folder, or from the subfolder in `coterie.from`. Returns undefined for an ordinary package.
  */
 function pluginsOf(
   json: PackageJson,
@@ -123,7 +124,7 @@ function pluginsOf(
   return { names, home: typeof from === 'string' ? join(directory, from) : directory };
 }
 
-/** Undefined: there is none, or it is not a JSON object. */
+/** Returns undefined if the file is missing, or is not a JSON object. */
 export function readPackageJson(directory: string, files: PackageFiles): PackageJson | undefined {
   return parse(files.readFile(join(directory, 'package.json')) ?? '');
 }

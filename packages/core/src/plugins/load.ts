@@ -7,9 +7,9 @@ import { describeThrown } from './thrown.js';
 import { problemOf, type Report } from './problems.js';
 import { chooseProviders } from './providers.js';
 
-/** Milliseconds that the import of a plugin's module, or the `start` of an engine, may take. */
+/** How long the import of a plugin's module, or the `start` of an engine, may take. */
 export const START_TIMEOUT = 10_000;
-/** Milliseconds that an engine, or any other part of a node, may take to stop. */
+/** How long an engine, or any other part of a node, may take to stop. */
 export const STOP_TIMEOUT = 2000;
 
 export interface LoadPorts {
@@ -20,12 +20,12 @@ export interface LoadPorts {
 }
 
 export interface LoadResult {
-  /** In the given order. Empty: there are problems. */
+  /** The plugins in the given order. The list is empty if there are problems. */
   readonly plugins: readonly LoadedPlugin[];
   readonly problems: readonly PluginProblem[];
-  /** What the owner of the daemon should know, but does not keep it from starting. */
+  /** Problems that do not keep the daemon from starting. */
   readonly warnings: readonly PluginProblem[];
-  /** Milliseconds, by package name. */
+  /** The duration of each import in milliseconds, by package name. */
   readonly importTimes: ReadonlyMap<string, number>;
 }
 

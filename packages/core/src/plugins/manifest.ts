@@ -5,7 +5,7 @@ import validRange from 'semver/ranges/valid.js';
 import { objectOrEmpty } from './json.js';
 import type { Report } from './problems.js';
 
-/** Checks the `coterie` key of a package.json. Undefined: it has problems, which are reported. */
+/** Validates the key `coterie` of a package.json. Reports its problems and returns undefined if there are any. */
 export function readManifest(json: unknown, report: Report): Manifest | undefined {
   const { manifest: format, sdk } = objectOrEmpty(json);
   if (format !== undefined && format !== 1) {
@@ -26,7 +26,7 @@ export function readManifest(json: unknown, report: Report): Manifest | undefine
   return void report('COTERIE_E_PLUGIN_NAME', message);
 }
 
-/** True: each alternative of the range has an upper end. */
+/** Returns whether each alternative of the range has an upper bound. */
 function isBounded(range: string): boolean {
   if (validRange(range) === null) return false;
   return new Range(range).set.every((comparators) =>

@@ -25,9 +25,8 @@ export function parameterProblems(
 }
 
 /**
- * A parent class whose constructor runs instead of one of `type`'s own, and has parameters. Tokens belong to the
- * class whose constructor names them. Without this check the parameters would be undefined, and the start would not
- * reveal it.
+ * Returns the parent class whose constructor runs instead of one of `type`'s own, if it has parameters. Tokens belong
+ * to the class whose constructor names them. Without this check the parameters would silently be undefined.
  */
 function unaskedParent(type: Injectable<unknown>): Injectable<unknown> | undefined {
   for (let each = type; !hasConstructor(each);) {
@@ -38,7 +37,7 @@ function unaskedParent(type: Injectable<unknown>): Injectable<unknown> | undefin
   return undefined;
 }
 
-/** The length of a class does not tell: it is 0 without a constructor, and with one that has no parameters. */
+/** A class's `length` cannot show this: it is 0 both without a constructor and with one that has no parameters. */
 function hasConstructor(type: Injectable<unknown>): boolean {
   return /(?<![.\w$])constructor\s*\(/.test(Function.prototype.toString.call(type));
 }

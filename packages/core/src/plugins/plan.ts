@@ -9,14 +9,14 @@ import type { PackageFiles, PluginPackage, PluginProblem } from './plugin-packag
 export interface PluginPlan {
   /** Every plugin with a readable manifest, by project and package name. */
   readonly found: readonly PluginPackage[];
-  /** In the order of their start. Empty: one of the problems is an error. */
+  /** The plugins in the order of their start. The list is empty if one of the problems is an error. */
   readonly order: readonly PluginPackage[];
   readonly problems: readonly PluginProblem[];
   readonly choices?: PluginChoices;
 }
 
 /**
- * Makes all checks of plugins that need none of their code.
+ * Runs all checks of plugins that need none of their code.
  * @param project the folder of a project, or the packages themselves
  * @param given the choices for such packages; a project has its own
  */

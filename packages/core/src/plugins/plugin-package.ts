@@ -11,7 +11,7 @@ export interface PluginPackage {
   readonly directory: string;
   /** Absolute path of the module to import. */
   readonly entry: string;
-  /** The schema of its section of corosync.conf. Undefined: it has none. */
+  /** The schema of its section of corosync.conf, if it has one. */
   readonly schema: SectionSchema | undefined;
   /** The plugins among its npm dependencies that the daemon does not run. */
   readonly unusedDependencies?: readonly string[] | undefined;
@@ -21,7 +21,7 @@ export interface PluginPackage {
 export interface PluginProblem {
   readonly code: ErrorCode;
   readonly severity: 'error' | 'warning';
-  /** The name of the npm package. Undefined: the daemon's own project is at fault. */
+  /** The name of the npm package, or undefined if the daemon's own project is at fault. */
   readonly packageName: string | undefined;
   readonly message: string;
 }
@@ -36,8 +36,8 @@ export interface LoadedPlugin extends Pick<
 
 /** Reads installed packages. Tests have one that needs no disk. */
 export interface PackageFiles {
-  /** The text of a file. Undefined: there is none. */
+  /** Returns the text of a file, or undefined if it does not exist. */
   readFile(path: string): string | undefined;
-  /** The path without symlinks. Undefined: it does not exist. */
+  /** Returns the path without symlinks, or undefined if it does not exist. */
   realpath(path: string): string | undefined;
 }

@@ -1,6 +1,6 @@
 import type { PluginProblem } from './plugin-package.js';
 
-/** Takes an error of one package. The message has neither the package's name nor a full stop. */
+/** Reports an error of one package. The message has neither the package's name nor a full stop. */
 export type Report = (code: PluginProblem['code'], message: string) => void;
 
 export function problemOf(packageName: string, code: PluginProblem['code'], message: string): PluginProblem {

@@ -1,5 +1,5 @@
-/* Who provides a token: the choice among several plugins, and the advice if none does. */
-import type { Provision } from '@coterie/contract';
+/* Chooses among the providers of a token, and explains a token without one. */
+import type { Provision } from '@coterie/contract/host';
 import { describeToken, injectedParameters } from '@coterie/contract/host';
 import type { LoadedPlugin, PluginProblem } from './plugin-package.js';
 import { problemOf } from './problems.js';
@@ -53,7 +53,7 @@ function sharedNameOf({ token, scope }: Provision): string[] {
   return scope === 'daemon' && !isExtensionPoint ? [name] : [];
 }
 
-/** Completes the sentence about a token that `asker` injects in vain. */
+/** Returns the end of the error message for a token that `asker` injects, but that no plugin provides. */
 export function whyMissing(token: symbol, asker: LoadedPlugin, plugins: readonly LoadedPlugin[]): string {
   const owner = plugins.find(({ plugin }) => plugin.provides.some((each) => each.token === token));
   if (owner !== undefined) return `which ${owner.packageName} provides only for itself (scope: plugin)`;

@@ -1,4 +1,5 @@
-import { describeError, value, type DatabaseValue } from '@coterie/contract';
+import { type DatabaseValue, value } from '@coterie/contract';
+import { describeError } from '@coterie/contract/host';
 import type { Manifest } from '@coterie/contract/manifest';
 import type { PluginPlan } from './plan.js';
 import type { LoadedPlugin, PluginPackage, PluginProblem } from './plugin-package.js';
@@ -13,13 +14,16 @@ type Declared = Pick<Manifest, 'name' | 'kind' | 'services' | 'transports' | 'pr
 
 export interface ReportedPlugin
   extends Declared, Pick<PluginPackage, 'packageName' | 'version' | 'directory'> {
-  /** True: corosync.conf has a section with the name of the plugin. */
+  /** Whether corosync.conf has a section with the plugin's name. */
   readonly configured: boolean;
-  /** The plugin's place in the order of start, from 1. Undefined: it does not start. */
+  /** The plugin's position in the start order, from 1. Undefined if it does not start. */
   readonly order: number | undefined;
-  /** Milliseconds that its import has taken. Undefined: it was not imported. */
+  /** The duration of its import in milliseconds. Undefined if it was not imported. */
   readonly importTime: number | undefined;
-  /** The names of the tokens that it provides for all plugins, and of those that it injects from others. Empty before its import. */
+  /**
+   * The names of the tokens that it provides for all plugins, and of those that it injects from others. Empty before
+   * its import.
+   */
   readonly tokens: { readonly services: readonly string[]; readonly injects: readonly string[] };
   readonly problems: readonly ReportedProblem[];
 }

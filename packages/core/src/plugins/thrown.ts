@@ -1,4 +1,4 @@
-/** The error of a plugin's code and its place, in one line: its author looks there first. */
+/** Describes a plugin's error and its location in one line. */
 export function describeThrown(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
   const where = /^ +at (?:.*\()?(?:file:\/\/)?(\/[^()]+:\d+:\d+)\)?$/m.exec(error.stack ?? '')?.[1];

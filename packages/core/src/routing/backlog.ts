@@ -2,15 +2,17 @@ import { EVENT_QUEUE_LIMIT } from '@coterie/contract';
 
 /** Bytes that a program may leave unread without a share of the {@link Reserve}. */
 export const OWN_BACKLOG = 128 * 1024;
-const MAX_RESERVE = 1024 * 1024 * 1024;
+const MAX_RESERVE_BYTES = 1024 * 1024 * 1024;
 const RESERVE_SHARE_OF_MEMORY = 1 / 8;
-/** A program that is behind, and begins more messages than these without reading in between, is not going to read. */
+/**
+ * A program that is behind, and begins more than this many messages without reading in between, is assumed not to read.
+ */
 const MESSAGES_BETWEEN_READS = 16;
 
 /**
- * Decides how much a program may leave unread. A single-threaded program cannot read while it sends, and one call can bring
- * it more than {@link EVENT_QUEUE_LIMIT}: its own message and those of all other senders. So the limit counts from its last
- * sign of life.
+ * Decides how much a program may leave unread. A single-threaded program cannot read while it sends, and one call can
+ * bring it more than {@link EVENT_QUEUE_LIMIT}: its own message and those of all other senders. So the limit counts
+ * from its last sign of life.
  */
 export class Backlog {
   /** Bytes of all events for the program, and of those that it is known to have read. */
@@ -25,7 +27,7 @@ export class Backlog {
     return EVENT_QUEUE_LIMIT + this.excused;
   }
 
-  /** True: it has read since it began its last message. */
+  /** Whether the program has read since it began its last message. */
   get reading(): boolean {
     return this.begun === 0;
   }
@@ -35,7 +37,7 @@ export class Backlog {
     this.written += eventBytes;
   }
 
-  /** Takes note of what the program has read. */
+  /** Records what the program has read. */
   update(unread: number): void {
     if (this.written - unread <= this.read) return;
     this.read = this.written - unread;
@@ -43,12 +45,12 @@ export class Backlog {
     this.begun = 0;
   }
 
-  /** The program begins a message. */
+  /** Called when the program begins a message. */
   begins(): void {
     this.begun++;
   }
 
-  /** The program is in a call that sends. */
+  /** Called while the program is in a call that sends. */
   sending(unread: number): void {
     if (this.begun <= MESSAGES_BETWEEN_READS) this.excused = unread;
   }
@@ -63,16 +65,21 @@ export interface Borrower {
 /** Bounds what all programs of a node together leave unread. */
 export class Reserve {
   readonly size: number;
-  /** The share of each when it last got a frame. It may have read since. */
+  /** The share of each program when it last got a frame. It may have read since. */
   private readonly shares = new Map<Borrower, number>();
   private used = 0;
 
   /** @param memoryBytes the limit of the node's process */
   constructor(memoryBytes = Infinity) {
-    this.size = Math.min(MAX_RESERVE, Math.max(EVENT_QUEUE_LIMIT, memoryBytes * RESERVE_SHARE_OF_MEMORY));
+    this.size = Math.min(
+      MAX_RESERVE_BYTES,
+      Math.max(EVENT_QUEUE_LIMIT, memoryBytes * RESERVE_SHARE_OF_MEMORY),
+    );
   }
 
-  /** Makes room for a backlog of `bytes`. If there is none, it evicts the largest backlogs, perhaps that of `borrower`. */
+  /**
+   * Makes room for a backlog of `bytes`. If there is none, it evicts the largest backlogs, perhaps that of `borrower`.
+   */
   claim(borrower: Borrower, bytes: number): void {
     this.set(borrower, bytes);
     if (this.used <= this.size) return;

@@ -9,13 +9,13 @@ const BROKEN = 'a call hook of this node has failed: see its log';
 export interface GuardedHook {
   readonly hook: CallHook;
   readonly guard: Guard;
-  /** The watchdog has stopped the hook. It is not called again, because each call would hold up the ring. */
+  /** Whether the watchdog has stopped the hook. It is then not called again, because each call would block the ring. */
   hasLooped: boolean;
 }
 
 /** Runs the call hooks of a node, and keeps their failures from everything else. */
 export class HookedCalls implements CallMonitor {
-  /** Calls end in deliveries, where no hook may run. */
+  /** The outcomes are queued, because calls end during deliveries, where no hook may run. */
   private readonly outcomes: (() => void)[] = [];
   private readonly turn: Timer;
 
@@ -44,18 +44,18 @@ export class HookedCalls implements CallMonitor {
         this.hooks.forEach((each, index) => {
           const listener = listeners[index];
           if (typeof listener !== 'function') return;
-          const tell = (): unknown =>
+          const report = (): unknown =>
             each.hasLooped || each.guard.runLocal('observe', () => listener(outcome), undefined);
-          if (this.outcomes.push(tell) === 1) this.turn.start(0);
+          if (this.outcomes.push(report) === 1) this.turn.start(0);
         });
       },
     };
   }
 
-  /** Gives the hooks the outcomes that wait. */
+  /** Passes the queued outcomes to the hooks. */
   flush(): void {
     this.turn.stop();
-    for (const tell of this.outcomes.splice(0)) tell();
+    for (const report of this.outcomes.splice(0)) report();
   }
 
   private refusalOf(call: EngineCall): string | undefined {
@@ -68,7 +68,7 @@ export class HookedCalls implements CallMonitor {
   }
 }
 
-/** `false` or a promise must not pass for an admission. */
+/** A hook that returns `false` or a promise must not be mistaken for one that admits the call. */
 function verdictOf(returned: unknown): string | undefined {
   if (returned === undefined || typeof returned === 'string') return returned?.slice(0, MAX_REASON_CHARS);
   if (returned instanceof Promise) returned.catch(() => undefined);

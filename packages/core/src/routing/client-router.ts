@@ -24,14 +24,14 @@ import { Reserve } from './backlog.js';
 import { EngineClients, LocalClient } from './clients.js';
 import { method, type Handler, type RunningEngine } from '../engines/running-engine.js';
 
-/** Header of a request: i32 id at 0, i32 size at 8. */
-const HEADER = 16;
+/** The size of a request's header: i32 id at 0, i32 size at 8. */
+const HEADER_BYTES = 16;
 const MAX_CONNECTIONS = 1024;
 const MAX_CONNECTIONS_OF_A_USER = 64;
-/** The header of an engine's message may be larger than that of the request by so many bytes. */
-const HEADER_MARGIN = 512;
-/** The send queue never has room for a larger request, which would wait for ever. */
-const MAX_REQUEST = 1024 * 1024 + 64 * 1024;
+/** The header of an engine's message may exceed that of the request by this much. */
+const HEADER_MARGIN_BYTES = 512;
+/** The send queue never has room for a larger request, which would wait forever. */
+const MAX_REQUEST_BYTES = 1024 * 1024 + 64 * 1024;
 
 /** The field `code` of the log line about a client that is disconnected because its session has ended. */
 export const SESSIONS_ENDED_CODE = 'sessions-ended';
@@ -39,7 +39,7 @@ export const SESSIONS_ENDED_CODE = 'sessions-ended';
 interface Service {
   readonly running: RunningEngine;
   readonly clients: EngineClients;
-  /** By request id. */
+  /** The routes by request id. */
   readonly requests: ReadonlyMap<number, Route>;
 }
 
@@ -52,27 +52,27 @@ interface Route {
 interface Connected {
   readonly client: LocalClient;
   readonly service: Service;
-  /** True: the client may only send requests that change nothing. */
+  /** Whether the client may send only read-only requests. */
   readonly reader: boolean;
 }
 
 /** What the router needs to decide who may connect, and when a request may be sent. */
 export interface ClientPorts {
   readonly state: ClusterState;
-  /** Does the send queue have room for a message of so many bytes? */
+  /** Returns whether the send queue has room for a message of this size. */
   room(bytes: number): boolean;
-  /** Bytes that the engines have multicast so far. */
+  /** Returns the bytes that the engines have multicast so far. */
   sent(): number;
   readonly database: Pick<Database, 'get'>;
-  /** The user of the daemon. -1: unknown. */
+  /** The daemon's user, or -1 if it is unknown. */
   readonly uid: number;
-  /** Shows the connections in the database. */
+  /** Publishes the connections in the database. */
   readonly connections: Pick<ConnectionKeys, 'opened' | 'closed'>;
   readonly clock: Clock;
   readonly timers: Timers;
   /** The engines that this node should run, and has no instance of. */
   absent?(): readonly Readiness[];
-  /** The limit of the node's process. Undefined: it is not known. */
+  /** The memory limit of the node's process, if it is known. */
   readonly memoryBytes?: number | undefined;
   readonly watch: HandlerWatch;
   readonly log: Logger;
@@ -84,10 +84,10 @@ export class LocalClientRouter implements ClientRouter {
   private readonly early = new Map<number, EngineClients>();
   private readonly connected = new Map<number, Connected>();
   private readonly ofUser = new Map<number, number>();
-  /** Connections whose request had no room. The one that has waited longest comes first. */
+  /** The connections whose request is waiting for room, longest wait first. */
   private readonly waiting = new Set<LocalClient>();
   private readonly reserve: Reserve;
-  /** True: the daemon is leaving, so a disconnect is no cause for a warning. */
+  /** Whether the daemon is leaving, so that a disconnection needs no warning. */
   private leaving = false;
   private nextHandle = 1;
   /** Refused connections and requests, by reason. */
@@ -100,11 +100,11 @@ export class LocalClientRouter implements ClientRouter {
     closed: 0,
   };
 
-  /** Undefined: the node has no call hooks. */
+  /** Undefined if the node has no call hooks. */
   monitor: CallMonitor | undefined;
 
   private readonly refusals: Complaints;
-  /** Runs out when the turn of a client has come that is slow to read. */
+  /** Expires when a throttled client may send again. */
   private readonly turn: Timer;
 
   constructor(private readonly ports: ClientPorts) {
@@ -199,7 +199,7 @@ export class LocalClientRouter implements ClientRouter {
     const found = this.connected.get(handle);
     if (found === undefined) return 'taken';
     const { client, service, reader } = found;
-    if (length < HEADER || bytes.getInt32(offset + 8, true) !== length || length > MAX_REQUEST) {
+    if (length < HEADER_BYTES || bytes.getInt32(offset + 8, true) !== length || length > MAX_REQUEST_BYTES) {
       return this.invalid(client, 'frame size');
     }
     const route = service.requests.get(bytes.getInt32(offset, true));
@@ -209,17 +209,17 @@ export class LocalClientRouter implements ClientRouter {
     if (service.running.participation.backlog !== undefined) return this.busy(client);
     const { flowControl, oneWay, paced = () => oneWay } = route.handler;
     if (flowControl && (!this.admits(length) || this.isUndecided(service.running))) return this.busy(client);
-    const decoded = decode(route.handler, bytes, offset + HEADER, length - HEADER);
+    const decoded = decode(route.handler, bytes, offset + HEADER_BYTES, length - HEADER_BYTES);
     if (!decoded.ok) return this.invalid(client, decoded.reason, oneWay);
     if (flowControl) {
       if (this.mustWait(client) && paced(decoded.value)) {
-        // To hold the request would keep a blocking program from reading, while others go on sending to it.
+        // Holding the request would keep a blocking program from reading, while others continue to send to it.
         if (oneWay || !client.blocking) return this.busy(client);
         if (!client.readsBetweenMessages()) {
           client.prompt();
           return 'taken';
         }
-        client.forgive();
+        client.resetThrottle();
       }
       client.sends(route.handler.paced?.(decoded.value) === false);
     }
@@ -245,12 +245,12 @@ export class LocalClientRouter implements ClientRouter {
     if (found === undefined || found.service.requests.get(bytes.getInt32(offset, true))?.handler.oneWay)
       return;
     found.client.awaiting = true;
-    this.goOn(found.client);
+    this.resumeClient(found.client);
   }
 
   caughtUp(handle: number): void {
     const client = this.connected.get(handle)?.client;
-    if (client !== undefined) this.goOn(client);
+    if (client !== undefined) this.resumeClient(client);
   }
 
   closed(handle: number): void {
@@ -277,8 +277,8 @@ export class LocalClientRouter implements ClientRouter {
   resume(): void {
     if (this.waiting.size === 0) return;
     for (const client of [...this.waiting]) {
-      if (!this.admits(HEADER)) return;
-      if (!this.mustWait(client)) this.goOn(client);
+      if (!this.admits(HEADER_BYTES)) return;
+      if (!this.mustWait(client)) this.resumeClient(client);
     }
   }
 
@@ -288,10 +288,10 @@ export class LocalClientRouter implements ClientRouter {
       if (service.running.identity.service === number) client.close(reason);
   }
 
-  /** Disconnects the clients of one service that it has done more for than refuse their requests. */
+  /** Disconnects the clients of one service, except those that have only had refusals from it. */
   closeServed(number: number, reason: string): void {
     for (const { client, service } of [...this.connected.values()])
-      if (service.running.identity.service === number && !client.stranger) client.close(reason);
+      if (service.running.identity.service === number && !client.isUnserved) client.close(reason);
   }
 
   /** Disconnects all clients, because the daemon is leaving. */
@@ -312,7 +312,7 @@ export class LocalClientRouter implements ClientRouter {
     }
     call.end('refused', call.refusal);
     this.refused.access++;
-    // There is no other way to tell the sender of a request without an answer.
+    // A one-way request has no answer that could carry the refusal.
     if (handler.oneWay) client.close(`a call hook has refused its request ${method}: ${call.refusal}`);
     else client.refuse(call.refusal);
     return false;
@@ -327,7 +327,7 @@ export class LocalClientRouter implements ClientRouter {
     service.running.guard.failedLocally(name, error);
   }
 
-  private goOn(client: LocalClient): void {
+  private resumeClient(client: LocalClient): void {
     if (this.waiting.delete(client)) client.pause(false);
   }
 
@@ -339,8 +339,8 @@ export class LocalClientRouter implements ClientRouter {
   }
 
   /**
-   * True: the client is slow to read, and its turn to send has not come. A client that waits for an answer does not
-   * have to wait for its turn.
+   * Returns whether the client is throttled because it reads slowly. A client that waits for an answer is not
+   * throttled.
    */
   private mustWait(client: LocalClient): boolean {
     if (!client.behind || client.awaiting) return false;
@@ -349,13 +349,13 @@ export class LocalClientRouter implements ClientRouter {
     return wait > 0;
   }
 
-  /** True: in a moment the engine knows whether it may accept writes. */
+  /** Returns whether the engine is about to learn if it may accept writes. */
   private isUndecided({ participation }: RunningEngine): boolean {
     return participation.verdict?.kind === 'pending' && this.ports.state.foundQuorate;
   }
 
   private admits(bytes: number): boolean {
-    return !this.ports.state.synchronising && this.ports.room(bytes + HEADER_MARGIN);
+    return !this.ports.state.synchronising && this.ports.room(bytes + HEADER_MARGIN_BYTES);
   }
 
   private refusal(
@@ -411,7 +411,7 @@ export class LocalClientRouter implements ClientRouter {
     return this.listed(['uidgid', 'uidgid.config'], uid, gid);
   }
 
-  /** Does the database have the user or the group in one of these lists? */
+  /** Returns whether the user or the group is in one of these lists of the database. */
   private listed(lists: readonly string[], uid: number, gid: number): boolean {
     const { database } = this.ports;
     return lists.some((list) =>

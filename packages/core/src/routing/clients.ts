@@ -15,8 +15,8 @@ import type { Answerable } from '../engines/callers.js';
 import { Backlog, OWN_BACKLOG, type Borrower, type Reserve } from './backlog.js';
 import { Pace } from './pace.js';
 
-/** Header of a response or event: i32 id at 0, i32 size at 8, i32 error at 16. */
-const HEADER = 24;
+/** The size of the header of a response or an event: i32 id at 0, i32 size at 8, i32 error at 16. */
+const HEADER_BYTES = 24;
 /** No front-end takes a longer frame. */
 const MAX_FRAME_BYTES = 1024 * 1024 + 64 * 1024;
 const MIB = 1024 * 1024;
@@ -31,9 +31,9 @@ export class LocalClient implements Answerable, CountedConnection, Borrower {
   readonly internal: boolean;
   state: unknown = undefined;
   readonly counts = new ConnectionCounts();
-  /** True: the engine has answered the request that it is handling. */
+  /** Whether the engine has answered the request that it is handling. */
   answered = false;
-  /** True: the client waits for the answer to a request that others are in front of. */
+  /** Whether the client waits for the answer to a request that is queued behind others. */
   awaiting = false;
   /** Why its connection ends: as in `Observations.disconnected`. */
   ending: keyof Observations['disconnected'] = 'left';
@@ -42,17 +42,17 @@ export class LocalClient implements Answerable, CountedConnection, Borrower {
   private failed: Map<number, () => void> | undefined;
   /** The requests whose outcomes call hooks wait for, by number. */
   private monitored: Map<number, MonitoredCall> | undefined;
-  /** Requests that the engine has not refused, and events. */
-  private dealings = 0;
+  /** The number of events, and of requests that the engine has not refused. */
+  private served = 0;
   private open = true;
   private readonly pace = new Pace();
   private readonly backlog = new Backlog();
-  /** True: its latest message was answered with TRY_AGAIN, to make it read. */
+  /** Whether its latest message was answered with TRY_AGAIN, to make it read. */
   private prompted = false;
-  /** Bytes that were written to the connection, and those of them that the client had read when it last spent. */
+  /** The bytes written to the connection, and how many of them the client had read at the last call of `spend`. */
   private written = 0;
   private read = 0;
-  /** The memory that the front-end has returned last. It returns the same block again and again. */
+  /** The block that the front-end returned last. It usually returns the same one. */
   private memory = new Uint8Array(0);
 
   constructor(
@@ -66,26 +66,26 @@ export class LocalClient implements Answerable, CountedConnection, Borrower {
     this.internal = connection.internal ?? false;
   }
 
-  /** The engine has told it nothing and owes it nothing. */
-  get stranger(): boolean {
-    return this.dealings === 0;
+  /** Whether the engine has sent the client nothing, and owes it no answer. */
+  get isUnserved(): boolean {
+    return this.served === 0;
   }
 
-  /** Its next request has come. */
+  /** Called when the client's next request has arrived. */
   asks(): void {
-    this.dealings++;
+    this.served++;
   }
 
   respond<T>(id: number, error: CsError, codec?: Codec<T>, value?: T, tail?: Uint8Array): void {
     this.answered = true;
     this.awaiting = false;
-    if (error !== CsError.OK) this.dealings--;
+    if (error !== CsError.OK) this.served--;
     this.send('response', id, error, codec, value, tail);
     if (this.monitored !== undefined) this.endMonitored(this.monitored, error);
     if (this.failed !== undefined) this.answerFailed();
   }
 
-  /** A request has come that needs an answer. Answers have no ids: they go out in the order of the requests. */
+  /** Called for a request that needs an answer. Answers have no ids, and are sent in the order of the requests. */
   expects(): void {
     this.answered = false;
     this.lastRequest = Math.max(this.lastRequest, this.counts.responses) + 1;
@@ -129,7 +129,7 @@ export class LocalClient implements Answerable, CountedConnection, Borrower {
   }
 
   dispatch<T>(id: number, codec: Codec<T>, value: T, tail?: Uint8Array): boolean {
-    this.dealings++;
+    this.served++;
     return this.send('event', id, CsError.OK, codec, value, tail);
   }
 
@@ -161,23 +161,23 @@ export class LocalClient implements Answerable, CountedConnection, Borrower {
     return this.connection.unread ?? 0;
   }
 
-  /** It reads nothing while it waits for an answer. */
+  /** Whether the client reads no events while it waits for an answer. */
   get blocking(): boolean {
     return this.connection.blocking ?? false;
   }
 
-  /** True: it has read since it began its last message, and without being told to. */
+  /** Returns whether the client has read since it began its last message, without being prompted. */
   readsBetweenMessages(): boolean {
     this.backlog.update(this.unread);
     return this.backlog.reading && !this.prompted;
   }
 
-  /** Its turn to send has come, whatever it has sent before. */
-  forgive(): void {
+  /** Lets the client send at once, whatever it has sent before. */
+  resetThrottle(): void {
     this.pace.reset();
   }
 
-  /** Refuses a message, so that the program gets out of its call and can read. */
+  /** Refuses a message, so that the program returns from its call and can read. */
   prompt(): void {
     this.prompted = true;
     this.counts.overload++;
@@ -185,7 +185,7 @@ export class LocalClient implements Answerable, CountedConnection, Borrower {
     this.respond(0, CsError.TRY_AGAIN);
   }
 
-  /** It sends a message, or with `continued` a further part of one. */
+  /** Called when the client sends a message, or with `continued` a further part of one. */
   sends(continued: boolean): void {
     this.prompted = false;
     if (!this.behind) return;
@@ -195,12 +195,12 @@ export class LocalClient implements Answerable, CountedConnection, Borrower {
     backlog.sending(unread);
   }
 
-  /** Milliseconds until it may add to the traffic again. */
+  /** Returns the milliseconds until the client may send again. */
   wait(now: number): number {
     return this.pace.wait(now);
   }
 
-  /** It has added so many bytes to the traffic. Only those count that exceed what it has read meanwhile. */
+  /** Charges the client for the traffic that it has caused, as far as that exceeds what it has read meanwhile. */
   spend(bytes: number, now: number): void {
     const read = this.written - (this.connection.unread ?? this.written);
     this.pace.spend(Math.max(0, bytes - (read - this.read)), now);
@@ -216,7 +216,7 @@ export class LocalClient implements Answerable, CountedConnection, Borrower {
     this.connection.pause(paused);
   }
 
-  /** The connection has ended. */
+  /** Called when the connection has ended. */
   gone(): void {
     this.open = false;
     this.reserve.release(this);
@@ -233,7 +233,7 @@ export class LocalClient implements Answerable, CountedConnection, Borrower {
     tail: Uint8Array | undefined,
   ): boolean {
     if (!this.open) return false;
-    const head = HEADER + (codec === undefined ? 0 : codec.size(value as T));
+    const head = HEADER_BYTES + (codec === undefined ? 0 : codec.size(value as T));
     const size = head + (tail?.length ?? 0);
     const room = this.room(kind, size);
     if (room === undefined) return false;
@@ -244,7 +244,7 @@ export class LocalClient implements Answerable, CountedConnection, Borrower {
     view.setInt32(offset + 12, 0, true);
     view.setInt32(offset + 16, error, true);
     view.setInt32(offset + 20, 0, true);
-    codec?.encode(value as T, view, offset + HEADER);
+    codec?.encode(value as T, view, offset + HEADER_BYTES);
     if (tail !== undefined) this.bytesOf(view).set(tail, view.byteOffset + offset + head);
     this.connection.commit();
     this.written += size;
@@ -255,7 +255,7 @@ export class LocalClient implements Answerable, CountedConnection, Borrower {
     return true;
   }
 
-  /** Returns room for a frame. Undefined: there was none, and the program is disconnected. */
+  /** Reserves room for a frame. If there is none, it disconnects the program and returns undefined. */
   private room(kind: 'response' | 'event', size: number): { view: DataView; offset: number } | undefined {
     const { backlog, unread } = this;
     backlog.update(unread);

@@ -27,13 +27,13 @@ interface Route {
   readonly guard: Guard;
   readonly participation: Participation;
   readonly name: string;
-  /** True: the engine gets the message when every member has it. */
+  /** Whether the engine gets the message only when every member has it. */
   readonly safe: boolean;
-  /** False: a message of the synchronisation, which does not wait for the engine's state. */
+  /** False for a synchronisation message, which does not wait for the engine's state. */
   readonly waits: boolean;
 }
 
-/** What has been heard from a member. */
+/** The statistics of a member's messages. */
 interface Sender {
   readonly messages: Counter;
   readonly bytes: Counter;
@@ -144,14 +144,14 @@ export class EngineRouter implements MessageSender, EngineTraffic {
     route.received.value++;
     const { held } = route.participation;
     if (!route.safe && held.empty) return this.pass(route, from, bytes, offset, length, false);
-    // The ring goes on only when its members have older messages, so it limits what waits here.
+    // This queue is bounded by the ring, which continues only when its members have the older messages.
     const copy = copyOf(bytes, offset, length);
     const pass = (stable: boolean) => this.pass(route, from, copy, 0, length, stable);
     if (route.safe) this.stable.wait(held.hold(pass));
     else held.follow(() => pass(false));
   }
 
-  /** The engine may have been suspended while the message waited, or may still get its state. */
+  /** The engine may have been suspended while the message waited, or may still be receiving its state. */
   private pass(
     route: Route,
     from: NodeId,
@@ -202,7 +202,7 @@ export class EngineRouter implements MessageSender, EngineTraffic {
   }
 
   private threw(error: unknown, { guard, name, participation }: Route, caller: Caller | undefined): void {
-    // First, because the failure policy may disconnect the client.
+    // This comes first, because the failure policy may disconnect the client.
     if (caller !== undefined) participation.callers?.fail(caller, summary(name, error));
     guard.failedReplicated(name, error);
   }

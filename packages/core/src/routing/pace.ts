@@ -1,17 +1,17 @@
-/** Bytes in each millisecond that a program may add to the traffic while it is slow to read. */
-const RATE = 8 * 1024;
-/** Unused bytes of so many last milliseconds may be used later. */
-const CREDIT = 10;
+/** The rate to which a slow reader is throttled. */
+const BYTES_PER_MS = 8 * 1024;
+/** The burst allowance: the unused budget of this period may be spent later. */
+const BURST_MS = 10;
 
 /**
- * Slows down a program that does not read. It never stops the program, because some read only after they have sent. A
- * program that never reads is too slow to harm others until it reaches the limit of its queue.
+ * Throttles a program that does not read. It never blocks the program, because some read only after they have sent. A
+ * program that never reads is too slow to harm others before it reaches the limit of its queue.
  */
 export class Pace {
-  /** The time of the program's next turn. */
+  /** When the program may send next. */
   private due = -Infinity;
 
-  /** Milliseconds until the program's turn. 0: it may send now. */
+  /** Returns the milliseconds until the program may send, or 0 if it may send now. */
   wait(now: number): number {
     return Math.max(0, this.due - now);
   }
@@ -20,8 +20,8 @@ export class Pace {
     this.due = -Infinity;
   }
 
-  /** The program has added so many bytes to the traffic. */
+  /** Charges the program for this much traffic. */
   spend(bytes: number, now: number): void {
-    this.due = Math.max(this.due, now - CREDIT) + bytes / RATE;
+    this.due = Math.max(this.due, now - BURST_MS) + bytes / BYTES_PER_MS;
   }
 }

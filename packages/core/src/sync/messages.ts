@@ -10,9 +10,9 @@ export const BARRIER = 0;
 export const SERVICE_BUILD = 1;
 /** Only Coterie has this message. It travels in a group that corosync has not joined. */
 const WIRE = 2;
-/** As {@link WIRE}. */
+/** Only Coterie has this message too. */
 const QUORUM = 3;
-/** As {@link WIRE}. Earlier releases ignore it. */
+/** Only Coterie has this message too, and its earlier releases ignore it. */
 const STABLE = 4;
 
 const RING = 16;
@@ -21,7 +21,9 @@ const SERVICES = 40;
 /** The number of entries in the array. The message always has all of them. */
 const MAX_SERVICES = 128;
 const BARRIER_SIZE = 32;
-/** The ring that has ended is as at {@link RING}, and a u32 number follows. */
+/**
+ * The offset of the former ring's id, which has the layout of {@link RING} and is followed by a u32 sequence number.
+ */
 const FORMER = 32;
 const STABLE_SIZE = 48;
 const SERVICE_BUILD_SIZE = SERVICES + 4 * MAX_SERVICES;
@@ -31,7 +33,10 @@ const OFFERS = 40;
 const TOKEN = 36;
 const OFFER_SIZE = 8;
 const MAX_OFFERS = 1024;
-/** After the entries come a u8 length, the sender's release and its inventory. Earlier releases neither send nor read them. */
+/**
+ * After the entries come a u8 length, the sender's release and its inventory. Earlier releases neither send nor read
+ * them.
+ */
 const RELEASE = /^[\dA-Za-z.+-]{1,64}$/;
 
 export type SyncMessage =
@@ -48,23 +53,23 @@ export type SyncMessage =
       readonly inventory?: Uint8Array;
     };
 
-/** For each service, the versions of its messages that a node speaks. */
+/** The wire versions that a node supports, by service. */
 export type WireOffers = ReadonlyMap<number, WireOffer>;
 
 /**
- * Says that this node has finished with the present service. The message does not name the service, since barriers
- * are counted.
+ * Encodes a barrier, which means that this node has finished the current service. It does not name the service, because
+ * barriers are counted.
  */
 export function encodeBarrier(ring: RingId): Uint8Array {
   return header(BARRIER, BARRIER_SIZE, ring).bytes;
 }
 
-/** Says that this node finds the ring quorate. */
+/** Encodes the report that this node finds the ring quorate. */
 export function encodeQuorum(ring: RingId): Uint8Array {
   return header(QUORUM, BARRIER_SIZE, ring).bytes;
 }
 
-/** Says up to which message of the former ring this node knows that every member has them. */
+/** Encodes the highest message of the former ring that this node knows to be stable. */
 export function encodeStable(ring: RingId, { ring: former, seq }: StableLine): Uint8Array {
   const { bytes, view } = header(STABLE, STABLE_SIZE, ring);
   writeRingId(view, FORMER, former);
@@ -80,7 +85,7 @@ export function encodeServices(ring: RingId, services: readonly number[]): Uint8
   return bytes;
 }
 
-/** Names the versions that the engines of this node speak. @param token its token timeout in milliseconds; 0 tells none */
+/** Encodes the wire versions of this node's engines. @param token its token timeout in milliseconds, or 0 to omit it */
 export function encodeWire(
   ring: RingId,
   offers: WireOffers,
@@ -105,7 +110,7 @@ export function encodeWire(
   return bytes;
 }
 
-/** The decoded message, or the reason why it is invalid. */
+/** Returns the decoded message, or the reason why it is invalid. */
 export function decodeSync(bytes: DataView, offset: number, length: number): SyncMessage | string {
   if (length < BARRIER_SIZE) return 'short';
   const id = bytes.getInt32(offset, true);
@@ -134,12 +139,14 @@ function decodeWire(bytes: DataView, offset: number, length: number, ring: RingI
   const offers = new Map<number, WireOffer>();
   for (let i = 0; i < count; i++) {
     const at = offset + OFFERS + OFFER_SIZE * i;
-    const [min, max] = [bytes.getUint8(at + 4), bytes.getUint8(at + 5)];
+    const min = bytes.getUint8(at + 4);
+    const max = bytes.getUint8(at + 5);
     if (min === 0 || min > max) return `versions ${min} to ${max}`;
     offers.set(bytes.getUint32(at, true), { min, max, active: bytes.getUint8(at + 6) !== 0 });
   }
   const token = bytes.getUint32(offset + TOKEN, true);
-  const [trailer, end] = [offset + OFFERS + OFFER_SIZE * count, offset + length];
+  const trailer = offset + OFFERS + OFFER_SIZE * count;
+  const end = offset + length;
   const release = readRelease(bytes, trailer, end);
   const rest = trailer === end ? end : trailer + 1 + bytes.getUint8(trailer);
   const inventory = rest < end && new Uint8Array(bytes.buffer, bytes.byteOffset + rest, end - rest).slice();
@@ -153,7 +160,7 @@ function decodeWire(bytes: DataView, offset: number, length: number, ring: RingI
   };
 }
 
-/** It is only shown, so an invalid one does not cost the message. */
+/** The release is only displayed, so an invalid one does not invalidate the message. */
 function readRelease(bytes: DataView, at: number, end: number): string | undefined {
   if (at === end || at + 1 + bytes.getUint8(at) > end) return undefined;
   const text = String.fromCharCode(

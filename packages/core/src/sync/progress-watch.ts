@@ -25,8 +25,8 @@ export interface ProgressPorts {
 }
 
 /**
- * Reports a ring that has made no progress for a token timeout, whatever the cause, and takes this node out of it if it is the
- * obstacle. Times are sums of intervals, so that a pause of this process counts against nobody.
+ * Reports a ring that has made no progress for a token timeout, whatever the cause, and withdraws this node if it is
+ * the cause. Times are sums of intervals, so that a pause of this process counts against nobody.
  */
 export class ProgressWatch {
   private running = false;
@@ -34,7 +34,7 @@ export class ProgressWatch {
   private readonly absence: MirroredKeys;
   private readonly comeBack: Timer;
   private seen = { progress: 0, delivered: 0, ring: 0 };
-  /** Milliseconds without progress, and those of them for which this node has been the obstacle in this ring. */
+  /** The milliseconds without progress, and how many of them this node has been the cause on this ring. */
   private quiet = 0;
   private atFault = 0;
   /** The text of the last warning about the present stall, and {@link quiet} at that time. */
@@ -55,7 +55,7 @@ export class ProgressWatch {
     this.comeBack.stop();
   }
 
-  /** A synchronisation has ended, which is progress. */
+  /** Called when a synchronisation has ended, which counts as progress. */
   synchronised(): void {
     if (this.warned !== undefined)
       this.ports.log.info(`the ring makes progress again after ${Math.round(this.quiet)} ms`);
@@ -73,7 +73,7 @@ export class ProgressWatch {
     const now = { progress: totem.progress, delivered: totem.delivered, ring: totem.ring.sequence };
     this.seen = now;
     const sameRing = now.ring === before.ring;
-    // The token goes round while the members wait for each other, so only their messages count then.
+    // The token still rotates while the members wait for each other, so only their messages count as progress then.
     const moved =
       state.synchronising && totem.state === 'operational'
         ? sameRing && now.delivered !== before.delivered
@@ -84,7 +84,7 @@ export class ProgressWatch {
     this.atFault = wait.self && sameRing ? this.atFault + interval : 0;
     // The representative of an idle ring holds the token.
     if (this.quiet >= Math.min(token, Math.max(token / 2, 2 * hold))) this.report(wait, token);
-    // A dead node costs the others as long.
+    // A dead node would stall the others for the same time.
     if (this.atFault > token + consensus) this.withdraw(wait);
   }
 
@@ -115,7 +115,7 @@ export class ProgressWatch {
     const stall: RingStall = { cause: wait.cause, nodes: wait.nodes, milliseconds: this.quiet, reason };
     state.stall = stall;
     const { warned } = this;
-    // The first moments of a membership round show no culprit yet.
+    // At the start of a membership round, no node can be blamed yet.
     if (wait.nodes.length === 0 && this.quiet < 2 * token) return;
     if (warned !== undefined && (warned.reason === reason || this.quiet < 2 * warned.at)) return;
     this.warned = { reason, at: this.quiet };

@@ -15,7 +15,7 @@ export interface Participant {
  * order, so the barriers of one service all come before those of the next.
  */
 export class ServiceList {
-  /** The place of the present service in the list. */
+  /** The index of the current service. */
   index = 0;
   private announced = false;
   private readonly arrived = new Set<NodeId>();
@@ -31,17 +31,17 @@ export class ServiceList {
     return this.index === this.participants.length;
   }
 
-  /** The place of the present service in the list, and the members whose barriers for it are missing. */
+  /** The index of the current service, and the members whose barriers for it are missing. */
   get awaited(): { readonly index: number; readonly nodes: readonly NodeId[] } {
     return { index: this.index, nodes: this.members.filter((member) => !this.arrived.has(member)) };
   }
 
-  /** True: this node has sent its last barrier. */
+  /** Whether this node has sent its last barrier. */
   get announcedAll(): boolean {
     return this.announced && this.index === this.participants.length - 1;
   }
 
-  /** The ring has forwarded a token: this node goes on with the present service. */
+  /** Continues with the current service. It is called whenever the ring has forwarded the token. */
   step(): void {
     const participant = this.participants[this.index];
     if (participant === undefined || this.announced) return;

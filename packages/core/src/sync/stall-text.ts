@@ -4,7 +4,7 @@ import type { NodeId, RingStall } from '@coterie/contract';
 export interface Wait {
   readonly cause: RingStall['cause'];
   readonly nodes: readonly NodeId[];
-  /** The other nodes could go on without this one. */
+  /** Whether the other nodes could continue without this one. */
   readonly self: boolean;
   /** The engine that is being synchronised, if this node has it. */
   readonly engine?: string | undefined;

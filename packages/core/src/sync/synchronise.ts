@@ -38,9 +38,9 @@ const FOREIGN_SYNC_GROUP = 'coterie-sync';
 const FOREIGN_GATE = 63;
 
 /**
- * Stands for the executive among the versions that a node offers: no engine has this number. Version 1 sends messages again that
- * a change of the ring has cut ({@link Totem.synchronised}). Nodes without an offer do not know that. Version 2 has direct
- * acknowledgements and the early hold of the token.
+ * The service number under which a node offers the executive's own wire version. No engine has it. Version 1 resends
+ * messages that a configuration change has cut ({@link Totem.synchronised}), which nodes without an offer do not
+ * support. Version 2 adds direct acknowledgements and the early hold of the token.
  */
 const EXECUTIVE = 0;
 const EXTENDED = 2;
@@ -67,7 +67,7 @@ class Announcements extends Map<NodeId, readonly number[]> {
   }
 }
 
-/** The versions that the engines of each member speak. */
+/** The wire versions of each member's engines. */
 class Offers extends Map<NodeId, WireOffers> {
   /** The versions of one service, for each of the `members` that run it, in their order. */
   of(service: number, members: readonly NodeId[]): Map<NodeId, WireOffer> {
@@ -88,7 +88,10 @@ class Round {
   readonly foreign = new Announcements();
   readonly offers = new Offers();
   readonly inventories = new Map<NodeId, Uint8Array>();
-  /** A node that has lost its folder may repeat a ring id, and Totem then takes it for one that has stayed. */
+  /**
+   * The members that have restarted. One that has lost its folder may repeat a ring id, and Totem then mistakes it for
+   * one that has stayed.
+   */
   restarted: readonly NodeId[] = [];
   list: ServiceList | undefined;
   foreignList: ServiceList | undefined;
@@ -107,22 +110,22 @@ class Round {
   ) {}
 }
 
-/** Whom a round waits for. */
+/** The members that a round waits for. */
 export interface Awaited {
   readonly nodes: readonly NodeId[];
   /** The name of the present service, if this node has an engine for it. */
   readonly engine?: string | undefined;
-  /** The service is none of corosync's. */
+  /** Whether the service is not one of corosync's. */
   readonly foreign: boolean;
 }
 
 export interface SynchronisationEvents {
-  /** A round has ended: clients may send. */
+  /** Called when a round has ended, and clients may send. */
   synchronised(): void;
-  /** An engine was suspended, or takes part again. */
+  /** Called when an engine was suspended, or takes part again. */
   participationChanged(running: RunningEngine): void;
-  /** A member finds this ring quorate. */
-  quorumHeard(ring: RingId): void;
+  /** Called when a member finds this ring quorate. */
+  quorumReported(ring: RingId): void;
 }
 
 /**
@@ -141,7 +144,10 @@ export class Synchronisation {
    */
   private readonly lastSpeakers = new Map<number, readonly NodeId[]>();
   private transitional: readonly NodeId[] = [];
-  /** All members of the last ring offered {@link EXECUTIVE}, so that each message was for all of them or for none. */
+  /**
+   * Whether all members of the last ring offered {@link EXECUTIVE}, so that each message was delivered to all of them
+   * or to none.
+   */
   private complete = true;
   private round: Round | undefined;
   /** Messages for which the send queue had no room, oldest first. */
@@ -149,8 +155,8 @@ export class Synchronisation {
   /** Ignored messages: those of another ring, those from nodes that are not members, and invalid ones. */
   readonly ignored = { ring: 0, sender: 0, malformed: 0 };
   /** Exchanges the token timeouts and releases of the members. */
-  tokens: Pick<TokenKeys, 'own' | 'release' | 'heard' | 'corosync'> | undefined;
-  inventory: Pick<Inventory, 'encode' | 'heard'> | undefined;
+  tokens: Pick<TokenKeys, 'own' | 'release' | 'record' | 'corosync'> | undefined;
+  inventory: Pick<Inventory, 'encode' | 'record'> | undefined;
 
   constructor(
     private readonly totem: Pick<Totem, 'join' | 'multicast' | 'contributed' | 'synchronised'>,
@@ -158,7 +164,7 @@ export class Synchronisation {
     engines: readonly RunningEngine[],
     private readonly log: Logger,
     private readonly events: SynchronisationEvents,
-    private readonly stable: Pick<StableMessages, 'own' | 'heard' | 'heardAll'>,
+    private readonly stable: Pick<StableMessages, 'own' | 'record' | 'recordAll'>,
   ) {
     const sorted = [...engines].sort((a, b) => a.identity.service - b.identity.service);
     this.synchronised = sorted.filter(({ engine }) => engine.sync !== undefined);
@@ -195,14 +201,14 @@ export class Synchronisation {
     return { nodes, engine, foreign };
   }
 
-  /** The engine was disabled: the present round goes on without it. */
+  /** Continues the current round without an engine that was disabled. */
   drop(running: RunningEngine): void {
     this.round?.pending.delete(running);
   }
 
   /**
-   * This node has missed a message that members deliver which were there before it. True: its engines that corosync does not have
-   * compare their states with the others' in the next round, as if this node came anew.
+   * Called when this node has missed a message that older members deliver. Returns true if its non-corosync engines
+   * will compare their states with the others' in the next round, as those of a new node do.
    */
   missed(): boolean {
     const cameAlone = this.transitional.length <= 1;
@@ -214,7 +220,7 @@ export class Synchronisation {
     return concerned.length > 0;
   }
 
-  /** The ring has forwarded a token. */
+  /** Called when the ring has forwarded the token. */
   tokenForwarded(): void {
     this.step();
   }
@@ -226,8 +232,8 @@ export class Synchronisation {
     if (list?.announcedAll && this.unsent.length === 0) this.totem.contributed();
   }
 
-  /** Tells the members with services that corosync does not have that this node finds the ring quorate. */
-  tellQuorum(ring: RingId): void {
+  /** Reports to the members with non-corosync services that this node finds the ring quorate. */
+  reportQuorum(ring: RingId): void {
     if (this.foreign.length > 0) this.send(FOREIGN_SYNC_GROUP, encodeQuorum(ring));
   }
 
@@ -295,14 +301,14 @@ export class Synchronisation {
       return;
     }
     if (message.kind === 'quorum') {
-      if (foreign) this.events.quorumHeard(message.ring);
+      if (foreign) this.events.quorumReported(message.ring);
       return;
     }
     if (message.kind === 'stable') {
-      if (foreign) this.stable.heard(message.line);
+      if (foreign) this.stable.record(message.line);
       return;
     }
-    if (message.kind === 'services' && !foreign) this.stable.heardAll(from, message.ring);
+    if (message.kind === 'services' && !foreign) this.stable.recordAll(from, message.ring);
     const round = this.round;
     if (round === undefined || !sameRing(message.ring, round.ring)) {
       this.ignored.ring++;
@@ -316,7 +322,7 @@ export class Synchronisation {
     if (message.kind === 'wire') {
       if (foreign && round.list === undefined) round.offers.set(from, message.offers);
       if (foreign && message.inventory) round.inventories.set(from, message.inventory);
-      if (foreign) this.tokens?.heard(from, message);
+      if (foreign) this.tokens?.record(from, message);
     } else if (message.kind === 'services') this.announced(round, foreign, from, message.services);
     else if (foreign) round.foreignList?.barrier(from);
     else this.barrier(round, from);
@@ -343,7 +349,7 @@ export class Synchronisation {
     if (this.foreign.length > 0) {
       const corosync = round.members.filter((node) => !gated.includes(node));
       this.tokens?.corosync(corosync);
-      round.restarted = this.inventory?.heard(round.inventories, corosync) ?? [];
+      round.restarted = this.inventory?.record(round.inventories, corosync) ?? [];
       for (const running of this.foreign) this.agreeOnVersion(round, running);
       round.foreignList = this.listOf(round, FOREIGN_SYNC_GROUP, gated, round.foreign.union(gated));
     }
@@ -351,7 +357,7 @@ export class Synchronisation {
   }
 
   /**
-   * All offers have come in: picks the version of the engine's messages, and decides whether this node's engine takes
+   * Called when all offers have arrived. Picks the engine's wire version, and decides whether this node's engine takes
    * part.
    */
   private agreeOnVersion(round: Round, running: RunningEngine): void {
@@ -390,7 +396,7 @@ export class Synchronisation {
     const { engine, guard } = running;
     const view = round.pending.get(running);
     if (view === undefined) return;
-    // Members may have missed messages while one of them ran the first release: now everybody takes over one state.
+    // Members may have missed messages while one of them ran the first release, so now all adopt the same state.
     const isDoubtful = !this.complete && this.offersExecutive(round);
     const transitional = view.transitional.filter(
       (node) =>
@@ -419,7 +425,7 @@ export class Synchronisation {
     this.events.synchronised();
   }
 
-  /** Do all members with services that corosync does not have offer {@link EXECUTIVE}? */
+  /** Returns whether all members with non-corosync services offer {@link EXECUTIVE}. */
   private offersExecutive({ classic, offers, members }: Round): boolean {
     const gated = classic.naming(members, FOREIGN_GATE);
     return offers.of(EXECUTIVE, gated).size === gated.length;
@@ -464,7 +470,7 @@ export class Synchronisation {
     this.flush();
   }
 
-  /** False: messages still wait for room. The next step is taken after they were sent. */
+  /** Returns false if messages still wait for room. The next step is taken after they have been sent. */
   private flush(): boolean {
     for (let next = this.unsent[0]; next !== undefined; next = this.unsent[0]) {
       if (!this.totem.multicast(next.group, next.bytes)) return false;
@@ -474,7 +480,7 @@ export class Synchronisation {
   }
 }
 
-/** Grows whenever the round goes on to another service. */
+/** Returns a number that grows whenever the round proceeds to another service. */
 function position({ list, foreignList }: Round): number {
   return list === undefined ? -1 : list.index + (foreignList?.index ?? 0);
 }

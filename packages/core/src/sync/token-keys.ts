@@ -6,7 +6,10 @@ const VERSIONS = 'runtime.ring.versions.';
 /** This node's release. A simulated node has none, so that a seed gives the same packets after a release. */
 export const OWN_VERSION = 'runtime.ring.version';
 
-/** Shows the token timeout and the release that each member had when the ring formed. corosync nodes do not tell theirs. */
+/**
+ * Publishes the token timeout and the release that each member had when the ring formed. corosync nodes do not report
+ * theirs.
+ */
 export class TokenKeys {
   /** @param own this node's timeout in milliseconds */
   constructor(
@@ -19,12 +22,12 @@ export class TokenKeys {
     return typeof held === 'string' ? held : undefined;
   }
 
-  heard(from: NodeId, { token, release = 'unknown' }: { token?: number; release?: string }): void {
+  record(from: NodeId, { token, release = 'unknown' }: { token?: number; release?: string }): void {
     if (token !== undefined) this.database.set(`${PREFIX}${from}`, value.u32(token));
     if (this.release !== undefined) this.database.set(`${VERSIONS}${from}`, value.string(release));
   }
 
-  /** Shows the members that have none but corosync's services. */
+  /** Publishes the members that have only corosync's services. */
   corosync(nodes: readonly NodeId[]): void {
     if (nodes.length === 0) this.database.delete(COROSYNC);
     else this.database.set(COROSYNC, value.string(nodes.join(' ')));

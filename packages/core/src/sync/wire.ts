@@ -1,22 +1,23 @@
 import type { NodeId } from '@coterie/contract';
 import type { WireRange } from '../engines/wire-range.js';
 
-/** The versions that an engine of a node speaks. `active`: it has taken part until now, so its state counts. */
+/**
+ * The wire versions that a node's engine supports. It is `active` if it has taken part until now, so that its state
+ * counts.
+ */
 export interface WireOffer extends WireRange {
   readonly active: boolean;
 }
 
-/**
- * The version that an engine's members speak on a ring. Members that are not among the `speakers` suspend the engine.
- */
+/** The wire version of an engine on a ring. Members that are not among the `speakers` suspend the engine. */
 export interface WireAgreement {
   readonly version: number;
   readonly speakers: readonly NodeId[];
 }
 
 /**
- * Picks the version that most active engines speak; then the one that most engines speak; then the one that the node
- * with the lowest id speaks; then the latest. All nodes have the same offers, so they pick the same version.
+ * Picks the version that most active engines support; then the one that most engines support; then the one that the
+ * node with the lowest id supports; then the latest. All nodes have the same offers, so they pick the same version.
  *
  * @param offers by node, in ascending order; not empty
  */

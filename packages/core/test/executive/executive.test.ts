@@ -236,7 +236,7 @@ describe('executives of one process', () => {
     assert.notEqual(nodes[0]?.executive.dump()['ring'], before);
   });
 
-  it('let the others hear the last words of one that leaves', async () => {
+  it('deliver the last messages of a node that leaves', async () => {
     const cluster = new Cluster(3);
     const nodes = await cluster.start(1, 2, 3);
     await cluster.together(nodes);
@@ -249,7 +249,7 @@ describe('executives of one process', () => {
     assert.equal(first.tally.total, 42);
   });
 
-  it('stay in the ring until what may not go on without it has ended', async () => {
+  it('stay in the ring until what may not continue without it has ended', async () => {
     const cluster = new Cluster(2);
     const [first, last] = (await cluster.start(1, 2)) as [Node, Node];
     await cluster.together([first, last]);
@@ -312,7 +312,7 @@ describe('executives of one process', () => {
     await cluster.network.until('the end', () => node.ending !== undefined);
   });
 
-  it('go on without one that died', async () => {
+  it('continue without one that died', async () => {
     const cluster = new Cluster(3);
     const nodes = await cluster.start(1, 2, 3);
     await cluster.together(nodes);
@@ -410,7 +410,7 @@ describe('executives of one process', () => {
     assert.throws(() => node.listener.connect());
   });
 
-  it('tell what happened lately, in a form that JSON can hold', async () => {
+  it('report the recent events as JSON values', async () => {
     const cluster = new Cluster(2);
     const nodes = await cluster.start(1, 2);
     await cluster.together(nodes);

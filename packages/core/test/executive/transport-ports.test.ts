@@ -115,7 +115,7 @@ describe('the transport of an executive', () => {
     assert.equal(Curious.last.keyChange, undefined);
   });
 
-  it('hears of a reload that changes something for it: links, timers, settings, the key', () => {
+  it('is notified of a reload that changes something for it: links, timers, settings, the key', () => {
     const first = loaded(file('secauth: on') + two, sealed(1));
     const executive = run(first);
     const { told } = Recorder.last;

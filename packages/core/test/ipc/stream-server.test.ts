@@ -144,7 +144,7 @@ describe('stream server', () => {
     return made;
   }
 
-  it('lets all knock where peers can be told apart, else only the own user and group', async () => {
+  it('admits all users where peers can be identified, else only the own user and group', async () => {
     const mode = (file: string) => (statSync(file).mode & 0o777).toString(8);
     assert.equal(mode(path), '660');
     const known = { available: true, of: () => ({ pid: 4, uid: 5, gid: 6 }) };
@@ -296,7 +296,7 @@ describe('stream server', () => {
     );
   });
 
-  it('ends a connection whose frame cannot be, and tells the router once', async () => {
+  it('ends a connection with an invalid frame, and notifies the router once', async () => {
     for (const size of [15, 0, -1, 1024 * 1024 + 64 * 1024 + 1, -0x80000000]) {
       const program = await greeted();
       program.send(request(1, Buffer.from('ok')), request(1, Buffer.alloc(0), size));
@@ -315,7 +315,7 @@ describe('stream server', () => {
     assert.ok(program.frames()[1]?.body.equals(body));
   });
 
-  it('tells the router when a client goes, in whatever way', async () => {
+  it('notifies the router of every kind of disconnection', async () => {
     const polite = await greeted();
     const rude = await greeted();
     polite.socket.end();
@@ -370,7 +370,7 @@ describe('stream server', () => {
     assert.equal(received.includes(0xee), false);
   });
 
-  it('tells the router when a client goes whose request waits', async () => {
+  it('notifies the router when a client with a waiting request disconnects', async () => {
     const program = await greeted();
     router.busy = true;
     program.socket.end(request(1));

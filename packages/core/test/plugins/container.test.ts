@@ -78,7 +78,7 @@ describe('PluginContainers', () => {
     assert.equal(named.construct(Polite, new Map([[Name, 'object']])).greet(), 'Hello, object');
   });
 
-  it('keeps executives apart', () => {
+  it('isolates executives from each other', () => {
     new PluginContainers(new Map([[Name, 'first']]));
     const second = new PluginContainers(none).open(loaded('plain', {}), none);
     class NeedsName {
@@ -176,7 +176,7 @@ describe('PluginContainers', () => {
     );
   });
 
-  it('shows the way round a cycle', () => {
+  it('shows the path of a cycle', () => {
     const First = token<unknown>('test/First');
     const Second = token<unknown>('test/Second');
     class One {

@@ -221,7 +221,7 @@ describe('planPlugins', () => {
     assert.deepEqual(planPlugins('/app', prerelease, files).problems, []);
   });
 
-  it('tells a harmless second copy of the SDK from a harmful one', () => {
+  it('distinguishes a harmless second copy of the SDK from a harmful one', () => {
     const copy = (version: string) => ({
       '/app/node_modules/counter/node_modules/@coterie/sdk/package.json': { version },
     });
@@ -319,7 +319,7 @@ describe('planPlugins', () => {
     assert.match(message(plugins), /p1: it requires cpg@2.*there is only cpg@1/);
   });
 
-  it('prints the way round a circle', () => {
+  it('prints the path of a cycle', () => {
     const plugins = {
       p0: engine('early', { requires: ['aa@1'] }),
       p1: engine('aa', { provides: ['aa@1'], requires: ['bb@1'] }),
@@ -348,7 +348,7 @@ describe('planPlugins', () => {
 });
 
 describe('reportPlugins', () => {
-  it('tells what was found, in which order it starts and why not', () => {
+  it('reports what was found, in which order it starts and why not', () => {
     const good = plan({ counter: manifest({ provides: ['counter@1'] }) });
     const { plugins } = reportPlugins(good, [], new Map([['counter', 12.4]]));
     const [counter] = plugins;

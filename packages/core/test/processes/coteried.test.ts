@@ -239,7 +239,7 @@ describe('the program coteried', function () {
     assert.match(readFileSync(join(folder, 'log'), 'utf8'), /ended: SIGTERM/);
   });
 
-  it('tells systemd that it is ready, that it lives, and that it stops', async () => {
+  it('notifies systemd that it is ready, that it is alive, and that it stops', async () => {
     here.configureAlone(await freeUdpPort());
     const told = join(folder, 'told');
     writeFileSync(join(folder, 'systemd-notify'), `#!/bin/sh\necho "$NOTIFY_SOCKET $*" >>${told}\n`, {

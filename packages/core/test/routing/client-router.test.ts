@@ -135,7 +135,7 @@ describe('client router', () => {
     assert.equal(setup.engine.connected.length, 0);
   });
 
-  it('tells the engine nothing of a client that dies while it is let in', () => {
+  it('does not show the engine a client that dies during its handshake', () => {
     const setup = new Setup();
     const answer = setup.router.accept(1027, new FakeConnection());
     assert.ok('handle' in answer);
@@ -418,7 +418,7 @@ describe('client router', () => {
     assert.deepEqual(setup.engine.asked, [6, 5]);
   });
 
-  it('lets those who wait for room go on in turn', () => {
+  it('lets those who wait for room continue in turn', () => {
     const setup = new Setup();
     const waiting = [setup.connect(), setup.connect(), setup.connect()];
     setup.room = 0;
@@ -628,7 +628,7 @@ describe('connections in the database', () => {
     assert.equal(setup.connections.closings, 1);
   });
 
-  it('count what they do, and start again when they are told to', () => {
+  it('count what they do, and are reset on request', () => {
     const setup = new Setup();
     const { connection, handle } = setup.connect({ pid: 5, uid: 0, gid: 0 });
     setup.request(handle, frame(0, 1));

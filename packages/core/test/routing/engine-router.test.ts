@@ -5,7 +5,7 @@ import fc from 'fast-check';
 import { rest, struct, type Cluster, type Engine } from '@coterie/contract';
 import { engineIdentity } from '@coterie/contract/host';
 import type { Deliver, Totem } from '@coterie/totem';
-import type { Tell } from '../../dist/sync/stable-messages.js';
+import type { StabilityCallback } from '../../dist/sync/stable-messages.js';
 import { ClusterState } from '../../dist/engines/cluster-state.js';
 import { EngineCluster } from '../../dist/engines/engine-cluster.js';
 import { EngineRouter } from '../../dist/routing/engine-router.js';
@@ -29,8 +29,8 @@ class Setup {
   readonly groups = new Map<string, Deliver>();
   readonly counters = new CounterRegistry();
   /** Those who wait until their message is stable. */
-  readonly waiting: Tell[] = [];
-  readonly stable = { wait: (tell: Tell) => void this.waiting.push(tell) };
+  readonly waiting: StabilityCallback[] = [];
+  readonly stable = { wait: (tell: StabilityCallback) => void this.waiting.push(tell) };
   room = true;
 
   constructor() {
@@ -95,7 +95,7 @@ describe('engine router', () => {
     assert.deepEqual(classic.delivered, [43]);
   });
 
-  it('counts what it hears from each member', () => {
+  it('counts the messages of each member', () => {
     const setup = new Setup();
     const sizes = [1, 2, 3].map((value) => message(1027, 0, value).length);
     for (const value of [1, 2, 3]) setup.deliver('coterie', message(1027, 0, value), value === 3 ? 9 : 4);
@@ -188,7 +188,7 @@ describe('engine router', () => {
     }
   });
 
-  it('drops and counts what it cannot hand over, and goes on with what follows', () => {
+  it('drops and counts what it cannot hand over, and continues with what follows', () => {
     const { counter, router, ...setup } = withMethods();
     setup.deliver('a', Buffer.alloc(15));
     setup.deliver('a', message(2, 3, 1, 19));
@@ -239,7 +239,7 @@ describe('engine router', () => {
     );
   });
 
-  it('shows the engine the ring, and passes on its wish to stop', () => {
+  it('shows the engine the ring, and passes on its request to stop', () => {
     const setup = new Setup();
     const cluster = setup.cluster(CounterEngine);
     assert.deepEqual(cluster.view, { ring: { representative: 7, sequence: 0 }, members: [7] });

@@ -109,7 +109,7 @@ export class SyncNode {
     };
     const events: SynchronisationEvents = {
       synchronised: () => this.journal.push('complete'),
-      quorumHeard: () => undefined,
+      quorumReported: () => undefined,
       participationChanged: ({ identity, participation }) =>
         this.journal.push(`${participation.suspended === undefined ? 'back' : 'held'} ${identity.service}`),
     };

@@ -24,7 +24,7 @@ function deliver(told: Told, nodes: readonly SyncNode[], ...numbers: readonly nu
 }
 
 describe('stable messages', () => {
-  it('are told in their order, when the ring knows that every member has them', () => {
+  it('are reported in order, when the ring knows that every member has them', () => {
     const { nodes, told } = started(1);
     const [node] = nodes as [SyncNode];
     deliver(told, nodes, 0xfffffffe, 0xffffffff, 0, 1);
@@ -46,7 +46,7 @@ describe('stable messages', () => {
     for (const each of told.values()) assert.deepEqual(each, ['5 true', '6 true', '7 false']);
   });
 
-  it('are not waited for in vain if a member runs the first release, which does not tell of them', () => {
+  it('do not block if a member runs the first release, which does not report them', () => {
     const { ring, nodes, ids, told } = started(3);
     const [first, second, third] = nodes as [SyncNode, SyncNode, SyncNode];
     first.isFirstRelease = true;

@@ -99,7 +99,7 @@ describe('synchronisation', () => {
       assert.deepEqual(journal, ['init 2', 'process 2', 'abort 2']);
   });
 
-  it('tells engines who came along from the previous ring, as far as they are members', () => {
+  it('shows engines which nodes come from the previous ring, as far as they are members', () => {
     const ring = threeNodes([2]);
     const id = ring.install([1, 2, 3], (node) => (node === 3 ? [] : [1, 2, 9]));
     assert.deepEqual(ring.nodes.get(1)?.engine(2).views, [
@@ -171,7 +171,7 @@ describe('synchronisation', () => {
     }
   });
 
-  it('counts one barrier of a member once, and none of a stranger', () => {
+  it('counts one barrier of a member once, and none of a non-member', () => {
     const ring = threeNodes([2]);
     const id = ring.install([1, 2, 3]);
     // The members' own barriers stay in the queue.
@@ -205,7 +205,7 @@ describe('synchronisation', () => {
     }
   });
 
-  it('goes on when an engine throws', () => {
+  it('continues when an engine throws', () => {
     const ring = threeNodes([2, 3]);
     const node = ring.nodes.get(2);
     assert.ok(node);
@@ -346,7 +346,7 @@ describe('versions of messages', () => {
     assert.equal(node!.completedAt.length, 1);
   });
 
-  it('leave it out of a round that it was started again in, and take it for a stranger in the next', () => {
+  it('leave it out of a round that it was started again in, and treat it as new in the next', () => {
     const ring = threeNodes([1027]);
     const [one, two] = [ring.nodes.get(1)!, ring.nodes.get(2)!];
     ring.install([1, 2, 3]);

@@ -40,7 +40,7 @@ describe('generate', () => {
 
   it('gives a daemon the plugins that the manual shows', () => {
     const namesIn = (json: string) => Object.keys(JSON.parse(json).dependencies).sort();
-    const page = readFileSync(new URL('../../../../docs/daemon.md', import.meta.url), 'utf8');
+    const page = readFileSync(new URL('../../../../docs/reference/daemon.md', import.meta.url), 'utf8');
     const { project } = generate({ kind: 'daemon', packageName: 'my-daemon' }, folder);
     assert.deepEqual(
       namesIn(readFileSync(join(project.directory, 'package.json'), 'utf8')),

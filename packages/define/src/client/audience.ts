@@ -9,7 +9,10 @@ export interface Receiver {
 
 type Index<T> = Map<string, Map<unknown, Set<T>>>;
 
-/** The listeners to one event, indexed by the values that their filters accept. So an event costs time only by its receivers. */
+/**
+ * The listeners to one event, indexed by the values that their filters accept. So an event costs time only by its
+ * receivers.
+ */
 export class Audience<T extends { readonly receiver: Receiver | undefined }> {
   /** Each listener with its number, because they are called in the order in which they came. */
   readonly all = new Map<T, number>();

@@ -41,7 +41,7 @@ import { writeValue } from '../wire/values.js';
 /** The delay before a refused call is retried. */
 const RESEND_DELAY_MS = 50;
 const MAX_PENDING_CALLS = 100_000;
-/** The most queries in flight: their answers have to fit into the daemon's queue. */
+/** The maximum number of queries in flight: their answers have to fit into the daemon's queue. */
 const QUERY_WINDOW = 32;
 /** Limits the commands in flight, because a refusal makes the client resend them all. */
 const MAX_SENT_CHARS = 2 * 1024 * 1024;
@@ -130,7 +130,10 @@ export class Caller {
         after: independent ? 0 : commands.last,
         unresolvedSends: 0,
         resolve,
-        reject,
+        reject: (error: Error): void => {
+          this.host.failed?.(error);
+          reject(error);
+        },
       };
       const isQuery = this.queryNames.has(name);
       (isQuery ? queries : commands).add(call);

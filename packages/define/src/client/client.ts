@@ -1,5 +1,6 @@
 import { CoterieError } from '@coterie/contract';
 import { withEffect } from '@coterie/contract/client';
+import { argumentOutOfRange, invalidArgument } from '@coterie/contract/portable';
 import type { Receiver } from './audience.js';
 import { Caller } from './caller.js';
 import type { CallOptions, ClientOptions } from './calls.js';
@@ -86,7 +87,7 @@ export function clientOn<D extends EngineDescription>(
   host: ClientHost,
   { timeout = DEFAULT_TIMEOUT_MS, failWhenBlocked = false }: UseOptions = {},
 ): EngineClient<D> {
-  if (!(timeout > 0)) throw new RangeError(`${engine.name}: a timeout of ${timeout} ms`);
+  if (!(timeout > 0)) throw argumentOutOfRange(`${engine.name}: a timeout of ${timeout} ms`);
   const subscriptions = new Subscriptions();
   const caller = new Caller(engine, host, subscriptions, timeout, failWhenBlocked);
   subscriptions.changed = () => caller.subscribe();
@@ -142,8 +143,9 @@ export function clientOn<D extends EngineDescription>(
 function checked(engine: string, options: CallOptions): ClientOptions {
   const unknown = Object.keys(options).find((key) => !CALL_OPTIONS.includes(key));
   if (unknown !== undefined)
-    throw new TypeError(`${engine}: "${unknown}" is not one of ${CALL_OPTIONS.join(', ')}`);
-  if (!((options.timeout ?? 1) > 0)) throw new RangeError(`${engine}: a timeout of ${options.timeout} ms`);
+    throw invalidArgument(`${engine}: "${unknown}" is not one of ${CALL_OPTIONS.join(', ')}`);
+  if (!((options.timeout ?? 1) > 0))
+    throw argumentOutOfRange(`${engine}: a timeout of ${options.timeout} ms`);
   // `auth: undefined` is refused: a missing user must not become a program with all rights.
   if (!('auth' in options)) return options;
   const identity = checkIdentity(options.auth);

@@ -38,6 +38,8 @@ export interface ClientHost extends Timers {
   id(): string;
   /** Reports how many calls are pending, and whether the client listens to events or live queries. */
   waiting(calls: number, listening: boolean): void;
+  /** Called with the error of a call before the program gets it. The testkit adds the handler's stack. */
+  failed?(error: Error): void;
   /** Called when the client is closed. */
   end?(): void;
 }

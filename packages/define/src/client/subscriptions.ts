@@ -3,7 +3,7 @@ import { Audience, type Receiver } from './audience.js';
 import { LiveQueries } from './live-queries.js';
 import { readValue } from '../wire/values.js';
 
-/** The most events that are buffered for a slow `for await` loop. */
+/** The maximum number of events that are buffered for a slow `for await` loop. */
 const MAX_UNREAD_EVENTS = 8192;
 
 type Listener = (payload: unknown) => void;

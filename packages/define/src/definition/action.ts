@@ -4,7 +4,7 @@ import { token } from '@coterie/contract';
 export interface ActionOptions {
   /** Milliseconds after which an attempt fails and its signal aborts. 1 ms to 24 hours. Default 30,000. */
   readonly timeout?: number;
-  /** The most attempts that run at once in the whole cluster. 1 to 256. Default 16. */
+  /** The maximum number of attempts that run at once in the whole cluster. 1 to 256. Default 16. */
   readonly concurrency?: number;
 }
 

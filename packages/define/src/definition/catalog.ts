@@ -8,7 +8,10 @@ import { storedIn, type IndexSchema, type TableSchema } from './table-schema.js'
  * not update it.
  */
 const MAINTAINED_KEY = `${Prefix.catalog}r`;
-/** The stored shape of a table that is being cleared. An earlier release would take its rows for valid, and refuses this shape. */
+/**
+ * The stored shape of a table that is being cleared. An earlier release would take its rows for valid, and refuses this
+ * shape.
+ */
 const CLEARING_SHAPE = 1_000_000;
 
 /** A pass over all rows of a table. */
@@ -29,7 +32,10 @@ export interface CatalogIndex extends IndexSchema {
   backfill?: Backfill;
 }
 
-/** An index on fields that a migration changes. It is computed through `up`, until no row has an earlier shape than `since`. */
+/**
+ * An index on fields that a migration changes. It is computed through `up`, until no row has an earlier shape than
+ * `since`.
+ */
 export interface DerivedIndex extends CatalogIndex {
   readonly since: number;
   readonly derivation: string;

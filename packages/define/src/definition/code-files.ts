@@ -4,7 +4,9 @@ import { attempt } from '@coterie/contract';
 import { importGraph } from './import-graph.js';
 import type { EngineSource } from './version.js';
 
-/** A file as it was when the node started. `identity` changes with each write, and spares reading a file that had none. */
+/**
+ * A file as it was when the node started. `identity` changes with each write, and spares reading a file that had none.
+ */
 export interface CodeFile {
   readonly path: string;
   readonly digest: string;

@@ -1,3 +1,4 @@
+import { invalidArgument } from '@coterie/contract/portable';
 import { writeValue } from '../wire/values.js';
 
 const MAX_ID_CHARS = 255;
@@ -33,10 +34,12 @@ export function identity<U extends { readonly id: string } = Identity>(): Identi
  */
 export function checkIdentity(value: unknown): string {
   if (!isIdentity(value))
-    throw new TypeError(`an identity is an object whose "id" is a string of 1 to ${MAX_ID_CHARS} characters`);
+    throw invalidArgument(
+      `an identity is an object whose "id" is a string of 1 to ${MAX_ID_CHARS} characters`,
+    );
   const text = writeValue(value);
   if (text.length > MAX_IDENTITY_CHARS)
-    throw new TypeError(`an identity has ${MAX_IDENTITY_CHARS} characters at most`);
+    throw invalidArgument(`an identity has ${MAX_IDENTITY_CHARS} characters at most`);
   return text;
 }
 

@@ -5,8 +5,8 @@ import { fileURLToPath, pathToFileURL } from 'node:url';
 import { attempt } from '@coterie/contract';
 
 /*
- * Finds the files that importing a module can load. Node.js does not list its ES modules, and resolves only for the module that asks. So this
- * follows each literal specifier, under all conditions. Finding too much does no harm.
+ * Finds the files that importing a module can load. Node.js does not list its ES modules, and resolves only for the
+ * module that asks. So this follows each literal specifier, under all conditions. Finding too much does no harm.
  */
 
 const SPECIFIER = /\b(?:from|import|require)\s*(?:\(\s*)?["'`]([^"'`\n]{1,300})["'`]/g;

@@ -5,7 +5,10 @@ import type { Ajv, ValidateFunction } from 'ajv';
 const DIALECTS = { latest: 'ajv/dist/2020.js', draft2019: 'ajv/dist/2019.js', draft7: 'ajv' } as const;
 type Dialect = keyof typeof DIALECTS;
 
-/** OpenAPI and editors add these, and `x-…`. Other unknown keywords are refused, because a misspelt one would check nothing. */
+/**
+ * OpenAPI and editors add these, and `x-…`. Other unknown keywords are refused, because a misspelt one would check
+ * nothing.
+ */
 const ANNOTATIONS = ['example', 'externalDocs', 'xml', 'discriminator', 'markdownDescription'];
 
 const LABEL = String.raw`[\p{L}\p{N}\p{M}]([\p{L}\p{N}\p{M}-]{0,61}[\p{L}\p{N}\p{M}])?`;

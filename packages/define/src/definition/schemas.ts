@@ -34,7 +34,9 @@ const SENT_AS: Readonly<Record<string, object>> = {
   set: { type: 'array' },
   map: { type: 'array' },
 };
-/** Makes Zod, and with `fallback` ArkType, describe the types that JSON lacks, where they would refuse the whole schema. */
+/**
+ * Makes Zod, and with `fallback` ArkType, describe the types that JSON lacks, where they would refuse the whole schema.
+ */
 const AS_HTTP_SENDS = {
   unrepresentable: 'any',
   override: ({
@@ -52,7 +54,10 @@ export type ArgumentCheck = (args: unknown[], lossless: boolean) => unknown[];
 
 export type ResultCheck = (result: unknown, isForUser: boolean) => string | undefined;
 
-/** Compiles a schema for each argument into a function that returns the arguments, or throws. @throws Error for an invalid schema */
+/**
+ * Compiles a schema for each argument into a function that returns the arguments, or throws.
+ * @throws Error for an invalid schema
+ */
 export function argumentCheck(schemas: readonly ArgumentSchema[]): ArgumentCheck {
   const checks = schemas.map(checkOf);
   return (args, lossless) => {
@@ -72,9 +77,10 @@ export function argumentCheck(schemas: readonly ArgumentSchema[]): ArgumentCheck
 }
 
 /**
- * A JSON Schema validates the result as HTTP would send it, and a Standard Schema the value itself. Neither
- * changes the result.
- * @returns a function that throws for an invalid result. With `isForUser`, it returns the path of a field that the schema would strip, once.
+ * A JSON Schema validates the result as HTTP would send it, and a Standard Schema the value itself. Neither changes the
+ * result.
+ * @returns a function that throws for an invalid result. With `isForUser`, it returns the path of a field that the
+ * schema would strip, once.
  */
 export function resultCheck(schema: ArgumentSchema): ResultCheck {
   const check = checkOf(schema);

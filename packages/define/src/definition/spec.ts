@@ -105,7 +105,7 @@ export interface EngineSpec<S, N extends string, C, Q, E, T, I, Old> {
   readonly settings?: T;
   /** Adds objects of the executive or of other plugins to the context, by token: `{ log: Logger }`. */
   readonly inject?: I;
-  /** Whether the data survives a stop of all nodes. Default false. See docs/durable.md. */
+  /** Whether the data survives a stop of all nodes. Default false. See docs/reference/durable.md. */
   readonly durable?: boolean;
   /** The version of this definition, 1 to 255. Default: 1, or one more than that of `upgrade.from`. */
   readonly version?: number;
@@ -161,7 +161,9 @@ export type TransactionContext<
 
 type ArgumentsOf<H> = H extends (context: never, ...args: infer A) => unknown ? A : unknown[];
 
-/** The first parameter of an action of an engine with the internal commands `P`, and the commands and queries `Names`. */
+/**
+ * The first parameter of an action of an engine with the internal commands `P`, and the commands and queries `Names`.
+ */
 export interface ActionContext<P = Record<never, never>, T = unknown, Names extends string = string & {}> {
   /** The unique id of this scheduled action, which is the same in each attempt. Use it as an idempotency key. */
   readonly id: string;

@@ -23,7 +23,7 @@ export interface KeyBounds<K> {
 export interface KeyRange<K> extends KeyBounds<K> {
   /** Whether to iterate in descending order. Default false. */
   readonly reverse?: boolean | undefined;
-  /** The most rows to return. Default: no limit, or 50 for a page. */
+  /** The maximum number of rows to return. Default: no limit, or 50 for a page. */
   readonly limit?: number | undefined;
 }
 
@@ -40,7 +40,9 @@ export interface TablePage<K, Row> {
   readonly next: string | null;
 }
 
-/** A field of the rows, or several for a compound index. A row in which one is null or undefined is not in the index. */
+/**
+ * A field of the rows, or several for a compound index. A row in which one is null or undefined is not in the index.
+ */
 export type IndexFields<Row> = (keyof Row & string) | readonly (keyof Row & string)[];
 
 /** Stands for the fields of an index that the compiler does not know. */

@@ -2,7 +2,9 @@ export const DAY_MS = 86_400_000;
 
 const OFFSET = /GMT(?:([+-])(\d+):(\d+)(?::(\d+))?)?$/;
 
-/** Converts between instants and the local times of a zone. A local time is given as the instant at which UTC shows it. */
+/**
+ * Converts between instants and the local times of a zone. A local time is given as the instant at which UTC shows it.
+ */
 export class TimeZone {
   private readonly format: Intl.DateTimeFormat;
 

@@ -1,3 +1,4 @@
+import { invalidArgument } from '@coterie/contract/portable';
 import { actionsOf, type Action, type ActionFunction, type ActionOptions } from './action.js';
 import { scheduleOf, type Schedule } from './cron.js';
 import type { ArgumentSchema, EngineSpec, EventTypes, Handlers, SettingValues, Tokens } from './spec.js';
@@ -105,7 +106,7 @@ export function versionOf(
     upgrade,
   } = spec;
   const demand = (holds: boolean, otherwise: string): void => {
-    if (!holds) throw new TypeError(`defineEngine ${String(name)}: ${otherwise}`);
+    if (!holds) throw invalidArgument(`defineEngine ${String(name)}: ${otherwise}`);
   };
   const isSynchronous = (run: unknown): boolean => typeof run === 'function' && !(Symbol.toStringTag in run);
   const handlers = (all: Handlers<object>): Map<string, Handler> =>
@@ -204,7 +205,7 @@ export function versionOf(
     try {
       return [key, scheduleOf(expression)] as const;
     } catch (cause) {
-      throw new TypeError(`defineEngine ${name}: the schedule of ${key}: ${(cause as Error).message}`, {
+      throw invalidArgument(`defineEngine ${name}: the schedule of ${key}: ${(cause as Error).message}`, {
         cause,
       });
     }

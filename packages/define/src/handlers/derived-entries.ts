@@ -3,8 +3,9 @@ import type { WriteSet } from '../storage/write-set.js';
 import { indexPrefix, type DerivedIndex } from '../definition/catalog.js';
 
 /*
- * The entries of a derived index are those of any index. Its auxiliary keys let code without its migrations take part: such code
- * marks the rows that it writes as pending, and each row's indexed values are kept, so that its entry can be found again.
+ * The entries of a derived index are those of any index. Its auxiliary keys let code without its migrations take part:
+ * such code marks the rows that it writes as pending, and each row's indexed values are kept, so that its entry can be
+ * found again.
  */
 
 const VALUES = '=';

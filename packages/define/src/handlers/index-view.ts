@@ -61,7 +61,8 @@ export function indexView(
       return { items: keys.map(rowOf), next };
     },
     count(given) {
-      const [options, order] = [optionsOf(given, BOUND_OPTIONS), open()];
+      const options = optionsOf(given, BOUND_OPTIONS);
+      const order = open();
       return order === undefined ? 0 : countIn(order, intervalOf(order, options));
     },
   };

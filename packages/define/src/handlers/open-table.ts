@@ -170,7 +170,8 @@ export class OpenTable {
     const prefix = indexPrefix(index.id);
     if (old !== undefined) this.writes.set(prefix + old + key, undefined);
     if (values === undefined) return;
-    // A complete index lacks this entry. A value that is free now needs no check later: another row that takes it finds this one.
+    // A complete index lacks this entry. A value that is free now needs no check later: another row that takes it finds
+    // this one.
     const isComplete = index.backfill === undefined;
     if (!isComplete || (index.unique && firstWith(this.writes, prefix + values) !== undefined))
       this.claim(index, values);
@@ -196,7 +197,8 @@ export class OpenTable {
     if (lag !== undefined) return lag;
     this.lags.set(index, (lag = { isBehind: false, failure: undefined }));
     writes.get(presenceKey(index));
-    const [prefix, maxBytes] = [pendingPrefix(index), writes.bytes + MAX_INLINE_BYTES];
+    const prefix = pendingPrefix(index);
+    const maxBytes = writes.bytes + MAX_INLINE_BYTES;
     let rows = 0;
     for (const [pending] of pairsWith(writes, prefix)) {
       if ((lag.isBehind = ++rows > MAX_INLINE_ROWS || writes.bytes > maxBytes)) break;
@@ -281,7 +283,10 @@ export class OpenTable {
   }
 }
 
-/** A row from before the index may have a field that cannot be a key. It has no entry, and a command must be able to repair it. */
+/**
+ * A row from before the index may have a field that cannot be a key. It has no entry, and a command must be able to
+ * repair it.
+ */
 function indexedValues(index: CatalogIndex, row: unknown): string | undefined {
   try {
     return indexValues(index, row);

@@ -33,8 +33,8 @@ export interface Evaluation {
 }
 
 /**
- * A `plain` query stops at a key with an unsafe write. One that has `waited` for those writes reads on. So does a `watched` one,
- * which notes its keys, and runs again when they change.
+ * A `plain` query stops at a key with an unsafe write. One that has `waited` for those writes reads on. So does a
+ * `watched` one, which notes its keys, and runs again when they change.
  */
 export type ReadMode = 'plain' | 'waited' | 'watched';
 

@@ -61,7 +61,8 @@ export function load(
         throw new RangeError(
           `the row has shape ${shape}, and the code of this node has ${schema.shape} migrations`,
         );
-      const [key, row] = [encodeKey(givenKey), upgradeRow(schema, given, shape)];
+      const key = encodeKey(givenKey);
+      const row = upgradeRow(schema, given, shape);
       const stored = table.stored(key);
       if (stored !== undefined && attempt(() => isDeepStrictEqual(decodeRow(schema, stored), row)))
         counts.unchanged++;

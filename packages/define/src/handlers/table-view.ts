@@ -120,7 +120,8 @@ export class TableView {
   }
 
   #scan(range?: Range): Iterable<Pair> {
-    const [options, order] = [optionsOf(range, RANGE_OPTIONS), this.#order];
+    const options = optionsOf(range, RANGE_OPTIONS);
+    const order = this.#order;
     return scan(order, intervalOf(order, options), options.limit ?? Infinity);
   }
 }

@@ -8,8 +8,9 @@ import {
 } from '../storage/keyspace.js';
 
 /*
- * A node has received each write that any ring member has answered, but may not know yet that it is safe. So a query on the last safe
- * version is current unless it reads a key of such a write (Terrace and Freedman, Object Storage on CRAQ, 2.3).
+ * A node has received each write that any ring member has answered, but may not know yet that it is safe. So a query on
+ * the last safe version is current unless it reads a key of such a write (Terrace and Freedman, Object Storage on CRAQ,
+ * 2.3).
  */
 
 /** Stands for all keys, because every query depends on the catalog. */

@@ -5,8 +5,8 @@ import { hasIdentity } from '../wire/index.js';
 const BUGS = [TypeError, ReferenceError, RangeError, SyntaxError];
 
 /**
- * The error that the caller of this line gets. An end user gets what the author has thrown on purpose, but nothing that may name
- * the key of a row or the path of a file.
+ * The error that the caller of this line gets. An end user gets what the author has thrown on purpose, but nothing that
+ * may name the key of a row or the path of a file.
  */
 export function errorForCaller(line: string, error: unknown): unknown {
   if (!hasIdentity(line) || !(error instanceof Error)) return error;

@@ -156,7 +156,10 @@ export class Callers {
     if (this.absent.delete(id)) this.changed?.(id, false);
   }
 
-  /** Returns the callers for which `gone` runs now. Their absence counts from here, because a session ends without a time. */
+  /**
+   * Returns the callers for which `gone` runs now. Their absence counts from here, because a session ends without a
+   * time.
+   */
   takeGone(now: number): readonly string[] {
     const { absent } = this;
     if (absent.size === 0 && this.gone.length === 0) return NO_CALLERS;
@@ -188,7 +191,10 @@ export class Callers {
   }
 }
 
-/** Characters of the kept results from call `floor` on. The texts of errors differ between versions of Node.js, so they do not count. */
+/**
+ * Characters of the kept results from call `floor` on. The texts of errors differ between versions of Node.js, so they
+ * do not count.
+ */
 export function unreadChars({ answers, last }: CallerRecord, floor: number): number {
   let chars = 0;
   for (let at = Math.max(0, answers.length - 1 - (last - floor)); at < answers.length; at++)

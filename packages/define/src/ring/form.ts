@@ -28,7 +28,10 @@ export interface Applied {
   readonly reply?: ((safe: boolean) => void) | undefined;
 }
 
-/** What differs between a definition with tables, which replicates effects, and one with `state`, which replicates calls. */
+/**
+ * What differs between a definition with tables, which replicates effects, and one with `state`, which replicates
+ * calls.
+ */
 export interface Form {
   /** The `version` of the steps that this node sends. */
   readonly stepVersion: number;

@@ -16,7 +16,9 @@ const MAX_PENDING = 2 * WINDOW;
 /** By number. A client repeats a call until it has the answer, and the hooks see it once. */
 type Pending = Map<number, { readonly line: string; readonly call: MonitoredCall }>;
 
-/** Shows the commands and queries of one client to the call hooks of its node. A node without hooks has none of these. */
+/**
+ * Shows the commands and queries of one client to the call hooks of its node. A node without hooks has none of these.
+ */
 export class MonitoredCalls {
   private readonly commands: Pending = new Map();
   private readonly queries: Pending = new Map();
@@ -32,8 +34,8 @@ export class MonitoredCalls {
   }
 
   /**
-   * Returns the batch with a no-op in place of each refused command. It is not answered here: another node may have run it before
-   * a failover, and then the ring has its real answer.
+   * Returns the batch with a no-op in place of each refused command. It is not answered here: another node may have run
+   * it before a failover, and then the ring has its real answer.
    */
   submit(batch: CallBatch): CallBatch {
     for (const [number, { call }] of this.commands) {

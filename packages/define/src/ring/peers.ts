@@ -99,7 +99,10 @@ export class Peers {
     ].filter((node) => !this.summaryByNode.has(node) || !test(this.summaryByNode.get(node)!));
   }
 
-  /** The capacity of the smallest voter: a non-voter that cannot hold the data suspends the engine. @param heldBytes returns what the engines have now */
+  /**
+   * The capacity of the smallest voter: a non-voter that cannot hold the data suspends the engine.
+   * @param heldBytes returns what the engines have now
+   */
   smallest(heldBytes: () => number): Capacity | undefined {
     let least: Capacity | undefined;
     const voters = votersOf(this.cluster);

@@ -36,8 +36,8 @@ export function refuseQueries(queries: readonly Query[]): void {
 }
 
 /**
- * The queries of this node's clients. A linearizable one first waits for a barrier through the ring, sent after it has arrived: by
- * then this node has every command that was answered before (Raft's read index).
+ * The queries of this node's clients. A linearizable one first waits for a barrier through the ring, sent after it has
+ * arrived: by then this node has every command that was answered before (Raft's read index).
  */
 export class Queries {
   private ready: Query[] = [];

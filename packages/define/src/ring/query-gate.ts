@@ -11,8 +11,8 @@ interface StepStability {
 }
 
 /**
- * Decides when queries run: at once on the last safe version, when the last step has become safe, or not at all. A query waits at most
- * once, because the writes that it must see had all been received when it came.
+ * Decides when queries run: at once on the last safe version, when the last step has become safe, or not at all. A
+ * query waits at most once, because the writes that it must see had all been received when it came.
  */
 export class QueryGate {
   private lastStep: StepStability = { safe: true, waiting: undefined };

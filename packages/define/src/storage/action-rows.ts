@@ -5,8 +5,9 @@ import type { WriteSet } from './write-set.js';
 import { deleteTimer, putTimer, timerWith } from './timer-queue.js';
 
 /*
- * A scheduled action is a timer, and a row with its id. While a node has a lease on it, the timer is set for the end of the lease,
- * as with the visibility timeout of a queue. After a failure it is set for the next attempt, and a second row has the error.
+ * A scheduled action is a timer, and a row with its id. While a node has a lease on it, the timer is set for the end of
+ * the lease, as with the visibility timeout of a queue. After a failure it is set for the next attempt, and a second
+ * row has the error.
  */
 
 export type Lease = readonly [timer: number, node: NodeId, attempt: number, expires: number];
@@ -30,7 +31,10 @@ export function actionId(keyspace: Keyspace, timer: number): string | undefined 
   return keyspace.get(Prefix.action + timer);
 }
 
-/** Timer numbers repeat after a restore, so an action's id is random. The id is stored with the command that schedules the action. */
+/**
+ * Timer numbers repeat after a restore, so an action's id is random. The id is stored with the command that schedules
+ * the action.
+ */
 export function setActionId(writes: WriteSet, timer: number, id: string): string {
   writes.set(Prefix.action + timer, id);
   return id;

@@ -3,12 +3,14 @@ import { bufferOf } from '../wire/layout.js';
 import { StoredText } from './memory/stored-text.js';
 
 /**
- * The first byte of an entry. A definition with `state` has a `snapshot` and `steps`, or in `unusable` the reason why it has none.
- * One with tables has `page` and `log`.
+ * The first byte of an entry. A definition with `state` has a `snapshot` and `steps`, or in `unusable` the reason why
+ * it has none. One with tables has `page` and `log`.
  */
 export const EntryKind = { snapshot: 0, steps: 1, unusable: 2, page: 3, log: 4 } as const;
 
-/** The first entry of an engine with tables. Code that knows only `state`, of any release, stops at it with this reason. */
+/**
+ * The first entry of an engine with tables. Code that knows only `state`, of any release, stops at it with this reason.
+ */
 export const TABLES_MARKER = textEntry(
   EntryKind.unusable,
   'its data is in tables (format 1), which this code cannot read',

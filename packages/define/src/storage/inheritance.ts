@@ -3,7 +3,10 @@ import type { Versions } from './memory/versions.js';
 
 const RETIRED_PER_WRITE = 256;
 
-/** The blocks of the stores that transfers have replaced. Most of them come again in the transfer, and then need no second copy. */
+/**
+ * The blocks of the stores that transfers have replaced. Most of them come again in the transfer, and then need no
+ * second copy.
+ */
 export class Inheritance {
   /** The total bytes of the inherited pages. */
   pageBytes = 0;

@@ -1,6 +1,6 @@
 /*
- * An order-preserving encoding of keys. Each part is a tag, its text and a terminator, so a tuple is the prefix of its extensions.
- * The result has no tab, newline or surrogate, and stays below U+FFFF.
+ * An order-preserving encoding of keys. Each part is a tag, its text and a terminator, so a tuple is the prefix of its
+ * extensions. The result has no tab, newline or surrogate, and stays below U+FFFF.
  */
 
 const END = '\x01';

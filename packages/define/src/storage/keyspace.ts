@@ -91,7 +91,10 @@ export function writeLine(key: string, value: string | undefined): string {
 /** The position of the first of these sorted keys that is not below `key`. */
 export function lowerBound(keys: readonly string[], key: string): number {
   // Keys have long common prefixes. What `key` shares with both bounds, it shares with all keys between them.
-  let [low, high, sharedLow, sharedHigh] = [0, keys.length, 0, 0];
+  let low = 0;
+  let high = keys.length;
+  let sharedLow = 0;
+  let sharedHigh = 0;
   while (low < high) {
     const middle = (low + high) >>> 1;
     const other = keys[middle]!;

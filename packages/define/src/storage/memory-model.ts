@@ -1,6 +1,6 @@
 import type { MemoryLimits } from '@coterie/contract/host';
 
-/* How much memory a node needs for a byte of its pages: docs/transactions.md. */
+/* How much memory a node needs for a byte of its pages: docs/internals/transactions.md. */
 
 const MIB_BYTES = 1024 * 1024;
 /** The fixed need for code, connections, pending calls, and the redo log of a small store. */

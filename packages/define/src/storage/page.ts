@@ -8,7 +8,10 @@ import type { Versions } from './memory/versions.js';
 
 const KIND = String.fromCharCode(EntryKind.page);
 
-/** A range of keys, as the ring's thread keeps it: an immutable text with a sorted line for each key, and the writes since then. */
+/**
+ * A range of keys, as the ring's thread keeps it: an immutable text with a sorted line for each key, and the writes
+ * since then.
+ */
 export class Page {
   /** The least key of the page's range. */
   readonly low: string;

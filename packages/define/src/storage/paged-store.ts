@@ -31,9 +31,10 @@ interface LogEntry extends Block {
 }
 
 /**
- * An ordered keyspace as pages and a redo log, with fuzzy checkpoints as in ARIES. A write set adds one log entry, and a page is
- * rewritten only after many writes. So a write costs the same at any size, and a million rows are some ten thousand entries for the
- * disk and a transfer. A store that has loaded the entries of another one continues exactly as that one.
+ * An ordered keyspace as pages and a redo log, with fuzzy checkpoints as in ARIES. A write set adds one log entry, and
+ * a page is rewritten only after many writes. So a write costs the same at any size, and a million rows are some ten
+ * thousand entries for the disk and a transfer. A store that has loaded the entries of another one continues exactly as
+ * that one.
  *
  * All of it is in shared memory, and each write set makes a new version, which other threads can read while it is held.
  */
@@ -134,7 +135,9 @@ export class PagedStore implements Keyspace {
       .map(({ entry }) => entry.lend());
   }
 
-  /** Returns what nodes compare to detect divergence: the totals, and a sample of pages that rotates with each write. */
+  /**
+   * Returns what nodes compare to detect divergence: the totals, and a sample of pages that rotates with each write.
+   */
   sample(): unknown[] {
     const { pages, lsn, pageChars, logChars } = this;
     const first = (lsn % Math.ceil(pages.length / SAMPLED_PAGES)) * SAMPLED_PAGES;
@@ -155,7 +158,7 @@ export class PagedStore implements Keyspace {
   load(entry: StoredText): void {
     const text = entry.lend().toString();
     const isLog = text[0] === LOG_KIND;
-    // Readers of shared memory rely on the ends of lines, and on a page for every key.
+    // Readers of shared memory rely on the ends of lines, and on a page forevery key.
     if (isLog ? this.isEmpty : !text.endsWith('\n') || !PAGE_HEADER.test(text))
       throw new TypeError('an entry of the tables is malformed');
     if (isLog) this.redo(this.inheritance.take(entry) ?? entry.store(this.versions), text);

@@ -20,7 +20,10 @@ const TIMER_RESERVE = 1 / 16;
 const KEY_RESERVES = { brief: 1 / 12, failed: 1 / 12, deleting: 1 / 4 } as const;
 /** Beyond this share of the limit for keys, failures keep only the beginning of their errors. */
 const FAILURE_SHARE = 1 / 8;
-/** Nodes keep an answer until its caller's next call. Answers above this size share a budget, which suffices for two busy callers. */
+/**
+ * Nodes keep an answer until its caller's next call. Answers above this size share a budget, which suffices for two
+ * busy callers.
+ */
 export const SHORT_ANSWER_CHARS = 1000;
 const MIN_CALLER_BYTES = 8 * 1024 * 1024;
 
@@ -49,7 +52,10 @@ export interface Limit {
   readonly bytes: number;
 }
 
-/** The limits of an engine at one revision. Only the node that runs a transaction applies them, so members need not agree. */
+/**
+ * The limits of an engine at one revision. Only the node that runs a transaction applies them, so members need not
+ * agree.
+ */
 export class Quota {
   readonly usage: Usage;
   readonly data: Limit;

@@ -3,7 +3,9 @@ import type { StoredText } from './memory/stored-text.js';
 
 const CHUNK_CHARS = 64 * 1024;
 
-/** A snapshot of the log and of the pages that can have keys with a prefix. Entries are immutable, so none is copied. */
+/**
+ * A snapshot of the log and of the pages that can have keys with a prefix. Entries are immutable, so none is copied.
+ */
 export class StoreSnapshot {
   /** The unread entries, in reverse order so that each is dropped when it has been read. */
   private readonly parts: Record<'log' | 'pages', (StoredText | string)[]>;

@@ -3,8 +3,8 @@ import { Prefix, firstWith, prefixEnd, type Keyspace, type Pair } from './keyspa
 import type { WriteSet } from './write-set.js';
 
 /*
- * The agreed timers of an engine, in a keyspace. They run in the order of their times, and then of their ids. Each command has a
- * queue of its own, so that a node can leave those that its code lacks to other nodes.
+ * The agreed timers of an engine, in a keyspace. They run in the order of their times, and then of their ids. Each
+ * command has a queue of its own, so that a node can leave those that its code lacks to other nodes.
  */
 
 export interface AgreedTimer {

@@ -13,8 +13,8 @@ export interface Usage {
 }
 
 /**
- * The stored total includes keys and failures, because earlier releases maintain it so. Each node counts the bookkeeping for itself,
- * so the result is right whichever release has written it.
+ * The stored total includes keys and failures, because earlier releases maintain it so. Each node counts the
+ * bookkeeping for itself, so the result is right whichever release has written it.
  */
 export function usageOf(store: PagedStore): Usage {
   const { keys, failures, callers } = store.tally.bytes;

@@ -24,7 +24,10 @@ export class WriteSet implements Keyspace {
   /** The keys that were given a value. They are sorted lazily, by the next seek. */
   private readonly sorted: string[] = [];
   private readonly unsorted: string[] = [];
-  /** Maps the start of a seek to the end of the overwritten keys that follow it. Without this, draining a queue is quadratic. */
+  /**
+   * Maps the start of a seek to the end of the overwritten keys that follow it. Without this, draining a queue is
+   * quadratic.
+   */
   private skips: Map<string, string> | undefined;
 
   constructor(private readonly base: Keyspace) {}

@@ -1,10 +1,16 @@
-/* An answer is one line: a character for its kind, and a value or a failure. It is also stored, and digested, in that form. */
+/*
+ * An answer is one line: a character for its kind, and a value or a failure. It is also stored, and digested, in that
+ * form.
+ */
 
 const VALUE = '=';
 const FAILURE = '!';
 const MAX_MESSAGE_CHARS = 10_000;
 
-/** These travel as the kind FAILED with a field `limit`. Earlier releases would take an unknown kind for a node that is unavailable. */
+/**
+ * These travel as the kind FAILED with a field `limit`. Earlier releases would take an unknown kind for a node that is
+ * unavailable.
+ */
 const LIMITS = ['FULL', 'KEYS_FULL', 'MEMORY', 'TIME_LIMIT', 'TOO_LARGE'] as const;
 type Limit = (typeof LIMITS)[number];
 
@@ -28,7 +34,9 @@ export type Answer =
   | { readonly kind: 'value'; readonly value: string }
   | { readonly kind: 'failure'; readonly failure: Failure };
 
-/** Stands for any failure where members compare answers: the text of an error may differ between versions of Node.js. */
+/**
+ * Stands for any failure where members compare answers: the text of an error may differ between versions of Node.js.
+ */
 export const ANY_FAILURE = FAILURE;
 
 /** @param value serialised. Default: undefined. */

@@ -59,7 +59,10 @@ function decodeKey(line: string): Command {
   return { kind: 'keyed', call, key, expires: expires as number | undefined };
 }
 
-/** A line of a `validated` step. `unvalidated`: the members have to run the schemas. `refused`: the caller's node has its answer. */
+/**
+ * A line of a `validated` step. `unvalidated`: the members have to run the schemas. `refused`: the caller's node has
+ * its answer.
+ */
 export type CheckedCommand =
   | { readonly kind: 'validated' | 'unvalidated'; readonly call: string }
   | { readonly kind: 'refused'; readonly answer: string };

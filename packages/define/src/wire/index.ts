@@ -1,7 +1,7 @@
 /*
- * The messages of every engine that `defineEngine` makes: docs/protocol.md. Only the files in `wire/` know their bytes, and the
- * characters that mark a line. Values travel as lines of text. A call is the line of `[name, ...arguments]`, and an event that of
- * `[name, payload]`.
+ * The messages of every engine that `defineEngine` makes: docs/internals/protocol.md. Only the files in `wire/` know their bytes,
+ * and the characters that mark a line. Values travel as lines of text. A call is the line of `[name, ...arguments]`,
+ * and an event that of `[name, payload]`.
  */
 
 export * from './answers.js';

@@ -14,7 +14,9 @@ export class LimitError extends RangeError {
   }
 }
 
-/** A caller's argument, such as a cursor, is invalid. That is no bug of the handler, and gives `COTERIE_E_CALL_INVALID`. */
+/**
+ * A caller's argument, such as a cursor, is invalid. That is no bug of the handler, and gives `COTERIE_E_CALL_INVALID`.
+ */
 export class InvalidCallError extends Error {}
 
 /** Whether the error means that the engine is full. That is temporary, and not the handler's fault. */

@@ -25,7 +25,10 @@ function isInRange(token: string): boolean {
   return /^-?\d+$/.test(token) ? Number.isSafeInteger(Number(token)) : Number.isFinite(Number(token));
 }
 
-/** Whether the double has all digits of the token. Other tools print doubles with 17 digits, such as 0.10000000000000001. */
+/**
+ * Whether the double has all digits of the token. Other tools print doubles with 17 digits, such as
+ * 0.10000000000000001.
+ */
 function isExact(token: string): boolean {
   const number = Number(token);
   const digits = significantDigits(token);

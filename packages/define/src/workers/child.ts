@@ -7,8 +7,8 @@ import { attempt } from '@coterie/contract';
 import type { EngineSource } from '../definition/version.js';
 
 /**
- * Only these flags are inherited. Loaders and permissions must apply to the engine's module in the child too, but a second
- * inspector would find its port taken. What `--env-file` has read is in the environment.
+ * Only these flags are inherited. Loaders and permissions must apply to the engine's module in the child too, but a
+ * second inspector would find its port taken. What `--env-file` has read is in the environment.
  */
 const VALUE_FLAG = /^(-r|-C|--(require|import|conditions|(experimental-)?loader|allow-fs-(read|write)))(=|$)/;
 const PLAIN_FLAG =
@@ -18,8 +18,9 @@ const NICE = 5;
 const ORPHAN_CHECK_MS = 500;
 
 /**
- * Starts a process that imports an engine's code. It keeps no program running, and is the first that the kernel ends for lack of
- * memory. It leads a process group: so signals to the node's group miss it, and {@link killGroup} reaches what it has started.
+ * Starts a process that imports an engine's code. It keeps no program running, and is the first that the kernel ends
+ * for lack of memory. It leads a process group: so signals to the node's group miss it, and {@link killGroup} reaches
+ * what it has started.
  * @throws Error if the system or the permission model refuses
  */
 export function spawnChild(
@@ -48,7 +49,10 @@ export function killGroup({ pid }: { readonly pid?: number | undefined }): void 
   if (pid !== undefined) attempt(() => process.kill(-pid, 'SIGKILL'));
 }
 
-/** Kills this child's group when its node has ended. A thread checks that, because the author's code may be in an endless loop. */
+/**
+ * Kills this child's group when its node has ended. A thread checks that, because the author's code may be in an
+ * endless loop.
+ */
 export function endWithParent(): void {
   const check = `process.ppid === ${process.ppid} || process.kill(-process.pid, 'SIGKILL')`;
   const code = `setInterval(() => ${check}, ${ORPHAN_CHECK_MS});`;

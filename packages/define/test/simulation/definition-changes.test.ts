@@ -285,7 +285,7 @@ describe('a change of a definition', function () {
   this.timeout(60_000);
 
   it('has a line in the reference for each key, and a test for each line', () => {
-    const page = readFileSync(new URL('../../../../docs/sdk.md', import.meta.url), 'utf8');
+    const page = readFileSync(new URL('../../../../docs/reference/sdk.md', import.meta.url), 'utf8');
     const section = page.slice(page.indexOf('## Deployments'), page.indexOf('## Migrations'));
     const lines = Array.from(section.matchAll(/^\| (.+?) +\|/gm), ([, cell]) => cell!).slice(2);
     assert.deepEqual(lines, Object.keys(LINES));

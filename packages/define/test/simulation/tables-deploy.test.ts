@@ -137,7 +137,7 @@ describe('a deployment of an engine with tables', function () {
     await client.raise(1, 'cents');
   });
 
-  it('names the row at which a migration throws, and goes on with corrected code', async () => {
+  it('names the row at which a migration throws, and continues with corrected code', async () => {
     const up = (row: Row) => (assert.notEqual(row['euros'], 2950, 'too dear'), toCents.up(row));
     const { c, code, install } = await deployed(plain);
     const client = c.use(plain);

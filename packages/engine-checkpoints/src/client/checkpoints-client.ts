@@ -47,8 +47,8 @@ export interface TableOptions<T> {
  */
 export class CheckpointsClient implements AsyncDisposable {
   /**
-   * Resolves with undefined after {@link close}, and with the reason if the daemon has been gone for ten seconds. Later calls still
-   * try to reach it.
+   * Resolves with undefined after {@link close}, and with the reason if the daemon has been gone for ten seconds. Later
+   * calls still try to reach it.
    */
   readonly closed: Connection['closed'];
   private readonly handles = new Set<Handle>();
@@ -72,8 +72,8 @@ export class CheckpointsClient implements AsyncDisposable {
   }
 
   /**
-   * Opens a table. It stays open until its `close`, or until this client is closed. On a member, this waits for quorum until
-   * `signal` aborts.
+   * Opens a table. It stays open until its `close`, or until this client is closed. On a member, this waits for quorum
+   * until `signal` aborts.
    * @param name up to 256 bytes in UTF-8
    */
   async open<T = Uint8Array>(name: string, options: TableOptions<T> = {}): Promise<Table<T>> {

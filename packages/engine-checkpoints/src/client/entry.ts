@@ -54,7 +54,9 @@ export class Decoder<T> {
     };
   }
 
-  /** For loops, which go on after an unreadable entry. Undefined: this one is, and it was reported. */
+  /**
+   * Decodes an entry for a loop, which continues after an unreadable one. Reports such an entry and returns undefined.
+   */
   decodeOrReport(key: string, found: Found, stale: boolean): Entry<T> | undefined {
     const entry = this.decode(key, found, stale);
     if (!(entry instanceof UnreadableEntry)) return entry;

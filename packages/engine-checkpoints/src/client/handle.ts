@@ -9,7 +9,7 @@ export interface Terms {
   readonly name: string;
   /** Some of {@link wire.OpenFlag}. */
   readonly flags: number;
-  /** Undefined: the default. */
+  /** If this is undefined, the default applies. */
   readonly keepFor: number | undefined;
 }
 
@@ -29,7 +29,9 @@ export function openOn(
   return connection.call(CheckpointsRequest.open, wire.Open, request, wire.Opened);
 }
 
-/** A program's use of a table. The daemon closes the table with each lost connection, so this opens it again, by name. */
+/**
+ * A program's use of a table. The daemon closes the table with each lost connection, so this opens it again, by name.
+ */
 export class Handle {
   private reopening: { readonly connection: Connection; readonly table: Promise<OpenTable> } | undefined;
 

@@ -25,8 +25,8 @@ export async function read(table: OpenTable, key: Uint8Array, call: CallOptions)
 }
 
 /**
- * A linearizable read. A barrier before the read makes it recent. But the node may have applied later writes by then, which a
- * partition can still undo. So unless the entry was there before that barrier, a second one confirms it.
+ * A linearizable read. A barrier before the read makes it recent. But the node may have applied later writes by then,
+ * which a partition can still undo. So unless the entry was there before that barrier, a second one confirms it.
  */
 export async function readFresh(
   table: OpenTable,

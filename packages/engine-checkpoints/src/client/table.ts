@@ -85,8 +85,8 @@ export class Table<T> implements AsyncIterable<readonly [string, Entry<T>]>, Asy
   }
 
   /**
-   * Writes an entry and returns its version. Returns false if {@link ChangeOptions.ifVersion} does not hold: nothing has changed
-   * then. The promise resolves when the change is safe on all nodes of the ring.
+   * Writes an entry and returns its version. Returns false if {@link ChangeOptions.ifVersion} does not hold: nothing
+   * has changed then. The promise resolves when the change is safe on all nodes of the ring.
    *
    * @throws TypeError if the codec could not read the value back
    */

@@ -8,7 +8,7 @@ import { idOf, isWhole, listed, read, type Found } from './reading.js';
 import { CHECKPOINTS } from './session.js';
 
 /** Events that may wait while a program reads what there is at first. */
-const MOST_EVENTS = 100_000;
+const MAX_EVENTS = 100_000;
 
 /** An entry as it is now, or a key that is gone. */
 export type Change<T> =
@@ -16,9 +16,9 @@ export type Change<T> =
   | { readonly kind: 'deleted'; readonly key: string };
 
 /**
- * What a watcher can rely on. `current`: it has all entries, and its node has quorum. `stale`: the node has lost quorum or the
- * connection, so changes may be missing until the next `current`. `reset`: the table has ended, and another one has its name;
- * forget all entries, because those of the new table follow.
+ * What a watcher can rely on. `current`: it has all entries, and its node has quorum. `stale`: the node has lost quorum
+ * or the connection, so changes may be missing until the next `current`. `reset`: the table has ended, and another one
+ * has its name; forget all entries, because those of the new table follow.
  */
 export type Notice = { readonly kind: 'current' } | { readonly kind: 'stale' } | { readonly kind: 'reset' };
 
@@ -40,9 +40,14 @@ interface Subscription {
   readonly stale: boolean;
 }
 
-/** Follows a table across connections. On each new one it lists the table, and yields what differs from what it has yielded. */
+/**
+ * Follows a table across connections. On each new one it lists the table, and yields what differs from what it has
+ * yielded.
+ */
 export class Watch<T> {
-  /** The entries that the watcher has, by {@link idOf}. Two quorate partitions can use the same version, hence the time. */
+  /**
+   * The entries that the watcher has, by {@link idOf}. Two quorate partitions can use the same version, hence the time.
+   */
   private readonly known = new Map<string, Pick<Found, 'version' | 'updated'>>();
   private tableId: number | undefined;
   private told: 'current' | 'stale' | undefined;
@@ -86,7 +91,7 @@ export class Watch<T> {
         connection.on(wire.CHANGE_EVENT, wire.Change, push),
         connection.on(wire.STALENESS_EVENT, wire.Staleness, push),
       ],
-      { limit: MOST_EVENTS, ...this.call },
+      { limit: MAX_EVENTS, ...this.call },
     );
     const request = { table: id, flags: wire.ListFlag.watch, prefix: Buffer.from(this.options.prefix ?? '') };
     const { list } = await connection.call(
@@ -132,7 +137,7 @@ export class Watch<T> {
     }
   }
 
-  /** Undefined: the entry is unreadable, or it has changed since, and the event about that follows. */
+  /** Returns undefined if the entry is unreadable, or it has changed since, and the event about that follows. */
   private async set(table: OpenTable, found: Found, stale: boolean): Promise<Change<T> | undefined> {
     const { version, updated } = found;
     const whole = isWhole(found) ? found : await read(table, found.key, this.call);

@@ -36,7 +36,7 @@ for (const folders of [false, true]) {
       });
     }
 
-    it('go on when one of three is down and another restarts in order', async () => {
+    it('continue when one of three is down and another restarts in order', async () => {
       const d = await started(3);
       d.c.crash(3);
       await d.ready();
@@ -47,7 +47,7 @@ for (const folders of [false, true]) {
       }
     });
 
-    it(`${folders ? 'go on' : 'wait, and say for whom,'} when one of three is down and another is killed`, async () => {
+    it(`${folders ? 'continue' : 'wait, and say for whom,'} when one of three is down and another is killed`, async () => {
       const d = await started(3);
       d.c.crash(3);
       await d.ready();
@@ -62,7 +62,7 @@ for (const folders of [false, true]) {
       await d.intact();
     });
 
-    it('do not go back to the state of a node that was apart', async () => {
+    it('do not go back to the state of a node that was partitioned', async () => {
       const d = await started(3);
       d.c.partition([1, 2], [3]);
       await d.ready([1, 2]);
@@ -181,7 +181,7 @@ describe('founding a state', function () {
     await d.intact(3000);
   });
 
-  it('goes on with two of three after a full stop, if nothing was ever written', async () => {
+  it('continues with two of three after a full stop, if nothing was ever written', async () => {
     const d = new Deployment({ nodes: 3, config });
     d.c.start();
     await d.ready();
@@ -208,7 +208,7 @@ describe('members that are no voters', function () {
 describe('members without the engine', function () {
   this.timeout(60_000);
 
-  it('let the only node that has it go on', async () => {
+  it('let the only node that has it continue', async () => {
     const d = await Deployment.started({ nodes: 3, config, plugins: (id) => (id === 1 ? [plugin] : []) });
     d.c.crash(3);
     await d.ready([1]);
@@ -221,7 +221,7 @@ describe('tables with two_node', function () {
   this.timeout(60_000);
   const options = { nodes: 2, config: { ...config, quorum: { two_node: 1 } } };
 
-  it('go on with one node', async () => {
+  it('continue with one node', async () => {
     const d = await Deployment.started(options);
     d.c.crash(1);
     await d.intact();
@@ -243,7 +243,7 @@ describe('tables with two_node', function () {
 describe('tables with a quorum device', function () {
   this.timeout(60_000);
 
-  it('go on with the node for which the device votes', async () => {
+  it('continue with the node for which the device votes', async () => {
     const quorum = { device: [{ model: 'test', votes: 1 }] };
     const d = await Deployment.started({ nodes: 2, config: { ...config, quorum } });
     d.c.partition([1], [2]);

@@ -38,7 +38,7 @@ export abstract class DatabaseCommand extends DaemonCommand {
     })(),
   };
 
-  /** True: the command reads once, so it can give up a daemon that hangs. */
+  /** Whether the command reads only once, so that it can time out on a daemon that hangs. */
   protected readonly onlyReads: boolean = false;
 
   protected async open(

@@ -13,13 +13,14 @@ interface Unfinished {
   bytes: number;
 }
 
-/** Assembles messages that were sent in several pieces, separately for each sender. */
+/** Reassembles fragmented messages, separately for each sender. */
 export class Assembly {
   private readonly unfinished = new Map<string, Unfinished>();
 
   /**
-   * Adds a piece, and returns the message if it is complete. A first piece starts again, because its sender was interrupted.
-   * Pieces without a first one are ignored. They belong to a message that began before this process joined.
+   * Adds a fragment, and returns the message if it is complete. A first fragment discards earlier ones, because their
+   * sender was interrupted. Fragments without a first one belong to a message that began before this process joined,
+   * and are ignored.
    */
   add(piece: Piece): Uint8Array | undefined {
     const { total, type, data } = piece;

@@ -9,8 +9,8 @@ export interface Process {
 }
 
 /**
- * `join`, `leave`: the process has asked for it. `process-down`: it has ended without leaving. `node-down`: its node has left
- * the ring of this node. `node-up`: its node has joined that ring.
+ * With `join` and `leave`, the process has asked for the change. With `process-down`, it has ended without leaving.
+ * With `node-down` and `node-up`, its node has left or joined this node's ring.
  */
 export type ChangeReason = 'join' | 'leave' | 'node-down' | 'node-up' | 'process-down';
 

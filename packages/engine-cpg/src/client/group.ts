@@ -1,6 +1,7 @@
 import { once } from 'node:events';
 import { CoterieError, CsError, empty, type Infer } from '@coterie/sdk';
 import { ServiceError, isAnswer, retry, type Connection } from '@coterie/sdk/client';
+import { invalidArgument } from '@coterie/sdk/portable';
 import {
   ClientEvent,
   ClientRequest,
@@ -55,18 +56,19 @@ export interface SendOptions {
   readonly safe?: boolean;
 }
 
-/** The most bytes of a request in front of its data. */
-const REQUEST_HEAD = 64;
-/** The time in milliseconds for the daemon to accept the request to leave, before this process disconnects. */
-const LEAVE_TIMEOUT = 5000;
+/** The maximum size of a request's header. */
+const REQUEST_HEAD_BYTES = 64;
+/** How long the daemon may take to accept the request to leave, before this process disconnects. */
+const LEAVE_TIMEOUT_MS = 5000;
 
 /**
- * A membership in a process group. Its events begin with this process's own join. Read them with `for await`, which
- * can be left and continued later, or pass callbacks to `join`. Members that only send have to do one of the two as well,
+ * A membership in a process group. Its events begin with this process's own join. Read them with `for await`, which can
+ * be left and continued later, or pass callbacks to `join`. Members that only send have to do one of the two as well,
  * because the daemon disconnects clients that do not read.
  *
- * After {@link leave}, the last event is the configuration without this process. If the connection to the daemon
- * is lost, the iteration throws the reason, and {@link closed} resolves with it. The other members then get `process-down`.
+ * After {@link leave}, the last event is the configuration without this process. If the connection to the daemon is
+ * lost, the iteration throws the reason, and {@link closed} resolves with it. The other members then get
+ * `process-down`.
  */
 export class Group implements AsyncIterable<GroupEvent>, AsyncDisposable {
   /** The members in the last configuration that has arrived. */
@@ -85,7 +87,9 @@ export class Group implements AsyncIterable<GroupEvent>, AsyncDisposable {
   private readonly entry = new Promise<undefined>((resolve) => (this.entered = () => resolve(undefined)));
   /** The last of the messages that wait to be sent, if any. */
   private sending: Promise<void> | undefined;
-  /** What the daemon has said of the next message. Undefined: it is not for safe delivery. */
+  /**
+   * Whether the next message is stable, as the daemon has announced. Undefined if it does not request safe delivery.
+   */
   private stable: boolean | undefined;
 
   /** Use `CpgClient.join` instead. @param key the name, with one character for each byte */
@@ -96,7 +100,7 @@ export class Group implements AsyncIterable<GroupEvent>, AsyncDisposable {
   ) {
     this.name = decodeName(key);
     this.self = { nodeId: connection.nodeId, pid: options.pid ?? process.pid };
-    this.atomic = Math.min(MAX_MESSAGE, connection.maxMessageSize - REQUEST_HEAD);
+    this.atomic = Math.min(MAX_MESSAGE, connection.maxMessageSize - REQUEST_HEAD_BYTES);
     const { onDeliver, onConfiguration, onRing, limit } = options;
     if (onDeliver ?? onConfiguration ?? onRing) this.register(options);
     else {
@@ -105,7 +109,9 @@ export class Group implements AsyncIterable<GroupEvent>, AsyncDisposable {
     }
   }
 
-  /** Resolves at the end of the membership: with the reason if the connection was lost, or with undefined after `leave`. */
+  /**
+   * Resolves at the end of the membership: with the reason if the connection was lost, or with undefined after `leave`.
+   */
   get closed(): Connection['closed'] {
     return this.connection.closed;
   }
@@ -126,10 +132,10 @@ export class Group implements AsyncIterable<GroupEvent>, AsyncDisposable {
   }
 
   /**
-   * Sends a message to all members, this process included. All of them get the messages in the same order. A message of up to
-   * 1,047,552 bytes is sent at once. Under backpressure, a promise is returned: wait for it before you send more. A longer message
-   * is fragmented, and the receivers reassemble it. Do not change `data` until the promise resolves. Messages that are sent in the
-   * meantime wait, and also return a promise.
+   * Sends a message to all members, this process included. All of them get the messages in the same order. A message of
+   * up to 1,047,552 bytes is sent at once. Under backpressure, a promise is returned: wait for it before you send more.
+   * A longer message is fragmented, and the receivers reassemble it. Do not change `data` until the promise resolves.
+   * Messages that are sent in the meantime wait, and also return a promise.
    *
    * @throws ServiceError NOT_EXIST after {@link leave}.
    * @throws CoterieError COTERIE_E_CLIENT_OVERFLOW, _LOST, _CLOSED.
@@ -141,7 +147,10 @@ export class Group implements AsyncIterable<GroupEvent>, AsyncDisposable {
     return this.sendWhole(data, guarantee);
   }
 
-  /** Leaves the group. Resolves when the daemon has accepted that. The last event is the configuration without this process. */
+  /**
+   * Leaves the group. Resolves when the daemon has accepted that. The last event is the configuration without this
+   * process.
+   */
   async leave(): Promise<void> {
     while (this.sending !== undefined) await this.sending.catch(() => {});
     if (this.state !== 'joined') throw this.noMember();
@@ -153,7 +162,7 @@ export class Group implements AsyncIterable<GroupEvent>, AsyncDisposable {
   /** The events that were not read yet. @throws TypeError if the group was joined with callbacks */
   [Symbol.asyncIterator](): AsyncIterator<GroupEvent, undefined> {
     const { events } = this;
-    if (events === undefined) throw new TypeError(`group ${this.name} was joined with callbacks`);
+    if (events === undefined) throw invalidArgument(`group ${this.name} was joined with callbacks`);
     return { next: () => events.next() };
   }
 
@@ -161,7 +170,7 @@ export class Group implements AsyncIterable<GroupEvent>, AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     // `leave` may fail if the connection is lost or the daemon is stuck. Disconnecting ends the membership too.
     const left = this.state === 'joined' ? this.leave().catch(() => undefined) : undefined;
-    await Promise.race([left, once(AbortSignal.timeout(LEAVE_TIMEOUT), 'abort')]);
+    await Promise.race([left, once(AbortSignal.timeout(LEAVE_TIMEOUT_MS), 'abort')]);
     await this.connection.close();
   }
 
@@ -227,7 +236,10 @@ export class Group implements AsyncIterable<GroupEvent>, AsyncDisposable {
     return sending;
   }
 
-  /** Sends a long message in pieces. If the group changes in between, the receivers drop the pieces, and all are sent again. */
+  /**
+   * Sends a long message in pieces. If the group changes in between, the receivers drop the pieces, and all are sent
+   * again.
+   */
   private async sendPieces(data: Uint8Array, guarantee: number): Promise<void> {
     for (let at = 0; at < data.length;) {
       const tail = data.subarray(at, at + this.atomic);

@@ -11,7 +11,7 @@ import { historyAt, stateFolders } from './source.js';
 export interface Places {
   /** Finds the run folder of the daemon that is asked. */
   readonly runDir: () => string;
-  /** Undefined: the user has named none. */
+  /** Undefined if the user has named none. */
   readonly stateDir: string | undefined;
   /** Node of the development cluster. */
   readonly node: number | undefined;
@@ -24,8 +24,8 @@ export interface Gathered extends Histories {
 }
 
 /**
- * The histories of all nodes that the daemon can ask. If no daemon runs, or the user has named a state folder, those on this
- * machine. `since` is as for {@link askNodes}.
+ * The histories of all nodes that the daemon can ask. If no daemon runs, or the user has named a state folder, those on
+ * this machine. `since` is as for {@link askNodes}.
  */
 export async function gather(places: Places, since: (own: NodeHistory) => number): Promise<Gathered> {
   const { stateDir, node, copies } = places;
@@ -78,7 +78,7 @@ async function daemonAt(runDir: string): Promise<HistoryClient | 'absent' | 'unk
 
 const reasons = { absent: 'not in the ring', silent: 'no response', none: 'not recorded' } as const;
 
-/** Says whose history, or whatever `what` names, is missing. Undefined: none is. */
+/** Says whose history, or whatever `what` names, is missing. Returns undefined if none is missing. */
 export function missingText(
   what: string,
   missing: readonly Missing[],

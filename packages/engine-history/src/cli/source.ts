@@ -7,11 +7,11 @@ import { defaultStateDir } from '@coterie/sdk/client';
 import { HISTORY_FOLDER, historyFiles, readHistory, type NodeHistory } from '@coterie/sdk/history';
 
 /** The largest file that is read, in bytes. A daemon begins a new one after a sixteenth of this. */
-const LARGEST = 16 * 1024 * 1024;
+const MAX_BYTES = 16 * 1024 * 1024;
 /** The default state folder of root's daemon. */
 const SYSTEM = '/var/lib/coterie';
 
-/** For commands that read the history of this machine's node, whether its daemon runs or not. */
+/** The flag of commands that read the history of this machine's node, whether or not its daemon runs. */
 export const stateDir = Flags.string({
   summary:
     'State folder of the node; default: that of the development cluster of this project, else that of this machine',
@@ -59,7 +59,7 @@ function read(file: string): string {
   try {
     const status = statSync(file);
     if (!status.isFile()) throw new Error('it is not a file');
-    if (status.size > LARGEST) throw new Error(`it has more than ${LARGEST} bytes`);
+    if (status.size > MAX_BYTES) throw new Error(`it has more than ${MAX_BYTES} bytes`);
     return readFileSync(file, 'utf8');
   } catch (cause) {
     throw unreadable(file, cause);

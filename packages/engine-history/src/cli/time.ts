@@ -3,7 +3,10 @@ import { CoterieError } from '@coterie/sdk';
 
 const units: Readonly<Record<string, number>> = { s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 };
 
-/** A time as `2026-12-24 02:00`, in the time zone of this machine, or as `90m`: so long ago. In milliseconds since the Unix epoch. */
+/**
+ * A time as `2026-12-24 02:00`, in the time zone of this machine, or as `90m`: so long ago. In milliseconds since the
+ * Unix epoch.
+ */
 export const timeFlag = Flags.custom<number>({
   helpValue: 'TIME',
   parse: async (text) => {

@@ -8,7 +8,7 @@ export interface Change {
   readonly members: readonly NodeId[];
   readonly left: readonly NodeId[];
   readonly joined: readonly NodeId[];
-  /** Undefined: the node did not say. */
+  /** Undefined if the node did not say. */
   readonly quorate: boolean | undefined;
 }
 
@@ -20,7 +20,10 @@ const QUIET = 30_000;
 /** The longest time before a change in which its cause is looked for, and after it. */
 const BEFORE = 60_000;
 const AFTER = 10_000;
-/** For so long after a node went, further changes belong to the same incident. If it comes back, it may be any time. */
+/**
+ * Further changes within this time after a node's departure belong to the same incident. Its return may come at any
+ * time.
+ */
 const AWAY = 600_000;
 
 /** The changes in a history, oldest first. */
@@ -82,8 +85,8 @@ export function incidentOf(changes: readonly Change[], ring?: string): Incident 
 }
 
 /**
- * The incident together with the changes by which nodes went that have come back in it, or that went shortly before and are
- * still away.
+ * The incident together with the changes by which nodes went that have come back in it, or that went shortly before and
+ * are still away.
  * @param ring as for {@link incidentOf}
  */
 export function withAbsences(all: readonly Change[], incident: Incident, ring?: string): Incident {

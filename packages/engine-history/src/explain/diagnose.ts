@@ -22,7 +22,10 @@ import type { Rule, Witness } from './witness.js';
 /** In this order: what a node says about itself counts more than what others conclude from its silence. */
 const nodeRules = [ended, withdrew, reportedDead, saidGoodbye, crashed, stalled, slowDisk];
 
-/** For changes that neither a node nor the pings explain. Without pings, the joins have to tell about the network. */
+/**
+ * The rules for changes that neither a node nor the pings explain. Without pings, the joins are the only evidence about
+ * the network.
+ */
 const otherRules = (byJoins: boolean, isSound: boolean): readonly Rule[] => [
   ...[grown, settingMismatch('nodelist')],
   ...(byJoins ? [healedPartition, partition, packetLoss] : []),

@@ -9,7 +9,9 @@ export interface Hearing {
   readonly heard: number;
 }
 
-/** Compares the joins that the nodes have sent while they looked for a new ring with those that the others have heard. */
+/**
+ * Compares the joins that the nodes have sent while they looked for a new ring with those that the others have heard.
+ */
 export function hearings(witness: Witness): Hearing[] {
   const known = witness.nodes.filter((node) => witness.knows(node));
   return known.flatMap((to) => {
@@ -21,7 +23,8 @@ export function hearings(witness: Witness): Hearing[] {
       .filter((from) => from !== to)
       .map((from) => {
         const heard = sum(counted.map((joins) => joins.heard[from] ?? 0));
-        // A node counts joins only while it looks for a ring. If it heard none, it does not look when the other one does.
+        // A node counts joins only while it looks for a ring. If it heard none, it does not look when the other one
+        // does.
         const times = heard === 0 ? [life] : counted;
         const sent = sum(joinsOf(witness, from).map((joins) => joins.sent * shareWithin(times, joins)));
         return { from, to, sent: Math.floor(sent), heard };

@@ -9,9 +9,12 @@ import type { Rule, Witness } from './witness.js';
 const LAST_ATTEMPTS = 4;
 /** Fewer joins than these do not tell by themselves whether packets get lost. */
 const ENOUGH = 5;
-/** With less than this share of the joins heard, packets get lost. On a slow network, the last ones are still on their way. */
+/**
+ * With less than this share of the joins heard, packets get lost. On a slow network, the last ones are still on their
+ * way.
+ */
 const SOUND = 0.75;
-/** A node that leaves so many rings in one incident has not just seen another one come or go. */
+/** A node that leaves this many rings in one incident has not just seen another one come or go. */
 const FLAPPING = 3;
 
 export const partition: Rule = (witness) => {
@@ -53,7 +56,10 @@ export const partition: Rule = (witness) => {
   };
 };
 
-/** Have all others heard these joins? Where the token is routed around a broken connection, there is a ring again after few joins. */
+/**
+ * Have all others heard these joins? Where the token is routed around a broken connection, there is a ring again after
+ * few joins.
+ */
 function onlyOneMissed({ from, to, sent }: Hearing, all: readonly Hearing[]): boolean {
   const others = all.filter((other) => other.from === from && other.to !== to);
   return sent >= 2 && others.length > 0 && others.every((other) => other.heard >= other.sent);
@@ -69,8 +75,8 @@ export const packetLoss: Rule = (witness) => {
   const thin = all.filter(({ heard, sent }) =>
     sent >= ENOUGH ? heard < SOUND * sent : heard < sent && again.length > 0,
   );
-  // A node that loses packets loses of all that it sends, or of all that it gets. Without a lost token, other patterns only show that
-  // the nodes did not count at the same times.
+  // A node that loses packets loses of all that it sends, or of all that it gets. Without a lost token, other patterns
+  // only show that the nodes did not count at the same times.
   const ofNode = witness.nodes.some((node) =>
     (['from', 'to'] as const).some((side) => {
       const its = all.filter((hearing) => hearing[side] === node && hearing.sent >= ENOUGH);

@@ -6,14 +6,15 @@ import { Witness } from './witness.js';
 /** Whether the daemon of the asked node runs. `unknown`: it hangs, or its history may be a copy. */
 export type DaemonState = 'running' | 'absent' | 'unknown';
 
-/** The last record of a history. Undefined: it is that of a shutdown. */
+/** The last record of a history. Returns undefined if it is that of a shutdown. */
 export function abruptEnd({ records }: NodeHistory): HistoryRecord | undefined {
   const last = records.findLast(({ kind }) => kind !== 'node' && kind !== 'gap');
   return last?.kind === 'end' ? undefined : last;
 }
 
 /**
- * That the asked node has died, and has not started again. It has recorded nothing of that, so its last change is about others.
+ * That the asked node has died, and has not started again. It has recorded nothing of that, so its last change is about
+ * others.
  * @param histories the first is that of the asked node
  * @param daemon with `unknown`, another history has to show that the ring went on without it
  */

@@ -6,8 +6,8 @@ import type { Evidence, Finding } from './verdict.js';
 import type { Witness } from './witness.js';
 
 /*
- * Causes that lie between the nodes, from the pings of the transport. Each step takes the losses that it explains out of the
- * trails, so that a second fault shows in the rest. Durations are in seconds.
+ * Causes that lie between the nodes, from the pings of the transport. Each step takes the losses that it explains out
+ * of the trails, so that a second fault shows in the rest. Durations are in seconds.
  */
 
 /** A shorter interruption cannot be told from a busy machine. */
@@ -16,7 +16,7 @@ const INTERRUPTED = 3;
 const GRAVE = 5;
 /** Heavy loss can look like an interruption for less than this. */
 const LONG = 8;
-/** So many relapses on the paths of a node, or on one path, are packet loss. */
+/** This many relapses on the paths of a node, or on one path, are packet loss. */
 const LOSSY = 4;
 
 /** Both directions between two nodes, as far as they have lost pings. */
@@ -112,7 +112,8 @@ function oneWays(witness: Witness, pairs: readonly Pair[]): Step {
     for (const path of pair.paths) {
       const spans = deafness(witness, pair, path, pairs);
       if (spans.length === 0) continue;
-      const [sender, receiver] = [witness.name(path.from), witness.name(path.to)];
+      const sender = witness.name(path.from);
+      const receiver = witness.name(path.to);
       findings.push({
         cause: 'one-way',
         nodes: [path.from, path.to],
@@ -126,7 +127,8 @@ function oneWays(witness: Witness, pairs: readonly Pair[]): Step {
     const { from, to } = pair.paths[0]!;
     const spans = muteness(witness, pair, pairs);
     if (spans.length === 0) return pair;
-    const [sender, receiver] = [witness.name(to), witness.name(from)];
+    const sender = witness.name(to);
+    const receiver = witness.name(from);
     findings.push({
       ...{ cause: 'one-way', or: 'cut', nodes: [to, from] },
       summary: `Packets from ${sender} do not reach ${receiver}, but they reach other nodes. Without a history of ${sender}, the other direction is unknown.`,
@@ -207,7 +209,9 @@ function losses(witness: Witness, pairs: readonly Pair[], faulty: readonly NodeI
   return { findings, rest: rest.filter((pair) => !others.includes(pair)) };
 }
 
-/** Do these pairs of one node lead to all nodes that could have answered? One pair does not tell which end is at fault. */
+/**
+ * Do these pairs of one node lead to all nodes that could have answered? One pair does not tell which end is at fault.
+ */
 function reachesAll(witness: Witness, pairs: readonly Pair[], faulty: readonly NodeId[]): boolean {
   const reached = new Set([...endsOf(pairs), ...faulty]);
   return pairs.length > 1 && witness.nodes.every((node) => reached.has(node));

@@ -11,7 +11,7 @@ export interface Path {
 
 const SECOND = 1000;
 /** The marks of a record are not read beyond this length. */
-const LONGEST = 60;
+const MAX_LENGTH = 60;
 
 /** The paths that have lost pings for another reason than a daemon that was down, stalled or had another key. */
 export function troubledPaths(witness: Witness): Path[] {
@@ -25,7 +25,8 @@ export function troubledPaths(witness: Witness): Path[] {
         if (typeof marks !== 'string' || to === from) return [];
         // A daemon takes no samples while it is stalled, so the older ones are older than they seem.
         const resumed = stalls.findLast((stall) => stall.at <= at + SECOND)?.at ?? -Infinity;
-        return new Trail([{ end: at, marks: marks.slice(-LONGEST) }]).without([[-Infinity, resumed]]).pieces;
+        return new Trail([{ end: at, marks: marks.slice(-MAX_LENGTH) }]).without([[-Infinity, resumed]])
+          .pieces;
       });
       if (pieces.length === 0) return [];
       const trail = new Trail(pieces).without([...outages.get(to)!, ...strangeness(witness, from, to)]);

@@ -1,7 +1,7 @@
 import type { NodeId } from '@coterie/sdk';
 import type { HistoryRecord } from '@coterie/sdk/history';
 
-/** A record in words. Undefined: it is for programs only. */
+/** A record in words. Returns undefined if it is for programs only. */
 export function recordText(
   record: HistoryRecord,
   names: Readonly<Record<string, string>>,

@@ -115,7 +115,8 @@ export class Subject {
 }
 
 /**
- * Why the asked node went, if the latest news is that it has come back. It has not seen itself go, so that is none of its changes.
+ * Why the asked node went, if the latest news is that it has come back. It has not seen itself go, so that is none of
+ * its changes.
  * @param near the last changes that followed one another
  */
 export function ownRestart(
@@ -125,7 +126,8 @@ export function ownRestart(
 ): Finding | undefined {
   const { node, records } = histories[0]!;
   const starts = records.filter(({ kind }) => kind === 'start');
-  const [previous, start] = [starts.at(-2), starts.at(-1)];
+  const previous = starts.at(-2);
+  const start = starts.at(-1);
   if (start === undefined) return undefined;
   const rings = records.filter(
     (record): record is HistoryRecord<'ring'> => record.kind === 'ring' && record.at >= start.at,

@@ -8,7 +8,9 @@ interface Piece {
 }
 
 const SECOND = 1000;
-/** Milliseconds around an outage in which lost pings belong to it: marks are samples, and a link takes time to come up. */
+/**
+ * Milliseconds around an outage in which lost pings belong to it: marks are samples, and a link takes time to come up.
+ */
 const MARGIN = 2500;
 
 /** How the pings on a path fared over time. The pieces overlap, so each count is that of the worst piece. */
@@ -31,7 +33,7 @@ export class Trail {
     return piece === undefined ? Infinity : timeOf(piece, piece.marks.search(/[~<-]/));
   }
 
-  /** The times in which no packet arrived for at least so many seconds. */
+  /** The times in which no packet arrived for at least this many seconds. */
   silent(seconds: number): Span[] {
     return this.runs(/-[.-]*/g, seconds);
   }

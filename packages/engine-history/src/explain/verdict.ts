@@ -26,7 +26,7 @@ export type Cause = keyof typeof causes;
 
 /** What speaks for a verdict. */
 export interface Evidence {
-  /** Milliseconds since the Unix epoch. Undefined: it is about the whole time. */
+  /** Milliseconds since the Unix epoch. Undefined if it is about the whole time. */
   readonly at?: number;
   readonly text: string;
 }
@@ -35,7 +35,9 @@ export interface Finding {
   readonly cause: Cause;
   /** The nodes at fault; with `one-way`, the sender and the node that does not hear it. */
   readonly nodes: readonly NodeId[];
-  /** What it may be instead. For example, a history that ends looks the same whether the daemon is dead or still hangs. */
+  /**
+   * What it may be instead. For example, a history that ends looks the same whether the daemon is dead or still hangs.
+   */
   readonly or?: Cause;
   readonly summary: string;
   readonly evidence: readonly Evidence[];

@@ -105,7 +105,10 @@ export class Witness {
     return records.filter(({ kind }) => kind !== 'node' && kind !== 'gap');
   }
 
-  /** When this node's history broke off without a goodbye, though the other members went on. Undefined: it did not. */
+  /**
+   * Returns when a node's history ended without a shutdown while the other members continued, or undefined if it did
+   * not.
+   */
   brokeOff(node: NodeId): number | undefined {
     const records = this.recordsOf(node);
     const { from, to } = this.incident;

@@ -15,12 +15,15 @@ export const Second = {
 const ranks: readonly string[] = Object.values(Second);
 
 const SECONDS = 20;
-/** A record tells of so many peers at most. */
+/** A record tells of this many peers at most. */
 const PEERS = 16;
 
 type Counts = NonNullable<PeerStatus['pings']>;
 
-/** Tells a dead path from a one-way path and from packet loss. Joins cannot: nothing but pings is sent while a link is down. */
+/**
+ * Tells a dead path from a one-way path and from packet loss. Joins cannot: nothing but pings is sent while a link is
+ * down.
+ */
 export class PingTrails {
   /** The last samples of each link to each peer, the oldest first. */
   private samples = new Map<NodeId, Map<number, readonly Counts[]>>();
@@ -39,7 +42,7 @@ export class PingTrails {
     this.samples = samples;
   }
 
-  /** The trails with lost pings, by peer, the newest second last. Undefined: there are none. */
+  /** The trails with lost pings, by peer, the newest second last. Returns undefined if there are none. */
   troubled(): Record<string, string> | undefined {
     const trails = [...this.samples].map(
       ([peer, links]) => [peer, best([...links.values()].map(marksOf))] as const,

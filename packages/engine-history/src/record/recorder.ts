@@ -16,15 +16,18 @@ type Event<Kind extends NodeEvent['kind']> = NodeEvent & { readonly kind: Kind }
 
 /** The first attempt to form a ring that has a record of its own. */
 const FIRST_SEARCH = 4;
-/** Later there is one after so many attempts. */
+/** Later there is one after this many attempts. */
 const OFTEN = 16;
 
-/** A ring that stands for so many milliseconds is noted, however many there were before. */
+/** A ring that stands for this many milliseconds is noted, however many there were before. */
 const SETTLED = 5000;
 
-/** A ring can form although pings between its members are lost. So many milliseconds later there are enough to tell how. */
+/**
+ * A ring can form although pings between its members are lost. This many milliseconds later there are enough to tell
+ * how.
+ */
 const AFTERMATH = 9000;
-/** Losses in so many seconds before that count. Earlier ones may belong to the change. */
+/** Losses in this many seconds before that count. Earlier ones may belong to the change. */
 const LATELY = 7;
 
 /** The smallest step of the wall clock that is noted, in milliseconds. */

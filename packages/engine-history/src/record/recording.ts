@@ -41,7 +41,9 @@ class HistoryReader implements KeptLines {
   }
 }
 
-/** A front-end starts before the engines and stops after them, so it sees the whole life of the node, whatever they do. */
+/**
+ * A front-end starts before the engines and stops after them, so it sees the whole life of the node, whatever they do.
+ */
 class Recording implements FrontEnd {
   constructor(
     @inject(Own) private readonly own: OwnStore,

@@ -1,4 +1,4 @@
-/** So many records may come at once, and one more after each of these periods, in milliseconds. */
+/** This many records may come at once, and one more after each of these periods, in milliseconds. */
 const BURST = 100;
 const PERIOD = 20_000;
 
@@ -7,7 +7,7 @@ export class TokenBucket {
   private left = BURST;
   private at = 0;
 
-  /** False: there have been too many. @param now in milliseconds of the clock */
+  /** Returns false if the rate is exceeded. @param now in milliseconds of the monotonic clock */
   take(now: number): boolean {
     this.left = Math.min(BURST, this.left + (now - this.at) / PERIOD);
     this.at = now;

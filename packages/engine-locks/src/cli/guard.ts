@@ -5,8 +5,8 @@ import { once } from 'node:events';
 const SCRIPT = `trap '' HUP INT QUIT TERM; read -r group || exit; read -r end; kill -s KILL -- "-$group"`;
 
 /**
- * A process that kills a program if this process dies. It shares the connection to the daemon, so the daemon releases the lock only
- * after that. It is a shell, because a second Node.js would double the memory of the command.
+ * A process that kills a program if this process dies. It shares the connection to the daemon, so the daemon releases
+ * the lock only after that. It is a shell, because a second Node.js would double the memory of the command.
  */
 export class Guard implements Disposable {
   private constructor(private readonly shell: ChildProcess) {}

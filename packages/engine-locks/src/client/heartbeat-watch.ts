@@ -1,12 +1,12 @@
 import type { Heartbeat } from '../wire.js';
 
 const CHECKS_PER_TIMEOUT = 16;
-/** After a pause of this process, heartbeats may wait unread. They get so many turns of the event loop. */
-const LEAST_CHECKS = 4;
+/** After a pause of this process, heartbeats may wait unread. They get this many turns of the event loop. */
+const MIN_CHECKS = 4;
 
 /** Notices that the heartbeats of the daemon have stopped while this program has locks. */
 export class HeartbeatWatch {
-  /** Undefined: the daemon is of a release without heartbeats. */
+  /** Undefined if the daemon is of a release without heartbeats. */
   private terms: Heartbeat | undefined;
   private heardAt = 0;
   private silentChecks = 0;
@@ -33,7 +33,7 @@ export class HeartbeatWatch {
     if (!this.hasLocks()) return this.stop();
     const terms = this.terms!;
     const isDue = performance.now() + interval >= this.heardAt + terms.timeout;
-    if (++this.silentChecks >= LEAST_CHECKS && isDue) this.expired(terms);
+    if (++this.silentChecks >= MIN_CHECKS && isDue) this.expired(terms);
   }
 
   private stop(): void {

@@ -36,7 +36,7 @@ export async function lead(
   }
 }
 
-/** Waits for the lock, and for a daemon that is gone. Undefined: `ending` has aborted. */
+/** Waits for the lock, and for a daemon that is gone. Returns undefined if `ending` has aborted. */
 async function candidate(
   acquire: (signal: AbortSignal) => Promise<Lock>,
   ending: AbortSignal,

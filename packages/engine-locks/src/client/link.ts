@@ -24,8 +24,8 @@ export interface Terms {
 }
 
 /**
- * What becomes of a claim: the lock, or a reason of {@link wire.DeniedReason}. `stolen`: another program has taken the lock before
- * this one was told that it has it. `ended`: the connection has ended.
+ * What becomes of a claim: the lock, or a reason of {@link wire.DeniedReason}. `stolen`: another program has taken the
+ * lock before this one was told that it has it. `ended`: the connection has ended.
  */
 export type Outcome = Lock | number | 'stolen' | 'ended';
 
@@ -158,7 +158,7 @@ export class Link {
     this.settle(number, lock);
   }
 
-  /** The daemon is silent, and the others are about to go on without it. */
+  /** The daemon is silent, and the others are about to continue without it. */
   private giveUp({ timeout, grace }: wire.Heartbeat): void {
     const locks = [...this.locks];
     this.locks.clear();
@@ -182,7 +182,7 @@ export class Link {
     waiting?.settle(outcome);
   }
 
-  /** @param reason why the connection was lost. Undefined: this program has closed it */
+  /** @param reason why the connection was lost, or undefined if this program has closed it */
   private end(reason: CoterieError | undefined): void {
     const why = reason === undefined ? 'the client was closed' : reason.message;
     for (const lock of this.locks.values()) lock.lose(why, reason);

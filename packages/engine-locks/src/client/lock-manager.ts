@@ -1,3 +1,4 @@
+import { invalidArgument } from '@coterie/sdk/portable';
 import type { HeldLock, LockInfo, LockOptions, LockReport } from './locks-client.js';
 import type { Lock, LockMode } from './lock.js';
 import { BARRIER, WebNames } from './web-names.js';
@@ -42,7 +43,10 @@ export interface LockSource {
 
 type Granted<T> = (lock: WebLock | null) => T | PromiseLike<T>;
 
-/** The `LockManager` of the W3C Web Locks API, with the cluster as its scope. It can take the place of `navigator.locks`. */
+/**
+ * The `LockManager` of the W3C Web Locks API, with the cluster as its scope. It can take the place of
+ * `navigator.locks`.
+ */
 export class LockManager {
   private readonly names = new WebNames();
 
@@ -50,11 +54,11 @@ export class LockManager {
   constructor(private readonly source: LockSource) {}
 
   /**
-   * Waits for a lock, and holds it until the result of `callback` has settled. With `ifAvailable`, `callback` gets null if it
-   * would have to wait.
+   * Waits for a lock, and holds it until the result of `callback` has settled. With `ifAvailable`, `callback` gets null
+   * if it would have to wait.
    *
-   * @throws DOMException AbortError at once when the lock is stolen or otherwise lost; NotSupportedError for a name that starts
-   * with `-`, and for options that exclude each other.
+   * @throws DOMException AbortError at once when the lock is stolen or otherwise lost; NotSupportedError for a name
+   * that starts with `-`, and for options that exclude each other.
    */
   request<T>(name: string, callback: (lock: WebLock) => T | PromiseLike<T>): Promise<T>;
   request<T>(name: string, options: WebLockOptions, callback: Granted<T>): Promise<T>;
@@ -102,14 +106,14 @@ function parse<T>(given: readonly unknown[]): { name: string; options: LockOptio
   const [first, dictionary, callback] = given.length < 3 ? [given[0], undefined, given[1]] : given;
   const name = `${first as string}`;
   if (dictionary !== undefined && dictionary !== null && Object(dictionary) !== dictionary)
-    throw new TypeError('the options must be an object');
+    throw invalidArgument('the options must be an object');
   const { ifAvailable, mode: wanted = 'exclusive', signal, steal } = (dictionary ?? {}) as WebLockOptions;
   const mode: string = `${wanted}`;
   if (mode !== 'exclusive' && mode !== 'shared')
-    throw new TypeError('the mode must be "exclusive" or "shared"');
+    throw invalidArgument('the mode must be "exclusive" or "shared"');
   if (signal !== undefined && !(signal instanceof AbortSignal))
-    throw new TypeError('the signal must be an AbortSignal');
-  if (typeof callback !== 'function') throw new TypeError('the callback must be a function');
+    throw invalidArgument('the signal must be an AbortSignal');
+  if (typeof callback !== 'function') throw invalidArgument('the callback must be a function');
   const unsupported = (what: string): DOMException => new DOMException(what, 'NotSupportedError');
   if (name.startsWith('-')) throw unsupported('names that start with "-" are reserved');
   if (steal && ifAvailable) throw unsupported('steal and ifAvailable are mutually exclusive');

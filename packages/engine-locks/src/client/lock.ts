@@ -10,7 +10,7 @@ export interface Wish {
   readonly mode: LockMode;
 }
 
-/** The most wishes that a lock remembers for {@link Lock.wanted}. */
+/** The maximum number of wishes that a lock remembers for {@link Lock.wanted}. */
 const MAX_WAITERS = 100;
 
 /** What a lock needs of its connection. */
@@ -47,15 +47,18 @@ export class Lock implements AsyncDisposable {
   }
 
   /**
-   * The fencing token. Each later grant has a higher one. Send it along with everything that you write under the lock: if
-   * the resource rejects tokens lower than the highest it has seen, stale writes of an earlier holder do no harm. The token
-   * grows when the nodes of the cluster change, so read it each time.
+   * The fencing token. Each later grant has a higher one. Send it along with everything that you write under the lock:
+   * if the resource rejects tokens lower than the highest it has seen, stale writes of an earlier holder do no harm.
+   * The token grows when the nodes of the cluster change, so read it each time.
    */
   get fence(): bigint {
     return this.number;
   }
 
-  /** Aborts when the lock is lost. `reason` is a CoterieError COTERIE_E_LOCK_LOST. It does not abort after {@link release}. */
+  /**
+   * Aborts when the lock is lost. `reason` is a CoterieError COTERIE_E_LOCK_LOST. It does not abort after
+   * {@link release}.
+   */
   get signal(): AbortSignal {
     return this.losing.signal;
   }

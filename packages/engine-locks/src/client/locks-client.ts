@@ -110,13 +110,14 @@ export class LocksClient implements AsyncDisposable {
   }
 
   /**
-   * Waits for a lock, calls `callback` with it, and releases the lock when `callback` has finished. Returns what `callback`
-   * has returned.
+   * Waits for a lock, calls `callback` with it, and releases the lock when `callback` has finished. Returns what
+   * `callback` has returned.
    *
-   * The work has to stop when `lock.signal` aborts. With `ifAvailable`, `callback` gets undefined if another program has the
-   * lock.
+   * The work has to stop when `lock.signal` aborts. With `ifAvailable`, `callback` gets undefined if another program
+   * has the lock.
    *
-   * @throws CoterieError COTERIE_E_LOCK_LOST if the lock was lost before `callback` had finished. Otherwise as {@link acquire}.
+   * @throws CoterieError COTERIE_E_LOCK_LOST if the lock was lost before `callback` had finished. Otherwise as
+   * {@link acquire}.
    */
   async request<T>(name: string, callback: (lock: Lock) => T | Promise<T>): Promise<T>;
   async request<T>(name: string, options: Waits, callback: (lock: Lock) => T | Promise<T>): Promise<T>;
@@ -271,7 +272,8 @@ export class LocksClient implements AsyncDisposable {
     try {
       return await this.channel.read((_, link) => request(link), signal);
     } catch (error) {
-      // This client reports a daemon that is gone as COTERIE_E_CLIENT_ABSENT. An earlier attempt may have purged or stolen a lock.
+      // This client reports a daemon that is gone as COTERIE_E_CLIENT_ABSENT. An earlier attempt may have purged or
+      // stolen a lock.
       throw isLost(error) && isLost(error.cause) ? error.cause : error;
     }
   }

@@ -5,8 +5,8 @@ import { LONGEST_NAME } from '../wire.js';
 export const BARRIER = '-barrier';
 
 /**
- * Any string is a name in Web Locks, but the engine takes 1 to 255 bytes of UTF-8. The others are mapped to names that start with
- * `-`, which the standard reserves: as JSON if that fits, else as a digest.
+ * Any string is a name in Web Locks, but the engine takes 1 to 255 bytes of UTF-8. The others are mapped to names that
+ * start with `-`, which the standard reserves: as JSON if that fits, else as a digest.
  */
 export class WebNames {
   /** The mapped names in use, for `query`: a digest cannot be decoded. */

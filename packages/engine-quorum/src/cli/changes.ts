@@ -7,8 +7,8 @@ interface Candidate {
 }
 
 /**
- * Describes an event that would change whether the node is quorate. The service names one set of nodes that is enough. If any
- * other set of that size is enough too, the text says so.
+ * Describes an event that would change whether the node is quorate. The service names one set of nodes that is enough.
+ * If any other set of that size is enough too, the text says so.
  * @param candidates all nodes that can join, or leave
  * @param onlyVotesCount whether no option of votequorum prefers some nodes to others
  */

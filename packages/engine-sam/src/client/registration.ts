@@ -4,19 +4,19 @@ import { Quorum, Register, Report, SERVICE, SamEvent, SamRequest } from '../clie
 import type { SamClientOptions } from './sam-client.js';
 
 const SAM = { service: SERVICE, requests: SamRequest, plugin: '@coterie/engine-sam' };
-/** The time in milliseconds until a lost connection to the daemon is retried. */
-const RETRY = 1000;
-/** The time in milliseconds in which the daemon has to accept the last report. */
-const LAST_REPORT_TIMEOUT = 1000;
+/** The delay before a lost connection to the daemon is retried. */
+const RETRY_MS = 1000;
+/** How long the daemon may take to accept the last report. */
+const LAST_REPORT_TIMEOUT_MS = 1000;
 
 export interface Orders {
-  /** Quorum was gained or lost. Without a daemon there is no quorum. */
+  /** Called when quorum is gained or lost. Without a daemon there is no quorum. */
   quorumChanged(): void;
-  /** A client has asked to end the program. */
+  /** Called when a client has asked to stop the program. */
   stop(): void;
 }
 
-/** Reports to the daemon on a program that this process supervises, and gets quorum and orders from it. */
+/** Reports to the daemon on a program that this process supervises, and receives quorum and commands from it. */
 export class Registration {
   quorate = false;
   private readonly connections: Connections;
@@ -33,7 +33,7 @@ export class Registration {
     this.connections = new Connections(daemon);
   }
 
-  /** Sends a report. Without a daemon, the next one will get it. */
+  /** Sends a report. If no daemon is connected, the next one gets it. */
   report(report: Infer<typeof Report>): void {
     this.last = report;
     // If the connection breaks, `closed` notices it, and the next daemon gets the whole state.
@@ -48,16 +48,18 @@ export class Registration {
     const { connection } = this;
     // A connection that is just being made sends the last report too, unless the daemon refuses it.
     if (connection === undefined)
-      setTimeout(() => void this.connections.close(), LAST_REPORT_TIMEOUT).unref();
+      setTimeout(() => void this.connections.close(), LAST_REPORT_TIMEOUT_MS).unref();
     else {
       if (report !== undefined) await this.sendLastReport(connection, report);
       await connection.close();
     }
   }
 
-  /** Sends the last report. A daemon that is stuck reads it later, and the end of the program does not wait for that. */
+  /**
+   * Sends the last report. A daemon that is stuck reads it later, and the end of the program does not wait for that.
+   */
   private async sendLastReport(connection: Connection, report: Infer<typeof Report>): Promise<void> {
-    const signal = AbortSignal.timeout(LAST_REPORT_TIMEOUT);
+    const signal = AbortSignal.timeout(LAST_REPORT_TIMEOUT_MS);
     const said = connection
       .call(SamRequest.report, Report, report, empty, { signal })
       .catch(() => (signal.aborted ? connection.send(SamRequest.report, Report, report) : undefined));
@@ -101,6 +103,6 @@ export class Registration {
       this.connect().catch(() => {
         if (!this.closed) this.tryAgain();
       });
-    }, RETRY);
+    }, RETRY_MS);
   }
 }

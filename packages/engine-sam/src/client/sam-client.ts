@@ -35,14 +35,18 @@ export class SamClient implements AsyncDisposable {
   }
 
   /**
-   * Ends a program, and resolves when it is gone. For a program that has failed, this deletes the record. Throws ServiceError with
-   * NOT_EXIST for an unknown id, NOT_SUPPORTED if libsam supervises the program, and FAILED_OPERATION if its supervisor died meanwhile.
+   * Ends a program, and resolves when it is gone. For a program that has failed, this deletes the record. Throws
+   * ServiceError with NOT_EXIST for an unknown id, NOT_SUPPORTED if libsam supervises the program, and FAILED_OPERATION
+   * if its supervisor died meanwhile.
    */
   async stop(id: string): Promise<void> {
     await this.channel.call(SamRequest.stop, Program, { id }, empty);
   }
 
-  /** Starts a program of the daemon's configuration that does not run. Throws ServiceError with NOT_EXIST for an unknown id. */
+  /**
+   * Starts a program of the daemon's configuration that does not run. Throws ServiceError with NOT_EXIST for an unknown
+   * id.
+   */
   async start(id: string): Promise<void> {
     await this.channel.call(SamRequest.start, Program, { id }, empty);
   }

@@ -24,7 +24,9 @@ export class Supervised {
   private check: (() => unknown) | undefined;
   private readonly rhythm = ownTime.timer(() => void this.checkHealth());
 
-  /** @param environment has the variables of the supervisor. They are deleted, so that child processes do not use them */
+  /**
+   * @param environment has the variables of the supervisor. They are deleted, so that child processes do not use them
+   */
   constructor(environment: NodeJS.ProcessEnv) {
     this.instance = Number(environment[Variable.instance]);
     this.interval = Number(environment[Variable.interval]);
@@ -42,7 +44,10 @@ export class Supervised {
     this.socket.unref();
   }
 
-  /** Begins supervision: silence or any end is a failure from now on. If quorum is required, the promise resolves once it is there. */
+  /**
+   * Begins supervision: from now on a missed heartbeat or any exit is a failure. If quorum is required, the promise
+   * resolves once the node has it.
+   */
   async start(): Promise<void> {
     await this.ask('start');
     this.started = true;
@@ -62,8 +67,8 @@ export class Supervised {
   }
 
   /**
-   * Sends heartbeats by health checks. After {@link start}, `check` is called three times in each interval. If it returns false or
-   * throws, or does not finish within the interval, the program counts as silent.
+   * Sends heartbeats by health checks. After {@link start}, `check` is called three times in each interval. If it
+   * returns false or throws, or does not finish within the interval, the program counts as silent.
    */
   healthCheck(check: () => unknown): void {
     if (this.interval === 0) {
@@ -133,7 +138,9 @@ export class Supervised {
     if (this.questions.length === 0) this.socket.unref();
   }
 
-  /** The supervisor is gone, so this process could not be restarted or ended any more. It ends as if it was asked to. */
+  /**
+   * Without its supervisor this process could be neither restarted nor stopped, so it exits as if it had been asked to.
+   */
   private lost(): void {
     const gone = new CoterieError('COTERIE_E_SAM_LOST', 'the supervisor is gone');
     for (const { reject } of this.questions.splice(0)) reject(gone);

@@ -9,8 +9,8 @@ import { Registration } from './registration.js';
 import type { SamClientOptions } from './sam-client.js';
 import { ownTime } from './time.js';
 
-/** The time in milliseconds between reports of heartbeats. */
-const SIGNS_OF_LIFE = 1000;
+/** The interval at which heartbeats are reported to the daemon. */
+const HEARTBEAT_REPORT_INTERVAL_MS = 1000;
 
 /** The terms of a program. `defaultTerms` has the defaults, and the default environment is that of this process. */
 export type ProgramTerms = Pick<Terms, 'command'> & Partial<Omit<Terms, 'user'>>;
@@ -128,7 +128,7 @@ export class Supervisor implements AsyncDisposable {
       this.registration = registration;
     }
     this.begun = true;
-    // The program must not go on without its supervisor, whatever ends this process.
+    // The program must not outlive its supervisor, whatever ends this process.
     process.once('exit', this.kill);
     for (const signal of this.options.stopOn ?? []) process.on(signal, this.endProgram);
     this.supervision.start();
@@ -139,7 +139,7 @@ export class Supervisor implements AsyncDisposable {
 
   private lives(): void {
     this.aliveSinceReport = true;
-    if (this.recorded && !this.signOfLife.running) this.signOfLife.start(SIGNS_OF_LIFE);
+    if (this.recorded && !this.signOfLife.running) this.signOfLife.start(HEARTBEAT_REPORT_INTERVAL_MS);
   }
 
   private changed(): void {

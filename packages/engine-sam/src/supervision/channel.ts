@@ -1,6 +1,6 @@
 /*
- * The messages of a supervised program to its supervisor, one line of text each. `beat` and `failed` get no answer. Each
- * other message gets one line, in order: `ok`, `ok DATA` or `refused REASON`. DATA is in base64.
+ * The messages of a supervised program to its supervisor, one line of text each. `beat` and `failed` get no answer.
+ * Each other message gets one line, in order: `ok`, `ok DATA` or `refused REASON`. DATA is in base64.
  *
  * - `beat`: a heartbeat.
  * - `start`: silence or any end is a failure from now on. If quorum is required, the answer comes once there is quorum.
@@ -20,5 +20,5 @@ export const Variable = {
   interval: 'COTERIE_SAM_INTERVAL',
 } as const;
 
-/** The most bytes that a program can store. */
+/** The maximum size of the data that a program can store. */
 export const DATA_LIMIT = 1024 * 1024;

@@ -13,14 +13,17 @@ import {
 import { DATA_LIMIT, Variable } from './channel.js';
 import type { Terms } from './terms.js';
 
-/** `ending`: the program was asked to end, or its leader has ended before the rest of its group. `pausing`: it waits for its restart. */
+/**
+ * In `ending`, the program was asked to stop, or its group leader has exited before the rest of the group. In
+ * `pausing`, it waits for its restart.
+ */
 export type Phase = 'waiting' | 'running' | 'ending' | 'pausing' | 'ended' | 'failed';
 
 /** The reason why a running program was asked to end. */
 type EndReason = 'stop' | 'quorum' | 'silence' | 'failed' | 'renewal';
 
-/** The time in milliseconds between checks of a group whose leader has ended. */
-const CHECK_INTERVAL = 50;
+/** The interval at which a process group is polled after its leader has exited. */
+const CHECK_INTERVAL_MS = 50;
 /** The system's errors for a program that does not exist or cannot be executed. */
 const NO_PROGRAM = /\b(ENOENT|ENOTDIR|EACCES|ENOEXEC|EISDIR|ELOOP|ENAMETOOLONG)\b/;
 
@@ -50,7 +53,10 @@ export class Supervision {
   pause = 0;
   /** How the last process has ended. */
   end: ProcessEnd | undefined;
-  /** Whether silence and any end count as failures. With a channel, this is so between `start` and `stop`, and otherwise always. */
+  /**
+   * Whether silence and any end count as failures. With a channel, this is so between `start` and `stop`, and otherwise
+   * always.
+   */
   checking = false;
   /** True while the program has sent `start` and waits for quorum. */
   startAsked = false;
@@ -173,7 +179,7 @@ export class Supervision {
     this.ports.changed();
   }
 
-  /** Starts the time for the longest silence again. */
+  /** Restarts the heartbeat timeout. */
   private watch(): void {
     const { health, interval } = this.terms;
     if (this.checking && health !== 'exit' && interval > 0) this.timer.start(interval);
@@ -204,7 +210,7 @@ export class Supervision {
       // After SIGKILL, the rest of the group does not run again.
       if (!this.leaderLives) return this.settle();
     }
-    this.timer.start(CHECK_INTERVAL);
+    this.timer.start(CHECK_INTERVAL_MS);
   }
 
   private ended(end: ProcessEnd): void {
@@ -217,7 +223,7 @@ export class Supervision {
       this.group.signal(this.warnSignal);
       this.enter('ending', 'processes that it has started are told to end');
     }
-    this.timer.start(CHECK_INTERVAL);
+    this.timer.start(CHECK_INTERVAL_MS);
   }
 
   /** The whole group has ended. Decides what to do next. */
@@ -229,7 +235,7 @@ export class Supervision {
     const { policy } = this.terms;
     if (!this.wanted) this.finish('ended', 'stopped');
     else if (endReason === 'renewal') {
-      this.tellFinished();
+      this.notifyFinished();
       this.launch();
     } else if (endReason === 'quorum') {
       if (policy === 'restart') this.launch();
@@ -277,10 +283,10 @@ export class Supervision {
     this.timer.stop();
     if (phase === 'failed') this.ports.log.error(`not restarted: ${reason}`);
     this.enter(phase, reason);
-    this.tellFinished();
+    this.notifyFinished();
   }
 
-  private tellFinished(): void {
+  private notifyFinished(): void {
     for (const resolve of this.finished.splice(0)) resolve();
   }
 
@@ -318,7 +324,7 @@ export class Supervision {
     }
   }
 
-  /** The program has sent `start`. It gets the answer when it may go on. */
+  /** Called when the program has sent `start`. It gets the answer when it may continue. */
   private beginChecking(): void {
     if (this.phase !== 'running') return;
     this.startAsked = this.blocked;

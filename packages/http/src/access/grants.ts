@@ -12,7 +12,9 @@ export class Grants {
 
   constructor(private readonly authenticator: Authenticator) {}
 
-  /** Calls `revoked` later if the request no longer has this principal. Returns the function that stops following it. */
+  /**
+   * Calls `revoked` later if the request no longer has this principal. Returns the function that stops following it.
+   */
   hold(request: IncomingMessage, principal: Principal, revoked: (reason: unknown) => void): () => void {
     const isUser = principal.access === 'user';
     let expiry: NodeJS.Timeout | undefined;

@@ -1,4 +1,7 @@
-/* Reads the option `key`. Anybody can sign with text that is public, so whatever is a key, or says where one is, never counts as a secret. */
+/*
+ * Reads the option `key`. Anybody can sign with text that is public, so whatever is a key, or says where one is, never
+ * counts as a secret.
+ */
 import { X509Certificate, createPublicKey, createSecretKey, type KeyObject } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { attempt } from '@coterie/sdk';
@@ -13,7 +16,9 @@ const LOCATION = new RegExp(
   'i',
 );
 const FILE_NAME = /^(\.\.?|~)\/|^[a-z]:\\|\.(pem|pub|crt|cer|cert|der|key|json|jwks?|txt)$/i;
-/** What issuers and their dashboards show to everybody: a JWT such as Supabase's anon key, and Clerk's publishable key. */
+/**
+ * What issuers and their dashboards show to everybody: a JWT such as Supabase's anon key, and Clerk's publishable key.
+ */
 const PUBLIC_TEXT = /^(eyJ[\w-]+\.eyJ[\w-]+\.|pk_(test|live)_|sb_publishable_|\$\{)/;
 
 export interface VerificationKey {
@@ -56,7 +61,10 @@ export function secretOf(secret: string | Uint8Array): readonly VerificationKey[
   return [{ key: createSecretKey(bytes) }];
 }
 
-/** Reads a JSON Web Key Set, one such key, or certificates by key id as Firebase has them. It skips keys that cannot verify. */
+/**
+ * Reads a JSON Web Key Set, one such key, or certificates by key id as Firebase has them. It skips keys that cannot
+ * verify.
+ */
 export function keysInJson(json: unknown): VerificationKey[] {
   const { keys, kty } = Object(json) as { keys?: unknown; kty?: unknown };
   const entries = Array.isArray(keys)

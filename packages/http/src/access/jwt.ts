@@ -1,3 +1,4 @@
+import { invalidArgument } from '@coterie/sdk/portable';
 import type { JWTPayload, JWTVerifyOptions } from 'jose';
 import { bearerOf, unauthorised, type Authenticate } from './authenticator.js';
 import { keysOf, secretOf, type VerificationKey } from './jwt-keys.js';
@@ -5,16 +6,22 @@ import { remoteKeys } from './remote-keys.js';
 
 export interface JwtOptions {
   /**
-   * Public keys or certificates in PEM, a JSON Web Key Set as text, or the URL or file of either. For compatibility it also takes a
-   * shared secret that looks like none of these.
+   * Public keys or certificates in PEM, a JSON Web Key Set as text, or the URL or file of either. For compatibility it
+   * also takes a shared secret that looks like none of these.
    */
   readonly key?: string | URL;
   /** In place of `key`: a shared secret of at least 32 bytes. */
   readonly secret?: string | Uint8Array;
-  /** The claims `iss` and `aud` that a token must have. Without them, tokens for any other service of the issuer would work here. */
+  /**
+   * The claims `iss` and `aud` that a token must have. Without them, tokens for any other service of the issuer would
+   * work here.
+   */
   readonly issuer: string;
   readonly audience: string;
-  /** The claim with the audience, if tokens have no `aud`: `azp` for Clerk, and `client_id` for the access tokens of Cognito. */
+  /**
+   * The claim with the audience, if tokens have no `aud`: `azp` for Clerk, and `client_id` for the access tokens of
+   * Cognito.
+   */
   readonly audienceClaim?: string | undefined;
 }
 
@@ -25,13 +32,13 @@ type KeySource = (fits: (key: VerificationKey) => boolean) => Promise<readonly V
 const CLOCK_TOLERANCE_SECONDS = 60;
 
 /**
- * An `authenticate` for JSON Web Tokens in the header `Authorization`. A token needs `sub` and `exp`. The identity has its claims, and
- * `sub` as `id`.
+ * An `authenticate` for JSON Web Tokens in the header `Authorization`. A token needs `sub` and `exp`. The identity has
+ * its claims, and `sub` as `id`.
  * @throws TypeError for invalid options
  */
 export function jwt(given: JwtOptions): Authenticate {
   const { issuer, audience, audienceClaim = 'aud' } = given;
-  if (!issuer || !audience) throw new TypeError('verifying JWTs needs an issuer and an audience');
+  if (!issuer || !audience) throw invalidArgument('verifying JWTs needs an issuer and an audience');
   const findKeys = sourceOf(given);
   const options = { issuer, requiredClaims: ['sub', 'exp'], clockTolerance: CLOCK_TOLERANCE_SECONDS };
   return async (request) => {
@@ -67,7 +74,7 @@ function sourceOf({ key, secret }: JwtOptions): KeySource {
     return (fits) => set.find(fits);
   } catch (cause) {
     const why = cause instanceof SyntaxError ? 'it is not JSON' : (cause as Error).message;
-    throw new TypeError(`the key for JWTs is unusable: ${why}`, { cause });
+    throw invalidArgument(`the key for JWTs is unusable: ${why}`, { cause });
   }
 }
 

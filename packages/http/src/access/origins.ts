@@ -1,4 +1,5 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import { invalidArgument } from '@coterie/sdk/portable';
 import { EXPIRES_HEADER, KEY_HEADER, SUSPECT_HEADER, USER_HEADER } from '../client/protocol.js';
 import { Refusal } from '../problem.js';
 
@@ -11,7 +12,7 @@ const PREFLIGHT = {
 /** Decides which other sites may call from a browser: CORS, and the defence against cross-site request forgery. */
 export class Origins {
   private readonly trusted: ReadonlySet<string>;
-  /** True: any site may call with a bearer token. */
+  /** Whether any site may call with a bearer token. */
   private readonly isOpen: boolean;
 
   /** @throws TypeError for what is no origin */
@@ -21,7 +22,7 @@ export class Origins {
     this.trusted = new Set(all.filter((origin) => origin !== '*').map(originOf));
   }
 
-  /** Sets the headers of CORS. True: the request was a preflight, and has its answer. */
+  /** Sets the headers of CORS. Returns true if the request was a preflight, and has its answer. */
   applyCors({ method, headers }: IncomingMessage, response: ServerResponse): boolean {
     const { origin } = headers;
     if (origin === undefined || !(this.isOpen || this.trusted.has(origin))) return false;
@@ -34,7 +35,7 @@ export class Origins {
     return true;
   }
 
-  /** For a request with credentials that a browser adds by itself, such as cookies. @throws Refusal */
+  /** Refuses a cross-site request with credentials that a browser adds by itself, such as cookies. @throws Refusal */
   refuseForgery(request: IncomingMessage): void {
     if (this.trusted.has(request.headers.origin ?? '') || isOfOwnPage(request)) return;
     throw new Refusal(
@@ -56,6 +57,6 @@ function isOfOwnPage({ headers }: IncomingMessage): boolean {
 function originOf(text: string): string {
   const url = URL.canParse(text) ? new URL(text) : undefined;
   if (url === undefined || url.host === '' || url.pathname.length > 1 || text.includes('*'))
-    throw new TypeError(`"${text}" is no origin, such as https://shop.example`);
+    throw invalidArgument(`"${text}" is no origin, such as https://shop.example`);
   return `${url.protocol}//${url.host}`;
 }

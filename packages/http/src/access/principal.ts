@@ -7,7 +7,7 @@ import { Refusal, invalidCall } from '../problem.js';
 /** Who has sent a request: the holder of an operator's token, or an end user. */
 export interface Principal {
   readonly access: 'full' | 'read' | 'user';
-  /** All that a token may use: `shop.order`, `shop.events.settled`. Absent: it is not limited by names. */
+  /** All that a token may use: `shop.order`, `shop.events.settled`. Absent if it is not limited by names. */
   readonly only?: ReadonlySet<string>;
   readonly auth?: Identity;
   /** Milliseconds since 1970. */
@@ -16,7 +16,7 @@ export interface Principal {
 
 export type Kind = 'command' | 'query' | 'event';
 
-/** Why the principal cannot use this name of the engine. Undefined: it can. */
+/** Returns why the principal cannot use this name of the engine, or undefined if it can. */
 export function refusalFor(
   { access, only }: Principal,
   { name: engine, commands, queries, events, exposed }: EngineDescription,

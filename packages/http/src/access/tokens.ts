@@ -1,4 +1,5 @@
 import { hash } from 'node:crypto';
+import { invalidArgument } from '@coterie/sdk/portable';
 import type { Principal } from './principal.js';
 
 /** A bearer token, optionally restricted to the names in `only`, such as `shop.order` or `shop.events.settled`. */
@@ -20,12 +21,12 @@ export class Tokens {
     for (const access of ['full', 'read'] as const)
       for (const entry of [lists[access] ?? []].flat()) {
         const fault = faultOf(entry);
-        if (fault !== undefined) throw new TypeError(fault);
+        if (fault !== undefined) throw invalidArgument(fault);
         const earlier = this.find(textOf(entry));
         if (earlier !== undefined && earlier.access !== access)
-          throw new TypeError('a token is both read-only and full');
+          throw invalidArgument('a token is both read-only and full');
         if (earlier !== undefined && (earlier.only !== undefined || typeof entry !== 'string'))
-          throw new TypeError('a token with names is listed twice');
+          throw invalidArgument('a token with names is listed twice');
         const limit = typeof entry !== 'string' && { only: new Set(entry.only) };
         this.principals.set(digestOf(textOf(entry)), { access, ...limit });
       }
@@ -44,7 +45,7 @@ function textOf(entry: Token): string {
   return typeof entry === 'string' ? entry : entry?.token;
 }
 
-/** Undefined: it is valid. */
+/** Returns what is wrong with the entry, or undefined if it is valid. */
 export function faultOf(entry: Token): string | undefined {
   if (!/^[!-~]{16,}$/.test(textOf(entry) ?? ''))
     return 'a token has at least 16 printable ASCII characters, and no blanks';

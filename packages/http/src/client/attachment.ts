@@ -8,7 +8,7 @@ import type { Subscription } from './subscription.js';
 import type { UserBinding } from './user-binding.js';
 import { UserGate } from './user-gate.js';
 
-/** For one request. A larger subscription has a request of its own. */
+/** The maximum size of one request. A larger subscription has a request of its own. */
 const MAX_CHANGE_CHARS = 200_000;
 const MAX_ADDED = 500;
 /** Behind a load balancer, a change may reach the stream's node only after some attempts. */

@@ -3,12 +3,15 @@ const MIN_TIMEOUT_MS = 2000;
 /** A node gives up a call after 10 s by itself. */
 const MAX_TIMEOUT_MS = 12_000;
 const LATENCY_FACTOR = 4;
-/** For so long a slow answer counts. */
+/** How long a slow answer is remembered. */
 const MEMORY_MS = 30_000;
 /** After a pause of this process, timers fire before the answers that have arrived meanwhile are read. */
 const GRACE_MS = 50;
 
-/** Decides when an attempt has timed out. That follows the latest answers: to repeat calls that are only slow would add to the load. */
+/**
+ * Decides when an attempt has timed out. That follows the latest answers: to repeat calls that are only slow would add
+ * to the load.
+ */
 export class AttemptTimer {
   private slowest = { latencyMs: 0, at: -Infinity };
 

@@ -1,7 +1,14 @@
 import type { CallOptions, ClientBase, EngineClient, EngineDescription, Identity } from '@coterie/sdk/define';
 import { EventInbox, type Inbox, ResultInbox } from './inbox.js';
 import { Nodes, type RemoteOptions } from './nodes.js';
-import { fromTypedJson, onAbort, sleep, toTypedJson } from './portable.js';
+import {
+  argumentOutOfRange,
+  fromTypedJson,
+  invalidArgument,
+  onAbort,
+  sleep,
+  toTypedJson,
+} from './portable.js';
 import type { Topic } from './protocol.js';
 import { RemoteCalls } from './remote-calls.js';
 import { RemoteError, aborted, closed } from './remote-error.js';
@@ -20,12 +27,12 @@ const CALL_OPTIONS = [
   'linearizable',
   'inline',
 ];
-/** For so long calls wait until a new listener is in place, so that it hears their events. */
+/** How long calls wait for a new listener to be in place, so that it gets their events. */
 const MAX_LISTEN_WAIT_MS = 2000;
 
 /**
- * The typed client of an engine, for a program on any machine. It fails over between the nodes, and its commands take effect once.
- * It needs only `fetch`, and the type of the definition.
+ * The typed client of an engine, for a program on any machine. It fails over between the nodes, and its commands take
+ * effect once. It needs only `fetch`, and the type of the definition.
  *
  * @example const shop = remote<typeof definition>({ engine: 'shop', urls, token });
  * @throws TypeError for invalid options
@@ -75,7 +82,7 @@ export function remote<D extends EngineDescription = EngineDescription>(
 
   const clientWith = (own: CallOptions): object => {
     const timeout = own.timeout ?? options.timeout ?? 30_000;
-    if (!(timeout > 0)) throw new RangeError(`a timeout of ${timeout} ms`);
+    if (!(timeout > 0)) throw argumentOutOfRange(`a timeout of ${timeout} ms`);
     const members: ClientBase = {
       call: (name, ...args) =>
         calls.call(
@@ -118,10 +125,10 @@ export function remote<D extends EngineDescription = EngineDescription>(
 /** A misspelt option would silently lose its guarantee, and a missing user would get the rights of the token. */
 function checked(options: CallOptions): CallOptions {
   const unknown = Object.keys(options).find((key) => !CALL_OPTIONS.includes(key));
-  if (unknown !== undefined) throw new TypeError(`"${unknown}" is not one of ${CALL_OPTIONS.join(', ')}`);
+  if (unknown !== undefined) throw invalidArgument(`"${unknown}" is not one of ${CALL_OPTIONS.join(', ')}`);
   if (!('auth' in options)) return options;
   if (typeof options.auth?.id !== 'string' || options.auth.id === '')
-    throw new TypeError('an identity is an object whose "id" is a string of 1 to 255 characters');
+    throw invalidArgument('an identity is an object whose "id" is a string of 1 to 255 characters');
   return { ...options, auth: fromTypedJson(toTypedJson(options.auth)) as Identity };
 }
 

@@ -1,4 +1,4 @@
-import { sleep, unlessAborted } from './portable.js';
+import { invalidArgument, sleep, unlessAborted } from './portable.js';
 import { REFUSED, TYPED_JSON, UNAVAILABLE, USER_HEADER } from './protocol.js';
 import { RemoteError, failureOf, tokenFailure } from './remote-error.js';
 import type { Credential, UserBinding } from './user-binding.js';
@@ -8,7 +8,10 @@ export interface RemoteOptions {
   readonly engine: string;
   /** The base URLs of the nodes, each with its prefix: `https://node-1:8406`, `https://shop.example/api`. */
   readonly urls: readonly string[];
-  /** A bearer token, or a function that returns a current one. It is called for each request and before results are delivered: when it returns the token of another user, the former user's work ends. */
+  /**
+   * A bearer token, or a function that returns a current one. It is called for each request and before results are
+   * delivered: when it returns the token of another user, the former user's work ends.
+   */
   readonly token?: string | (() => string | Promise<string>);
   /** Makes a page send its cookies instead of a token: to its own site, or with `include` also to others. */
   readonly credentials?: 'same-origin' | 'include';
@@ -35,14 +38,14 @@ export class Nodes {
 
   constructor(private readonly options: RemoteOptions) {
     if (!Array.isArray(options.urls) || options.urls.length === 0)
-      throw new TypeError('"urls" must list at least one URL');
+      throw invalidArgument('"urls" must list at least one URL');
     // A page may name its own server by a path.
     const page = (globalThis as { location?: { href: string } }).location?.href;
     this.urls = options.urls.map((url: string) =>
       new URL(url, page).href.replace(/\/?$/, `/${options.engine}/`),
     );
     if (!this.urls.every((url) => /^https?:/.test(url)))
-      throw new TypeError('each of "urls" begins with http:// or https://');
+      throw invalidArgument('each of "urls" begins with http:// or https://');
     const { token, credentials } = options;
     if (typeof token !== 'function' && (token !== undefined || credentials === undefined)) bearer(token);
     this.at = Math.floor(Math.random() * this.urls.length);
@@ -145,7 +148,7 @@ export function backOff(round: number, signal: AbortSignal): Promise<void> {
 
 function bearer(token: unknown): string {
   if (typeof token === 'string' && /^[!-~]+$/.test(token.trim())) return `Bearer ${token.trim()}`;
-  throw new TypeError('"token" is missing, or is not printable ASCII');
+  throw invalidArgument('"token" is missing, or is not printable ASCII');
 }
 
 /** `Retry-After` has seconds or a date. */

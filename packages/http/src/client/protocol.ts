@@ -1,4 +1,7 @@
-/* What the server and the client share. This folder imports nothing from outside at run time, so a browser can load it as it is. */
+/*
+ * What the server and the client share. This folder imports nothing from outside at run time, so a browser can load it
+ * as it is.
+ */
 
 export const TYPED_JSON = 'application/vnd.coterie+json';
 export const PROBLEM_JSON = 'application/problem+json';
@@ -7,7 +10,9 @@ export const KEY_HEADER = 'idempotency-key';
 export const EXPIRES_HEADER = 'idempotency-expires';
 /** Says that a node has stopped answering while it had this request. The request may be the cause. */
 export const SUSPECT_HEADER = 'coterie-suspect';
-/** In a response, a digest of the sender's user. In a request, the user whose work it continues: any other is refused. */
+/**
+ * In a response, a digest of the sender's user. In a request, the user whose work it continues: any other is refused.
+ */
 export const USER_HEADER = 'coterie-user';
 export const USER_CHANGED = 'COTERIE_E_HTTP_USER_CHANGED';
 export const UNAVAILABLE = 'COTERIE_E_HTTP_UNAVAILABLE';

@@ -12,27 +12,30 @@ import { UserBinding } from './user-binding.js';
 /** The key of a call outlasts its timeout by so much, for clocks that differ. */
 const EXPIRY_MARGIN_MS = 30_000;
 const MAX_TIMEOUT_MS = 12 * 3_600_000;
-/** Further calls wait in the client, where their attempts cannot time out. A browser has only six connections for them. */
+/**
+ * Further calls wait in the client, where their attempts cannot time out. A browser has only six connections for them.
+ */
 const MAX_IN_FLIGHT = 'document' in globalThis ? 12 : 64;
 const MAX_PENDING_CALLS = 100_000;
 
 interface Call {
   readonly name: string;
   readonly body: string;
-  /** Undefined: the client makes the key. */
+  /** Undefined if the client generates the key. */
   readonly ownKey: Record<string, string> | undefined;
   readonly timeout: number;
   readonly binding: UserBinding;
   /** Aborts when nobody waits for the call any more. */
   readonly signal: AbortSignal;
-  /** True: an attempt may have taken effect. */
+  /** Whether an attempt may have taken effect. */
   inDoubt: boolean;
   lastFailure: string;
 }
 
 /**
- * Makes calls take effect once. Each has a random idempotency key, and goes from node to node with it. The key expires soon after
- * the call's timeout, and the engine refuses an expired one: so it need not keep the keys of all calls for a day.
+ * Makes calls take effect once. Each has a random idempotency key, and goes from node to node with it. The key expires
+ * soon after the call's timeout, and the engine refuses an expired one: so it need not keep the keys of all calls for a
+ * day.
  */
 export class RemoteCalls {
   /** From this machine's clock to the engine's. */
@@ -161,7 +164,10 @@ export class RemoteCalls {
   }
 }
 
-/** Only the engine's answer to an expiring key settles the earlier attempts. A gateway refuses names and rights by itself. */
+/**
+ * Only the engine's answer to an expiring key settles the earlier attempts. A gateway refuses names and rights by
+ * itself.
+ */
 function isOfEngine(error: RemoteError): boolean {
   if (error.code === 'COTERIE_E_CALL_INVALID') return error.cause !== undefined;
   return !error.code.startsWith('COTERIE_E_HTTP_') && error.code !== 'COTERIE_E_CALL_FORBIDDEN';

@@ -4,7 +4,10 @@ import { PROBLEM_JSON, REFUSED, UNAVAILABLE, type Problem } from './protocol.js'
 /** By this the SDK knows its errors, so `instanceof CoterieError` holds. */
 const BRAND = Symbol.for('@coterie/sdk/CoterieError@1');
 
-/** A failure of a remote call. It has the codes of a local client's errors, and the data fields of the one that a handler has thrown. */
+/**
+ * A failure of a remote call. It has the codes of a local client's errors, and the data fields of the one that a
+ * handler has thrown.
+ */
 export class RemoteError extends Error {
   override readonly name = 'RemoteError';
 
@@ -21,7 +24,7 @@ export class RemoteError extends Error {
 
 const suspects = new WeakSet<RemoteError>();
 
-/** True: the call may be what has ended the node. */
+/** Returns whether the call may be what has ended the node. */
 export function isSuspect(error: RemoteError): boolean {
   return error.mayHaveTakenEffect || suspects.has(error);
 }
@@ -53,7 +56,7 @@ export async function failureOf(response: Response): Promise<RemoteError> {
   });
 }
 
-/** True: the node does not accept the credential, or no longer does. */
+/** Returns whether the node does not accept the credential, or no longer does. */
 export function isUnauthorised(error: RemoteError): boolean {
   return error.code === REFUSED && Reflect.get(error, 'statusCode') === 401;
 }

@@ -4,7 +4,7 @@ import { EVENT_STREAM, TYPED_JSON, type Problem } from './protocol.js';
 import { errorOf, unreachable, type RemoteError } from './remote-error.js';
 import type { UserBinding } from './user-binding.js';
 
-/** For the first bytes, and beyond the time at which a heartbeat is due. */
+/** How long the first bytes may take, and how late a heartbeat may be. */
 export const SILENCE_MS = 5000;
 /** A request gets time for its body at 10 kB a second. */
 export const UPLOAD_CHARS_PER_MS = 10;

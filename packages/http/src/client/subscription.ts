@@ -10,7 +10,7 @@ export class Subscription {
   readonly text: string;
   /** The request for a stream of its own. */
   readonly single: { readonly path: string; readonly body: string | undefined } | undefined;
-  /** True: a node has stopped answering before its first result. */
+  /** Whether a node has stopped answering before its first result. */
   isSuspect = false;
   wasAnswered = false;
 

@@ -74,7 +74,10 @@ export class Subscriptions {
     for (const { wasAnswered, inbox } of this.all) if (wasAnswered) inbox.end(reason);
   }
 
-  /** Resolves with the reason when the stream is lost. @param isAlone true: it does not use the stream of another tab */
+  /**
+   * Resolves with the reason when the stream is lost.
+   * @param isAlone true: it does not use the stream of another tab
+   */
   private async attach(url: string, isAlone: boolean, session: AbortController): Promise<unknown> {
     const attachment = (this.attachment = new Attachment(this.nodes, this.all, this.binding, session));
     const lead = (others?: StreamReader): void => void this.read(url, attachment, others, session);

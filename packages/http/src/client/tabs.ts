@@ -41,8 +41,8 @@ export function pageLocks(): Locks | undefined {
 }
 
 /**
- * All tabs of a browser share six HTTP/1.1 connections to a host, so they share one stream. The tab that holds a lock opens it, and
- * broadcasts its events. Each tab subscribes with its own credential.
+ * All tabs of a browser share six HTTP/1.1 connections to a host, so they share one stream. The tab that holds a lock
+ * opens it, and broadcasts its events. Each tab subscribes with its own credential.
  * @param session this aborts it when the stream has been replaced
  */
 export function shareStream(locks: Locks, name: string, tab: Tab, session: AbortController): void {

@@ -1,14 +1,20 @@
 import { USER_CHANGED } from './protocol.js';
 import { RemoteError } from './remote-error.js';
 
-/** A credential, with the digest by which a node has named its user. An earlier release names none, and gives the empty string. */
+/**
+ * A credential, with the digest by which a node has named its user. An earlier release names none, and gives the empty
+ * string.
+ */
 export interface Credential {
   /** Undefined for cookies. */
   readonly authorization: string | undefined;
   user: string | undefined;
 }
 
-/** Ties a call or a stream to the user for whom it began, while a token function or a cookie may come to stand for another. */
+/**
+ * Ties a call or a stream to the user for whom it began, while a token function or a cookie may come to stand for
+ * another.
+ */
 export class UserBinding {
   /** Undefined until the first request. */
   private credential: Credential | undefined;
@@ -43,7 +49,8 @@ export class UserBinding {
     const earlier = this.credential;
     if (earlier === undefined) return true;
     if (authorization === earlier.authorization) return !user || user === (earlier.user || user);
-    const [before, now] = [subjectOf(earlier.authorization), subjectOf(authorization)];
+    const before = subjectOf(earlier.authorization);
+    const now = subjectOf(authorization);
     if (before === undefined || now === undefined) return earlier.user === '';
     if (before === now) return true;
     // Two subjects may be one user, as after a move to another issuer, but only a node knows that.

@@ -26,9 +26,12 @@ export interface Files {
   readonly faults: readonly string[];
 }
 
-/** All that is valid in the files. Each file counts by itself, so a fault in one never keeps a revocation in another from working. */
+/**
+ * All that is valid in the files. Each file counts by itself, so a fault in one never keeps a revocation in another
+ * from working.
+ */
 export interface Secrets extends Credentials {
-  /** Undefined: there is no certificate, or it is unusable. */
+  /** Undefined if there is no certificate, or it is unusable. */
   readonly tls: { readonly cert: string; readonly key: string } | undefined;
   readonly faults: readonly string[];
 }

@@ -13,10 +13,13 @@ import {
 import type { Section, ServerData, ServerNote } from './settings.js';
 
 const RETRY_MS = 10_000;
-/** For the calls that are underway. */
+/** How long a stopping server waits for the calls in flight. */
 const STOP_TIMEOUT_MS = 2000;
 
-/** Runs the HTTP server in a thread of its own, as a client of the daemon: so no load on it keeps the ring's thread from the token. */
+/**
+ * Runs the HTTP server in a thread of its own, as a client of the daemon: so no load on it keeps the ring's thread from
+ * the token.
+ */
 export class HttpFrontEnd implements FrontEnd {
   private readonly retry: Timer;
   private thread: Worker | undefined;

@@ -6,7 +6,9 @@ import type { ServedEngine } from '../served-engine.js';
 import type { Usage } from '../usage.js';
 import { UserStreams } from './user-streams.js';
 
-/** Keeps the request of a stream, or of a client on one, to check its credential again. That takes memory of its user. */
+/**
+ * Keeps the request of a stream, or of a client on one, to check its credential again. That takes memory of its user.
+ */
 export class Holds {
   private readonly users: UserStreams;
 
@@ -18,7 +20,10 @@ export class Holds {
     this.users = new UserStreams(engine);
   }
 
-  /** Calls `end` later if the credential no longer holds. Returns the function that releases the request. @throws Refusal */
+  /**
+   * Calls `end` later if the credential no longer holds. Returns the function that releases the request.
+   * @throws Refusal
+   */
   hold(request: IncomingMessage, principal: Principal, end: (reason: unknown) => void): () => void {
     const { auth } = principal;
     const releases = [

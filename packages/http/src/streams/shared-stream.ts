@@ -21,7 +21,7 @@ interface Subscriber {
 
 function nothing(): void {}
 
-/** Carries any number of live queries and listeners in one response. docs/protocol.md has the messages. */
+/** Carries any number of live queries and listeners in one response. docs/internals/protocol.md has the messages. */
 export class SharedStream {
   private readonly subscribers = new Map<string, Subscriber>();
 

@@ -30,7 +30,10 @@ export class Streams {
     this.all = new EventStreams(engine, output);
   }
 
-  /** A stream of one topic. The first result decides the status. @param principal the sender, or the user whom it names */
+  /**
+   * A stream of one topic. The first result decides the status.
+   * @param principal the sender, or the user whom it names
+   */
   openSingle(response: ServerResponse, sender: Principal, principal: Principal, topic: Topic): Promise<void> {
     const { req: request } = response;
     const data = (value: unknown): string => `data: ${encode(request, value)}`;
@@ -45,7 +48,9 @@ export class Streams {
     );
   }
 
-  /** @param takeFirst returns the first change, and frees it: a closure would keep it for as long as the stream is open */
+  /**
+   * @param takeFirst returns the first change, and frees it: a closure would keep it for as long as the stream is open
+   */
   openShared(response: ServerResponse, sender: Principal, takeFirst: () => StreamChange): Promise<void> {
     return this.serve(response, sender, (stream) => {
       const id = randomBytes(16).toString('base64url');
@@ -64,7 +69,7 @@ export class Streams {
     });
   }
 
-  /** False: this node does not have the stream. */
+  /** Returns false if this node does not have the stream. */
   change(id: string, request: IncomingMessage, sender: Principal, change: StreamChange): boolean {
     this.shared.get(id)?.change(request, sender, change);
     return this.shared.has(id);

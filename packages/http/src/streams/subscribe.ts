@@ -19,7 +19,8 @@ export interface Sink {
 }
 
 /**
- * Starts a live query or a listener, within the rights and limits of its principal. Returns the function that cancels it.
+ * Starts a live query or a listener, within the rights and limits of its principal. Returns the function that cancels
+ * it.
  * @param isSuspect true: the query may have ended another node
  * @throws Refusal
  */

@@ -1,14 +1,17 @@
 import { createHmac, hkdfSync, timingSafeEqual } from 'node:crypto';
 import { isIP } from 'node:net';
 import { attempt } from '@coterie/sdk/internal';
-import { FIRST_SPARE, LARGEST_SIZE, MOST_SPARES, type Claim, type Report } from './roster.js';
+import { FIRST_SPARE, MAX_SIZE, MAX_SPARES, type Claim, type Report } from './roster.js';
 
 const VERSION = 1;
 const MAC_BYTES = 32;
 
 /** A report on its way to one replica. */
 export interface Datagram extends Report {
-  /** The replica that it is for; empty if the sender does not know it yet. So no recorded datagram counts for a later process. */
+  /**
+   * The replica that it is for; empty if the sender does not know it yet. So no recorded datagram counts for a later
+   * process.
+   */
   readonly to: string;
   /** Rises with each datagram of the sender. */
   readonly sequence: number;
@@ -31,7 +34,7 @@ export class Datagrams {
     return Buffer.concat([macOf(this.secrets[0]!, body), body]);
   }
 
-  /** Undefined: it is of another cluster or key, or malformed. */
+  /** Returns undefined if it is of another cluster or key, or malformed. */
   decode(bytes: Buffer): Datagram | undefined {
     const body = bytes.subarray(MAC_BYTES);
     const isSignedWith = (secret: Uint8Array): boolean =>
@@ -66,7 +69,7 @@ function isCount(value: unknown): value is number {
 
 function isId(value: unknown): value is number {
   if (!isCount(value)) return false;
-  return (value >= 1 && value <= LARGEST_SIZE) || (value >= FIRST_SPARE && value < FIRST_SPARE + MOST_SPARES);
+  return (value >= 1 && value <= MAX_SIZE) || (value >= FIRST_SPARE && value < FIRST_SPARE + MAX_SPARES);
 }
 
 function isName(value: unknown): value is string {

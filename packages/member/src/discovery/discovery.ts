@@ -19,7 +19,7 @@ const REPORT_INTERVAL_MS = 400;
 const LOOKUP_INTERVAL_MS = 1000;
 /** In a settled cluster, look-ups are so rare that the resolver's process ends between them. */
 const SETTLED_LOOKUP_INTERVAL_MS = 120_000;
-/** A report that has changed goes out after so many milliseconds, with whatever else changes meanwhile. */
+/** A report that has changed goes out after this many milliseconds, with whatever else changes meanwhile. */
 const REPORT_DEBOUNCE_MS = 10;
 const MAX_SENDERS = 256;
 
@@ -72,7 +72,7 @@ export class Discovery extends EventEmitter<{ change: [] }> {
 
   /**
    * Waits until the name has an address of this host, or a ring with quorum has given this replica an id before that.
-   * Undefined: `signal` has aborted.
+   * Returns undefined if `signal` has aborted.
    * @throws CoterieError COTERIE_E_UDP_PORT
    */
   static async open(
@@ -110,7 +110,7 @@ export class Discovery extends EventEmitter<{ change: [] }> {
     return undefined;
   }
 
-  /** Undefined: this replica has none now. */
+  /** Undefined if this replica has none now. */
   get id(): NodeId | undefined {
     return this.roster.id;
   }
@@ -230,7 +230,7 @@ export class Discovery extends EventEmitter<{ change: [] }> {
   }
 }
 
-/** Undefined: there is no answer. */
+/** Returns undefined if there is no answer. */
 async function addressesOf(name: string, signal: AbortSignal): Promise<readonly string[] | undefined> {
   const done = new AbortController();
   // The timer also keeps the thread alive, which the look-up does not.

@@ -8,8 +8,8 @@ export function listedAddress(found: readonly string[]): string | undefined {
 }
 
 /**
- * The address with which this host will appear behind the name, which caches hide for up to 30 s on Kubernetes.
- * Undefined: the name has none yet, or the host has several to choose from.
+ * The address with which this host will appear behind the name, which caches hide for up to 30 s on Kubernetes. Returns
+ * undefined if the name has none yet, or the host has several to choose from.
  */
 export function expectedAddress(found: readonly string[]): string | undefined {
   const family = isIP(preferred(found) ?? '');

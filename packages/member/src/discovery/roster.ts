@@ -2,14 +2,14 @@ import type { NodeId } from '@coterie/sdk';
 
 /** The first id of replicas that have no vote, because the cluster has its size. It is far from those of any size. */
 export const FIRST_SPARE = 1001;
-export const MOST_SPARES = 32;
-export const LARGEST_SIZE = 15;
+export const MAX_SPARES = 32;
+export const MAX_SIZE = 15;
 
 /** Milliseconds without a report after which a replica counts as silent. */
 export const PEER_TIMEOUT_MS = 5000;
 /** A report about quorum is believed for so long. */
 const REPORT_TTL_MS = 1500;
-/** Reports of so many replicas are kept. */
+/** Reports of this many replicas are kept. */
 const MAX_PEERS = 256;
 
 /** A replica's claim to a node id. */
@@ -39,15 +39,15 @@ export interface Report {
 /**
  * One replica's part in the agreement on node ids. It does no input or output.
  *
- * All replicas keep the best claim to each id, and never return to a worse one: so a former holder that comes back has no
- * address in any list, and cannot vote. A claim counts when every replica that answers has it too. An id is taken from a
- * silent holder only beside a ring with quorum. Otherwise DNS has to say that the holder is gone, and everybody
+ * All replicas keep the best claim to each id, and never return to a worse one: so a former holder that comes back has
+ * no address in any list, and cannot vote. A claim counts when every replica that answers has it too. An id is taken
+ * from a silent holder only beside a ring with quorum. Otherwise DNS has to say that the holder is gone, and everybody
  * that it lists has to answer, because the others could be behind a partition.
  */
 export class Roster {
   /** The members of this replica's ring if that has quorum. */
   quorate: readonly NodeId[] = [];
-  /** The addresses behind the name. Undefined: DNS does not answer, or lacks this replica. */
+  /** The addresses behind the name. Undefined if DNS does not answer, or lacks this replica. */
   listed: readonly string[] | undefined;
   /** The addresses of an answer that lacks this replica. They get reports, but prove nobody's absence. */
   outdated: readonly string[] = [];
@@ -71,7 +71,7 @@ export class Roster {
     this.awake = this.lastStep = now;
   }
 
-  /** Undefined: this replica has no id, or has lost it. */
+  /** Undefined if this replica has no id, or has lost it. */
   get id(): NodeId | undefined {
     return this.held?.id;
   }
@@ -102,7 +102,8 @@ export class Roster {
         ? claim.id === this.id
         : !this.hasEnded(claim, now) && (claim.id <= this.size || !this.isSilent(claim, now)),
     );
-    // A spare that moves up is listed as a spare until it vacates that id, and a former holder may have had the same address.
+    // A spare that moves up is listed as a spare until it vacates that id, and a former holder may have had the same
+    // address.
     const best = present
       .sort((a, b) => Number(this.speaks(b)) - Number(this.speaks(a)) || b.id - a.id)
       .filter(({ address }, i) => present.findIndex((other) => other.address === address) === i);
@@ -141,7 +142,10 @@ export class Roster {
     [this.held, this.wanted] = [wanted, undefined];
   }
 
-  /** Gives back the id of a spare that has moved up. Its node has to have left: the others drop packets from an id that is not listed. */
+  /**
+   * Gives back the id of a spare that has moved up. Its node has to have left: the others drop packets from an id that
+   * is not listed.
+   */
   vacate(): void {
     if (this.stands(this.former)) this.giveBack(this.former);
     this.former = undefined;
@@ -165,7 +169,7 @@ export class Roster {
     );
   }
 
-  /** Why this replica may not claim an id now. Undefined: it may. */
+  /** Returns why this replica may not claim an id now, or undefined if it may. */
   obstacle(now: number): string | undefined {
     if (this.rings(now).length > 0) return undefined;
     if (this.listed === undefined) return 'the name lacks the address of this host';
@@ -178,7 +182,7 @@ export class Roster {
     if (this.held !== undefined && this.held.id <= this.size) return undefined;
     const voters = Array.from({ length: this.size }, (_, i) => 1 + i);
     const spares =
-      this.held === undefined ? Array.from({ length: MOST_SPARES }, (_, i) => FIRST_SPARE + i) : [];
+      this.held === undefined ? Array.from({ length: MAX_SPARES }, (_, i) => FIRST_SPARE + i) : [];
     const vote = voters.find((id) => this.isVacant(id, now));
     return vote ?? spares.find((id) => this.isVacant(id, now));
   }

@@ -1,4 +1,4 @@
-# Alerts for Prometheus about clusters of Coterie. The label `job` is to name the cluster: see docs/monitoring.md.
+# Alerts for Prometheus about clusters of Coterie. The label `job` is to name the cluster: see docs/reference/monitoring.md.
 groups:
   - name: coterie
     rules:

@@ -35,12 +35,12 @@ export class MemoryDatabase implements Database {
   private readonly sorted = new SortedKeys();
   private readonly trackers = new Set<Tracker>();
   /**
-   * A notice goes to the listeners at the time of the change, so these arrays are replaced and never changed. Trackers can be
-   * many: theirs is made only when a change needs it.
+   * A notice goes to the listeners at the time of the change, so these arrays are replaced and never changed. Trackers
+   * can be many: theirs is made only when a change needs it.
    */
   private tracking: readonly Tracker[] | undefined;
   private followers: readonly Follower[] = [];
-  /** The keys that {@link change} has changed so far. Undefined: it is not running. */
+  /** The keys that {@link change} has changed so far. Undefined if it is not running. */
   private changing: Set<string> | undefined;
   /** Notices that wait until the listeners have returned from the one before. */
   private readonly notices: (() => void)[] = [];

@@ -1,6 +1,6 @@
 const PRIME = 0x01000193;
 const BASIS = 0x811c9dc5;
-/** The hash covers all of the first bytes of a packet, and one in so many of the others. */
+/** The hash covers all of the first bytes of a packet, and one in this many of the others. */
 const HEAD = 64;
 const STRIDE = 29;
 

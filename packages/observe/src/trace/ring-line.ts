@@ -49,8 +49,8 @@ const DETAILS = {
 };
 
 /**
- * The event of a line. `other`: the line is torn, or is about something else than a ring. Undefined: it is not a line
- * of a trace.
+ * Parses a line of a trace. Returns `other` if the line is torn or is not about a ring, and undefined if it is not from
+ * a trace.
  */
 export function parseRingLine(line: string): RingEvent | 'other' | undefined {
   if (line.endsWith(TORN)) return 'other';
@@ -92,7 +92,8 @@ function parseOfRing(kind: keyof typeof DETAILS, details: string): RingHappening
   if (!Number.isSafeInteger(ring.sequence) || !Number.isSafeInteger(ring.representative)) return undefined;
   if (kind === 'transitional' || kind === 'regular')
     return { kind, ring, members: first.split(' ').filter(Boolean).map(Number) };
-  const [seq, content] = [Number(first), parseInt(hash, 16)];
+  const seq = Number(first);
+  const content = parseInt(hash, 16);
   if (kind === 'stable') return { kind, ring, seq };
   return kind === 'originate'
     ? { kind, ring, seq, content }

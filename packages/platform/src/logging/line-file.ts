@@ -15,7 +15,7 @@ const DISK_ERRORS = ['ENOSPC', 'EDQUOT', 'EROFS', 'EIO'];
 export interface LineFileEvents {
   /** The file cannot be written. Called again only after it was written in between. */
   failed(error: Error): void;
-  /** Returns the line that is written instead of so many others. */
+  /** Returns the line that is written instead of this many others. */
   gap(lines: number): string;
 }
 
@@ -24,7 +24,7 @@ export interface LineFileEvents {
  * wait, and if there is no room, they are left out.
  */
 export class LineFile {
-  /** Undefined: the disk has no room for the file yet. */
+  /** Undefined if the disk has no room for the file yet. */
   private file: number | undefined;
   private lines: string[] = [];
   private characters = 0;
@@ -61,7 +61,7 @@ export class LineFile {
     });
   }
 
-  /** False: there was no room for the line, or the file is being closed. */
+  /** Returns false if there was no room for the line, or the file is being closed. */
   write(line: string): boolean {
     if (this.closed !== undefined) return false;
     if (this.characters >= ROOM) {
@@ -156,7 +156,7 @@ function standardError(): number {
   return attempt(() => openSync('/dev/stderr', flags)) ?? STDERR;
 }
 
-/** True: the disk is at fault. False: the path is. */
+/** Returns true if the disk is at fault, and false if the path is. */
 export function isOfDisk(error: unknown): boolean {
   return DISK_ERRORS.includes((error as NodeJS.ErrnoException).code ?? '');
 }

@@ -2,8 +2,10 @@ import type { Clock, KeptLines, LinePage, LinesWanted } from '@coterie/contract'
 
 /** The characters that are kept. */
 const ROOM = 512 * 1024;
-/** The longest text of a line. So a dump of the node's state, which is one line, ends before the data of the engines. */
-const LONGEST = 500;
+/**
+ * The longest text of a line. So a dump of the node's state, which is one line, ends before the data of the engines.
+ */
+const MAX_LINE_CHARS = 500;
 
 /** The smallest step of the wall clock that counts as one, in milliseconds. */
 const STEP = 1000;
@@ -16,7 +18,10 @@ const PLACE = /\S+:\d+(?=: (?:error|warning): )/;
 export class RecentLines implements KeptLines {
   private readonly lines: string[] = [];
   private characters = 0;
-  /** The position of the first line. Those of the next daemon are higher, unless this one logs more than a line a millisecond. */
+  /**
+   * The position of the first line. Those of the next daemon are higher, unless this one logs more than a line a
+   * millisecond.
+   */
   private first: number;
   /** How far the wall clock was ahead of the monotonic one at the last look. */
   private offset: number;
@@ -29,7 +34,7 @@ export class RecentLines implements KeptLines {
   add(severity: string, text: string): void {
     this.followClock();
     const at = Math.round(this.clock.wall());
-    const line = JSON.stringify({ at, severity, text: withoutQuotes(text).slice(0, LONGEST) });
+    const line = JSON.stringify({ at, severity, text: withoutQuotes(text).slice(0, MAX_LINE_CHARS) });
     this.lines.push(line);
     this.characters += line.length;
     while (this.characters > ROOM) {

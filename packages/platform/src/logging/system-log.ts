@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 
 const SOCKET = '/dev/log';
 const TAG = 'coteried';
-/** Every system log takes messages of so many bytes: RFC 3164 allows 1,024 with the header. */
+/** Every system log takes messages of this many bytes: RFC 3164 allows 1,024 with the header. */
 const MESSAGE = 900;
 /** The largest number of bytes that wait for a slow system log. */
 const ROOM = 1024 * 1024;

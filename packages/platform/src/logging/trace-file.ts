@@ -8,10 +8,10 @@ import { LineFile, isOfDisk } from './line-file.js';
 const BUFFER = 64 * 1024;
 
 /**
- * Writes the events of the ring to a file for `coterie check`, a line for each. It appends to the file, which may
- * have several runs of a node. It writes when it has collected many lines, after each regular configuration, and on
+ * Writes the events of the ring to a file for `coterie check`, a line for each. It appends to the file, which may have
+ * several runs of a node. It writes when it has collected many lines, after each regular configuration, and on
  * {@link flush}: if the process is killed, the last lines are lost. If the disk fails, the trace ends and the daemon
- * goes on, because a trace with a gap would show faults that the ring does not have.
+ * continues, because a trace with a gap would show faults that the ring does not have.
  */
 export class TraceFile {
   private file: LineFile | undefined;
@@ -115,7 +115,8 @@ export class TraceFile {
 }
 
 /**
- * True: the last line is incomplete, because an earlier run died while it wrote. Makes the file if it does not exist.
+ * Returns whether the last line is incomplete, because an earlier run died while it wrote. Makes the file if it does
+ * not exist.
  */
 function endsTorn(path: string): boolean {
   const file = openSync(path, 'a+', 0o600);

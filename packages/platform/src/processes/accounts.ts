@@ -3,12 +3,14 @@ import { readFileSync } from 'node:fs';
 import { attempt } from '@coterie/contract/internal';
 
 /**
- * The daemon blocks while it looks for an account: at most for so many milliseconds, which is well below the
- * token timeout.
+ * The daemon blocks while it looks for an account: at most for this many milliseconds, which is well below the token
+ * timeout.
  */
 const LOOKUP_TIMEOUT_MS = 1000;
 
-/** The name of the program that a process runs. Empty: the system does not tell, or the process has ended. */
+/**
+ * Returns the name of the program that a process runs, or an empty string if it is unknown or the process has ended.
+ */
 export function processName(pid: number): string {
   const name = attempt(() => readFileSync(`/proc/${pid}/comm`, 'utf8'))?.replace(/\n$/, '') ?? '';
   // Node.js 24 and later name their first thread so, and with it the process.
@@ -20,7 +22,10 @@ type Account = { readonly uid: number; readonly gid: number };
 /** Accounts that were found before: a program that is started again need not wait for a directory service. */
 const accounts = new Map<string, Account>();
 
-/** Number and primary group of a user, by name or number. Undefined: there is no such user, or no answer in time. */
+/**
+ * Number and primary group of a user, by name or number. Returns undefined if there is no such user, or no answer in
+ * time.
+ */
 export function accountOf(user: string): Account | undefined {
   const known = accounts.get(user);
   if (known !== undefined) return known;

@@ -1,4 +1,6 @@
-/** Loads Coterie's packages from the bundles that the build writes. This module runs before them, so it imports none. */
+/**
+ * Loads Coterie's packages from the bundles that the build writes. This module runs before them, so it imports none.
+ */
 
 // An import would evaluate all lazy exports of these, and load the modules behind them.
 const { readFileSync, statSync } = process.getBuiltinModule('node:fs');
@@ -32,8 +34,8 @@ const inUse = new Set<string>();
 const resolved = new Map<string, Resolved>();
 
 /**
- * From now on, an entry point of a package resolves to its bundle, whoever imports it. So there is still one instance of each
- * module. Call it first, and only in a process or thread of our own. Before Node.js 22.15 it does nothing.
+ * From now on, an entry point of a package resolves to its bundle, whoever imports it. So there is still one instance
+ * of each module. Call it first, and only in a process or thread of our own. Before Node.js 22.15 it does nothing.
  */
 export function useBundles(): void {
   const { NODE_OPTIONS = '', NODE_V8_COVERAGE } = process.env;

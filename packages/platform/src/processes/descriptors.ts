@@ -9,8 +9,8 @@ interface Addon {
 }
 
 /**
- * From now on, a child of this process gets only the descriptors that its `stdio` names, whoever starts it. Node.js opens all files with
- * O_CLOEXEC, but LevelDB does not, and it opens them on threads of its own at any time.
+ * From now on, a child of this process gets only the descriptors that its `stdio` names, whoever starts it. Node.js
+ * opens all files with O_CLOEXEC, but LevelDB does not, and it opens them on threads of its own at any time.
  */
 export function closeOnExec(log: Pick<Logger, 'warn'>): void {
   try {

@@ -1,9 +1,12 @@
 import { PacketType } from '@coterie/totem/internal';
 
-/** A program that sends back to back leaves at most so many visits without a message. */
+/** A program that sends back to back leaves at most this many visits without a message. */
 const BETWEEN_MESSAGES = 3;
 
-/** Observes the ring, and counts the visits of the token between messages at light load, for the guard of `takeRealtime`. */
+/**
+ * Observes the ring, and counts the visits of the token between messages at light load, for the guard of
+ * `takeRealtime`.
+ */
 export class IdleVisits {
   count: Uint32Array = new Uint32Array(1);
   private sinceMessage = 0;

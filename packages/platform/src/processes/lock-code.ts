@@ -8,8 +8,9 @@ interface Addon {
 }
 
 /**
- * Reads the program and its loaded libraries into memory and locks them there. Otherwise the kernel drops their pages when memory is short,
- * and a membership change waits for the disk. ICU's 30 MB of locale data are locked only as far as they are used.
+ * Reads the program and its loaded libraries into memory and locks them there. Otherwise the kernel drops their pages
+ * when memory is short, and a membership change waits for the disk. ICU's 30 MB of locale data are locked only as far
+ * as they are used.
  *
  * `mlockall` is no choice: it would cover V8's reservations, and V8 aborts when it cannot discard a page.
  * @throws Error if the system does not allow it, or the native part does not load

@@ -9,7 +9,8 @@ const SESSION = '/proc/self/autogroup';
 let taken: number | undefined;
 
 /**
- * Gives this process a nice value, unless it was started with another one than most programs. Threads that it has later get it, too.
+ * Gives this process a nice value, unless it was started with another one than most programs. Threads that it has later
+ * get it, too.
  * @throws Error if the system does not allow it
  */
 export function takePriority(nice: number): void {
@@ -19,7 +20,10 @@ export function takePriority(nice: number): void {
   if (leadsSession() && existsSync(SESSION)) writeFileSync(SESSION, `${nice}`);
 }
 
-/** Calls a function that starts a program. The program gets the priority that this process was started with, if the system allows it. */
+/**
+ * Calls a function that starts a program. The program gets the priority that this process was started with, if the
+ * system allows it.
+ */
 export function atFirstPriority<T>(start: () => T): T {
   if (taken === undefined) return start();
   try {

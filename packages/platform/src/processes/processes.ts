@@ -5,7 +5,9 @@ import { atFirstPriority } from './priority.js';
 
 const programs = new SystemProcesses({ input: 'empty', account: accountOf });
 
-/** Starts programs for the daemon, as the users that its configuration names. They do not have the daemon's priority. */
+/**
+ * Starts programs for the daemon, as the users that its configuration names. They do not have the daemon's priority.
+ */
 export const systemProcesses: Processes = {
   start: (program, listener) => atFirstPriority(() => programs.start(program, listener)),
   adopt: (identity, listener) => programs.adopt(identity, listener),

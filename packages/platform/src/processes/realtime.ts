@@ -12,10 +12,10 @@ interface Addon {
 }
 
 /**
- * Puts the main thread under SCHED_RR, so that it runs as soon as a packet arrives. Other threads and child processes do not inherit that.
- * A guard thread demotes it to its nice value while it is runnable for more than a quarter of the time, `idle` visits aside. So neither
- * load nor an endless loop starves other programs. A process that was started with a positive nice value, or with another policy, stays
- * as it is.
+ * Puts the main thread under SCHED_RR, so that it runs as soon as a packet arrives. Other threads and child processes
+ * do not inherit that. A guard thread demotes it to its nice value while it is runnable for more than a quarter of the
+ * time, `idle` visits aside. So neither load nor an endless loop starves other programs. A process that was started
+ * with a positive nice value, or with another policy, stays as it is.
  * @throws Error if the system does not allow it, or the native part does not load
  */
 export function takeRealtime(idle?: IdleVisits): void {

@@ -9,8 +9,8 @@ export interface ServiceManager {
 }
 
 /**
- * Uses systemd's notification protocol. Without NOTIFY_SOCKET in the environment there is nothing to report. The messages
- * come from other processes of the unit, so it needs `NotifyAccess=all`.
+ * Uses systemd's notification protocol. Without NOTIFY_SOCKET in the environment there is nothing to report. The
+ * messages come from other processes of the unit, so it needs `NotifyAccess=all`.
  */
 export function systemdNotifier(environment: NodeJS.ProcessEnv, log: Logger): ServiceManager {
   if (!environment['NOTIFY_SOCKET']) return { ready: () => undefined, stopping: () => undefined };
@@ -19,23 +19,26 @@ export function systemdNotifier(environment: NodeJS.ProcessEnv, log: Logger): Se
     ready: () => {
       messenger.send('READY=1');
       const timeout = watchdog(environment);
-      // It goes on while the daemon stops: that may take longer than systemd's watchdog timeout.
+      // It continues while the daemon stops: that may take longer than systemd's watchdog timeout.
       if (timeout !== undefined) setInterval(() => messenger.send('WATCHDOG=1'), timeout / 2).unref();
     },
     stopping: () => messenger.send('STOPPING=1'),
   };
 }
 
-/** Milliseconds without a message after which systemd restarts this process (`WatchdogSec=`). Undefined: it does not. */
+/**
+ * Returns the milliseconds without a message after which systemd restarts this process (`WatchdogSec=`), or undefined
+ * without a watchdog.
+ */
 function watchdog({ WATCHDOG_USEC, WATCHDOG_PID }: NodeJS.ProcessEnv): number | undefined {
   const isMeant = WATCHDOG_PID === undefined || Number(WATCHDOG_PID) === process.pid;
   return isMeant && Number(WATCHDOG_USEC) > 0 ? Number(WATCHDOG_USEC) / 1000 : undefined;
 }
 
 /**
- * Runs `systemd-notify` for each message, because Node cannot open the socket for them. To start a program, this process
- * would stand still while the system copies its page tables: 9 ms with 150 MiB of memory. So `xargs`, which is small and
- * waits for further messages, starts it.
+ * Runs `systemd-notify` for each message, because Node cannot open the socket for them. To start a program, this
+ * process would stand still while the system copies its page tables: 9 ms with 150 MiB of memory. So `xargs`, which is
+ * small and waits for further messages, starts it.
  */
 class Messenger {
   private program: ChildProcess | undefined;

@@ -12,8 +12,8 @@ interface Waiting {
 
 /**
  * The ring sequence of a daemon. Neither the event loop nor the ring may wait for a disk. So the file has a sequence
- * that is far ahead, and is replaced in the background long before the ring reaches it. After a restart the ring goes
- * on from there.
+ * that is far ahead, and is replaced in the background long before the ring reaches it. After a restart the ring
+ * continues from there.
  */
 export class ReservedRingIds implements RingIdStore {
   /** The sequence that is on the disk. */

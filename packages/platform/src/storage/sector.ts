@@ -1,2 +1,2 @@
-/** A disk writes so many bytes at once: after a power loss it has the old or the new ones. */
+/** A disk writes this many bytes at once: after a power loss it has the old or the new ones. */
 export const SECTOR = 512;

@@ -16,14 +16,14 @@ import { dirname, join, resolve } from 'node:path';
 import { getSystemErrorMap } from 'node:util';
 
 /*
- * Finds out whether a path can be written. Permissions do not tell: root passes every check in /proc, and can make nothing
- * there. So this writes a temporary file, and removes it.
+ * Finds out whether a path can be written. Permissions do not tell: root passes every check in /proc, and can make
+ * nothing there. So this writes a temporary file, and removes it.
  */
 
 /** Why a path cannot be written. */
 export interface Obstacle {
   readonly reason: string;
-  /** False: the daemon may succeed all the same, because it runs as another user, or the disk has room by then. */
+  /** False if the daemon may still succeed, because it runs as another user, or the disk has room by then. */
   readonly certain: boolean;
 }
 
@@ -46,7 +46,7 @@ export function obstacleToFile(path: string, makesFolder: boolean): Obstacle | u
   });
 }
 
-/** For a writer that makes the folder and its parents if they are missing. */
+/** Returns the obstacle for a writer that creates the folder and its parents if they are missing. */
 export function obstacleToFolder(path: string): Obstacle | undefined {
   return path === '' ? certainly('the path is empty') : obstacleBelow(path, false);
 }
@@ -85,7 +85,7 @@ function attempt(path: string, test: () => Obstacle | undefined): Obstacle | und
   }
 }
 
-/** True: the user of this process is root or the owner, so no other user is likely to have more rights. */
+/** Returns whether the user of this process is root or the owner, so no other user is likely to have more rights. */
 function isOwn(path: string): boolean {
   const uid = process.getuid?.();
   try {

@@ -1,6 +1,6 @@
 /**
- * Half of libuv's thread pool. A write to a hung disk keeps its thread, and the log needs one too, as do the file, DNS and
- * crypto calls of the program around a member.
+ * Half of libuv's thread pool. A write to a hung disk keeps its thread, and the log needs one too, as do the file, DNS
+ * and crypto calls of the program around a member.
  */
 const SLOTS = 2;
 

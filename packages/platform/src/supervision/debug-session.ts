@@ -3,7 +3,7 @@ import { Session, type Debugger } from 'node:inspector';
 
 export interface Pause {
   readonly frames: readonly (Debugger.CallFrame & { readonly canBeRestarted?: boolean })[];
-  /** False: the thread paused before it took the command, so an earlier one has caused it. */
+  /** False if the thread paused before it took the command, so an earlier one has caused it. */
   readonly commanded: boolean;
 }
 
@@ -19,7 +19,7 @@ export class DebugSession {
   private readonly session = new Session();
   /** Has the notifications under their methods, and the answers under the ids of their commands. */
   private readonly events = new EventEmitter();
-  /** The session with the worker, which the main thread relays. Undefined: the main thread is the target. */
+  /** The session with the worker, which the main thread relays. Undefined if the main thread is the target. */
   private sessionId: string | undefined;
   private lastId = 0;
 
@@ -44,7 +44,7 @@ export class DebugSession {
     return new Promise((resolve) => this.post(method, params, resolve));
   }
 
-  /** Sends a command after which the thread pauses. Undefined: it has not paused in time. */
+  /** Sends a command after which the thread pauses. Returns undefined if it has not paused in time. */
   pauseBy(method: string, timeout: number, params?: object): Promise<Pause | undefined> {
     let commanded = false;
     return new Promise((resolve) => {

@@ -20,7 +20,7 @@ export function currentFrames(): string[] {
   return framesOf(error);
 }
 
-/** The path of the frame's file below a folder. Undefined: it is elsewhere. */
+/** The path of the frame's file below a folder. Returns undefined if it is elsewhere. */
 export function below(folder: string, frame: string): string | undefined {
   // A frame has a URL, or a path if it went through a source map.
   return frame.split(pathToFileURL(folder).href)[1] ?? frame.split(folder)[1];
@@ -35,8 +35,8 @@ export function originOf(frame: string): 'node' | 'sdk' | 'executive' | 'foreign
 }
 
 /**
- * The executive's timers and sockets inherit the async context of the engine that happened to start them. So the context
- * alone does not prove that an engine is to blame.
+ * The executive's timers and sockets inherit the async context of the engine that happened to start them. So the
+ * context alone does not prove that an engine is to blame.
  */
 export function isExecutiveAlone(frames: readonly string[]): boolean {
   const origins = frames.map(originOf);

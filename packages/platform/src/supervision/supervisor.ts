@@ -18,9 +18,9 @@ import { below, currentFrames, framesOf, isExecutiveAlone, originOf } from './fr
 import { BEAT, ENTRY, HOOK, LIMIT, type Interrupted, type WatchdogData } from './watchdog-protocol.js';
 
 /** The frames of an engine that an error shows. */
-const SHOWN = 10;
+const MAX_FRAMES = 10;
 /** Milliseconds of the longest timeout that Node and an Int32Array hold. */
-const LONGEST = 2 ** 31 - 1;
+const MAX_TIMEOUT_MS = 2 ** 31 - 1;
 
 /** A function of an engine. What it starts (promises, timers, sockets) inherits it as async context. */
 interface Site extends CodeOrigin {
@@ -62,7 +62,7 @@ export class SystemSupervisor implements Supervisor {
       refuseExit();
       startWatchdog(this.log);
     }
-    const limit = Math.min(engine.handlerTimeout, shared[LIMIT] || LONGEST);
+    const limit = Math.min(engine.handlerTimeout, shared[LIMIT] || MAX_TIMEOUT_MS);
     shared[LIMIT] = limit;
     clearInterval(heartbeat);
     heartbeat = setInterval(() => shared[BEAT]!++, limit / 10).unref();
@@ -107,7 +107,10 @@ function blame(frames: readonly string[]): Site | undefined {
   return context.getStore() ?? (engine && { engine, where: 'its module' });
 }
 
-/** A listener would change what happens to the errors of a host program, and could not hide an engine's from its listeners. */
+/**
+ * A listener would change what happens to the errors of a host program, and could not hide an engine's from its
+ * listeners.
+ */
 function interceptErrors(): void {
   const emit = process.emit.bind(process) as (event: string, ...args: unknown[]) => boolean;
   process.emit = ((event: string, ...args: unknown[]): boolean => {
@@ -115,7 +118,10 @@ function interceptErrors(): void {
     const [error] = args;
     if (terminating) return true;
     const claimant = context.getStore()?.claimant;
-    if (claimant !== undefined) return (claimant(error), true);
+    if (claimant !== undefined) {
+      claimant(error);
+      return true;
+    }
     const site = blame(framesOf(error));
     if (site === undefined) return emit(event, ...args);
     site.engine.failed(
@@ -161,7 +167,7 @@ const interrupted: Interrupted = {
       LOOP,
       `the watchdog stopped ${where} after ${seconds} s of CPU time${handler}`,
     );
-    error.stack = [`${error.message} [${LOOP}]`, ...own.slice(0, SHOWN)].join('\n');
+    error.stack = [`${error.message} [${LOOP}]`, ...own.slice(0, MAX_FRAMES)].join('\n');
     overdue = { engine: site.engine, error };
     return true;
   },

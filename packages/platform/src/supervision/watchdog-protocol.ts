@@ -4,7 +4,7 @@ export interface WatchdogData {
   readonly shared: Int32Array;
   /** Node's id of the thread to watch: 0 is the main thread. */
   readonly threadId: number;
-  /** The file in /proc with the CPU time of that thread. Undefined: the system has none. */
+  /** The file in /proc with the CPU time of that thread. Undefined if the system has none. */
   readonly stat: string | undefined;
 }
 
@@ -20,9 +20,12 @@ export const HOOK = '@coterie/core/watchdog';
 
 /** What the watchdog calls in the watched thread, on top of the stack that it has paused. */
 export interface Interrupted {
-  /** True: an engine has exceeded its timeout with so many milliseconds. */
+  /** Returns whether these milliseconds exceed an engine's timeout. */
   isOverdue(milliseconds: number): boolean;
-  /** True: nothing but the engine's code is running above {@link ENTRY}, which will throw when it is restarted. */
+  /**
+   * Returns whether nothing but the engine's code is running above {@link ENTRY}, which will throw when it is
+   * restarted.
+   */
   prepareUnwinding(): boolean;
   /** The whole stack is about to be terminated. */
   prepareTermination(): boolean;

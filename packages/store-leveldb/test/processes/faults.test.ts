@@ -57,7 +57,7 @@ describe('a store under faults', function () {
     });
 
     for (const what of ['folder', 'log'])
-      it(`does not go on without its ${what} after a failed write`, () =>
+      it(`does not continue without its ${what} after a failed write`, () =>
         onSmallDisk(newFolder(), async (folder) => {
           const store = storeIn(folder);
           await store.load();

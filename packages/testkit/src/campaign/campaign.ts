@@ -7,11 +7,11 @@ import type { Range } from './ranges.js';
 import { scheduleName } from './schedule-name.js';
 import { Results, type Failure } from './results.js';
 
-/** A schedule counts as hanging after so many milliseconds without a heartbeat. */
-const PATIENCE = 900_000;
-/** One seed in so many runs twice, to check that both runs give the same trace. */
+/** A schedule counts as hanging after this many milliseconds without a heartbeat. */
+const TIMEOUT_MS = 900_000;
+/** One seed in this many runs twice, to check that both runs give the same trace. */
 const REPEAT = 100;
-/** For the first so many failures the campaign looks for the shortest schedule. */
+/** The campaign shrinks the schedules of this many failures. */
 const SHRINK_AT_MOST = 5;
 
 export interface CampaignOptions {
@@ -29,8 +29,8 @@ export interface CampaignOptions {
   /** Called after each schedule. */
   readonly onProgress?: () => void;
   /**
-   * Called for each failure, after the search for its shortest schedule. `account` shows the violation and the end of the trace;
-   * it is undefined if the process was lost.
+   * Called for each failure, after the search for its shortest schedule. `account` shows the violation and the end of
+   * the trace; it is undefined if the process was lost.
    */
   readonly onFailure?: (failure: Failure, account: string | undefined) => void;
 }
@@ -68,7 +68,7 @@ class Campaign {
     const pool = new Pool<Job, JobReport | undefined>({
       program: new URL('worker.js', import.meta.url),
       size: workers,
-      patience: PATIENCE,
+      patience: TIMEOUT_MS,
       onAnswer: (job, answer) => {
         elapsed();
         return this.answered(job, answer);

@@ -1,5 +1,5 @@
 import type { SimulatedCluster } from '../simulation/cluster.js';
-import { LONGEST_RELOAD } from './draw.js';
+import { MAX_RELOAD_FACTOR } from './draw.js';
 import type { FaultTarget } from './fault-target.js';
 import { applyFault } from './apply.js';
 import type { PromptnessCheck } from './promptness-check.js';
@@ -7,17 +7,19 @@ import { checkFailover } from './failover-check.js';
 import type { Workload } from './workload.js';
 
 /** Virtual milliseconds between two evaluations of an expensive condition. */
-const LOOK_EVERY = 5;
-/** Milliseconds until a transport with sockets has checked its interfaces again (`downcheck`) and found its links up. */
+const POLL_INTERVAL_MS = 5;
+/**
+ * Milliseconds until a transport with sockets has checked its interfaces again (`downcheck`) and found its links up.
+ */
 const LINKS_UP = 1500;
-/** The most packets that each member sends until the engines are synchronised. */
+/** The maximum number of packets that each member sends until the engines are synchronised. */
 const SYNC_PACKETS = 12;
-/** Nothing may change for so many token timeouts at the end. */
+/** Nothing may change for this many token timeouts at the end. */
 const REST = 5;
 
 /**
- * The end of a schedule: all faults stop, all nodes start, and the cluster gets time to converge: one ring, all programs
- * in their groups, all messages delivered. The checkers of liveness and rest judge this part of the trace.
+ * The end of a schedule: all faults stop, all nodes start, and the cluster gets time to converge: one ring, all
+ * programs in their groups, all messages delivered. The checkers of liveness and rest judge this part of the trace.
  */
 export class Convergence {
   /** The longest token timeout that a reload may have set. */
@@ -38,7 +40,7 @@ export class Convergence {
   ) {
     this.world = target.world;
     this.workload = target.workload;
-    this.longest = LONGEST_RELOAD * target.token;
+    this.longest = MAX_RELOAD_FACTOR * target.token;
     const { network, ids } = this.world;
     const rotation = ids.length * (network.latency + network.jitter);
     const rotations = (SYNC_PACKETS * ids.length) / (target.windowSize ?? 50);
@@ -75,9 +77,10 @@ export class Convergence {
   }
 
   /**
-   * Every program sends a last message. All must hear it, which proves that they have heard all earlier ones. The second
-   * node gets no message directly from the first, so a third one has to retransmit them. (Between other pairs the sender
-   * itself could be the first to answer each request for retransmission, and its answers would get lost as well.)
+   * Every program sends a last message. All must hear it, which proves that they have heard all earlier ones. The
+   * second node gets no message directly from the first, so a third one has to retransmit them. (Between other pairs
+   * the sender itself could be the first to answer each request for retransmission, and its answers would get lost as
+   * well.)
    */
   private async lastMessages(): Promise<void> {
     const { network, ids } = this.world;
@@ -98,7 +101,7 @@ export class Convergence {
   }
 
   private stable(): Promise<boolean> {
-    return this.world.runUntil(() => this.world.stable, this.patience, LOOK_EVERY);
+    return this.world.runUntil(() => this.world.stable, this.patience, POLL_INTERVAL_MS);
   }
 
   /** Waits for the condition as long as programs still receive messages: many may have to be delivered first. */
@@ -107,7 +110,7 @@ export class Convergence {
     let last: number;
     do {
       last = heard();
-      if (await this.world.runUntil(condition, this.patience, LOOK_EVERY)) return true;
+      if (await this.world.runUntil(condition, this.patience, POLL_INTERVAL_MS)) return true;
     } while (heard() > last);
     return false;
   }

@@ -6,7 +6,7 @@ import type { Fault } from './fault.js';
 import type { FaultTarget } from './fault-target.js';
 
 /** A reload multiplies the token timeout of the start by at most this. */
-export const LONGEST_RELOAD = 1.4;
+export const MAX_RELOAD_FACTOR = 1.4;
 
 /** Chooses a fault; undefined if there is no node or program for it. */
 type Draw = (target: FaultTarget, random: Prng) => Fault | undefined;
@@ -81,7 +81,7 @@ const draws = {
   groupLeave: onProgram((program) => ({ kind: 'groupLeave', ...program })),
   reload: ({ token }, random) => ({
     kind: 'reload',
-    token: Math.round(token * random.between(0.7, LONGEST_RELOAD)),
+    token: Math.round(token * random.between(0.7, MAX_RELOAD_FACTOR)),
   }),
 } satisfies Record<string, Draw>;
 

@@ -9,7 +9,7 @@ import { syncOrders } from './sync-order.js';
 
 /** Numbers of nodes in the clusters. */
 const SIZES = [2, 3];
-/** Programs go on sending for so many milliseconds after a fault, so that nodes notice a lost token. */
+/** Programs continue sending for this many milliseconds after a fault, so that nodes notice a lost token. */
 const AFTERMATH = 1.5 * TOKEN;
 
 /** The result of a systematic schedule. */

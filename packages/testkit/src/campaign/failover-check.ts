@@ -4,9 +4,12 @@ import { applyFault } from './apply.js';
 import type { LinkFault } from './fault.js';
 import type { FaultTarget } from './fault-target.js';
 
-/** A link is down for so many token timeouts: without failover the ring would lose the token, and members. */
+/** A link is down for this many token timeouts: without failover the ring would lose the token, and members. */
 const GONE = 4;
-/** Token timeouts between the steps of a key change. If a node took a step too early, the others would reject its packets for longer than the token timeout. */
+/**
+ * Token timeouts between the steps of a key change. If a node took a step too early, the others would reject its
+ * packets for longer than the token timeout.
+ */
 const PACE = 2.5;
 /** Messages that each program sends in a token timeout, and bytes of each. */
 const MESSAGES = 5;
@@ -23,8 +26,9 @@ const ways: readonly ((link: number, node: NodeId, token: number) => LinkFault)[
 ];
 
 /**
- * Checks, at the end of a schedule, that the ring keeps all members and delivers all messages while one of several links fails and
- * comes back (L5) and while all nodes change to another key (L6). Packets sent over several links must arrive once (T2).
+ * Checks, at the end of a schedule, that the ring keeps all members and delivers all messages while one of several
+ * links fails and comes back (L5) and while all nodes change to another key (L6). Packets sent over several links must
+ * arrive once (T2).
  */
 export async function checkFailover(target: FaultTarget): Promise<void> {
   const { world, token, links = 1, keys } = target;
@@ -67,14 +71,14 @@ async function keepsRing(
     for (const program of workload.members) program.say(SIZE);
     await world.run(token / MESSAGES);
   }
-  const heard = await world.runUntil(() => workload.heardAll, PATIENCE + GONE * token, LOOK_EVERY);
+  const heard = await world.runUntil(() => workload.heardAll, TIMEOUT_MS + GONE * token, POLL_INTERVAL_MS);
   if (rings() !== before) world.trace.violate(property, `rings changed from ${before} to ${rings()}`);
   else if (!heard) world.trace.violate(property, 'not everything was heard');
 }
 
 /** Extra milliseconds for the last messages, and milliseconds between two checks for them. */
-const PATIENCE = 2000;
-const LOOK_EVERY = 5;
+const TIMEOUT_MS = 2000;
+const POLL_INTERVAL_MS = 5;
 
 function failing(
   link: number,

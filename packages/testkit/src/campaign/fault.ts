@@ -4,8 +4,8 @@ import type { RingIdDamage } from '../simulation/disk.js';
 import type { Loss } from '../simulation/network.js';
 
 /**
- * A fault, in a form that fits into JSON. Times are in milliseconds, probabilities from 0 to 1; null means no limit. `group` selects
- * the node's program in that process group.
+ * A fault, in a form that fits into JSON. Times are in milliseconds, probabilities from 0 to 1; null means no limit.
+ * `group` selects the node's program in that process group.
  */
 export type Fault =
   | { readonly kind: 'partition'; readonly groups: readonly (readonly NodeId[])[] }
@@ -124,7 +124,8 @@ export function describeFault(fault: Fault): string {
     case 'reload':
       return `reload with token ${fault.token}`;
     case 'link': {
-      const [from, to] = [fault.from ?? 'all', fault.to ?? 'all'];
+      const from = fault.from ?? 'all';
+      const to = fault.to ?? 'all';
       const where = `${from} ${fault.bothWays ? '-' : '>'} ${to}`;
       return `link ${fault.link} of ${where}: ${JSON.stringify(fault.conditions)}`;
     }

@@ -13,8 +13,8 @@ export class KeyChanges {
   constructor(private readonly world: SimulatedCluster) {}
 
   /**
-   * Changes the key in three steps: all nodes learn the new key, then all use it, then all forget the old one. In each step the
-   * nodes follow one after the other. A node that is down meanwhile starts with only the new key.
+   * Changes the key in three steps: all nodes learn the new key, then all use it, then all forget the old one. In each
+   * step the nodes follow one after the other. A node that is down meanwhile starts with only the new key.
    */
   change(key: number, pace: number): void {
     const { schedule, ids } = this.world;

@@ -3,7 +3,10 @@ import { McastHeader, PacketType, decodeMcastHeader } from '@coterie/totem/inter
 const TYPE_OFFSET = 3;
 const header = new McastHeader();
 
-/** Of a message on its way, valid until the next call; undefined for a packet of another type. */
+/**
+ * Returns the header of a message in flight, which is valid until the next call, or undefined for a packet of another
+ * type.
+ */
 export function messageHeader(bytes: Uint8Array): McastHeader | undefined {
   if (bytes[TYPE_OFFSET] !== PacketType.mcast) return undefined;
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);

@@ -23,8 +23,8 @@ const messageSizes = [50, 50, 1400, 1400, 6000, 40_000];
 /** Roughly how many packets with messages all nodes of a schedule receive together. */
 const hearings = [1000, 2000, 2000, 4000, 30_000];
 const PACKET_BYTES = 1400;
-/** The most nodes of a cluster with sockets, where each packet costs more time. */
-const LARGEST = 5;
+/** The maximum number of nodes of a cluster with sockets, where each packet costs more time. */
+const MAX_NODES_OF_PLAN = 5;
 /** A start time from which a 32-bit counter of milliseconds wraps soon. */
 const NEAR_WRAP = 2 ** 32 - 5000;
 /** Mixed into the seed, for what belongs to the accelerated windows. */
@@ -35,7 +35,7 @@ const ONE_WAY = 0xdeaf;
 const KILLS = 0xdead;
 /** The same for `totem.failure_timeout`, and its lowest value. */
 const FAILURE = 0xfa11;
-const SHORTEST_FAILURE = 300;
+const MIN_FAILURE_TIMEOUT_MS = 300;
 /** A first sequence number from which 32-bit numbers wrap soon. */
 const NEAR_LAST_SEQ = 0xfffffe00;
 
@@ -72,7 +72,7 @@ export function plan(seed: number, random: Prng): Plan {
   if (kills.chance(0.2)) faults.push('respawn');
   const failure = new Prng(seed ^ FAILURE);
   if (failure.chance(0.25))
-    totem.failure_timeout = Math.max(SHORTEST_FAILURE, Math.round(token * failure.between(1, 2)));
+    totem.failure_timeout = Math.max(MIN_FAILURE_TIMEOUT_MS, Math.round(token * failure.between(1, 2)));
   return {
     ...(own.chance(0.5) ? { windows: Object.fromEntries(each) } : {}),
     ...(own.chance(0.3) ? { safe: own.pick([0.05, 0.5]) } : {}),
@@ -108,7 +108,7 @@ export function socketPlan(seed: number, random: Prng, transport: SocketTranspor
       ...base.cluster,
       transport,
       links,
-      nodes: Math.min(nodes as number, LARGEST),
+      nodes: Math.min(nodes as number, MAX_NODES_OF_PLAN),
       config: { ...config, totem },
     },
     faults: [...base.faults, ...faults],

@@ -23,7 +23,9 @@ export interface PoolOptions<Job, Report> {
   readonly onAnswer: (job: Job, answer: Answer<Report>) => Job | undefined;
 }
 
-/** A run leaves much behind at once; and its process has a processor of its own, with none to spare for the collector. */
+/**
+ * A run leaves much behind at once; and its process has a processor of its own, with none to spare for the collector.
+ */
 const NODE_OPTIONS = ['--max-semi-space-size=64', '--single-threaded-gc'];
 /** The last of what a process wrote that is kept, characters. */
 const LAST_WORDS = 4000;

@@ -13,7 +13,10 @@ const JOINS = 4;
 /** Rotations of the token that recovery from losses may take, and milliseconds that each node spends in all of them. */
 const RECOVERY = 60;
 const HANDLING = 100;
-/** Before a fault each program sends so many messages of this size; for so many milliseconds half of the packets get lost. */
+/**
+ * Before a fault each program sends this many messages of this size; for this many milliseconds half of the packets get
+ * lost.
+ */
 const MESSAGES = 4;
 const SIZE = 1000;
 const LOSSY = 20;
@@ -50,7 +53,9 @@ export class PromptnessCheck {
     // Any choice will do that is the same for the same seed.
     const lot = trace.events.length;
     const nth = (i: number) => ids[(Math.floor(lot / 3) + i) % ids.length]!;
-    const [first, second, third] = [nth(0), nth(1), nth(2)];
+    const first = nth(0);
+    const second = nth(1);
+    const third = nth(2);
     this.world.reload({ totem: { token: this.token } });
     if (lot % 3 === 0) return this.merge();
     if (ids.length === 2 && lot % 3 === 1) await this.leave(first);
@@ -95,7 +100,7 @@ export class PromptnessCheck {
     world.network.losses.length = 0;
   }
 
-  /** All programs send while half of the packets get lost; they go on getting lost afterwards. */
+  /** All programs send while half of the packets get lost; they continue getting lost afterwards. */
   private async sendWithLoss(): Promise<void> {
     this.world.network.losses.push({ rate: 0.5, kinds: ['message'] });
     for (const program of this.workload.members) {

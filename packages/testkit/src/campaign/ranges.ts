@@ -35,7 +35,8 @@ export class Ranges {
 
   /** Joins the range with the next one if there is no gap between them. */
   private join(at: number): void {
-    const [range, next] = [this.ranges[at], this.ranges[at + 1]];
+    const range = this.ranges[at];
+    const next = this.ranges[at + 1];
     if (range === undefined || next === undefined || next[0] !== range[1] + 1) return;
     range[1] = next[1];
     this.ranges.splice(at + 1, 1);

@@ -4,11 +4,11 @@ import type { Scenario } from './scenario.js';
 import { EventCount, arm, formatFault, parseFault } from './single-fault.js';
 import { SmallCluster } from './small-cluster.js';
 
-/** Events count until so many milliseconds after the end of a scenario: the programs still have to hear of it. */
+/** Events count until this many milliseconds after the end of a scenario: the programs still have to hear of it. */
 const TAIL = 5;
 
 /** Virtual milliseconds within which every scenario ends. */
-const LONGEST = 10_000;
+const MAX_DURATION_MS = 10_000;
 
 /** Every fault at every event of a scenario. One run without a fault counts the events. */
 export function faultsOf(scenario: Scenario, transport?: SocketTransportName): ScenarioSet {
@@ -24,7 +24,7 @@ export function faultsOf(scenario: Scenario, transport?: SocketTransportName): S
       await scenario.prepare(cluster);
       const struck = arm(cluster.world, fault);
       scenario.begin(cluster);
-      return cluster.world.runUntil(struck, LONGEST);
+      return cluster.world.runUntil(struck, MAX_DURATION_MS);
     },
   };
 }

@@ -44,7 +44,9 @@ function recovery(lost: NodeId): Scenario {
   });
 }
 
-/** A node crashes. No survivor has the first of its latest messages; of the later ones each survivor has different ones. */
+/**
+ * A node crashes. No survivor has the first of its latest messages; of the later ones each survivor has different ones.
+ */
 function gap(lost: NodeId): Scenario {
   return withLoss(`gap-${lost}`, lost, ({ ids, network }) => {
     const survivors = ids.filter((id) => id !== lost);

@@ -19,7 +19,9 @@ import { Workload } from './workload.js';
 /** Mixed into the seed, so that schedule and cluster draw different numbers. */
 const SALT = 0x5eed;
 
-/** A node takes at least so many milliseconds to start again: its earlier packets have arrived or are lost by then. */
+/**
+ * A node takes at least this many milliseconds to start again: its earlier packets have arrived or are lost by then.
+ */
 const BOOT = 50;
 
 /** The result of a random schedule. */
@@ -37,8 +39,8 @@ export interface RunOptions {
 }
 
 /**
- * Runs the random schedule of a seed. While faults strike, only safety is checked; then all faults stop, and the cluster must
- * converge. The same seed gives the same run, event by event.
+ * Runs the random schedule of a seed. While faults strike, only safety is checked; then all faults stop, and the
+ * cluster must converge. The same seed gives the same run, event by event.
  *
  * @param seed 0 to 2^32 - 1
  * @param transport default: packets without sockets

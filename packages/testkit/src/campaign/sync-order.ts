@@ -33,8 +33,8 @@ export const syncOrders: ScenarioSet = {
 };
 
 /**
- * Makes the nodes synchronise in a given order on the next ring of all. A node sends for a service once it has received all messages
- * about the service before, so those are held back until it is the node's turn. Attach this to the trace.
+ * Makes the nodes synchronise in a given order on the next ring of all. A node sends for a service once it has received
+ * all messages about the service before, so those are held back until it is the node's turn. Attach this to the trace.
  */
 class SyncTurns implements Checker {
   private readonly turns: NodeId[];

@@ -8,10 +8,13 @@ import type { Traffic } from './script.js';
 export const groups = ['red', 'blue'] as const;
 /** The average length of a burst, in rounds. */
 const BURST = 20;
-/** A program stops sending while so many of its messages, or bytes of them, have not come back. */
-const PATIENCE = { messages: 40, bytes: 100_000 };
+/** A program stops sending while this many of its messages, or bytes of them, have not come back. */
+const MAX_BACKLOG = { messages: 40, bytes: 100_000 };
 
-/** The programs that use the cluster: on each node one in each group, and one that watches quorum. They restart when they end. */
+/**
+ * The programs that use the cluster: on each node one in each group, and one that watches quorum. They restart when
+ * they end.
+ */
 export class Workload {
   readonly programs = new Map<string, CpgProgram>();
   readonly watchers = new Map<NodeId, QuorumProgram>();
@@ -82,7 +85,7 @@ export class Workload {
 
   private send(program: CpgProgram): void {
     const returned = program.heardLast.get(program.pid) ?? 0;
-    const most = Math.min(PATIENCE.messages, Math.ceil(PATIENCE.bytes / this.talk.size));
+    const most = Math.min(MAX_BACKLOG.messages, Math.ceil(MAX_BACKLOG.bytes / this.talk.size));
     if (program.sent - returned >= most) return;
     const safe = this.safe > 0 && program.group === 'blue' && this.random.chance(this.safe);
     program.say(this.random.below(this.talk.size), safe);

@@ -27,7 +27,9 @@ interface Packet {
   /** Number of the last packet that the sender had delivered before; -1: none on this ring. */
   after: number;
   content: number;
-  /** The first delivery, if it came before the sending: merged traces of several processes can be slightly out of order. */
+  /**
+   * The first delivery, if it came before the sending: merged traces of several processes can be slightly out of order.
+   */
   claim?: Kind<'deliver'>;
   sending?: Vertex<Label>;
   delivery?: Vertex<Label>;
@@ -85,9 +87,8 @@ interface Life {
 const PRIME = 0x01000193;
 
 /**
- * Checks the delivery of packets against the specification of extended virtual synchrony: properties 1.2 to 1.4, 3, 4, 5 and 6.
- * Ring ids must not repeat in the run. Rings that all members have left
- * are forgotten.
+ * Checks the delivery of packets against the specification of extended virtual synchrony: properties 1.2 to 1.4, 3, 4,
+ * 5 and 6. Ring ids must not repeat in the run. Rings that all members have left are forgotten.
  */
 export class DeliveryChecker implements Checker {
   private readonly lives = new Map<NodeId, Life>();

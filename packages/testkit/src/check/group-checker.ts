@@ -54,7 +54,7 @@ interface Origin {
 interface Fate {
   readonly name: string;
   readonly heard: Heard;
-  /** Of its node, up to the ring on which it heard this. */
+  /** The rings of its node, up to the one on which it got this event. */
   readonly way: readonly string[];
 }
 

@@ -28,9 +28,9 @@ interface Program {
 }
 
 /**
- * Checks that the cluster converges after the last fault (event `quiet`). L1: all live nodes form one ring within the time that
- * `quiet` gives. L2: in the end all messages have been delivered to all nodes and programs. L3: that ring does not change any more.
- * Later faults, starts and ends of nodes begin a new period.
+ * Checks that the cluster converges after the last fault (event `quiet`). L1: all live nodes form one ring within the
+ * time that `quiet` gives. L2: in the end all messages have been delivered to all nodes and programs. L3: that ring
+ * does not change any more. Later faults, starts and ends of nodes begin a new period.
  */
 export class LivenessChecker implements Checker {
   private readonly nodes = new Map<NodeId, Node>();

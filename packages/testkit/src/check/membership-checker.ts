@@ -31,8 +31,9 @@ interface Ring {
 }
 
 /**
- * Checks that configurations agree (properties M1 to M4). All nodes see the same members of a ring, and ring ids only grow. Before
- * each regular configuration but the first there is a transitional one, with exactly the nodes that took the same step.
+ * Checks that configurations agree (properties M1 to M4). All nodes see the same members of a ring, and ring ids only
+ * grow. Before each regular configuration but the first there is a transitional one, with exactly the nodes that took
+ * the same step.
  */
 export class MembershipChecker implements Checker {
   private readonly lives = new Map<NodeId, Life>();

@@ -15,9 +15,9 @@ interface Ring {
 }
 
 /**
- * Checks quorum. Q1: the members of a ring reach the same verdict. Q2: the node list of a verdict is that of the ring. Q3: no two
- * rings are quorate at the same time. Because a minority stays quorate until it notices the split, a ring counts from the moment
- * when all members have installed it until the first one leaves it.
+ * Checks quorum. Q1: the members of a ring reach the same verdict. Q2: the node list of a verdict is that of the ring.
+ * Q3: no two rings are quorate at the same time. Because a minority stays quorate until it notices the split, a ring
+ * counts from the moment when all members have installed it until the first one leaves it.
  */
 export class QuorumChecker implements Checker {
   private readonly rings = new Map<string, Ring>();

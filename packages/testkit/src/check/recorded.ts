@@ -36,8 +36,8 @@ export interface RecordedOutcome {
   readonly duration: number;
 }
 
-/** Rings give no more information after so many violations. */
-const MOST = 100;
+/** Rings give no more information after this many violations. */
+const MAX_ENTRIES = 100;
 
 /**
  * Checks what `coteried --trace` wrote on the nodes of one cluster: that rings agree, and that packets are delivered as
@@ -62,7 +62,7 @@ export function checkRecorded(files: readonly string[], options: RecordedOptions
   let began: number | undefined;
   let last = 0;
   const report = (property: string, message: string, event?: TraceEvent): void => {
-    if (violations.length >= MOST) return;
+    if (violations.length >= MAX_ENTRIES) return;
     const shown = event === undefined || recent.includes(event) ? recent : [event];
     violations.push({ property, message, at: event?.at ?? last, window: shown.map(formatEvent) });
   };

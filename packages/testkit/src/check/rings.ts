@@ -9,8 +9,8 @@ interface Entry<T> {
 }
 
 /**
- * Keeps a record of each ring until no node can be on it any more. The ring ids of a node only grow, so a ring is over once all its
- * members are on later ones or down.
+ * Keeps a record of each ring until no node can be on it any more. The ring ids of a node only grow, so a ring is over
+ * once all its members are on later ones or down.
  */
 export class OpenRings<T> {
   private readonly open = new Map<string, Entry<T>>();

@@ -24,8 +24,8 @@ interface Ring {
 }
 
 /**
- * Checks safe delivery (extended virtual synchrony 7.1 and 7.2): what a member of a ring calls stable reaches every member of it,
- * and they all have installed the ring.
+ * Checks safe delivery (extended virtual synchrony 7.1 and 7.2): what a member of a ring calls stable reaches every
+ * member of it, and they all have installed the ring.
  */
 export class StabilityChecker implements Checker {
   private readonly current = new Map<NodeId, Ring>();

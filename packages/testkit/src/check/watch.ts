@@ -13,8 +13,8 @@ const WINDOW = 50;
 const SHARE = 17;
 
 /**
- * The most messages that a node sends at a visit of the token, with these settings: the window is open to a node that sends alone,
- * but for the share of another one.
+ * The maximum number of messages that a node sends at a visit of the token, with these settings: the window is open to
+ * a node that sends alone, but for the share of another one.
  */
 export function mostMessages(maxMessages?: number, window = WINDOW): number {
   return maxMessages ?? Math.max(SHARE, window - SHARE);

@@ -16,8 +16,8 @@ export interface EngineSubject<E extends object> extends PluginContext {
   /** The class that the built package exports, not a copy compiled for the tests. */
   readonly engine: Injectable<E>;
   /**
-   * The folder of an earlier release of the package, from which a cluster is upgraded node by node. Without it, the nodes
-   * that are not upgraded yet run this release in the earliest version of its messages.
+   * The folder of an earlier release of the package, from which a cluster is upgraded node by node. Without it, the
+   * nodes that are not upgraded yet run this release in the earliest version of its messages.
    */
   readonly earlier?: string | URL;
   /** Settings of the plugin's section that have no default. */
@@ -69,7 +69,10 @@ export class EngineBench<E extends object> {
     return new EngineBench(subject, plugin, earlier);
   }
 
-  /** A cluster on one ring. `instead`: what some nodes run in place of the plugin; it is asked at each of their starts. `listed`: the nodes that run and are in the nodelist. */
+  /**
+   * A cluster on one ring. `instead`: what some nodes run in place of the plugin; it is asked at each of their starts.
+   * `listed`: the nodes that run and are in the nodelist.
+   */
   async cluster(
     options: Pick<ClusterOptions, 'nodes' | 'seed' | 'nodelist' | 'folders'>,
     instead: ReadonlyMap<NodeId, Partial<SimulatedPlugin>> = new Map(),

@@ -28,7 +28,7 @@ export type { EngineSubject } from './engine-bench.js';
 
 /** Frames or messages of chance that an engine gets for each of its handlers. */
 const NONSENSE = 200;
-const LONGEST_NONSENSE = 300;
+const MAX_GARBAGE_BYTES = 300;
 /** Schedules in which the ring changes while members synchronise. */
 const UNREST = 5;
 const DETERMINISTIC = 'is deterministic: the same seed gives the same run';
@@ -220,7 +220,7 @@ async function leaves<E extends object>(bench: EngineBench<E>): Promise<void> {
   assert.ok(await cluster.runUntil(() => !node.alive), 'it still runs a minute later');
   assert.deepEqual(node.ending?.kind, 'asked', node.ending?.reason);
   const harm = node.log.filter((line) => / threw: | did not stop: /.test(line));
-  assert.deepEqual(harm, []);
+  assert.ok(harm.length === 0, harm.join('\n'));
   await bench.rest(cluster);
   await bench.change(cluster, 1, 3);
   bench.agreed(cluster);
@@ -228,7 +228,8 @@ async function leaves<E extends object>(bench: EngineBench<E>): Promise<void> {
 
 /** Time and chance have to come from the ports Clock, Timers and Random. */
 async function deterministic<E extends object>(bench: EngineBench<E>): Promise<void> {
-  const [one, other] = [await packetsOf(bench.subject), await packetsOf(bench.subject)];
+  const one = await packetsOf(bench.subject);
+  const other = await packetsOf(bench.subject);
   const [longer, shorter] = one.length < other.length ? [other, one] : [one, other];
   const at = longer.findIndex((packet, n) => packet !== shorter[n]);
   assert.ok(at < 0, `the same seed gave another run:\n${one[at]}, and then\n${other[at]}`);
@@ -267,7 +268,7 @@ function request(id: number, body: Uint8Array): Uint8Array {
 /** From all zero to all chance: what is mostly zero gets past the checks of lengths, and means something odd. */
 function nonsense(random: Prng): Uint8Array {
   const density = random.pick([0, 0.02, 0.3, 1]);
-  const length = random.below(LONGEST_NONSENSE);
+  const length = random.below(MAX_GARBAGE_BYTES);
   return Uint8Array.from({ length }, () => (random.chance(density) ? random.below(256) : 0));
 }
 

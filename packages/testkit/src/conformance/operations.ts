@@ -26,7 +26,9 @@ export async function quorateSideWins<E extends object>(bench: EngineBench<E>): 
   await bench.unharmed(cluster);
 }
 
-/** The new ring cuts the messages that are on their way: the engine's own long ones, or others before its short ones. */
+/**
+ * The new ring cuts the messages that are on their way: the engine's own long ones, or others before its short ones.
+ */
 export async function longMessagesDuringJoin<E extends object>(bench: EngineBench<E>): Promise<void> {
   const cluster = await bench.cluster({ nodes: 3 });
   await bench.change(cluster, 1, 2);

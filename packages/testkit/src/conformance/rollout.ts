@@ -11,8 +11,8 @@ const REPORT_MS = 1000;
 const MIGRATION_TIMEOUT_MS = 60_000;
 
 /**
- * Deploys an engine with tables as its operators will: node by node, back, forward again, and then `migrate`. At each step every
- * node makes a change with the code that it has, on rows that the other code has written. None may fail.
+ * Deploys an engine with tables as its operators will: node by node, back, forward again, and then `migrate`. At each
+ * step every node makes a change with the code that it has, on rows that the other code has written. None may fail.
  */
 export async function rollsOutAndBack(subject: DefinitionSubject<EngineDefinition>): Promise<void> {
   const { definition, settings = {}, earlier = subject, plugins = [] } = subject;
@@ -37,10 +37,7 @@ export async function rollsOutAndBack(subject: DefinitionSubject<EngineDefinitio
         await release.change(cluster.use(release.definition, id) as never, ++changes);
       } catch (cause) {
         const code = release === subject ? 'this' : 'the earlier';
-        const logged = cluster
-          .node(id)
-          .log.findLast((line) => line.includes(' threw: '))
-          ?.split('\n')[0];
+        const logged = cluster.node(id).log.findLast((line) => line.includes(' threw: '));
         const why = logged === undefined ? String(cause) : `${String(cause)}. Its log says: ${logged}`;
         throw new Error(`${stage}, a change fails on node ${id} with ${code} code: ${why}`, {
           cause,

@@ -18,7 +18,7 @@ export interface TransportSubject {
 }
 
 /** Milliseconds that something may take to happen, and between two attempts of it. */
-const PATIENCE = 5_000;
+const TIMEOUT_MS = 5_000;
 const PAUSE = 25;
 /** Milliseconds in which a packet that must not come would come. */
 const SILENCE = 150;
@@ -124,7 +124,8 @@ async function retains(a: TransportNode, b: TransportNode): Promise<void> {
   const kept: { slab: Slab; offset: number; length: number; copy: Buffer }[] = [];
   b.onBatch = ({ slab, count, offsets, lengths }) => {
     for (let i = 0; i < count; i++) {
-      const [offset, length] = [offsets[i]!, lengths[i]!];
+      const offset = offsets[i]!;
+      const length = lengths[i]!;
       slab.retain();
       kept.push({ slab, offset, length, copy: Buffer.from(slab.bytes.subarray(offset, offset + length)) });
     }
@@ -214,6 +215,6 @@ async function until(condition: () => boolean, attempt: () => void = () => undef
     attempt();
     await setTimeout(PAUSE);
     if (condition()) return;
-    assert.ok(waited < PATIENCE, `timeout after ${PATIENCE} ms`);
+    assert.ok(waited < TIMEOUT_MS, `timeout after ${TIMEOUT_MS} ms`);
   }
 }

@@ -36,7 +36,7 @@ export function tablesOf(node: SimulatedNode, { engine }: EngineDefinition): rea
 }
 
 /**
- * For a cluster in which all nodes have the new code.
+ * Checks a cluster in which all nodes have the new code.
  * @param before the tables of the earlier code
  * @throws AssertionError if that code has left rows or work that the new one misses
  */
@@ -52,7 +52,8 @@ export function assertNothingLeft(
   const state = node.engine(definition.engine).state as Record<string, Map<unknown, unknown> | undefined>;
   const fieldsOf = (table?: CatalogTable): string[] => table?.indexes.flatMap(({ fields }) => fields) ?? [];
   for (const table of tablesOf(node, definition)) {
-    const [was, is] = [fieldsOf(before.find(({ name }) => name === table.name)), fieldsOf(table)];
+    const was = fieldsOf(before.find(({ name }) => name === table.name));
+    const is = fieldsOf(table);
     const rows = Array.from(state[table.name]?.values() ?? [], (row) => Object(row) as object);
     const hasOnly = (one: string, other: string): boolean =>
       rows.some((row) => one in row && !(other in row));

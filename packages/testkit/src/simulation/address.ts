@@ -1,6 +1,6 @@
 import type { NodeId } from '@coterie/sdk';
 
-/** The most links that a node can have. */
+/** The maximum number of links that a node can have. */
 export const LINKS = 8;
 const FIRST = 10;
 

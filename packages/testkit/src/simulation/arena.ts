@@ -1,7 +1,10 @@
 /** Size of a block in bytes; many packets and frames share one. */
 const BLOCK = 1 << 18;
 
-/** Hands out zeroed memory for short-lived packets and frames. They share large buffers, because allocating one for each is slow. */
+/**
+ * Hands out zeroed memory for short-lived packets and frames. They share large buffers, because allocating one for each
+ * is slow.
+ */
 export class Arena {
   private view = new DataView(new ArrayBuffer(0));
   private used = 0;

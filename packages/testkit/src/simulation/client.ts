@@ -88,7 +88,7 @@ export class SimulatedClient {
    */
   use<D extends EngineDescription>(engine: D, options?: UseOptions): EngineClient<D> {
     const { schedule } = this.process;
-    const ports = { schedule, connect: () => this, waiting: () => undefined };
+    const ports = { schedule, connect: () => this, waiting: () => undefined, log: () => [] };
     return clientOn(engine, new ProgramHost(ports), options);
   }
 

@@ -32,8 +32,8 @@ export interface ClusterOptions {
    */
   readonly plugins?: readonly SimulatedPlugin[] | ((node: NodeId) => readonly SimulatedPlugin[]);
   /**
-   * The transport between the nodes. Default: the simulation carries the ring's packets without sockets. With a real transport
-   * it carries UDP datagrams, and faults strike those.
+   * The transport between the nodes. Default: the simulation carries the ring's packets without sockets. With a real
+   * transport it carries UDP datagrams, and faults strike those.
    */
   readonly transport?: SocketTransportName | SocketTransport;
   /** Number of links, each with an address of every node. Default 1. */
@@ -59,7 +59,7 @@ export interface ClusterOptions {
   readonly startSeq?: number;
 }
 
-/** After at most so many virtual milliseconds, pending promises of engines run. */
+/** After at most this many virtual milliseconds, pending promises of engines run. */
 const SETTLE_EVERY = 10;
 
 /** Creates a cluster in one process on virtual time. Start its nodes with `start()`. */
@@ -154,8 +154,9 @@ export class SimulatedCluster {
   }
 
   /**
-   * Starts a program on a node, and returns its client of an engine that `defineEngine` has made. It is the real client, so it
-   * survives restarts of the node. While a call waits and the test runs nothing else, virtual time passes by itself.
+   * Starts a program on a node, and returns its client of an engine that `defineEngine` has made. It is the real
+   * client, so it survives restarts of the node. While a call waits and the test runs nothing else, virtual time passes
+   * by itself.
    */
   use<D extends EngineDescription>(
     engine: D,
@@ -165,9 +166,9 @@ export class SimulatedCluster {
     const host: ProgramHost = new ProgramHost({
       schedule: this.schedule,
       connect: () => this.alive(node)?.connect(engine.service),
-
+      log: () => this.alive(node)?.log ?? [],
       waiting: (calls) => {
-        // The test may go on from an answer.
+        // The test may continue from an answer.
         this.unsettled = true;
         if (calls === 0) return void this.calling.delete(host);
         this.calling.add(host);
@@ -233,8 +234,8 @@ export class SimulatedCluster {
   }
 
   /**
-   * Crashes the node if it is up, and starts it again. `ringId` damages the file with its ring sequence meanwhile. Ring ids
-   * may repeat then, so the checkers of delivery and membership cannot judge such a run.
+   * Crashes the node if it is up, and starts it again. `ringId` damages the file with its ring sequence meanwhile. Ring
+   * ids may repeat then, so the checkers of delivery and membership cannot judge such a run.
    */
   restart(id: NodeId, { ringId }: { readonly ringId?: RingIdDamage } = {}): void {
     this.alive(id)?.crash();
@@ -265,7 +266,8 @@ export class SimulatedCluster {
   }
 
   /**
-   * Changes settings in corosync.conf of these nodes, or of all, and reloads it. Nodes that are down read it when they start.
+   * Changes settings in corosync.conf of these nodes, or of all, and reloads it. Nodes that are down read it when they
+   * start.
    * @throws TypeError for a file that a running daemon would refuse
    */
   reload(settings: SectionSettings, ...ids: readonly NodeId[]): void {
@@ -304,7 +306,8 @@ export class SimulatedCluster {
         if (this.schedule.next <= end && this.schedule.step()) hasStepped = true;
         else if (!hasStepped || every === Infinity || condition()) return condition();
         else {
-          // The last event may have resolved a promise that leads to more, as when all nodes load their disks in slices.
+          // The last event may have resolved a promise that leads to more, as when all nodes load their disks in
+          // slices.
           hasStepped = false;
           this.unsettled = true;
         }

@@ -36,7 +36,7 @@ export class CpgProgram {
   /** Number of the last message received, by pid of its sender. */
   readonly heardLast = new Map<number, number>();
   readonly client: SimulatedClient;
-  /** Of the next message, if it is for safe delivery. */
+  /** Whether the next message is stable, if it requests safe delivery. */
   private stable: boolean | undefined;
 
   /** @param pid a process id that is unique in the whole run */

@@ -14,7 +14,7 @@ const SOURCES: readonly (readonly [owner: object, key: string, name: string])[] 
 const NOT_THE_AUTHORS =
   /^ *at async |[( ]node:|node_modules|[\\/]packages[\\/](contract|define|core|observe|totem|testkit)[\\/](src|dist)[\\/]|<anonymous>\)$/;
 
-/** Gets the uses of the handler that is running. Undefined: none is. */
+/** Gets the uses of the running handler. Undefined if none is running. */
 let notice: ((name: string) => void) | undefined;
 /** What this process has warned about. */
 const warned = new Set<string>();
@@ -38,8 +38,8 @@ function swap(from: 'original' | 'spy', to: 'original' | 'spy'): void {
 }
 
 /**
- * Names the lines at which replicated handlers read the clock or the random numbers of the process. Comparing states would
- * miss the clock: the simulated members share it.
+ * Names the lines at which replicated handlers read the clock or the random numbers of the process. Comparing states
+ * would miss the clock: the simulated members share it.
  */
 export class DeterminismWatch implements Supervisor {
   readonly found = new Set<string>();

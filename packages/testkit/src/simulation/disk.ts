@@ -7,7 +7,7 @@ import { SimulatedStore } from './stores.js';
 /** Damage to the file with the ring sequence while a node is down. */
 export type RingIdDamage = 'missing' | 'short' | 'older';
 
-/** So many lines of a history are kept at least. */
+/** This many lines of a history are kept at least. */
 const NOTED = 10_000;
 
 /** A node's state folder, which survives its processes. */
@@ -31,7 +31,7 @@ export class SimulatedDisk implements Storage {
   /** The folder's current contents. A test may change them, even under a running node. */
   contents: SimulatedFolder = emptyFolder();
   private readonly stores = new Map<string, SimulatedStore>();
-  /** What waits for a disk that hangs. Undefined: it does not hang. */
+  /** The operations that wait for a hung disk. Undefined while the disk works. */
   private stalled: (() => void)[] | undefined;
   private readonly earlier = new Map<string, Uint8Array>();
 

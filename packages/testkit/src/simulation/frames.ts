@@ -6,7 +6,9 @@ const TARGET = [9, 13] as const;
 /** Above the ids of nodes that transports with sockets know. */
 const NODES = 2 ** 16;
 
-/** Compares the packets that transports deliver with those that they were given: each must arrive whole and unchanged. */
+/**
+ * Compares the packets that transports deliver with those that they were given: each must arrive whole and unchanged.
+ */
 export class Frames {
   /** Number of duplicates delivered. Transports may duplicate packets, but should not while the links are stable. */
   doubles = 0;

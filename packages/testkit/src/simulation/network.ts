@@ -15,8 +15,8 @@ const TYPE_OFFSET = 3;
 const STRANGER = 0;
 
 /**
- * Selects packets that get lost; a field that is left out selects all. With a transport that has sockets these are its datagrams;
- * with `kinds` they are the ring's packets, which get lost after the transport has received them.
+ * Selects packets that get lost; a field that is left out selects all. With a transport that has sockets these are its
+ * datagrams; with `kinds` they are the ring's packets, which get lost after the transport has received them.
  */
 export interface Loss {
   /** Probability, 0 to 1. */
@@ -33,7 +33,10 @@ export class SimulatedNetwork {
   /** A packet takes `latency` milliseconds and a random part of `jitter`. */
   latency = 0.2;
   jitter = 0.1;
-  /** Probabilities that a packet arrives twice, and that it is late by up to {@link lateness} ms, so that later ones overtake it. */
+  /**
+   * Probabilities that a packet arrives twice, and that it is late by up to {@link lateness} ms, so that later ones
+   * overtake it.
+   */
   duplication = 0;
   reordering = 0;
   lateness = 5;
@@ -172,8 +175,8 @@ export class SimulatedNetwork {
   }
 
   /**
-   * An intruder sends a datagram to `to`: by default a copy of the last one that `from` sent there. The source address is that of
-   * `from`, or `address`.
+   * An intruder sends a datagram to `to`: by default a copy of the last one that `from` sent there. The source address
+   * is that of `from`, or `address`.
    */
   intrude(from: NodeId, to: NodeId, link: number, bytes?: Uint8Array, address?: string): void {
     const { last } = this.line(from, to, link);

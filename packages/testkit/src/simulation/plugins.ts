@@ -28,7 +28,7 @@ export const classicPlugins: readonly SimulatedPlugin[] = [
   { name: 'quorum', plugin: quorum, schema: schemaOf('@coterie/engine-quorum') },
 ];
 
-/** For an engine that injects `Locks`. */
+/** The plugin that an engine needs to inject `Locks`. */
 export const locksPlugin: SimulatedPlugin = { name: 'locks', plugin: locks, wire: { min: 1, max: 2 } };
 
 /** A plugin with the name of a classic one replaces that. */

@@ -6,10 +6,12 @@ import type { EventQueue } from './event-queue.js';
 
 export interface ProgramPorts {
   readonly schedule: EventQueue;
-  /** Undefined: the node is down. */
+  /** Returns undefined if the node is down. */
   connect(): SimulatedClient | undefined;
-  /** Hears how many calls wait. */
+  /** Called with the number of calls that wait. */
   waiting(calls: number): void;
+  /** Returns the log of the program's node. */
+  log(): readonly string[];
 }
 
 /** The number of ids that each simulation has given out. */
@@ -49,6 +51,14 @@ export class ProgramHost implements ClientHost {
 
   waiting(calls: number): void {
     this.ports.waiting(calls);
+  }
+
+  /** An answer has no stack, so a failed test would not show where the handler's bug is. The node has logged that. */
+  failed({ cause }: Error): void {
+    if (!(cause instanceof Error)) return;
+    const head = `${cause.name}: ${cause.message}\n`;
+    const entry = this.ports.log().findLast((each) => each.includes(` threw: ${head}`));
+    if (entry !== undefined) cause.stack = entry.slice(entry.indexOf(head));
   }
 
   timer(expire: () => void): Timer {

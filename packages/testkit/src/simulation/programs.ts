@@ -13,7 +13,7 @@ import type { EventQueue } from './event-queue.js';
 /** Milliseconds until the daemon hears of what a program does. */
 const LATENCY = 0.05;
 /** Milliseconds until the daemon notices the end of an adopted program. */
-const LOOK = 200;
+const POLL_INTERVAL_MS = 200;
 
 /** The code of a simulated program, called at its start. */
 export type Behaviour = (program: SimulatedProgram) => void;
@@ -83,14 +83,16 @@ export class SimulatedPrograms {
     if (program === undefined) return undefined;
     // The channel ended together with the earlier daemon.
     program.onLine = () => undefined;
-    program.onEnd = () => hear(LOOK, () => listener.ended({ kind: 'unknown' }));
+    program.onEnd = () => hear(POLL_INTERVAL_MS, () => listener.ended({ kind: 'unknown' }));
     return program;
   }
 }
 
 type Hear = (delay: number, run: () => void) => void;
 
-/** A running program with its process group. Its behaviour sets the reactions to signals and to lines from the daemon. */
+/**
+ * A running program with its process group. Its behaviour sets the reactions to signals and to lines from the daemon.
+ */
 export class SimulatedProgram implements ProcessGroup {
   alive = true;
   /** Whether the program's child processes survive its end, until SIGKILL. */

@@ -7,8 +7,8 @@ const BLOCK = 16;
 const DIGEST = 32;
 
 /**
- * A fast replacement for encryption with AES and SHA-256: packets have the same length and open only with the same key, but their
- * content stays readable.
+ * A fast replacement for encryption with AES and SHA-256: packets have the same length and open only with the same key,
+ * but their content stays readable.
  */
 export class SimulatedSealer implements Sealer {
   private key: number;
@@ -31,7 +31,8 @@ export class SimulatedSealer implements Sealer {
   ): number {
     const before = heads?.length ?? 0;
     for (let i = 0; i < packets.count; i++) {
-      const [offset, length] = [packets.offsets[i]!, packets.lengths[i]!];
+      const offset = packets.offsets[i]!;
+      const length = packets.lengths[i]!;
       const start = position + IV;
       const end = position + this.sealedLength(before + length);
       to.fill(0, position, start);
@@ -50,7 +51,8 @@ export class SimulatedSealer implements Sealer {
 
   open(bytes: Uint8Array, packets: PacketList): void {
     for (let i = 0; i < packets.count; i++) {
-      const [offset, length] = [packets.offsets[i]!, packets.lengths[i]!];
+      const offset = packets.offsets[i]!;
+      const length = packets.lengths[i]!;
       const end = offset + length;
       const mine =
         length >= this.sealedLength(0) &&

@@ -45,7 +45,10 @@ export interface Surroundings {
   readonly frames: Frames;
 }
 
-/** The transport as a plugin has it. Packets of the ring can get lost when they have come out of its sockets: see `Loss`. */
+/**
+ * The transport as a plugin has it. Packets of the ring can get lost when they have come out of its sockets: see
+ * `Loss`.
+ */
 export function injectable({ make }: SocketTransport, surroundings: Surroundings): TransportClass {
   class Made {
     constructor(
@@ -96,7 +99,8 @@ function withoutLosses(batch: PacketBatch, own: NodeId, { network, frames }: Sur
   for (let i = 0; i < count; i++) {
     const offset = offsets[i]!;
     const bytes = slab.bytes.subarray(offset, offset + lengths[i]!);
-    // A node's packets to itself bypass the sockets. The header names the original sender, not a node that retransmits it.
+    // A node's packets to itself bypass the sockets. The header names the original sender, not a node that retransmits
+    // it.
     const from = senders === undefined ? own : senders[i] || senderOf(slab, offset, bytes.length);
     frames.receive(from, own, bytes);
     if (!network.loses(from, own, bytes)) kept.push(i);

@@ -24,7 +24,10 @@ interface Commit {
   readonly changes: Map<string, Uint8Array | undefined>;
 }
 
-/** The store of one engine on one node. Each end of its process counts as a power loss: a commit that was not synced may be gone. */
+/**
+ * The store of one engine on one node. Each end of its process counts as a power loss: a commit that was not synced may
+ * be gone.
+ */
 export class SimulatedStore {
   private unsynced: Commit | undefined;
   /** The files that the node has open. */

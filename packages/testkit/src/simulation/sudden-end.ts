@@ -3,7 +3,10 @@ import { PacketType } from '@coterie/totem/internal';
 
 const TYPE_OFFSET = 3;
 
-/** Milliseconds from the death of a daemon until its companion sends. Unlike a real one, it does not hold the port meanwhile. */
+/**
+ * Milliseconds from the death of a daemon until its companion sends. Unlike a real one, it does not hold the port
+ * meanwhile.
+ */
 export const GOODBYE_TIME = 1;
 
 /** The end of a process between a token and the messages that follow it at once. */

@@ -10,9 +10,9 @@ const ONCE_TIMEOUT_FACTOR = 10;
 const NEVER_NOTIFIED = new Int32Array(new SharedArrayBuffer(4));
 
 /**
- * The time limit of handlers in a simulation. Only real time can stop an endless loop, so this class keeps that from showing:
- * after any other termination it rewinds the node's random numbers and repeats the work. Its caller sees a termination only
- * inside a job that has used the limit in CPU time twice, and so at the same place on each machine.
+ * The time limit of handlers in a simulation. Only real time can stop an endless loop, so this class keeps that from
+ * showing: after any other termination it rewinds the node's random numbers and repeats the work. Its caller sees a
+ * termination only inside a job that has used the limit in CPU time twice, and so at the same place on each machine.
  */
 export class SimulatedTimeLimit implements TimeLimit {
   /** By job, the terminations that the caller has seen. */
@@ -28,7 +28,10 @@ export class SimulatedTimeLimit implements TimeLimit {
   ) {}
 
   run(work: () => void): boolean {
-    if (this.limitMs === Infinity) return (work(), true);
+    if (this.limitMs === Infinity) {
+      work();
+      return true;
+    }
     const rewind = this.random.mark();
     this.overruns.clear();
     for (let timeoutMs = FIRST_TIMEOUT_FACTOR * this.limitMs; ;) {

@@ -20,7 +20,7 @@ import { GOODBYE_TIME } from './sudden-end.js';
 /** Roughly what Linux adds to the size of a datagram in a socket buffer. */
 const OVERHEAD = 768;
 /** Size of the largest UDP payload over IPv4, in bytes. */
-const LARGEST = 65_507;
+const MAX_DATAGRAM_BYTES = 65_507;
 const arena = new Arena();
 
 /** The surroundings of a socket: process, network and interface. */
@@ -152,7 +152,7 @@ export class SimulatedUdpSocket implements UdpSocket {
     const { process, network, interface: card } = this.site;
     const { length } = datagram;
     if (!card.up) return this.refuse('tx_dropped.unreachable', 'ENETUNREACH');
-    if (length > LARGEST || (route.whole && length + HEADERS > card.mtu))
+    if (length > MAX_DATAGRAM_BYTES || (route.whole && length + HEADERS > card.mtu))
       return this.refuse('tx_dropped.too_long', 'EMSGSIZE');
     this.options.counters.add('tx_packets', 1);
     this.options.counters.add('tx_bytes', length);

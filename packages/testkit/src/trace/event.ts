@@ -15,8 +15,8 @@ export interface Change extends Address {
 }
 
 /**
- * What a client of a service sends and receives. `pid` is unique in a run; `group` is a process group of cpg. Each sender numbers its
- * messages from 1.
+ * What a client of a service sends and receives. `pid` is unique in a run; `group` is a process group of cpg. Each
+ * sender numbers its messages from 1.
  */
 export type ClientHappening =
   | { readonly kind: 'submit'; readonly group: string; readonly pid: number; readonly number: number }
@@ -52,7 +52,10 @@ export type ClientHappening =
       readonly members: readonly NodeId[];
     };
 
-/** What was done to the cluster, in words. `quiet`: no more faults; all nodes must form one ring within `patience` milliseconds. */
+/**
+ * What was done to the cluster, in words. `quiet`: no more faults; all nodes must form one ring within `patience`
+ * milliseconds.
+ */
 export type OutsideHappening =
   | { readonly kind: 'fault'; readonly what: string }
   | { readonly kind: 'quiet'; readonly patience: number };

@@ -4,7 +4,7 @@ import type { TraceEvent } from './event.js';
 /** A trace that is being read. */
 interface Source {
   readonly events: Iterator<TraceEvent>;
-  /** Undefined: the trace is at its end. */
+  /** Undefined if the trace is at its end. */
   next: TraceEvent | undefined;
 }
 

@@ -42,7 +42,7 @@ for (const nodes of [3, 4, 5, 8]) {
       }
     });
 
-    it('lets all members be in one ring again within six token timeouts if there is a way around it', async () => {
+    it('lets all members be in one ring again within six token timeouts if a route avoids it', async () => {
       for (const cut of cutsOf(nodes).filter((each) => avoidable(each) && onTheWay(each))) {
         const trial = (await new TalkingCluster(nodes).form()).break(cut);
         await trial.talk(1.5);
@@ -59,7 +59,7 @@ for (const nodes of [3, 4, 5, 8]) {
       }
     });
 
-    it('lets all but one member form a ring soon if there is no way around it', async () => {
+    it('lets all but one member form a ring soon if no route avoids it', async () => {
       for (const cut of cutsOf(nodes).filter((each) => !avoidable(each))) {
         const trial = new TalkingCluster(nodes).break(cut);
         assert.ok(await trial.talk(4, undefined, () => trial.together(nodes - 1)), name(cut));
@@ -94,7 +94,7 @@ for (const nodes of [3, 4, 5, 8]) {
   });
 }
 
-describe('a ring that has to leave out a node which some members hear', function () {
+describe('a ring that has to exclude a node which some members reach', function () {
   this.timeout(600_000);
 
   it('has all others, whoever was there first', async () => {

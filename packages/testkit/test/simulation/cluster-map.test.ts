@@ -70,7 +70,7 @@ describe('The cluster map', () => {
     same(c, {});
   });
 
-  it('comes to nodes that start, and goes on without those that ended', async () => {
+  it('comes to nodes that start, and continues without those that ended', async () => {
     const c = await started(3);
     const [a] = members(c) as [MapMember];
     let done = 0;

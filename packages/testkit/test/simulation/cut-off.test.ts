@@ -103,7 +103,7 @@ for (const transport of [undefined, 'udpu', 'knet'] as const) {
         }
       });
 
-      it(`does so if it ${what} while another node joins, which makes the others gather early`, async () => {
+      it(`loses quorum first if it ${what} while another node joins, which makes the others gather early`, async () => {
         for (const id of [1, 3]) {
           const trial = await new Watched({ nodes: 5, ...wiring }).form(0.3, [1, 2, 3, 4]);
           cut(trial.world, id);
@@ -116,7 +116,7 @@ for (const transport of [undefined, 'udpu', 'knet'] as const) {
     for (const [what, cut] of Object.entries(cuts)) {
       // The ring of a deaf node ends the others' first one, which then wait for it again.
       const limit = what === 'cannot receive' ? 6000 : 3750;
-      it(`does so within ${limit} ms of a failure timeout of 3000 if it ${what}`, async () => {
+      it(`loses quorum first within ${limit} ms of a failure timeout of 3000 if it ${what}`, async () => {
         for (const nodes of [3, 5]) {
           for (let id = 1; id <= nodes; id++) {
             const config = { totem: { failure_timeout: 3000 } };
@@ -128,7 +128,7 @@ for (const transport of [undefined, 'udpu', 'knet'] as const) {
       });
     }
 
-    it('does so if it alone lacks the failure timeout, or has a longer one', async () => {
+    it('loses quorum first if it alone lacks the failure timeout, or has a longer one', async () => {
       for (const failure_timeout of [0, 5000]) {
         for (const id of [1, 2, 3]) {
           const trial = new Watched({ nodes: 3, config: { totem: { failure_timeout: 1000 } }, ...wiring });
@@ -140,7 +140,7 @@ for (const transport of [undefined, 'udpu', 'knet'] as const) {
       }
     });
 
-    it('does so if the only member that it reaches changes sides while the ring forms', async () => {
+    it('loses quorum first if the only member that it reaches changes sides while the ring forms', async () => {
       for (const [first, both, last] of [
         [1, 2, 3],
         [3, 2, 1],
@@ -156,14 +156,14 @@ for (const transport of [undefined, 'udpu', 'knet'] as const) {
       }
     });
 
-    it('does so while a member restarts, which knows nothing of its lease', async () => {
+    it('loses quorum first while a member restarts, which knows nothing of its lease', async () => {
       const trial = await new Watched({ nodes: 3, ...wiring }).form();
       trial.world.partition([1], [2, 3]);
       trial.world.restart(2);
       await trial.goesOnWithout([1], 'node 1');
     });
 
-    it('does so if the others are apart until they have resigned too, and then merge at once', async () => {
+    it('loses quorum first if the others are partitioned until they have resigned too, and then merge at once', async () => {
       const trial = await new Watched({ nodes: 3, ...wiring }).form();
       const { world } = trial;
       // The token is lost after node 2, whose lease thus ends a rotation later than those of the others.
@@ -177,7 +177,7 @@ for (const transport of [undefined, 'udpu', 'knet'] as const) {
       await trial.goesOnWithout([2], 'node 2');
     });
 
-    it('does so in a busy ring', async () => {
+    it('loses quorum first in a busy ring', async () => {
       for (const id of [1, 2, 4]) {
         const trial = await new Watched({ nodes: 4, ...wiring }).form();
         trial.talk(3);
@@ -187,7 +187,7 @@ for (const transport of [undefined, 'udpu', 'knet'] as const) {
       }
     });
 
-    it('does so if it reads a stale token after a stall, before its timers run', async () => {
+    it('loses quorum first if it reads a stale token after a stall, before its timers run', async () => {
       for (const id of [1, 2, 3]) {
         for (const timeouts of [0.9, 1.25, 1.6, 2]) {
           const trial = await new Watched({ nodes: 3, ...wiring }).form();
@@ -197,7 +197,7 @@ for (const transport of [undefined, 'udpu', 'knet'] as const) {
       }
     });
 
-    it('does so after a pause that ends within its lease', async () => {
+    it('loses quorum first after a pause that ends within its lease', async () => {
       for (const id of [1, 2, 3]) {
         for (const from of [0, 0.6, 1.1]) {
           const trial = await new Watched({ nodes: 3, ...wiring }).form();
@@ -212,14 +212,14 @@ for (const transport of [undefined, 'udpu', 'knet'] as const) {
       }
     });
 
-    it('does so among 16 nodes', async () => {
+    it('loses quorum first among 16 nodes', async () => {
       const id = transport === 'knet' ? 7 : 1;
       const trial = await new Watched({ nodes: 16, ...wiring }).form();
       trial.world.network.mute(id);
       await trial.goesOnWithout([id], `node ${id}`);
     });
 
-    it('does so together with another one, which it still reaches', async () => {
+    it('loses quorum first together with another one, which it still reaches', async () => {
       for (const out of [
         [1, 2],
         [3, 5],
@@ -231,7 +231,7 @@ for (const transport of [undefined, 'udpu', 'knet'] as const) {
       }
     });
 
-    it('does so if its disk is too slow for a new ring', async () => {
+    it('loses quorum first if its disk is too slow for a new ring', async () => {
       for (const cut of [cuts['cannot send']!, cuts['is unplugged']!]) {
         const trial = await new Watched({ nodes: 3, ...wiring }).form();
         trial.world.disk(2).latency = trial.token / 2;
@@ -240,7 +240,7 @@ for (const transport of [undefined, 'udpu', 'knet'] as const) {
       }
     });
 
-    it('does so if it misses the joins that give it up', async () => {
+    it('loses quorum first if it misses the joins that declare it failed', async () => {
       const trial = await new Watched({ nodes: 3, ...wiring }).form();
       const { world, token } = trial;
       world.network.mute(3);
@@ -249,7 +249,7 @@ for (const transport of [undefined, 'udpu', 'knet'] as const) {
       await trial.goesOnWithout([3], 'node 3');
     });
 
-    it('does so if it misses them as the representative, which has proposed higher rings meanwhile', async () => {
+    it('loses quorum first if it misses them as the representative, which has proposed higher rings meanwhile', async () => {
       for (const after of [2.1, 2.13, 2.16, 2.19]) {
         const trial = await new Watched({ nodes: 3, ...wiring }).form();
         const { world, token } = trial;
@@ -262,7 +262,7 @@ for (const transport of [undefined, 'udpu', 'knet'] as const) {
       }
     });
 
-    it('does so at the end of its lease if a recovery has failed meanwhile, which is no pause', async () => {
+    it('loses quorum first at the end of its lease if a recovery has failed meanwhile, which is no pause', async () => {
       const { world, token } = await new Watched({ nodes: 3, ...wiring }).form();
       const lost = (): boolean =>
         world.trace.events.some((e) => e.kind === 'quorum' && e.node === 2 && !e.quorate);
@@ -272,7 +272,7 @@ for (const transport of [undefined, 'udpu', 'knet'] as const) {
       assert.ok(await world.runUntil(lost, 1.3 * token));
     });
 
-    it('does so if it stops receiving, too, while the others gather', async () => {
+    it('loses quorum first if it stops receiving, too, while the others gather', async () => {
       for (const id of [1, 3]) {
         for (const after of [1.1, 1.4, 1.8]) {
           const trial = await new Watched({ nodes: 3, ...wiring }).form();
@@ -284,7 +284,7 @@ for (const transport of [undefined, 'udpu', 'knet'] as const) {
       }
     });
 
-    it('does so if only one of the others tells it', async () => {
+    it('loses quorum first if only one of the others sends it a join', async () => {
       const trial = await new Watched({ nodes: 3, ...wiring }).form();
       const { world } = trial;
       world.network.mute(2);
@@ -294,7 +294,7 @@ for (const transport of [undefined, 'udpu', 'knet'] as const) {
       await trial.goesOnWithout([2], 'node 2');
     });
 
-    it('does so if the only one that it hears commits before its delayed join has left', async () => {
+    it('loses quorum first if the only one that it receives from commits before its delayed join is sent', async () => {
       for (let seed = 1; seed <= 8; seed++) {
         for (const after of [20, 4300]) {
           const config = { totem: { send_join: 20 } };
@@ -309,7 +309,7 @@ for (const transport of [undefined, 'udpu', 'knet'] as const) {
       }
     });
 
-    it('does so if it hears only one of the others, and misses the join that gives it up', async () => {
+    it('loses quorum first if it receives from only one of the others, and misses the join that declares it failed', async () => {
       for (const id of [1, 2, 3]) {
         for (const unheard of [1, 2, 3].filter((other) => other !== id)) {
           const trial = await new Watched({ nodes: 3, ...wiring }).form();
@@ -326,7 +326,7 @@ for (const transport of [undefined, 'udpu', 'knet'] as const) {
       }
     });
 
-    it('does so with a tie-breaker, and with dynamic voting', async () => {
+    it('loses quorum first with a tie-breaker, and with dynamic voting', async () => {
       for (const quorum of [{ auto_tie_breaker: 1 }, { provider: 'corosync_ykd' }]) {
         for (const cut of [cuts['cannot send']!, cuts['is unplugged']!]) {
           const trial = await new Watched({ nodes: 2, config: { quorum }, ...wiring }).form();

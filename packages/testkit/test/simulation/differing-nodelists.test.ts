@@ -97,7 +97,7 @@ for (const [name, transport, totem] of wirings) {
       assertRing(world, world.ids);
     });
 
-    it('leave the stranger time for its own programs, although it hears a busy member', async () => {
+    it('leave the unlisted node time for its own programs, although it receives from a busy member', async () => {
       const { world, members } = await visited(4, [1]);
       let looks = 0;
       let working = 0;

@@ -77,7 +77,7 @@ for (const transport of ['udpu', 'knet'] as const) {
       });
     });
 
-    it('bears the pauses that it bears with corosync, unless all members have a failure timeout', async () => {
+    it('tolerates the same pauses as with corosync, unless all members have a failure timeout', async () => {
       const meter = new Meter(16, transport, FAILURE);
       meter.world.write({ totem: { failure_timeout: 0 } }, 9);
       const world = await meter.start();
@@ -101,7 +101,7 @@ for (const transport of ['udpu', 'knet'] as const) {
 describe('a ring of 128 nodes', function () {
   this.timeout(600_000);
 
-  it('forms within a second, gives a dead machine up, takes it back, and loses a killed daemon', async () => {
+  it('forms within a second, evicts a dead machine, takes it back, and loses a killed daemon', async () => {
     const meter = new Meter(128, 'udpu', FAILURE);
     await meter.within(1000, 400_000, (world) => world.start());
     await meter.world.run(1000);

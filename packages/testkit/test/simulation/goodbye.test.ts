@@ -43,7 +43,7 @@ async function withholdGoodbye(world: SimulatedCluster): Promise<Uint8Array> {
   return goodbye;
 }
 
-describe('the goodbye for a killed daemon', function () {
+describe('the LEAVE for a killed daemon', function () {
   this.timeout(120_000);
 
   for (const transport of [undefined, 'udpu', 'knet'] as const) {

@@ -100,7 +100,7 @@ function agree(c: SimulatedCluster, what = ''): void {
 }
 
 describe('the strategy replicateEntries', () => {
-  it('gives a node that starts everything, while the others go on', async () => {
+  it('gives a node that starts everything, while the others continue', async () => {
     const c = await started({ nodes: 3 });
     for (let number = 0; number < 300; number++) write(c, 1, number, `${number}`.padStart(10_000, '.'));
     write(c, 2, 300, 'x'.repeat(900_000));
@@ -127,7 +127,7 @@ describe('the strategy replicateEntries', () => {
     agree(c);
   });
 
-  it('sends a node that was apart what is new only', async () => {
+  it('sends a node that was partitioned what is new only', async () => {
     const c = await started({ nodes: 3 });
     for (let number = 0; number < 3000; number++) write(c, 1, number, `${number}`);
     assert.ok(await c.runUntil(() => c.nodes.every(({ id }) => engine(c, id).books.size === 3000)));

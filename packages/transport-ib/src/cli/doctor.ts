@@ -10,7 +10,10 @@ type RdmaPort = Pick<DevicePort, 'port' | 'state' | 'linkLayer' | 'activeMtu'> &
 /** The part of a device's description that the checks use. */
 export type RdmaDevice = Pick<Device, 'name'> & { readonly ports: readonly RdmaPort[] };
 
-/** Returns an area for each port of a device, whose name describes the port, and one with the problems of `transport: iba`. */
+/**
+ * Returns an area for each port of a device, whose name describes the port, and one with the problems of `transport:
+ * iba`.
+ */
 export const check: DoctorCheck = ({ configuration }) => {
   if (configuration?.transport !== 'iba') return [];
   // With auto, the daemon takes the MTU of the port.
@@ -45,7 +48,7 @@ function findingsOf(ports: readonly Port[], address: string, netmtu: number): Fi
   if (ports.length === 0)
     return error(
       'This machine has no RDMA device.',
-      'Check "rdma link". docs/infiniband.md explains how to set up a device.',
+      'Check "rdma link". docs/reference/infiniband.md explains how to set up a device.',
     );
   const own = ports.find(({ gids }) => gids.some(({ gid }) => plain(gid) === address));
   // On InfiniBand, GIDs do not contain the IP addresses.

@@ -99,7 +99,8 @@ export class NodeSealer implements Sealer {
       const cipher = createDecipheriv(this.cipher, this.cipherKey, packet.subarray(0, BLOCK));
       return Buffer.concat([cipher.update(packet.subarray(BLOCK, hashed)), cipher.final()]);
     } catch {
-      // The hash is right but the content is not whole blocks or has wrong padding: a sender that has the key made a mistake.
+      // The hash is right but the content is not whole blocks or has wrong padding: a sender that has the key made a
+      // mistake.
       return undefined;
     }
   }

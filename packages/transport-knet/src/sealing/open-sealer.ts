@@ -60,8 +60,8 @@ export function sealerKind(): SealerKind {
 }
 
 /**
- * Creates a sealer: with the addon if it loads and passes its self-test, else with node:crypto. The environment variable `COTERIE_KNET_SEALING` (`native` or
- * `node`) overrides this. The caller may overwrite the key afterwards.
+ * Creates a sealer: with the addon if it loads and passes its self-test, else with node:crypto. The environment
+ * variable `COTERIE_KNET_SEALING` (`native` or `node`) overrides this. The caller may overwrite the key afterwards.
  */
 export function openSealer(settings: SealingSettings, key: Uint8Array): Sealer {
   const wanted = cipherKeyLengths[settings.cipher];
@@ -74,12 +74,12 @@ export function openSealer(settings: SealingSettings, key: Uint8Array): Sealer {
 
 /** Returns {@link openSealer} for a daemon: if it needs the addon and that does not load, the log says so once. */
 export function sealerOpener(log: Logger): typeof openSealer {
-  let told = false;
+  let hasWarned = false;
   return (settings, key) => {
     const { reason } = sealerKind();
-    if (reason !== undefined && process.env['COTERIE_KNET_SEALING'] === undefined && !told) {
-      told = true;
-      // Only on Linux can the user do something about it.
+    if (reason !== undefined && process.env['COTERIE_KNET_SEALING'] === undefined && !hasWarned) {
+      hasWarned = true;
+      // Only on Linux can the user fix this.
       log[process.platform === 'linux' ? 'warn' : 'info'](
         `COTERIE_W_NATIVE_PART: node:crypto encrypts packets, which is ten times slower: ${reason}`,
       );

@@ -5,15 +5,19 @@ import type { PacketList, Sealer } from './sealer.js';
 const SETTINGS: SealingSettings = { cipher: 'aes256', hash: 'sha256' };
 const KEY = Uint8Array.from({ length: 256 }, (_, i) => i);
 const CONTENT = KEY.subarray(0, 100);
-/** OpenSSL 3.0.0 to 3.0.2 computes a wrong HMAC when a context is restarted without its key, which shows in the second packet. */
+/**
+ * OpenSSL 3.0.0 to 3.0.2 computes a wrong HMAC when a context is restarted without its key, which shows in the second
+ * packet.
+ */
 const LENGTHS = [60, 40];
 
 /**
- * Checks a kind of sealer against node:crypto, which keeps no context between packets: each must open what the other has sealed.
- * Returns what is wrong, or undefined.
+ * Checks a kind of sealer against node:crypto, which keeps no context between packets: each must open what the other
+ * has sealed. Returns what is wrong, or undefined.
  */
 export function selfTest(make: (settings: SealingSettings, key: Uint8Array) => Sealer): string | undefined {
-  const [tested, reference] = [make(SETTINGS, KEY), new NodeSealer(SETTINGS, KEY)];
+  const tested = make(SETTINGS, KEY);
+  const reference = new NodeSealer(SETTINGS, KEY);
   try {
     if (!opens(reference, tested)) return 'it encrypts packets incorrectly';
     return opens(tested, reference) ? undefined : 'it fails to decrypt valid packets';

@@ -192,7 +192,7 @@ for (const path of ['native', 'dgram']) {
       await a.until((state) => !state.up, 'the loss');
     });
 
-    it('counts the packets that the kernel refuses to send, and goes on', async () => {
+    it('counts the packets that the kernel refuses to send, and continues', async () => {
       const [a, b] = (await ring('udpu', v4)) as [RemoteNode, RemoteNode];
       ip('-n', here, 'route', 'add', 'prohibit', `${SUBNET}.2/32`);
       await a.tell({ send: { numbers: [1, 2, 3], size: 100, token: 0 } });

@@ -97,7 +97,7 @@ describeWith([prebuilds], 'The companion of a socket', function () {
     assert.deepEqual(await heardBeforeNext(), []);
   });
 
-  it('says goodbye for a thread that is terminated, and leaves no child behind', async () => {
+  it('sends the goodbye for a thread that is terminated, and leaves no child behind', async () => {
     const [pid, companion] = await start('thread');
     process.kill(pid, 'SIGUSR2');
     assert.deepEqual(await heardBeforeNext(), goodbye());

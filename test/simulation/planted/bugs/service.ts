@@ -11,7 +11,7 @@ export const serviceBugs: readonly (PlantedBug & { readonly rules: readonly Rule
     what: 'a new ring acknowledges a call in flight without asking its own disks',
     file: stability,
     find: 'if (cluster.quorate)\n                this.confirm(waiter);',
-    replace: 'if (cluster.quorate) this.tell(waiter, true);',
+    replace: 'if (cluster.quorate) this.settle(waiter, true);',
     rules: ['lost', 'read', 'watch', 'event', 'action'],
   },
   {

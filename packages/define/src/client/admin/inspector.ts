@@ -1,5 +1,6 @@
 import { CsError, empty, f64 } from '@coterie/contract';
 import { connect, type Connection, type DaemonOptions, ServiceError } from '@coterie/contract/client';
+import { argumentOutOfRange } from '@coterie/contract/portable';
 import type { ActionFailure } from '../../storage/action-rows.js';
 import type { ClockReport } from '../../wire/reports.js';
 import { serviceOf } from '../../definition/identify.js';
@@ -45,7 +46,7 @@ export interface EngineOverview {
 export interface PageRequest {
   /** The `next` cursor of the previous page. */
   readonly after?: string | undefined;
-  /** The most items on the page: up to 1,000, by default 50. A page of large items has fewer. */
+  /** The maximum number of items on the page: up to 1,000, by default 50. A page of large items has fewer. */
   readonly limit?: number | undefined;
 }
 
@@ -188,7 +189,8 @@ export class EngineInspector implements AsyncDisposable {
   /**
    * Sets the engine's time to the clocks of its nodes. Timers keep their remaining durations.
    * @param byMs `reset.byMs` of a report
-   * @returns false if the cluster has changed since that report: read a new one, which shows whether the reset took effect
+   * @returns false if the cluster has changed since that report: read a new one, which shows whether the reset took
+   * effect
    */
   async resetClock(byMs: number): Promise<boolean> {
     try {
@@ -249,7 +251,8 @@ export class EngineInspector implements AsyncDisposable {
     read: (pair: Pair) => T | Promise<T>,
   ): Promise<InspectedPage<T>> {
     const last = Buffer.from(after, 'base64url').toString();
-    if (after !== '' && !last.startsWith(prefix)) throw new RangeError('the cursor is not from this listing');
+    if (after !== '' && !last.startsWith(prefix))
+      throw argumentOutOfRange('the cursor is not from this listing');
     const { pairs, hasMore } = await this.scan(prefix, last, limit);
     const items: T[] = [];
     for (const pair of pairs) items.push(await read(pair));

@@ -1,3 +1,4 @@
+import { argumentOutOfRange } from '@coterie/contract/portable';
 import { EntryKind } from '../../storage/entry.js';
 import { decodeKey } from '../../storage/keys.js';
 import { Prefix, type Pair } from '../../storage/keyspace.js';
@@ -37,7 +38,7 @@ export async function snapshotOfEntries(
   };
   const { tables } = parseCatalog(await get(Prefix.catalog));
   const table = named(tables, storedAs);
-  if (table === undefined) throw new RangeError(noSuchTable(storedAs, tables));
+  if (table === undefined) throw argumentOutOfRange(noSuchTable(storedAs, tables));
   const batches = rowsOf(log, textsOf(EntryKind.page), validRowPrefix(table));
   return { size: Number((await get(countKey)) ?? 0), isCurrent: true, batches };
 }

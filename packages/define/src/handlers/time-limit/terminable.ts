@@ -3,9 +3,15 @@ import { LimitError } from '../../wire/limit-error.js';
 
 let sandbox: { readonly context: { work?: (() => void) | undefined }; readonly script: Script } | undefined;
 
-/** Runs `work`, and returns false if V8 has terminated it after `timeoutMs` of real time. Each call starts a thread, which takes some 0.1 ms. */
+/**
+ * Runs `work`, and returns false if V8 has terminated it after `timeoutMs` of real time. Each call starts a thread,
+ * which takes some 0.1 ms.
+ */
 export function runTerminable(work: () => void, timeoutMs: number): boolean {
-  if (timeoutMs === Infinity) return (work(), true);
+  if (timeoutMs === Infinity) {
+    work();
+    return true;
+  }
   const { context, script } = (sandbox ??= { context: createContext({}), script: new Script('work()') });
   let finished = false;
   context.work = () => {

@@ -4,7 +4,9 @@ type CpuClock = () => number;
 
 let clock: CpuClock | undefined;
 
-/** The CPU time of this thread. That of the process is the last resort: it includes the garbage collector and LevelDB. */
+/**
+ * The CPU time of this thread. That of the process is the last resort: it includes the garbage collector and LevelDB.
+ */
 export function threadCpuMs(): number {
   clock ??= runtimeClock() ?? kernelClock() ?? (() => milliseconds(process.cpuUsage()));
   return clock();

@@ -5,7 +5,10 @@ import { threadCpuMs } from './thread-cpu.js';
 
 /** A job has exceeded its limit with this share of it in CPU time. The rest allows for the noise of the measurement. */
 export const EXCEEDED_SHARE = 0.8;
-/** A job has also exceeded it with this multiple in real time, over at least two runs: one may have met a pause of the machine. */
+/**
+ * A job has also exceeded it with this multiple in real time, over at least two runs: one may have met a pause of the
+ * machine.
+ */
 export const MAX_BLOCKED_FACTOR = 2.5;
 const MAX_REMEMBERED_JOBS = 4096;
 
@@ -17,9 +20,9 @@ interface Usage {
 }
 
 /**
- * Terminates the work after a span of real time, so the token never waits longer. That also hits innocent jobs on a paused or
- * starved node: so a job is run again until its runs have used the limit in CPU time, or have blocked for much longer. Give each
- * `run` many jobs.
+ * Terminates the work after a span of real time, so the token never waits longer. That also hits innocent jobs on a
+ * paused or starved node: so a job is run again until its runs have used the limit in CPU time, or have blocked for
+ * much longer. Give each `run` many jobs.
  */
 export class RealTimeLimit implements TimeLimit {
   private readonly used = new Map<string, Usage>();
@@ -29,7 +32,10 @@ export class RealTimeLimit implements TimeLimit {
   constructor(private readonly limitMs: number) {}
 
   run(work: () => void): boolean {
-    if (this.limitMs === Infinity || isDebuggerAttached()) return (work(), true);
+    if (this.limitMs === Infinity || isDebuggerAttached()) {
+      work();
+      return true;
+    }
     const cpuBefore = threadCpuMs();
     let began = 0;
     this.job = '';

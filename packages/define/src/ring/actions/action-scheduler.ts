@@ -28,7 +28,10 @@ export interface ActionPlan {
   readonly suspects: Attempt[];
 }
 
-/** Takes leases on the actions that are due, records their results, and takes over from nodes that are gone. It changes only its batch. */
+/**
+ * Takes leases on the actions that are due, records their results, and takes over from nodes that are gone. It changes
+ * only its batch.
+ */
 export class ActionScheduler {
   constructor(
     private readonly actions: ReadonlyMap<string, Action>,

@@ -33,8 +33,8 @@ export interface ClockOwner {
 }
 
 /**
- * This node's estimate of an engine's time, which it puts on its steps. Replicas take the time from the steps alone, so nothing
- * here can make them diverge. docs/transactions.md has the rules.
+ * This node's estimate of an engine's time, which it puts on its steps. Replicas take the time from the steps alone, so
+ * nothing here can make them diverge. docs/internals/transactions.md has the rules.
  */
 export class EngineClock {
   readonly walls: WallClocks;
@@ -148,8 +148,8 @@ export class EngineClock {
   }
 
   /**
-   * A stopped clock counts the downtime only as far as a majority confirms it. A provisional time may have been far behind, which
-   * would look like downtime: so a shift has to catch up. A new engine needs some time to begin with.
+   * A stopped clock counts the downtime only as far as a majority confirms it. A provisional time may have been far
+   * behind, which would look like downtime: so a shift has to catch up. A new engine needs some time to begin with.
    */
   private startTime(): number {
     const { started, now, isTimeProvisional } = this.owner.machine();

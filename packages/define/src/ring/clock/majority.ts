@@ -2,8 +2,8 @@
 export const MAX_SKEW_MS = 10_000;
 
 /**
- * The true time lies between these two if a majority of the clocks is right. Absent nodes count as wrong in either direction, so
- * the range is wide if the present ones disagree, and unbounded if they are no majority.
+ * The true time lies between these two if a majority of the clocks is right. Absent nodes count as wrong in either
+ * direction, so the range is wide if the present ones disagree, and unbounded if they are no majority.
  */
 export interface TimeRange {
   /** The latest time that a majority of the clocks has reached. */

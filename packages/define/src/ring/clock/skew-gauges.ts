@@ -2,7 +2,10 @@ import type { NodeId } from '@coterie/contract';
 import type { Ports } from '../ports.js';
 import { MAX_SKEW_MS } from './majority.js';
 
-/** Reports wrong clocks in the log, and among the counters as `clock.node.N.*` and `clock.engine.*`. These appear with the first error. */
+/**
+ * Reports wrong clocks in the log, and among the counters as `clock.node.N.*` and `clock.engine.*`. These appear with
+ * the first error.
+ */
 export class SkewGauges {
   /** The clock errors that are not 0, by the middle part of their counters' names. */
   private readonly shown = new Map<string, number>();

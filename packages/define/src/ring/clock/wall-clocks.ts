@@ -10,9 +10,9 @@ const STEP_MS = 250;
 const POLL_TIMEOUT_MS = 2000;
 
 /**
- * The wall clocks of the ring's members. They are read in each synchronisation, and in polls, which any member can begin and all
- * answer. Readings of different polls are never mixed: two clocks that were wrong one after the other would look like a majority.
- * A delay makes a clock look behind, and never ahead.
+ * The wall clocks of the ring's members. They are read in each synchronisation, and in polls, which any member can
+ * begin and all answer. Readings of different polls are never mixed: two clocks that were wrong one after the other
+ * would look like a majority. A delay makes a clock look behind, and never ahead.
  */
 export class WallClocks {
   readonly delivery: SyncDelivery = syncDelivery(MessageId.wall, WallReading, (reading, from) =>

@@ -45,7 +45,10 @@ interface Trial {
   doubtfulEnds: number;
 }
 
-/** A child process that runs one job at a time in place of this node. It starts when it is needed, and ends when it is idle. */
+/**
+ * A child process that runs one job at a time in place of this node. It starts when it is needed, and ends when it is
+ * idle.
+ */
 export class TrialProcess {
   private child: ChildProcess | undefined;
   private trial: Trial | undefined;

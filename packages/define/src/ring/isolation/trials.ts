@@ -33,8 +33,8 @@ export interface TrialHost {
 }
 
 /**
- * A handler can end its process in ways that nothing can catch, such as one huge allocation. That may cost one node. Work that may
- * have done so then runs in a child process first, and only what survives there runs here.
+ * A handler can end its process in ways that nothing can catch, such as one huge allocation. That may cost one node.
+ * Work that may have done so then runs in a child process first, and only what survives there runs here.
  */
 export class Trials {
   private readonly process: TrialProcess | undefined;

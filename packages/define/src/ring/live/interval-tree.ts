@@ -13,7 +13,10 @@ export interface IntervalNode<T> {
 
 type Tree<T> = IntervalNode<T> | undefined;
 
-/** Finds the intervals that contain a key, in logarithmic time for each: a treap whose nodes know the end of their subtree. */
+/**
+ * Finds the intervals that contain a key, in logarithmic time for each: a treap whose nodes know the end of their
+ * subtree.
+ */
 export class IntervalTree<T> {
   size = 0;
   private root: Tree<T>;

@@ -62,7 +62,9 @@ interface Program {
   publication: Publication | undefined;
 }
 
-/** Shares the tables with the programs in this process. A write costs no message, unless the store has got a new chunk. */
+/**
+ * Shares the tables with the programs in this process. A write costs no message, unless the store has got a new chunk.
+ */
 export class Feed {
   private readonly programs = new Map<Client, Program>();
   /** The publications that have ended while a program was reading. */

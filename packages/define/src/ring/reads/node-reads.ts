@@ -30,7 +30,10 @@ export interface ReadSource {
   now(): number;
 }
 
-/** Runs the queries that come to this node on its last safe version, and decides in which thread. docs/threads.md has the rules. */
+/**
+ * Runs the queries that come to this node on its last safe version, and decides in which thread. docs/internals/threads.md has
+ * the rules.
+ */
 export class NodeReads {
   /** The threads for short and for long queries. Undefined if this node has none. */
   private readonly threads: readonly [QueryThread, QueryThread] | undefined;

@@ -9,7 +9,9 @@ interface UnsafeStep {
   keys?: string;
 }
 
-/** Tracks the last version of the tables that cannot be lost, which queries read, and the writes that have followed it. */
+/**
+ * Tracks the last version of the tables that cannot be lost, which queries read, and the writes that have followed it.
+ */
 export class SafeVersion {
   /** Undefined if no step on this store is known to be safe, or the last one is known not to be. */
   hold: Hold | undefined;

@@ -1,4 +1,5 @@
-import { attempt, type Client, type Cluster, CsError, isAdministrator } from '@coterie/contract';
+import { attempt, type Client, type Cluster, CsError } from '@coterie/contract';
+import { isAdministrator } from '@coterie/contract/host';
 import { failed } from '../../handlers/invocation.js';
 import { InvalidCallError } from '../../wire/limit-error.js';
 import type { Replica } from '../replica.js';

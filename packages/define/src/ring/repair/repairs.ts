@@ -1,5 +1,6 @@
 import { inspect } from 'node:util';
-import { type Client, isAdministrator } from '@coterie/contract';
+import type { Client } from '@coterie/contract';
+import { isAdministrator } from '@coterie/contract/host';
 import { invalid, resolve } from '../../handlers/invocation.js';
 import { enforce, type Trials } from '../isolation/trials.js';
 import { InvalidCallError } from '../../wire/limit-error.js';

@@ -113,7 +113,8 @@ export class StateForm implements Form {
     if (client === undefined || !hasCalls(step))
       return { events, significant, unknownCaller: answers === undefined };
     const answer = (safe: boolean): void => {
-      const [done, count] = [answers?.length ?? 0, callsIn(step.lines).length];
+      const done = answers?.length ?? 0;
+      const count = callsIn(step.lines).length;
       if (done > 0)
         reply(client, step.firstCall, result.differs ? answers!.map(() => OTHER_RESULTS) : answers!, safe);
       if (done < count) refuse(client, step.firstCall + done, count - done);

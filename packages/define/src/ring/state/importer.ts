@@ -25,8 +25,9 @@ const FAILURE_KEPT_MS = 1000;
 type Work = ((batch: Batch) => void) | undefined;
 
 /**
- * Migrates from `state` to tables. One node converts the state in slices, while all members refuse commands and collect the writes
- * beside the state. One step then replaces the state. An error or a new ring before that step leaves everything as it was.
+ * Migrates from `state` to tables. One node converts the state in slices, while all members refuse commands and collect
+ * the writes beside the state. One step then replaces the state. An error or a new ring before that step leaves
+ * everything as it was.
  */
 export class Importer {
   private staging: { readonly node: NodeId; readonly machine: TableMachine } | undefined;
@@ -133,7 +134,8 @@ export class Importer {
           const result = batch.transact('import', '', (transaction) => {
             if (!Array.isArray(pair) || pair.length !== 2)
               throw new TypeError(`the rows of ${name} must be pairs of a key and a row`);
-            const [table, key] = [transaction.open(schema), encodeKey(pair[0])];
+            const table = transaction.open(schema);
+            const key = encodeKey(pair[0]);
             if (table.stored(key) !== undefined)
               throw new TypeError(`two rows of ${name} have the key ${JSON.stringify(pair[0])}`);
             table.set(key, pair[1]);

@@ -32,8 +32,9 @@ interface Part {
 }
 
 /**
- * What a durable engine stores: a snapshot, and a write-ahead log of the steps since. A commit adds only its own steps, and the
- * cost of a snapshot is spread over as many bytes of steps as it has itself, so a call costs the same with a state of any size.
+ * What a durable engine stores: a snapshot, and a write-ahead log of the steps since. A commit adds only its own steps,
+ * and the cost of a snapshot is spread over as many bytes of steps as it has itself, so a call costs the same with a
+ * state of any size.
  */
 export class Journal {
   /**

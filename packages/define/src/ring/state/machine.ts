@@ -31,7 +31,7 @@ import {
 import { nextRandom, reseed, type PrngState } from './prng.js';
 import { drain, flatten, unflatten } from './snapshot.js';
 
-/** The most timers that one step runs, so that a burst of them does not hold up the token. */
+/** The maximum number of timers that one step runs, so that a burst of them does not hold up the token. */
 const MAX_TIMERS_PER_STEP = 1000;
 const MAX_WRITTEN_CHARS = 1024 * 1024;
 const FORMAT = 1;
@@ -44,7 +44,9 @@ export interface Outcome {
   readonly events: readonly Emitted[];
 }
 
-/** All but the author's state. It is JSON, on the first line of a snapshot, so these names belong to the stored format. */
+/**
+ * All but the author's state. It is JSON, on the first line of a snapshot, so these names belong to the stored format.
+ */
 interface Head {
   readonly format: number;
   readonly version: number;
@@ -62,7 +64,9 @@ interface Head {
 
 const NONE: readonly never[] = [];
 
-/** The replicated state machine of a definition: the same steps lead to the same state, on any node and from a journal. */
+/**
+ * The replicated state machine of a definition: the same steps lead to the same state, on any node and from a journal.
+ */
 export class Machine {
   /** The code that runs. Undefined before the first step. */
   version: Version | undefined;
@@ -133,7 +137,8 @@ export class Machine {
     const timers = Array.from(this.timers.scan(Prefix.timer), timerOf).map(
       ({ id, due, line }) => [id, due, line] as const,
     );
-    const [timerQueue, callers] = [{ next: nextTimerId(this.timers), timers }, this.callers.save()];
+    const timerQueue = { next: nextTimerId(this.timers), timers };
+    const callers = this.callers.save();
     const head: Head = {
       format: FORMAT,
       version: version!.number,
@@ -261,7 +266,8 @@ export class Machine {
   private commitTimers(): void {
     if (this.writes.bytes === 0) return;
     // A log entry has to fit into a chunk of the store, and one step may set any number of timers.
-    let [lines, chars] = [[] as string[], 0];
+    let lines = [] as string[];
+    let chars = 0;
     for (const line of this.writes.lines()) {
       lines.push(line);
       if ((chars += line.length) < MAX_WRITTEN_CHARS) continue;

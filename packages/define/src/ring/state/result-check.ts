@@ -3,7 +3,7 @@ import { syncDelivery } from '@coterie/contract/host';
 import { auditOf, type Ports } from '../ports.js';
 import { MessageId, Results, failure } from '../../wire/index.js';
 
-/** The most digests that are kept for lagging members, and sent in one message. */
+/** The maximum number of digests that are kept for lagging members, and sent in one message. */
 const MAX_DIGESTS = 4096;
 
 export const OTHER_RESULTS = failure({

@@ -1,8 +1,9 @@
 import { readLeaf, writeLeaf } from '../../wire/values.js';
 
 /*
- * A state in devalue's format: a JSON array of its values, which refer to each other by position. devalue itself recurses, and
- * works in one go. This code reads and writes any depth, and can pause between the lines into which it breaks the array.
+ * A state in devalue's format: a JSON array of its values, which refer to each other by position. devalue itself
+ * recurses, and works in one go. This code reads and writes any depth, and can pause between the lines into which it
+ * breaks the array.
  */
 
 const VALUES_PER_LINE = 10_000;

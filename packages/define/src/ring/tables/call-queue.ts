@@ -75,7 +75,9 @@ export class CallQueue {
     }
   }
 
-  /** Runs calls while the batch has room. It decides as `Callers.run` will on all members, and changes only the batch. */
+  /**
+   * Runs calls while the batch has room. It decides as `Callers.run` will on all members, and changes only the batch.
+   */
   fill(batch: Batch, run: RunCall): Taken[] {
     const taken: Taken[] = [];
     const progress = new Map<CallerRecord, Progress>();

@@ -4,8 +4,9 @@ import { indexPrefix, named, schemaOf, type CatalogTable } from '../../definitio
 import { OpenTable } from '../../handlers/open-table.js';
 
 /*
- * A table may have more rows than one record can delete. The transaction that clears it only marks it in the catalog, and stages the
- * rows that it writes afterwards. Later records delete the old rows and copy the staged ones, while calls that use the table wait.
+ * A table may have more rows than one record can delete. The transaction that clears it only marks it in the catalog,
+ * and stages the rows that it writes afterwards. Later records delete the old rows and copy the staged ones, while
+ * calls that use the table wait.
  */
 
 /** Runs none of the author's code and checks no limit, so nothing can keep the table from becoming usable again. */

@@ -15,8 +15,8 @@ import type { Batch } from './batch.js';
 type CronRow = readonly [doneUntil: number, timer: number, expressions?: readonly string[]];
 
 /**
- * Sets the timers of cron jobs. The schedules of all members are in force, each from when it first appears. Runs that were missed
- * while the cluster was down become one, and a run is skipped while the one before has not ended.
+ * Sets the timers of cron jobs. The schedules of all members are in force, each from when it first appears. Runs that
+ * were missed while the cluster was down become one, and a run is skipped while the one before has not ended.
  */
 export class CronJobs {
   /** The members' code for which no row was obsolete. */

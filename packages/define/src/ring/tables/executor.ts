@@ -37,12 +37,13 @@ export interface ExecutorDependencies {
 }
 
 /**
- * Runs this node's transactions, with optimistic concurrency control. A record names the revision that it has read, and all members
- * reject it if there is a later one: that alone makes transactions serialisable.
+ * Runs this node's transactions, with optimistic concurrency control. A record names the revision that it has read, and
+ * all members reject it if there is a later one: that alone makes transactions serialisable.
  *
- * The rest is for progress. A node runs its batch when the token arrives, so it has usually seen all earlier records. If its record
- * is stale nevertheless, as a large one that takes several rotations would always be, the node joins a queue that all members
- * follow. While there is one, only its first node sends records, and the others send a claim to join it.
+ * The rest is for progress. A node runs its batch when the token arrives, so it has usually seen all earlier records.
+ * If its record is stale nevertheless, as a large one that takes several rotations would always be, the node joins a
+ * queue that all members follow. While there is one, only its first node sends records, and the others send a claim to
+ * join it.
  */
 export class Executor {
   readonly calls = new CallQueue();

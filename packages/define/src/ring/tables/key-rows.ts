@@ -3,8 +3,8 @@ import { Prefix, firstWith } from '../../storage/keyspace.js';
 import type { WriteSet } from '../../storage/write-set.js';
 
 /*
- * The rows of idempotency keys. Each has a name, and an entry in the order of expiry, by which any release deletes it. A program's
- * key is named by its encoding, which begins with `s`. Other names begin with these:
+ * The rows of idempotency keys. Each has a name, and an entry in the order of expiry, by which any release deletes it.
+ * A program's key is named by its encoding, which begins with `s`. Other names begin with these:
  */
 /** An end user's key. The user's id and the key follow. */
 const OF_USER = 'u';

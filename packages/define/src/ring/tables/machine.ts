@@ -23,7 +23,10 @@ interface Head {
   now: number;
 }
 
-/** The replicated state machine of an engine with tables. All of it is in its store, and it runs none of the author's code. */
+/**
+ * The replicated state machine of an engine with tables. All of it is in its store, and it runs none of the author's
+ * code.
+ */
 export class TableMachine {
   /** Values that are parsed from the store when they are first needed. */
   private cache: {

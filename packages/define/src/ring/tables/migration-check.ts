@@ -8,7 +8,10 @@ import { OpenTable } from '../../handlers/open-table.js';
 import { decodeRow, encodeRow, inRow } from '../../handlers/rows.js';
 import { storedIn, type TableSchema } from '../../definition/table-schema.js';
 
-/* Before its point of no return, `migrate` tries every row. The rows that are written meanwhile have passed the same tests. */
+/*
+ * Before its point of no return, `migrate` tries every row. The rows that are written meanwhile have passed the same
+ * tests.
+ */
 
 const MAX_FAULTS_SHOWN = 5;
 const MAX_FAULT_CHARS = 300;
@@ -17,7 +20,8 @@ const MAX_FAULT_CHARS = 300;
 export function advanceCheck(batch: Batch, schemas: readonly TableSchema[]): void {
   const check = structuredClone(batch.catalog.check!);
   const [name] = check.shapes[check.checkedTables]!;
-  const [schema, table] = [storedIn(schemas, name)!, named(batch.catalog.tables, name)!];
+  const schema = storedIn(schemas, name)!;
+  const table = named(batch.catalog.tables, name)!;
   const result = batch.transact(`check ${check.began} ${name} ${check.cursor}`, '', ({ writes }) =>
     checkSlice(writes, schema, table, check),
   );

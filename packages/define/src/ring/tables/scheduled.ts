@@ -30,7 +30,10 @@ const PAUSE_MS = 2000;
 const MAX_SUSPECTS = 256;
 const SUSPECT_MARGIN_MS = 1000;
 
-/** The transactions that no client calls: `gone`, timers, cron jobs, and the expiry of idempotency keys. Any node with the code runs them. */
+/**
+ * The transactions that no client calls: `gone`, timers, cron jobs, and the expiry of idempotency keys. Any node with
+ * the code runs them.
+ */
 export class Scheduled {
   /** When each paused command's pause began, by the monotonic clock and in the engine's time. */
   private readonly paused = new Map<string, { readonly at: number; readonly now: number }>();

@@ -16,7 +16,10 @@ import { storedIn, type TableSchema } from '../../definition/table-schema.js';
 /** How long the result of a check is kept for its caller, who polls for it. */
 const CHECK_RESULT_MS = 5000;
 
-/** Brings the catalog, the indexes and the rows in line with the code, in slices. Progress is in the catalog, so any node resumes it. */
+/**
+ * Brings the catalog, the indexes and the rows in line with the code, in slices. Progress is in the catalog, so any
+ * node resumes it.
+ */
 export class SchemaChanges {
   constructor(
     private readonly schemas: readonly TableSchema[],

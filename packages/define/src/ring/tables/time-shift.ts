@@ -7,9 +7,9 @@ import { shiftExpiry } from './idempotency.js';
 import type { ShiftProgress } from './shift-progress.js';
 
 /*
- * After a shift of the engine's time, all stored deadlines have to follow. There may be millions, so ordinary records move them in
- * slices, and nothing is due until the last one. Commands run meanwhile. A row has the progress, so any node can continue,
- * also after a restart.
+ * After a shift of the engine's time, all stored deadlines have to follow. There may be millions, so ordinary records
+ * move them in slices, and nothing is due until the last one. Commands run meanwhile. A row has the progress, so any
+ * node can continue, also after a restart.
  */
 
 /** Returns false if the rows below this one need no change. */

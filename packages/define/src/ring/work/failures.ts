@@ -4,7 +4,9 @@ import { Prefix, type Keyspace } from '../../storage/keyspace.js';
 import type { Batch } from '../tables/batch.js';
 import { timerWith, type AgreedTimer } from '../../storage/timer-queue.js';
 
-/* Timers, cron jobs and actions fail alike: the timer stays, set for the next attempt, and a second row has the error. */
+/*
+ * Timers, cron jobs and actions fail alike: the timer stays, set for the next attempt, and a second row has the error.
+ */
 
 const FIRST_BACKOFF_MS = 1000;
 const MAX_BACKOFF_MS = 600_000;

@@ -1,6 +1,9 @@
 import { GRANULE_BITS, GRANULE_BYTES, HEADER_BYTES, MAX_CHUNK_BYTES, type Arena } from './arena.js';
 
-/* The first word of a block has its size in granules and two flags. A free block also has its links, and its size in its last word. */
+/*
+ * The first word of a block has its size in granules and two flags. A free block also has its links, and its size in
+ * its last word.
+ */
 const FREE = 1;
 const FOLLOWS_FREE = 2;
 const FLAG_BITS = 2;
@@ -13,7 +16,9 @@ const MAX_CHUNKS = 2 ** (31 - GRANULE_BITS);
 const CLASS_BITS = 4;
 const CLASSES = (GRANULE_BITS + 1) << CLASS_BITS;
 
-/** Allocates the blocks of an arena in constant time, with segregated free lists and immediate coalescing, as TLSF does. */
+/**
+ * Allocates the blocks of an arena in constant time, with segregated free lists and immediate coalescing, as TLSF does.
+ */
 export class Allocator {
   /** The bytes of all blocks in use, with their headers. */
   usedBytes = 0;
@@ -69,7 +74,10 @@ export class Allocator {
     return 0;
   }
 
-  /** Adds a chunk, and returns its one free block. The first and the last granule stay in use, so that no block merges across them. */
+  /**
+   * Adds a chunk, and returns its one free block. The first and the last granule stay in use, so that no block merges
+   * across them.
+   */
   private grow(size: number): number {
     const { arena } = this;
     const number = arena.chunks.length;

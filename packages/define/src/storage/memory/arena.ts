@@ -1,9 +1,9 @@
 import { promptCollection } from './gc-pacer.js';
 
 /*
- * Shared memory in chunks that never move, so that any thread can read what the ring's thread has written. An address is the number
- * of a chunk and the number of a granule in it, and 0 is no address. A block begins with a header of four words, whose first belongs
- * to the allocator.
+ * Shared memory in chunks that never move, so that any thread can read what the ring's thread has written. An address
+ * is the number of a chunk and the number of a granule in it, and 0 is no address. A block begins with a header of four
+ * words, whose first belongs to the allocator.
  */
 
 export const GRANULE_BYTES = 16;

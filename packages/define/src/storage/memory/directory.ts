@@ -3,13 +3,15 @@ import type { Versions } from './versions.js';
 
 const MAX_LEAF_PAGES = 128;
 
-/** The words in the header of a root: the number of chunks that its version may use, and the low bits of that version. */
+/**
+ * The words in the header of a root: the number of chunks that its version may use, and the low bits of that version.
+ */
 export const CHUNKS = 2;
 export const STAMP = 3;
 
 /**
- * The pages of a store in the order of their keys, as a copy-on-write tree of two levels. A leaf has the text and the delta of each
- * page. The root has the first text of each leaf, and the leaf. So the address of a root is a snapshot.
+ * The pages of a store in the order of their keys, as a copy-on-write tree of two levels. A leaf has the text and the
+ * delta of each page. The root has the first text of each leaf, and the leaf. So the address of a root is a snapshot.
  */
 export class Directory {
   private readonly root: PairList;
@@ -73,7 +75,8 @@ export class Directory {
   }
 
   private split(at: number): void {
-    const [lower, upper] = [this.leaves[at]!, new PairList(this.versions)];
+    const lower = this.leaves[at]!;
+    const upper = new PairList(this.versions);
     const half = lower.count >>> 1;
     for (let from = half; from < lower.count; from++)
       upper.insert(upper.count, lower.first(from), lower.second(from));

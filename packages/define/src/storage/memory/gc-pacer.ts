@@ -10,14 +10,16 @@ const CHECK_BYTES = 4 * 1024 * 1024;
 const HEAP_GROWTH = 1.5;
 const STORE_GROWTH = 1.25;
 
-/** Starts an incremental garbage collection in this thread, with a buffer that is never touched and so takes no memory. */
+/**
+ * Starts an incremental garbage collection in this thread, with a buffer that is never touched and so takes no memory.
+ */
 export function promptCollection(): void {
   void new ArrayBuffer(TRIGGER_BYTES);
 }
 
 /**
- * Keeps the garbage of a large store's writer in check. V8 does not count shared memory, and lets the heap grow to four times its
- * live size. Nor does it notice when a load has finished with the records that it has read.
+ * Keeps the garbage of a large store's writer in check. V8 does not count shared memory, and lets the heap grow to four
+ * times its live size. Nor does it notice when a load has finished with the records that it has read.
  */
 export class GcPacer {
   private uncheckedBytes = 0;

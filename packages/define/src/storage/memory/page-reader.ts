@@ -3,7 +3,9 @@ import type { Pair } from '../keyspace.js';
 import { COUNT } from './pair-list.js';
 import { SearchKey, TAB, keyEnd, lineEnd } from './search-key.js';
 
-/** The words in the header of a page: the number of its lines, and where its least key and its slots are in the chunk. */
+/**
+ * The words in the header of a page: the number of its lines, and where its least key and its slots are in the chunk.
+ */
 export const LINES = 1;
 export const LOW = 2;
 export const SLOTS = 3;
@@ -12,8 +14,9 @@ const NO_WORDS: Int32Array = new Int32Array();
 const written = new SearchKey();
 
 /**
- * Reads a page in an arena. Its text has a sorted line for each key, and its slots have the offset of each line and of the end. Its
- * delta has the later writes, sorted too: each is the number of a chunk and the offset of a line in the redo log.
+ * Reads a page in an arena. Its text has a sorted line for each key, and its slots have the offset of each line and of
+ * the end. Its delta has the later writes, sorted too: each is the number of a chunk and the offset of a line in the
+ * redo log.
  */
 export class PageReader {
   private chunk!: Chunk;

@@ -7,7 +7,9 @@ export const NEWLINE = 10;
 /** Up to this length, a loop is faster than a call into Node.js. */
 const SHORT_LINE_BYTES = 32;
 
-/** A key that is compared with many lines. It is reused, so it is valid until the next {@link set} or {@link pointAt}. */
+/**
+ * A key that is compared with many lines. It is reused, so it is valid until the next {@link set} or {@link pointAt}.
+ */
 export class SearchKey {
   private own = bufferOf(256);
   private bytes = this.own.bytes;

@@ -11,8 +11,9 @@ export interface Block {
 }
 
 /**
- * A page or an entry of the redo log, as a transfer, a commit and a backup get it. Its bytes are in the arena of a store. It counts
- * references: if the store frees the bytes while the entry is lent, the entry first copies them to a buffer.
+ * A page or an entry of the redo log, as a transfer, a commit and a backup get it. Its bytes are in the arena of a
+ * store. It counts references: if the store frees the bytes while the entry is lent, the entry first copies them to a
+ * buffer.
  */
 export class StoredText {
   readonly bytes: number;

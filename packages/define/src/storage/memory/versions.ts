@@ -18,8 +18,9 @@ interface Held extends Hold {
 }
 
 /**
- * Multiversion memory management. A block never changes after the version in which it was born, and is freed when no held version
- * has it. So a reader that is blocked for any time keeps one version alive, and not all that have followed.
+ * Multiversion memory management. A block never changes after the version in which it was born, and is freed when no
+ * held version has it. So a reader that is blocked for any time keeps one version alive, and not all that have
+ * followed.
  */
 export class Versions {
   readonly arena = new Arena();

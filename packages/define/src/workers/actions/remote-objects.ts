@@ -31,8 +31,9 @@ export type ObjectMessage =
 const MAX_DEPTH = 100;
 
 /**
- * One side of the objects that an engine injects, as its actions see them from another process. The child blocks for each use of
- * such an object, so that synchronous methods stay so. The node never blocks: it gets a promise when it calls a callback.
+ * One side of the objects that an engine injects, as its actions see them from another process. The child blocks for
+ * each use of such an object, so that synchronous methods stay so. The node never blocks: it gets a promise when it
+ * calls a callback.
  */
 export class RemoteObjects {
   private readonly own = new Map<number, unknown>();

@@ -37,9 +37,9 @@ function uptimeMs(): number {
 }
 
 /**
- * The node fills a slot that nobody reads, and then publishes its number with one atomic store. Each reader announces the slot that it
- * reads (a hazard pointer), and the node leaves that slot and its version alone. So only the atomic words are ever accessed by two threads
- * at once, and the protocol also holds on processors with a weak memory order.
+ * The node fills a slot that nobody reads, and then publishes its number with one atomic store. Each reader announces
+ * the slot that it reads (a hazard pointer), and the node leaves that slot and its version alone. So only the atomic
+ * words are ever accessed by two threads at once, and the protocol also holds on processors with a weak memory order.
  */
 export class Control {
   private readonly words: Int32Array;
@@ -87,8 +87,8 @@ export class Control {
   }
 
   /**
-   * Pins the current version for a reader of the program, until {@link unpin}. Returns undefined if there is none, or if its lease has
-   * expired.
+   * Pins the current version for a reader of the program, until {@link unpin}. Returns undefined if there is none, or
+   * if its lease has expired.
    */
   pin(reader: Reader): Published | undefined {
     const { words } = this;

@@ -32,7 +32,10 @@ export interface Order {
   memory?: { readonly first: number; readonly chunks: readonly SharedArrayBuffer[] };
 }
 
-/** An array has the results of the first queries of the order. A string stands for an answer alone, and is cheaper to clone. */
+/**
+ * An array has the results of the first queries of the order. A string stands for an answer alone, and is cheaper to
+ * clone.
+ */
 export type ThreadNote = (string | Evaluation)[] | Report | { readonly kind: 'ready' } | Unusable;
 
 export interface Unusable {

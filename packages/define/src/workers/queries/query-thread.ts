@@ -58,7 +58,9 @@ interface Started {
   chunks: number;
 }
 
-/** A lane with a thread of its own, which starts with the first query. A query that exceeds its limit ends that thread. */
+/**
+ * A lane with a thread of its own, which starts with the first query. A query that exceeds its limit ends that thread.
+ */
 export class QueryThread implements Lane {
   /** The jobs without a result, including those that are underway. */
   private readonly queue = new FairQueue<Job>();

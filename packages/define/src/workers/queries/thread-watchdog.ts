@@ -9,8 +9,8 @@ const TICK_MS = 25;
 type Usage = readonly [cpuMs: number, starvedMs: number];
 
 /**
- * The time limit of another thread, which costs a quick query nothing but a timer. It counts CPU time, and its own ticks in place of
- * real time: so a paused or starved process fails no query.
+ * The time limit of another thread, which costs a quick query nothing but a timer. It counts CPU time, and its own
+ * ticks in place of real time: so a paused or starved process fails no query.
  */
 export class ThreadWatchdog {
   private readonly timer: Timer;

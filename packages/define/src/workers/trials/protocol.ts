@@ -1,7 +1,10 @@
 import type { SettingValues } from '../../definition/spec.js';
 import type { Pair } from '../../storage/keyspace.js';
 
-/* Lines of JSON between a node and its trial process, on the child's descriptor 3. Each line of the child gets one answer. */
+/*
+ * Lines of JSON between a node and its trial process, on the child's descriptor 3. Each line of the child gets one
+ * answer.
+ */
 
 export const TRIAL_FD = 3;
 /** The exit code of a child that has survived its job, and is of no further use. */

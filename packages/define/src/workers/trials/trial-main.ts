@@ -1,4 +1,7 @@
-/** The trial process: it runs jobs that may end a process, on data that it reads from its node, and forgets their effects. */
+/**
+ * The trial process: it runs jobs that may end a process, on data that it reads from its node, and forgets their
+ * effects.
+ */
 import { readSync, writeSync } from 'node:fs';
 import { setImmediate, setTimeout as sleep } from 'node:timers/promises';
 import { attempt, Logger } from '@coterie/contract';

@@ -1,4 +1,4 @@
-/** The TLS connection between a joining machine and the node that has invited it. docs/protocol.md has the messages. */
+/** The TLS connection between a joining machine and the node that has invited it. docs/internals/protocol.md has the messages. */
 import { once } from 'node:events';
 import type { TLSSocket } from 'node:tls';
 import { CoterieError } from '@coterie/sdk';

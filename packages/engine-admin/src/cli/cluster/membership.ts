@@ -14,7 +14,8 @@ const READY_TIMEOUT = 15_000;
 
 /**
  * Changes the nodelist through the daemon of this machine. A node has no vote while it comes or goes, like a learner in
- * Raft. So the cluster has its quorum after every step, also between one node and two, and wherever a command is killed.
+ * Raft. So the cluster has its quorum after every step, also between one node and two, and wherever a command is
+ * killed.
  */
 export class Membership implements Admission {
   constructor(private readonly runDir: string) {}

@@ -30,7 +30,7 @@ const SAMPLE = new Map([
   ['quorum.provider', 'corosync_votequorum'],
 ]);
 
-/** True: nobody has changed a setting of the sample. */
+/** Returns whether nobody has changed a setting of the sample. */
 export function isSample(text: string): boolean {
   const settings = [...settingsOf(text)];
   return (
@@ -40,7 +40,7 @@ export function isSample(text: string): boolean {
   );
 }
 
-/** Undefined: there is no such file. */
+/** Returns undefined if there is no such file. */
 export function contentOf(path: string): Buffer | undefined {
   try {
     return readFileSync(path);

@@ -7,7 +7,7 @@ export interface NodeView {
   readonly members: readonly number[];
   /** The engines that run on the node. */
   readonly engines: readonly string[];
-  /** Why the node cannot write replicated state. Undefined: it is quorate and has the state. */
+  /** Why the node cannot write replicated state. Undefined if it is quorate and has the state. */
   readonly waiting: string | undefined;
   /** For each engine with replicated state, the nodes whose majority decides about it. */
   readonly voters: readonly (readonly number[])[];

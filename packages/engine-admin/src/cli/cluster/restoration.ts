@@ -3,7 +3,8 @@ import { once } from 'node:events';
 import { renameSync, rmSync, rmdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { text as textOf } from 'node:stream/consumers';
-import { CoterieError, mayHaveWrites, type ErrorCode } from '@coterie/sdk';
+import { CoterieError, type ErrorCode } from '@coterie/sdk';
+import { mayHaveWrites } from '@coterie/sdk/host';
 import { contentOf, setStateAside, sync } from './node-files.js';
 import { refusal } from './refusal.js';
 
@@ -27,7 +28,8 @@ export class Restoration implements Disposable {
   }
 
   /**
-   * Checks and unpacks the files while the daemon runs. The format belongs to the plugin with the stores, so its command does that.
+   * Checks and unpacks the files while the daemon runs. The format belongs to the plugin with the stores, so its
+   * command does that.
    * @param cli the folder of the package of the command `coterie`
    */
   async unpack(files: readonly string[], cli: string): Promise<void> {

@@ -103,7 +103,8 @@ export class Service {
 
   private async stop(): Promise<void> {
     if (this.kind === 'systemd') await run('systemctl', 'stop', UNIT);
-    // A daemon that starts listens before it writes its pid, and one that stops removes its pid before it has saved all.
+    // A daemon that starts listens before it writes its pid, and one that stops removes its pid before it has saved
+    // all.
     let pid: number | undefined;
     await waitFor(TIMEOUT, async () => {
       if (pid === undefined) {

@@ -3,7 +3,7 @@ import { parseToken, type Token } from './token.js';
 
 /** Milliseconds in which a terminal delivers the next line of one paste. */
 const PASTE = 300;
-const MOST_CHARACTERS = 1 << 16;
+const MAX_CHARS = 1 << 16;
 
 /**
  * The token of the command line, which every user of the machine can read, or else that of standard input.
@@ -33,7 +33,7 @@ function pasted(): Promise<string> {
       // A token is ASCII, so this also reads UTF-16.
       text += chunk.toString('latin1').replaceAll('\0', '');
       const lines = text.slice(0, text.lastIndexOf('\n') + 1);
-      if (text.length > MOST_CHARACTERS || attempt(() => parseToken(lines)) !== undefined) return finish();
+      if (text.length > MAX_CHARS || attempt(() => parseToken(lines)) !== undefined) return finish();
       clearTimeout(pause);
       if (stdin.isTTY && text.trim() !== '') pause = setTimeout(finish, PASTE);
     });

@@ -11,16 +11,22 @@ export interface Token {
   readonly id: string;
   /** The pre-shared key. */
   readonly secret: Buffer;
-  /** Of the cluster's key. It tells the files of an interrupted join from those of another cluster. */
+  /**
+   * The fingerprint of the cluster's key. It distinguishes the files of an interrupted join from those of another
+   * cluster.
+   */
   readonly fingerprint: string;
 }
 
 const PREFIX = 'cot1_';
 /** Offsets of the fields. The id is first. */
-const [SECRET, FINGERPRINT, PORT, ADDRESS] = [4, 28, 36, 38];
+const SECRET = 4;
+const FINGERPRINT = 28;
+const PORT = 36;
+const ADDRESS = 38;
 const CHECKSUM = 4;
 /** Characters that a token may take, with all that wrapping adds. */
-const LONGEST = 1000;
+const MAX_LENGTH = 1000;
 
 export function fingerprintOf(key: Uint8Array): string {
   return createHash('sha256')
@@ -30,8 +36,9 @@ export function fingerprintOf(key: Uint8Array): string {
 }
 
 /**
- * The secret ends with a checksum of the other fields, and the id is a checksum of the secret. So a token shows that it has a
- * checksum even when its end is missing, and earlier releases, whose ids and secrets are all random, read it as one of theirs.
+ * The secret ends with a checksum of the other fields, and the id is a checksum of the secret. So a token shows that it
+ * has a checksum even when its end is missing, and earlier releases, whose ids and secrets are all random, read it as
+ * one of theirs.
  */
 export function newToken(address: string, port: number, fingerprint: string): Token {
   const secret = Buffer.concat([
@@ -72,7 +79,7 @@ export function unwrapToken(argv: readonly string[]): string[] {
   const first = argv.findIndex((word) => word.includes(PREFIX));
   if (first < 0) return [...argv];
   let text = '';
-  for (let last = first; last < argv.length && text.length < LONGEST; last++) {
+  for (let last = first; last < argv.length && text.length < MAX_LENGTH; last++) {
     text += argv[last]!;
     if (tokenIn(text) !== undefined) return argv.toSpliced(first, last - first + 1, text);
   }
@@ -82,7 +89,7 @@ export function unwrapToken(argv: readonly string[]): string[] {
 function tokenIn(pasted: string): Token | undefined {
   const start = pasted.indexOf(PREFIX);
   let text = '';
-  for (const [piece] of pasted.slice(start + PREFIX.length, start + LONGEST).matchAll(/[\w-]+/g)) {
+  for (const [piece] of pasted.slice(start + PREFIX.length, start + MAX_LENGTH).matchAll(/[\w-]+/g)) {
     const token = decoded((text += piece));
     if (token !== undefined && isIntact(token)) return token;
   }

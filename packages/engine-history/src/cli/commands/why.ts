@@ -9,7 +9,7 @@ import { gather, missingText } from '../gather.js';
 import { stateDir } from '../source.js';
 import { localTime } from '../time.js';
 
-/** So many changes in a row are a ring that does not settle, and not a node that went and came back. */
+/** This many changes in a row are a ring that does not settle, and not a node that went and came back. */
 const MANY = 5;
 
 export default class Why extends DaemonCommand {

@@ -11,7 +11,7 @@ const NOT_LOCKED = 75;
 /** Milliseconds from SIGTERM to SIGKILL, when the lock is lost. */
 const KILL_TIMEOUT = 10_000;
 /** Milliseconds between two looks at the processes that are left. */
-const LOOK = 50;
+const POLL_INTERVAL_MS = 50;
 
 export default class Lock extends DaemonCommand {
   static override summary = 'Run a program while holding a cluster-wide lock';
@@ -113,7 +113,7 @@ async function clear(group: ProcessGroup, timeout: number): Promise<void> {
   const deadline = performance.now() + Math.min(timeout, KILL_TIMEOUT);
   while (group.signal(undefined)) {
     if (performance.now() > deadline) return void group.signal('SIGKILL');
-    await setTimeout(LOOK);
+    await setTimeout(POLL_INTERVAL_MS);
   }
 }
 

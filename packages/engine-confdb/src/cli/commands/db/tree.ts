@@ -39,7 +39,7 @@ export default class DbTree extends DatabaseCommand {
   }
 }
 
-/** The parts of `path` that are not on the screen yet, a line for each. */
+/** Returns a line for each part of `path` that has not been printed yet. */
 function branches(shown: readonly string[], path: readonly string[]): string[] {
   const differs = path.findIndex((name, depth) => shown[depth] !== name);
   if (differs < 0) return [];

@@ -36,7 +36,7 @@ async function describeChanges(
   return changes.map((change) => {
     const joins = change.what === 'join';
     const candidates = others.filter(({ state }) => (state === 'absent') === joins);
-    // wait_for_all does not end with a node that has already been quorate elsewhere, so nodes are not alike.
+    // wait_for_all ends early with a node that has been quorate elsewhere, so nodes are not interchangeable.
     return describeChange(change, candidates, !flags.autoTieBreaker && !(joins && flags.waitForAll));
   });
 }

@@ -3,7 +3,7 @@ import { SamClient, type ProgramEntry } from '../../../client/index.js';
 
 type Listing = Omit<ProgramEntry, 'pollPeriod' | 'lastUpdated'> & {
   readonly pollPeriod: number;
-  /** Milliseconds since the machine's start; 0: never. */
+  /** Milliseconds since the machine's start, or 0 if there was no heartbeat. */
   readonly lastUpdated: number;
 };
 
