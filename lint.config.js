@@ -2,7 +2,7 @@ import { readdirSync } from 'node:fs';
 import { builtinModules } from 'node:module';
 import { defineConfig } from 'oxlint';
 
-/** What the sources of a package may import of ours: the arrows of docs/architecture.md, which only run downwards. */
+/** What the sources of a package may import of ours: the arrows of docs/internals/architecture.md, which only run downwards. */
 const arrows = {
   contract: [],
   define: ['contract'],

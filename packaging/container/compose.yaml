@@ -1,4 +1,4 @@
-# Three nodes on one machine. docs/installing.md says how to make their image.
+# Three nodes on one machine. docs/operating/installing.md says how to make their image.
 
 x-node: &node
   image: coterie

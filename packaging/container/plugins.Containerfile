@@ -1,4 +1,4 @@
-# The image of a node with further plugins. Its context is a folder with their tarballs: see docs/installing.md.
+# The image of a node with further plugins. Its context is a folder with their tarballs: see docs/operating/installing.md.
 ARG BASE=coterie
 FROM ${BASE} AS base
 

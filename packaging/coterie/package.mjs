@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { copyFileSync, cpSync, existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { progress } from '../progress.mjs';
 import { installation } from './installation.mjs';
 
@@ -38,6 +38,11 @@ work in one cluster.`,
     keepNativePartsFor(`linux-${architecture}`, project);
 
     cpSync(join(import.meta.dirname, 'files'), folder, { recursive: true });
+    // Messages cite these pages by their paths below this folder.
+    cpSync(join(packaging, '../docs'), join(folder, 'usr/share/doc/coterie/docs'), {
+      recursive: true,
+      filter: (path) => basename(path) !== 'tools',
+    });
     place(join(packaging, 'coterie.service'), join(folder, 'usr/lib/systemd/system/coterie.service'));
     progress('writing the manual and the shell completion');
     execFileSync(process.execPath, [join(packaging, 'manual.mjs'), folder], { stdio: 'inherit' });

@@ -75,11 +75,11 @@ function daemonPage() {
     heading('Options'),
     ...options.map((line) => entry(...line.trim().split(/ {2,}/))),
     heading('What a node needs'),
-    table('docs/daemon.md', 'What'),
+    table('docs/reference/daemon.md', 'What'),
     heading('Signals'),
-    table('docs/daemon.md', 'Signal'),
+    table('docs/reference/daemon.md', 'Signal'),
     heading('Exit status'),
-    table('docs/errors.md', 'Code'),
+    table('docs/reference/errors.md', 'Code'),
     seeAlso('coterie(1)', 'coterie.conf(5)'),
   ];
 }
@@ -88,10 +88,10 @@ function configurationPage() {
   return [
     name('coterie.conf', 'the settings of coteried in corosync.conf'),
     heading('Description'),
-    below('docs/configuration.md', 'Configuration'),
+    below('docs/reference/configuration.md', 'Configuration'),
     ...['Syntax', 'Links and encryption', 'Reload'].flatMap((part) => [
       heading(part),
-      below('docs/configuration.md', part),
+      below('docs/reference/configuration.md', part),
     ]),
     ...sections().flatMap(({ path, description, settings }) => [
       path.length === 1 ? heading(`Section ${path[0]}`) : subheading(path.join('.')),

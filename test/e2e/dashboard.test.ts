@@ -101,7 +101,7 @@ describeWith([browser, program('setpriv')], 'the dashboard in a browser', functi
     }
   });
 
-  it('says that a node or the daemon has gone, and goes on when it is back', async () => {
+  it('says that a node or the daemon has gone, and continues when it is back', async () => {
     await page.getByRole('link', { name: 'Ring' }).click();
     await cluster.node(3).die();
     await page.getByText('A node is not in the ring').waitFor();

@@ -137,7 +137,7 @@ describeWith([program('setpriv')], 'the examples on a cluster of three', functio
     assert.deepEqual([left.sort(), await ann.list()], [['bob', 'cat'], ['ann']]);
   });
 
-  it('resume: the program goes on, on another node, where it was killed', async () => {
+  it('resume: the program continues, on another node, where it was killed', async () => {
     const first = example('resume', 1, '1000000');
     await first.says(/^node 1: step 20$/);
     await cluster.node(1).kill();

@@ -42,7 +42,7 @@ async function lifeAfterRestart(
 describeWith([program('setpriv')], 'the ttl of a durable entry', function () {
   this.timeout(120_000);
 
-  it('goes on from where it was at an orderly stop', () =>
+  it('continues from where it was at an orderly stop', () =>
     withRing({ nodes: 1 }, async (cluster) => {
       const life = await lifeAfterRestart(cluster, { ttl: 10_000, after: 7000 }, (node) => node.stop());
       assert.ok(life < 5000, `it had 3 s left, and lived for ${life} ms`);

@@ -23,7 +23,7 @@ function coterie(cluster: Cluster, node: number, ...args: string[]): Promise<Out
 describeWith([program('setpriv')], 'Daemons whose state is on a node that is lost', function () {
   this.timeout(180_000);
 
-  it('wait, say for whom, and go on after "coterie force"', () =>
+  it('wait, say for whom, and continue after "coterie force"', () =>
     withRing({ nodes: 3, token: 1000 }, async (cluster) => {
       const write = async (number: number): Promise<number | undefined> => {
         await using client = await CheckpointsClient.connect({

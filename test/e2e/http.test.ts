@@ -111,8 +111,8 @@ describeWith(
       rmSync(folder, { recursive: true, force: true });
     });
 
-    it('runs the examples of docs/http.md for curl and Python', async () => {
-      const page = readFileSync(join(ROOT, 'docs/http.md'), 'utf8');
+    it('runs the examples of docs/building/http.md for curl and Python', async () => {
+      const page = readFileSync(join(ROOT, 'docs/building/http.md'), 'utf8');
       const env = { ...process.env, URL: url(1), TOKEN, no_proxy: '*' };
       const block = (language: string): string =>
         new RegExp(`^\`\`\`${language}\\n([^]*?)^\`\`\`$`, 'm').exec(page)![1]!;

@@ -355,7 +355,7 @@ describeWith([program('setpriv')], 'The client of engine-locks', function () {
     assert.equal(lock.signal.aborted, false);
   });
 
-  it('loses its locks with the daemon, asks again, and goes on when the daemon is back', async () => {
+  it('loses its locks with the daemon, asks again, and continues when the daemon is back', async () => {
     const [one, two] = [await connect(1), await connect(2)];
     const lock = await one.acquire('failover');
     const ending = new AbortController();

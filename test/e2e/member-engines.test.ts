@@ -29,7 +29,7 @@ describe('Members with engines from local modules', function () {
   beforeEach(() => (app = new MemberProject()));
   afterEach(() => app.remove());
 
-  it('run the limiter, the queue and the presence list, and go on when a replica is killed', async () => {
+  it('run the limiter, the queue and the presence list, and continue when a replica is killed', async () => {
     const members = onPorts(await freePorts(3));
     const [one, two, three] = (await Promise.all(
       [1, 2, 3].map((node) =>

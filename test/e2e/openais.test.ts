@@ -116,7 +116,7 @@ describeWith(['gcc', 'make', 'setpriv'].map(program), 'the C libraries with the 
       assert.equal(await said(1, suite, 'calls'), 'ok\n');
     });
 
-    it('lets a program go on where another one has stopped, also after the end of its node', async () => {
+    it('lets a program continue where another one has stopped, also after the end of its node', async () => {
       assert.equal(await said(1, suite, 'count', 'steps', '3'), '1\n2\n3\n');
       assert.equal(await said(2, suite, 'count', 'steps', '2'), '4\n5\n');
       await cluster.node(2).kill();

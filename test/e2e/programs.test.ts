@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { CfgClient } from '@coterie/engine-cfg/client';
@@ -18,7 +18,7 @@ const NODES = [1, 2, 3];
 /** TypeScript programs without type annotations, which also have to run as JavaScript. */
 const both = ['forget', 'majority', 'maintenance', 'invoices', 'sessions', 'jobs', 'backup'];
 
-describeWith([program('setpriv')], 'docs/programs.md', function () {
+describeWith([program('setpriv')], 'docs/reference/programs.md', function () {
   this.timeout(120_000);
   const folder = mkdtempSync(join(tmpdir(), 'coterie-programs-'));
   const programs: RunningProgram[] = [];
@@ -26,7 +26,10 @@ describeWith([program('setpriv')], 'docs/programs.md', function () {
   let failed = false;
 
   before(async () => {
-    symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'));
+    mkdirSync(join(folder, 'node_modules'));
+    symlinkSync(ROOT, join(folder, 'node_modules/coterie'));
+    for (const name of ['@types', 'typescript'])
+      symlinkSync(join(ROOT, 'node_modules', name), join(folder, 'node_modules', name));
     const typed = programsIn('ts');
     for (const [name, text] of [...typed, ...programsIn('js')]) writeFileSync(join(folder, name), text);
     for (const name of both) writeFileSync(join(folder, `${name}.mjs`), typed.get(`${name}.ts`)!);

@@ -19,8 +19,8 @@ describe('The README', function () {
     const [clone, page] = [join(folder, 'clone'), join(folder, 'page.md')];
     mkdirSync(clone);
     symlinkSync(join(ROOT, 'node_modules'), join(clone, 'node_modules'));
-    // test/repository/listings.test.ts compiles the listing.
-    writeFileSync(page, sections.replace(/```ts\n[^]*?```/, ''));
+    // test/repository/listings.test.ts compiles the listings.
+    writeFileSync(page, sections.replace(/```ts\n[^]*?```/g, ''));
     const own = Object.entries(process.env).filter(
       ([name]) => !/^(npm_(package|lifecycle|config_local_prefix)|COTERIE_RUN_DIR)/.test(name),
     );

@@ -45,7 +45,7 @@ class Replica {
 describeWith([program('setpriv')], 'Clients that have lost their connection', function () {
   this.timeout(180_000);
 
-  it('go on with a table and its watch after their member was paused', async () => {
+  it('continue with a table and its watch after their member was paused', async () => {
     const ports = await freeUdpPorts(3);
     const replicas = [1, 2, 3].map((node) => new Replica(node, ports));
     const [one, , paused] = replicas as [Replica, Replica, Replica];
@@ -66,7 +66,7 @@ describeWith([program('setpriv')], 'Clients that have lost their connection', fu
     }
   });
 
-  it('go on after their daemon has restarted', () =>
+  it('continue after their daemon has restarted', () =>
     withRing({ nodes: 3, token: 1000 }, async (cluster) => {
       const daemon = { runDir: cluster.node(3).runDir };
       await using checkpoints = await CheckpointsClient.connect(daemon);

@@ -21,7 +21,7 @@ describe('From an empty folder and a registry', function () {
     release = await Release.publish();
     // test/deployment/packaging/elsewhere.test.ts installs the git URL. Here the generator comes from the registry.
     const page = join(release.folder, 'tutorial.md');
-    const text = readFileSync(join(ROOT, 'docs/tutorial.md'), 'utf8');
+    const text = readFileSync(join(ROOT, 'docs/start/tutorial.md'), 'utf8');
     writeFileSync(page, text.replace('npm install git+URL', 'npm install @coterie/cli'));
     walkthrough = new Walkthrough(page, release.empty, release.environment);
     typed = await walkthrough.walk();
@@ -35,7 +35,7 @@ describe('From an empty folder and a registry', function () {
     release?.remove();
   });
 
-  it('docs/tutorial.md leads to an engine that works on a cluster of three', () => {
+  it('docs/start/tutorial.md leads to an engine that works on a cluster of three', () => {
     const seconds = (some: readonly Typed[]): number => some.reduce((sum, { took }) => sum + took, 0) / 1000;
     const installs = typed.filter(({ commands }) => /npm install/.test(commands));
     const all = seconds(typed);

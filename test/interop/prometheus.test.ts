@@ -18,9 +18,9 @@ const OURS = 'http://127.0.0.1:9864';
 const EXPORTER = 'http://127.0.0.1:9664';
 const PROMETHEUS = 'http://127.0.0.1:9090';
 
-/** The settings of docs/monitoring.md for the dashboards of ha_cluster_exporter, for a single node. */
+/** The settings of docs/reference/monitoring.md for the dashboards of ha_cluster_exporter, for a single node. */
 function documentedSettings(): string {
-  const page = readFileSync(join(ROOT, 'docs/monitoring.md'), 'utf8');
+  const page = readFileSync(join(ROOT, 'docs/reference/monitoring.md'), 'utf8');
   const [, yaml = ''] =
     /^## Dashboards of ha_cluster_exporter\n[^]*?^```yaml\n([^]*?)^```$/m.exec(page) ?? [];
   const single = yaml.replace(/\['node-1:(\d+)'.*\]/g, "['127.0.0.1:$1']");

@@ -131,7 +131,7 @@ describeWith(needs, 'coteried takes the place of corosync under Pacemaker', func
     });
   }
 
-  it('ring numbers go on when all nodes change at the same time', async () => {
+  it('ring numbers continue when all nodes change at the same time', async () => {
     await Promise.all(NODES.map((id) => pacemaker.stop(id)));
     const sequence = () => Number.parseInt(cluster.node(1).client.ring!.split('.')[1]!, 16);
     for (const kind of ['coteried', 'corosync'] as const) {

@@ -39,7 +39,7 @@ const SDK_ERRORS = `
   COTERIE_W_ENGINE_HELD COTERIE_W_NATIVE_PART COTERIE_W_QB_NAME_TAKEN COTERIE_W_QB_UNAVAILABLE
   COTERIE_W_SDK_DUPLICATE`;
 
-/** Names that were removed from entry points which docs/versioning.md does not call public. Never list a public one. */
+/** Names that were removed from entry points which docs/reference/versioning.md does not call public. Never list a public one. */
 const WITHDRAWN: Readonly<Record<string, string>> = {
   '@coterie/platform/tiering': 'letOptimize optimizeEarly optimizeOnStableRings',
   '@coterie/totem/internal': 'OldRing',

@@ -60,8 +60,10 @@ describe('The listings of the manual', function () {
       ...written('conf'),
       ...written('mermaid').filter(({ code }) => /^(flowchart|sequenceDiagram)\b/.test(code)),
       // test/e2e/tutorial.test.ts and http.test.ts run these.
-      ...listings.filter(({ page, language }) => page === 'docs/tutorial.md' && /^[jt]s$/.test(language)),
-      written('python').find(({ page }) => page === 'docs/http.md'),
+      ...listings.filter(
+        ({ page, language }) => page === 'docs/start/tutorial.md' && /^[jt]s$/.test(language),
+      ),
+      written('python').find(({ page }) => page === 'docs/building/http.md'),
     ]);
     assert.deepEqual(
       listings.filter((listing) => !checked.has(listing)),

@@ -32,7 +32,7 @@ describe('The pages', function () {
         if (pages.includes(target)) reached.add(target);
       }
     assert.deepEqual(
-      pages.filter((page) => /^docs\/[^/]+$/.test(page) && !reached.has(page)),
+      pages.filter((page) => /^docs\/(?!api\/)/.test(page) && !reached.has(page)),
       [],
     );
   });
@@ -48,6 +48,17 @@ describe('The manual', function () {
     );
     const isPage = (path: string): boolean => /^docs\/(?!api\/|README).*\.md$/.test(path);
     assert.deepEqual([...parts.values()].flat().filter(isPage).sort(), pages.filter(isPage).sort());
+  });
+
+  it('has a folder for each part', () => {
+    const folders = [...parts.values()].map((listed) => [
+      ...new Set(listed.filter((path) => /^docs\/.*\.md$/.test(path)).map(dirname)),
+    ]);
+    const names = ['start', 'concepts', 'building', 'operating', 'reference', 'internals'];
+    assert.deepEqual(
+      folders,
+      names.map((name) => [`docs/${name}`]),
+    );
   });
 
   it('has the pages and sections that sources, templates and packaging name', () => {

@@ -22,7 +22,7 @@ const WRITE = `
   console.log(keys.sort().join(' '));
   await checkpoints.close();`;
 
-/** The steps of docs/installing.md, on two nodes and a machine for corosync-qnetd. Each test builds on the one before. */
+/** The steps of docs/operating/installing.md, on two nodes and a machine for corosync-qnetd. Each test builds on the one before. */
 describeWith([...needs, program('ip')], 'A cluster of machines with the Debian package', function () {
   this.timeout(600_000);
   const network = new Namespaces([1, 2, 3]);
@@ -109,10 +109,10 @@ describeWith([...needs, program('ip')], 'A cluster of machines with the Debian p
     await prints(two, 'coterie status', /2 of 2 votes/);
   });
 
-  it('goes on when corosync-qdevice is installed, which brings corosync', () =>
+  it('continues when corosync-qdevice is installed, which brings corosync', () =>
     leavesDaemonsAlone(...APT, 'install', 'corosync-qdevice'));
 
-  it('goes on when corosync is upgraded', () =>
+  it('continues when corosync is upgraded', () =>
     leavesDaemonsAlone('sh', '-c', 'dpkg --install /var/cache/apt/archives/corosync_*.deb'));
 
   it('gets a quorum device, with which one node survives the other', async () => {
@@ -144,7 +144,7 @@ describeWith([...needs, program('ip')], 'A cluster of machines with the Debian p
     assert.notEqual(mainProcess(two, 'pacemaker'), before);
   });
 
-  it('goes on when coterie-corosync is installed', () => {
+  it('continues when coterie-corosync is installed', () => {
     const before = mainProcess(one);
     assert.match(one.run(...APT, 'install', dropIn), /coterie.service keeps its cluster/);
     assert.doesNotMatch(one.run('systemctl', 'show', '--property=ExecStart', 'corosync'), /coteried/);

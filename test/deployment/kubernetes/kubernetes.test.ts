@@ -187,7 +187,10 @@ kubectl wait --timeout 2m --for condition=Ready pod/shop-1`);
   });
 
   it("the daemon's image takes an engine as the manual says", async () => {
-    const [image, withPlugins] = commandsIn('docs/installing.md', 'In a container') as [string, string];
+    const [image, withPlugins] = commandsIn('docs/operating/installing.md', 'In a container') as [
+      string,
+      string,
+    ];
     await images.type(image.slice(0, image.indexOf('cd packaging')), ROOT);
     const tarballs = join(cluster.folder, 'tarballs');
     mkdirSync(tarballs);

@@ -17,7 +17,7 @@ import { KEY, PATIENCE } from '@coterie/test-support/members/member-program';
 import { text } from '@coterie/test-support/sources';
 import { releaseTarball } from './release-tarball.js';
 
-const PAGE = 'docs/member-reference.md';
+const PAGE = 'docs/reference/member-reference.md';
 
 /** An action runs in a further process, which imports the module once more. */
 const WITH_ACTION = `
@@ -97,12 +97,12 @@ describeWith([program('setpriv')], 'The recipes for bundlers, with the tarball o
   after(() => rmSync(folder, { recursive: true, force: true }));
 
   it("runs the manual's service from esbuild, with its actions", async () => {
-    const stock = listing('docs/engines.md', 'src/stock.ts');
+    const stock = listing('docs/building/engines.md', 'src/stock.ts');
     write(
       'src/stock.ts',
       stock.replace(/\n {2}internal: \{[^]*?\n {2}commands: \{/, WITH_ACTION).replace(/after\(600_000.*/, ''),
     );
-    write('src/main.ts', listing('docs/member.md', 'src/main.ts'));
+    write('src/main.ts', listing('docs/building/member.md', 'src/main.ts'));
     await type(/^npx esbuild .*/m.exec(text(PAGE))![0]);
     rmSync(join(folder, 'src'), { recursive: true });
     const post = await start('dist/main.js');

@@ -86,7 +86,8 @@ describe('A user without privileges, with a clone and without a registry that ha
 
   it('gets from an empty folder and the git URL to a method on three nodes with four commands', async () => {
     const project = user.folder('from-git');
-    const [, beginning = ''] = /^## 1\. Four commands\n([^]*?)^## /m.exec(text('docs/tutorial.md')) ?? [];
+    const [, beginning = ''] =
+      /^## 1\. Four commands\n([^]*?)^## /m.exec(text('docs/start/tutorial.md')) ?? [];
     const page = join(user.home, 'four-commands.md');
     writeFileSync(page, beginning.replace('git+URL', `git+file://${clone}`));
     const walk = new Walkthrough(page, project, user.environment, user.identity);
@@ -204,11 +205,11 @@ await member.close();`;
   }
 }
 
-/** Runs the engine of docs/member-reference.md, which imports from the root package. */
+/** Runs the engine of docs/reference/member-reference.md, which imports from the root package. */
 async function assertLocalEngine(project: string): Promise<void> {
   const app = new MemberProject(project);
   const [, engine, program] = /^```js\n(\/\/ tally\.mjs\n[^]*?)^```\n\n```js\n([^]*?)^```$/m.exec(
-    text('docs/member-reference.md'),
+    text('docs/reference/member-reference.md'),
   )!;
   try {
     writeFileSync(join(app.folder, 'tally.mjs'), engine!);
@@ -228,7 +229,7 @@ async function assertFailover(project: string): Promise<void> {
   try {
     writeFileSync(
       join(app.folder, 'app.mjs'),
-      /^```js\n(\/\/ app\.mjs\n[^]*?)^```$/m.exec(text('docs/recipes.md'))![1]!,
+      /^```js\n(\/\/ app\.mjs\n[^]*?)^```$/m.exec(text('docs/building/recipes.md'))![1]!,
     );
     let terminals = [1, 2, 3].map(() => app.run(process.execPath, 'app.mjs'));
     for (const what of ['a leader', 'another leader']) {

@@ -64,7 +64,7 @@ describe('The published packages', function () {
         );
       const odd = files.filter(
         (path) =>
-          /\.map$|buildinfo$|\.tgz$/.test(path) ||
+          /\.d\.ts\.map$|buildinfo$|\.tgz$/.test(path) ||
           // For a package with this file at its top, npm runs a compiler when it installs the package.
           path === 'binding.gyp' ||
           // The templates consist of sources.
@@ -302,7 +302,7 @@ function writeEngine(folder: string): void {
 
 /** Returns the daemon's project and configuration from the manual. */
 function example(): { project: { dependencies: Record<string, string> }; configuration: string } {
-  const page = readFileSync(join(ROOT, 'docs/daemon.md'), 'utf8');
+  const page = readFileSync(join(ROOT, 'docs/reference/daemon.md'), 'utf8');
   const [, project] = /```json\n([^]*?)```/.exec(page) ?? [];
   const [, configuration] = /```\n(totem \{[^]*?)```/.exec(page) ?? [];
   assert.ok(project && configuration, 'the manual composes a daemon');

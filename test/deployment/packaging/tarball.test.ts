@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { cpSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { dirname, join } from 'node:path';
 import { freeUdpPort, ROOT } from '@coterie/test-support';
-import { files } from '@coterie/test-support/sources';
+import { files, text } from '@coterie/test-support/sources';
 import { documentedImports } from './documented-imports.js';
 import { packHello } from './hello-plugin.js';
 import { releaseTarball } from './release-tarball.js';
@@ -105,6 +105,24 @@ await member.close();`,
     assert.match(await user.type(empty, `${coterie} dev --exit-after-demo`), /the same order everywhere/);
     await user.type(empty, `${coterie} generate engine limiter --yes`);
     assert.ok(readdirSync(join(empty, 'limiter/vendor')).some((name) => name.startsWith('coterie-sdk-')));
+  });
+
+  it('has the pages that its messages cite', () => {
+    const installed = join(user.home, 'npm/node_modules/coterie');
+    const cited = files(/^packages\/[^/]+\/src\//).flatMap(
+      (path) => text(path).match(/docs\/[\w/-]+\.md/g) ?? [],
+    );
+    assert.ok(cited.length > 10);
+    assert.deepEqual(
+      cited.filter((page) => !existsSync(join(installed, page))),
+      [],
+    );
+  });
+
+  it('has source maps, which lead a stack trace to the sources', async () => {
+    const program = `import('coterie').then(({ defineEngine }) => defineEngine({})).catch(({ stack }) => console.log(stack))`;
+    const stack = await user.type(join(user.home, 'npm'), `node --enable-source-maps -e "${program}"`);
+    assert.match(stack, /define\/src\/definition\/version\.ts:\d+/);
   });
 
   it('says from git that it is not built, and what to do', async () => {

@@ -129,7 +129,7 @@ nodelist {\nnode {\nnodeid: 1\nring0_addr: 127.0.0.1\nring0_port: ${await freeUd
     assert.equal((await pluginIn(renamed, { replaces: '@coterie/engine-quorum' })).name, 'quorum');
   });
 
-  it('stop a call hook that never returns, and go on without it', async () => {
+  it('stop a call hook that never returns, and continue without it', async () => {
     const spinner = `sdk.extend(sdk.CallHooks, { useValue: { observe() { for (;;); } } })`;
     await compose(['engine-confdb'], { spinner });
     const daemon = start('coteried', '-f', ...daemonFlags);

@@ -15,7 +15,7 @@ import { ROOT } from '@coterie/test-support';
 import { defects, install, type Defect } from './defects.js';
 
 /** The page whose generated part shows how daemons refuse plugins. */
-export const PAGE = join(ROOT, 'docs/errors.md');
+export const PAGE = join(ROOT, 'docs/reference/errors.md');
 /** Pins the messages themselves, so that a change of their wording shows in a review. */
 export const MESSAGES = join(ROOT, 'test/e2e/author/defect-messages.txt');
 

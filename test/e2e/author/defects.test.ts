@@ -23,7 +23,7 @@ describe('A daemon refuses a plugin that', function () {
     assert.equal(readFileSync(MESSAGES, 'utf8'), messages(seen), 'npm run docs writes the file');
   });
 
-  it('and docs/errors.md shows its codes', async () => {
+  it('and docs/reference/errors.md shows its codes', async () => {
     assert.equal(readFileSync(PAGE, 'utf8'), await page(seen), 'npm run docs writes the page');
   });
 });

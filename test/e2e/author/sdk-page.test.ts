@@ -21,7 +21,7 @@ const compilerOptions = {
 
 describe('The reference of the SDK', function () {
   this.timeout(60_000);
-  const page = ['docs/sdk.md', 'docs/sdk-state.md', 'docs/sdk-low-level.md']
+  const page = ['docs/reference/sdk.md', 'docs/reference/sdk-state.md', 'docs/reference/sdk-low-level.md']
     .map((path) => readFileSync(join(ROOT, path), 'utf8'))
     .join('\n');
 

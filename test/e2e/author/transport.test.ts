@@ -8,11 +8,11 @@ import type { Cluster } from '@coterie/test-support/cluster/cluster';
 import { withRing } from '@coterie/test-support/cluster/with-ring';
 import { Workshop } from '@coterie/test-support/projects/workshop';
 
-const PAGE = join(ROOT, 'docs/writing-a-transport.md');
+const PAGE = join(ROOT, 'docs/reference/writing-a-transport.md');
 /** Engines of this repository that the daemon runs over the transport. */
 const ENGINES = ['engine-confdb', 'engine-cpg', 'engine-quorum'];
 
-describeWith([program('setpriv'), program('git')], 'docs/writing-a-transport.md', function () {
+describeWith([program('setpriv'), program('git')], 'docs/reference/writing-a-transport.md', function () {
   this.timeout(120_000);
   let workshop: Workshop;
   let transport: string;

@@ -5,7 +5,7 @@ import { runBeside, type Outcome, type Twins } from './twins.js';
 
 const PATIENCE = 20_000;
 
-/** Keys of corosync that coteried does not have. docs/corosync.md gives the reasons. */
+/** Keys of corosync that coteried does not have. docs/reference/corosync.md gives the reasons. */
 const missing = startsWith(
   'resources\\.(system\\.|watchdog_timeout)',
   'runtime\\.services\\.(mon|wd|pload)\\.',

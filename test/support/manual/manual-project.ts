@@ -5,12 +5,12 @@ import { join } from 'node:path';
 import { ROOT, temporaryFolder } from '../index.js';
 import { listings, type Listing } from './manual.js';
 
-const UPGRADE = 'docs/upgrading.md';
+const UPGRADE = 'docs/operating/upgrading.md';
 
 /** The tutorial has projects of its own. */
 export const projectFiles: readonly Listing[] = listings.filter(
   ({ page, file, language }) =>
-    page !== 'docs/tutorial.md' && file !== undefined && /^(ts|js|jsonc|diff)$/.test(language),
+    page !== 'docs/start/tutorial.md' && file !== undefined && /^(ts|js|jsonc|diff)$/.test(language),
 );
 
 /** The project of a reader who copies the listings of the manual. */

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ROOT } from '../index.js';
 
-/** Returns the files of one language in docs/programs.md, by the names in their first lines. */
+/** Returns the files of one language in docs/reference/programs.md, by the names in their first lines. */
 export function programsIn(language: 'ts' | 'js' | 'c'): ReadonlyMap<string, string> {
   const blocks = page().matchAll(/^```(ts|js|c)\n(?:\/\/|\/\*) (\S+).*\n[^]*?^```$/gm);
   const wanted = Array.from(blocks).filter(([, of]) => of === language);
@@ -15,5 +15,5 @@ export function compilerCalls(): readonly string[] {
 }
 
 function page(): string {
-  return readFileSync(join(ROOT, 'docs/programs.md'), 'utf8');
+  return readFileSync(join(ROOT, 'docs/reference/programs.md'), 'utf8');
 }
