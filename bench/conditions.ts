@@ -2,8 +2,8 @@
  * Durable writes under the conditions of real deployments: network delay, little load, and little CPU time. Members,
  * daemons and etcd run at the same time, each node in a network namespace, and take turns. Needs root, gcc and etcd.
  *
- * usage: npm run bench -- conditions [--parts delay,rest,starved --only members,daemons,etcd --seconds 3 --folder
- * /var/tmp]
+ * usage: npm run bench -- conditions [--parts delay,rest,starved --only members,daemons,etcd --seconds 3
+ *   --folder /var/tmp]
  */
 import { cpus } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';

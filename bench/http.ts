@@ -4,8 +4,8 @@
  * `users`: one user's reads of a row, while another sits at every limit of a node with 256 MiB. It needs root, for the
  * cgroup.
  *
- * usage: npm run bench -- http [--parts etcd,users --seconds 3 --rounds 3 --writers 64 --watchers 10000 --folder
- * /var/tmp]
+ * usage: npm run bench -- http [--parts etcd,users --seconds 3 --rounds 3 --writers 64 --watchers 10000
+ *   --folder /var/tmp]
  */
 import { parseArgs } from 'node:util';
 import { HOSTS } from '@coterie/test-support/members/deployment';

@@ -3,8 +3,8 @@
  * machine. Each cluster has three nodes on 127.0.0.1, and this process has a connection to each. Then the cluster with
  * the large table goes through a restart, a backup, a new index and a migration.
  *
- * usage: npm run bench -- transactions [--seconds 3 --rounds 3 --callers 64 --rows 1000000 --parts
- * peers,size,operations --folder /var/tmp]
+ * usage: npm run bench -- transactions [--seconds 3 --rounds 3 --callers 64 --rows 1000000
+ *   --parts peers,size,operations --folder /var/tmp]
  */
 import { readdirSync, rmSync } from 'node:fs';
 import { cpus, loadavg, release } from 'node:os';

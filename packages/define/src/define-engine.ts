@@ -52,10 +52,12 @@ export function defineEngine<
  * `use` makes a typed client of it. Quorum, flow control, state transfer, retries and safe answers are taken care of:
  * see docs/reference/sdk.md.
  *
- * @example export const counter = defineEngine({
+ * @example
+ * export const counter = defineEngine({
  *   name: 'counter',
  *   tables: { sums: table<number>() },
- *   commands: { add: ({ sums }, key: string, amount: number) => sums.set(key, (sums.get(key) ?? 0) + amount) }, });
+ *   commands: { add: ({ sums }, key: string, amount: number) => sums.set(key, (sums.get(key) ?? 0) + amount) },
+ * });
  * @throws TypeError that says what is wrong with the definition
  */
 export function defineEngine<

@@ -13,7 +13,7 @@ import { pointOf, stateOf } from './state.js';
 
 /** Milliseconds that the daemon needs at most from one refresh of its statistics to the next. */
 const REFRESH = 1500;
-/** Process groups are read with every this many-th refresh, because each member costs a request. */
+/** Process groups are read only once in this many refreshes, because each member costs a request. */
 const GROUPS_EVERY = 5;
 /** Refreshes after a change of the ring with which the nodes are asked for the cause. They note some of it later. */
 const ASKED_AFTER: readonly number[] = [1, 10];

@@ -39,7 +39,9 @@ const utf8 = new TextDecoder('utf-8', { ignoreBOM: true });
  * With a million distinct keys the snapshot nears its limit of 64 MiB, above which the members can no longer
  * synchronise.
  *
- * @example readonly owners = new LastWriter(struct({ node: u32 })); readonly sync = this.owners.sync;
+ * @example
+ * readonly owners = new LastWriter(struct({ node: u32 }));
+ * readonly sync = this.owners.sync;
  */
 export class LastWriter<V> {
   /** The synchroniser to expose as the engine's `sync`. */
