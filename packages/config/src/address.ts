@@ -46,7 +46,7 @@ export function isEndpoint(text: string): boolean {
   return bracketed === undefined ? isHost(plain) : parseAddress(bracketed)?.family === 6;
 }
 
-/** The same spelling forevery form of an address or host name, for comparisons. */
+/** The same spelling for every form of an address or host name, for comparisons. */
 export function canonicalAddress(address: string): string {
   return parseAddress(address)?.text ?? address.toLowerCase();
 }

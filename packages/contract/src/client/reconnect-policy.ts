@@ -7,7 +7,7 @@ const SHUTDOWN_GRACE_MS = 1000;
 type Failure = 'busy' | 'lost' | 'absent';
 
 /**
- * Decides forevery client whether it tries to connect again. It does no input or output, so it also runs in the
+ * Decides for every client whether it tries to connect again. It does no input or output, so it also runs in the
  * simulator.
  */
 export class ReconnectPolicy {

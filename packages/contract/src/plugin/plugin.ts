@@ -7,7 +7,7 @@ import type { TransportClass } from '../ports/transport.js';
 export type Injectable<T> = new (...args: never[]) => T;
 
 /**
- * An object that a plugin makes for itself (`scope: plugin`) or forevery plugin (`scope: daemon`). `provide` makes one.
+ * An object that a plugin makes for itself (`scope: plugin`) or for every plugin (`scope: daemon`). `provide` makes one.
  */
 export interface Provision<T = unknown> {
   readonly token: Token<T>;

@@ -130,7 +130,7 @@ export interface Transport {
    * address or name is not there yet, it resolves with the link down, and the transport keeps trying.
    */
   open(events: TransportEvents): Promise<void>;
-  /** Queues a packet forevery other member. This node may get a copy too, but needs none. */
+  /** Queues a packet for every other member. This node may get a copy too, but needs none. */
   broadcast(slab: Slab, offset: number, length: number): void;
   /**
    * Queues a packet for one member, which may be this node. Returns false, and queues nothing, if the member has no

@@ -1,6 +1,6 @@
 import type { Slab } from '../ports/slab.js';
 
-/** The target of a packet forevery peer. */
+/** The target of a packet for every peer. */
 export const EVERY_PEER = 0xffffffff;
 
 /**

@@ -41,7 +41,7 @@ interface Shared {
 }
 
 /**
- * The containers of one executive: a root, and below it one forevery plugin. tsyringe's global container is not used,
+ * The containers of one executive: a root, and below it one for every plugin. tsyringe's global container is not used,
  * so that several executives can run in one process.
  */
 export class PluginContainers {
@@ -55,7 +55,7 @@ export class PluginContainers {
     failure: undefined,
   };
 
-  /** @param ports forevery plugin */
+  /** @param ports for every plugin */
   constructor(ports: Ports) {
     registerAll(this.root, ports);
   }
@@ -63,7 +63,7 @@ export class PluginContainers {
   /**
    * Makes a container with the objects that the plugin provides. Other plugins can use those with `scope: daemon`. An
    * object is constructed when it is first needed.
-   * @param ports foreverything that the plugin constructs
+   * @param ports for everything that the plugin constructs
    */
   open(plugin: LoadedPlugin, ports: Ports): PluginContainer {
     this.shared.plugins.push(plugin);
@@ -75,7 +75,7 @@ export class PluginContainers {
     return this.shared.services;
   }
 
-  /** Adds ports forevery plugin. Objects that are constructed from now on can use them. */
+  /** Adds ports for every plugin. Objects that are constructed from now on can use them. */
   add(ports: Ports): void {
     registerAll(this.root, ports);
   }

@@ -6,7 +6,7 @@ export type Schedule = (after: number) => number;
 
 /**
  * Parses a cron expression, in UTC unless a zone such as `CRON_TZ=Europe/Berlin` precedes it. When the clocks change, a
- * local time that is skipped runs at the change, and one that is repeated runs once. A schedule forevery hour keeps its
+ * local time that is skipped runs at the change, and one that is repeated runs once. A schedule for every hour keeps its
  * intervals instead.
  * @throws Error if the expression is invalid or never matches
  */

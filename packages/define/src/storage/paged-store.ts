@@ -158,7 +158,7 @@ export class PagedStore implements Keyspace {
   load(entry: StoredText): void {
     const text = entry.lend().toString();
     const isLog = text[0] === LOG_KIND;
-    // Readers of shared memory rely on the ends of lines, and on a page forevery key.
+    // Readers of shared memory rely on the ends of lines, and on a page for every key.
     if (isLog ? this.isEmpty : !text.endsWith('\n') || !PAGE_HEADER.test(text))
       throw new TypeError('an entry of the tables is malformed');
     if (isLog) this.redo(this.inheritance.take(entry) ?? entry.store(this.versions), text);

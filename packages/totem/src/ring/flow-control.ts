@@ -26,7 +26,7 @@ export function withheld({ recovery, order }: RingContext, token: OrfToken): num
 export function transmitsAllowed(r: RingContext, token: OrfToken): number {
   const { maxMessages, maxMessagesAlone = maxMessages } = r.settings;
   const { flow, groups, membership } = r;
-  // Each member has a packet or two forevery step of a synchronisation, and its own gaps in recovery. Programs wait for
+  // Each member has a packet or two for every step of a synchronisation, and its own gaps in recovery. Programs wait for
   // both.
   const windowSize = Math.max(
     r.settings.windowSize,
