@@ -2,6 +2,7 @@ import { existsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { SOCKET_NAME, SYSTEM_RUN_DIR, defaultRunDir } from '@coterie/sdk/client';
 import { CoterieError } from '@coterie/sdk';
+import { SPECIAL_FILE } from '@coterie/sdk/internal';
 import { printable } from '@coterie/sdk/portable';
 import { daemonIn, isRunning, realProjectAt, runningMembers, type LocalNode } from './local-nodes.js';
 import { runningCluster, type RunningCluster } from './running-cluster.js';
@@ -92,8 +93,8 @@ function movedRunDir(): string | undefined {
 }
 
 function isOwn(runDir: string): boolean {
-  const owner = statSync(join(runDir, SOCKET_NAME), { throwIfNoEntry: false })?.uid;
-  return owner === 0 || owner === process.getuid?.();
+  const socket = statSync(join(runDir, SOCKET_NAME), { ...SPECIAL_FILE, throwIfNoEntry: false });
+  return socket !== undefined && [0, process.getuid?.()].includes(Number(socket.uid));
 }
 
 /** If no node runs, this is the first node's run folder: the attempt to connect there reports what is wrong. */

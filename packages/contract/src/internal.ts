@@ -13,6 +13,7 @@ export {
   validatorOf,
 } from './plugin/schema-validators.js';
 export { checkValue, integerRange, isDatabaseKey, sameValue, stepped } from './ports/database-values.js';
+export { SPECIAL_FILE } from './system/stat-options.js';
 export { defaultStateDir } from './system/state-dir.js';
 export type { ByteStream, ByteStreamEvents, StreamListener } from './ports/stream.js';
 export {

@@ -10,7 +10,7 @@ import {
 } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import type { ClientFile, ClientFiles } from '@coterie/contract';
-import { attempt } from '@coterie/contract/internal';
+import { attempt, SPECIAL_FILE } from '@coterie/contract/internal';
 
 /** libcpg makes its files in these folders. */
 const FOLDERS = ['/dev/shm', '/var/run'];
@@ -75,8 +75,8 @@ function descriptors(): number {
 
 /** The file must have one name only: another user may rely on a second one. */
 function isOf(uid: number, file: number): boolean {
-  const status = fstatSync(file);
-  return status.isFile() && status.uid === uid && status.nlink === 1;
+  const status = fstatSync(file, SPECIAL_FILE);
+  return status.isFile() && Number(status.uid) === uid && status.nlink === 1n;
 }
 
 function remove(path: string): true {

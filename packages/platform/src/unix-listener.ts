@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { chmodSync, existsSync, lstatSync, mkdirSync, rmSync, statSync } from 'node:fs';
+import { type BigIntStats, chmodSync, existsSync, lstatSync, mkdirSync, rmSync, statSync } from 'node:fs';
 import { connect, createServer, type Server, Socket, type SocketConstructorOpts } from 'node:net';
 import { dirname } from 'node:path';
 import { CoterieError, type Logger, type Peer, type PeerCredentials } from '@coterie/contract';
@@ -11,6 +11,7 @@ import {
   type Inflow,
   makeFolderSync,
   SocketInflow,
+  SPECIAL_FILE,
   streamInflow,
   type StreamListener,
 } from '@coterie/contract/internal';
@@ -89,7 +90,7 @@ export class UnixListener implements StreamListener {
   }
 
   private async restore(bind: () => Promise<void>, folderMode: number): Promise<void> {
-    if (attempt(() => lstatSync(this.path, { throwIfNoEntry: false }) === undefined) !== true) return;
+    if (attempt(() => entryAt(this.path) === undefined) !== true) return;
     const deleted = `the socket ${this.path} was deleted`;
     try {
       const folder = dirname(this.path);
@@ -111,9 +112,13 @@ export class UnixListener implements StreamListener {
   }
 }
 
+function entryAt(path: string): BigIntStats | undefined {
+  return lstatSync(path, { ...SPECIAL_FILE, throwIfNoEntry: false });
+}
+
 /** Removes the socket that a killed daemon has left. @throws CoterieError COTERIE_E_IPC_IN_USE */
 async function makeWay(path: string): Promise<void> {
-  const there = lstatSync(path, { throwIfNoEntry: false });
+  const there = entryAt(path);
   if (there === undefined) return;
   if (!there.isSocket()) throw new Error('something else has that name');
   if (await answers(path))

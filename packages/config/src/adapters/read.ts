@@ -2,6 +2,7 @@ import { isUtf8 } from 'node:buffer';
 import { readFileSync, readdirSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { CoterieError } from '@coterie/contract';
+import { SPECIAL_FILE } from '@coterie/contract/internal';
 import type { Loaded, SourceFile } from '../configuration.js';
 import { declarationsOf, type Installed } from '../installed.js';
 import { keyFileOf } from '../key.js';
@@ -58,7 +59,7 @@ export function textOf(bytes: Buffer): Pick<SourceFile, 'text' | 'isLegacy'> {
 
 function readSource(file: string): SourceFile {
   try {
-    const readableByOthers = (statSync(file).mode & 0o004) !== 0;
+    const readableByOthers = (statSync(file, SPECIAL_FILE).mode & 0o004n) !== 0n;
     return { file, ...textOf(readFileSync(file)), readableByOthers };
   } catch (cause) {
     throw new CoterieError('COTERIE_E_CONFIG_READ', `cannot read ${file}: ${(cause as Error).message}`, {
@@ -69,7 +70,7 @@ function readSource(file: string): SourceFile {
 
 /** The files in a folder, and those to which its links lead, as corosync reads them. */
 function readFolder(folder: string): SourceFile[] {
-  const status = (path: string) => statSync(path, { throwIfNoEntry: false });
+  const status = (path: string) => statSync(path, { ...SPECIAL_FILE, throwIfNoEntry: false });
   if (!status(folder)?.isDirectory()) return [];
   const paths = readdirSync(folder).map((name) => join(folder, name));
   return paths.filter((path) => status(path)?.isFile()).map(readSource);

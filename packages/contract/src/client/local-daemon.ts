@@ -1,6 +1,7 @@
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import { attempt } from '../diagnostics/attempt.js';
+import { SPECIAL_FILE } from '../system/stat-options.js';
 import { SOCKET_NAME, SYSTEM_RUN_DIR, defaultRunDir } from './frames.js';
 
 /** The socket at which this process has reached a daemon, and the user's own run folder at that time. */
@@ -27,5 +28,5 @@ export function rememberSocket(path: string): void {
 }
 
 function ownerOf(path: string): number | undefined {
-  return attempt(() => statSync(path).uid);
+  return attempt(() => Number(statSync(path, SPECIAL_FILE).uid));
 }
