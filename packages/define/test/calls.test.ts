@@ -240,6 +240,16 @@ describe('an engine of defineEngine', () => {
     }
   });
 
+  it('logs a repeated bug once a second, and does not let it hide the bug of another handler', async () => {
+    const crash = (_: unknown, value?: { deep: number }): number => value!.deep;
+    const buggy = defineEngine({ name: 'buggy', state: () => ({}), commands: { often: crash, once: crash } });
+    const c = await started([buggy]);
+    const client = c.use(buggy);
+    await Promise.allSettled([client.often(), client.often(), client.often(), client.once()]);
+    const sources = c.nodes[0]!.log.flatMap((line) => /command (\w+) threw/.exec(line)?.[1] ?? []);
+    assert.deepEqual(sources, ['often', 'once']);
+  });
+
   it('keeps objects shared, and the order of a Map, on a node that gets the state', async () => {
     const graph = defineEngine({
       name: 'graph',

@@ -4,6 +4,8 @@ import { isOutOfRoom } from '../wire/limit-error.js';
 import type { Ports } from './ports.js';
 
 const LOG_INTERVAL_MS = 1000;
+/** Each source gets one line per interval, so that one that keeps throwing does not hide the others. */
+const MAX_SOURCES = 10;
 /** How long the status shows the last bug. */
 const SHOWN_MS = 5 * 60_000;
 
@@ -14,7 +16,9 @@ const SHOWN_MS = 5 * 60_000;
 export class ErrorLog {
   private readonly errors: Counter;
   private readonly expiry: Timer;
-  private suppressedUntil = -Infinity;
+  /** The sources of the errors that were logged in the current interval. */
+  private readonly logged = new Set<string>();
+  private intervalEnd = -Infinity;
 
   constructor(
     private readonly engine: string,
@@ -31,9 +35,7 @@ export class ErrorLog {
     if (isOutOfRoom(error)) return;
     const isBug =
       error instanceof TypeError || error instanceof ReferenceError || error instanceof RangeError;
-    const now = ports.Clock.now();
-    if ((answered && !isBug) || now < this.suppressedUntil) return;
-    this.suppressedUntil = now + LOG_INTERVAL_MS;
+    if ((answered && !isBug) || !this.admits(where)) return;
     const { name, message } = describe(error);
     const text = (error instanceof Error ? error.stack : undefined) ?? message;
     ports.Logger.error(`${where} threw: ${text}`, { code: 'COTERIE_E_CALL_FAILED' });
@@ -46,5 +48,16 @@ export class ErrorLog {
 
   clear(): void {
     reportProblem(this.ports.Database, this.engine, 'threw', undefined);
+  }
+
+  private admits(source: string): boolean {
+    const now = this.ports.Clock.now();
+    if (now >= this.intervalEnd) {
+      this.intervalEnd = now + LOG_INTERVAL_MS;
+      this.logged.clear();
+    }
+    if (this.logged.has(source) || this.logged.size >= MAX_SOURCES) return false;
+    this.logged.add(source);
+    return true;
   }
 }
