@@ -9,17 +9,24 @@ describeScenarios(
     title: `block_unlisted_ips and downcheck change, ${transport}`,
     transport,
     nodes: 2,
-    totem: ['block_unlisted_ips: no', 'downcheck: 600000'],
+    totem: ['block_unlisted_ips: no', 'downcheck: 1000'],
     async run(site) {
       await site.boot();
       const [{ machine }, other] = [site.node(1), site.node(2).machine];
-      for (const node of site.nodes)
-        node.machine.edit(CONF, (text) => text.replace('ips: no', 'ips: yes').replace('600000', '200'));
-      await machine.must('corosync-cfgtool', '-R');
-      await site.until('the new values', async () => {
-        const keys = await machine.must('corosync-cmapctl', 'runtime.config.totem.');
-        return /block_unlisted_ips .* = 1$[^]*downcheck .* = 200$/m.test(keys) ? undefined : keys;
-      });
+      const reload = async (edit: (text: string) => string, expected: RegExp): Promise<void> => {
+        for (const node of site.nodes) node.machine.edit(CONF, edit);
+        await machine.must('corosync-cfgtool', '-R');
+        await site.until('the new values', async () => {
+          const keys = await machine.must('corosync-cmapctl', 'runtime.config.totem.');
+          return expected.test(keys) ? undefined : keys;
+        });
+      };
+      // Not from the start, because a node whose name resolves late opens its link at the next check.
+      await reload((text) => text.replace('downcheck: 1000', 'downcheck: 600000'), /downcheck .* = 600000$/m);
+      await reload(
+        (text) => text.replace('ips: no', 'ips: yes').replace('600000', '200'),
+        /block_unlisted_ips .* = 1$[^]*downcheck .* = 200$/m,
+      );
       await site.delivers();
       if (site.kind === 'corosync') return;
       // The line needs both settings: the packet is dropped, and the next check reports it.

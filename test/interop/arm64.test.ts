@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
+import { join } from 'node:path';
 import { describeWith, program, root, ROOT } from '@coterie/test-support';
 import { Cluster } from '@coterie/test-support/cluster/cluster';
 import { Hosts } from '@coterie/test-support/cluster/hosts';
@@ -25,8 +26,13 @@ describeWith(needs, 'the native parts on arm64', function () {
   /** Runs a test file of a package on arm64, and returns what mocha has said. */
   function mocha(test: string): string {
     const [qemu, ...args] = arm64.command('/usr/bin/node');
-    const command = [`${ROOT}node_modules/mocha/bin/mocha.js`, '--no-config', '--timeout', `${PATIENCE}`];
-    return execFileSync(qemu!, [...args, ...command, `${ROOT}packages/${test}`], { encoding: 'utf8' });
+    const command = [
+      join(ROOT, 'node_modules/mocha/bin/mocha.js'),
+      '--no-config',
+      '--timeout',
+      `${PATIENCE}`,
+    ];
+    return execFileSync(qemu!, [...args, ...command, join(ROOT, 'packages', test)], { encoding: 'utf8' });
   }
 
   it('encrypt and open packets like those for x64', () => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describeWith, file, program, root, ROOT, untilNone } from '@coterie/test-support';
@@ -35,7 +35,8 @@ describeWith(needs, 'the programs in C of docs/reference/programs.md', function 
         env: libraries.env,
         stdio: 'inherit',
       });
-    symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'));
+    mkdirSync(join(folder, 'node_modules'));
+    symlinkSync(ROOT, join(folder, 'node_modules/coterie'));
     writeFileSync(join(folder, 'forget.mjs'), programsIn('ts').get('forget.ts')!);
     const hosts = await Hosts.create(NODES);
     const nodes = ['coteried', 'coteried'] as const;

@@ -26,13 +26,16 @@ const HARMS = {
   async starve() { for (;;) await null; },
   throwLater: () => new Promise(() => setTimeout(() => { throw new Error('from a callback'); })),
 };
+async function sleepInShell(_, file) {
+  execFileSync('sh', ['-c', 'echo $$ > "$0"; exec sleep 600', file + '.started']);
+}
 export const plugin = defineEngine({
   name: '${NAME}',
   durable: true,
   tables: { rows: table() },
   inject: { log: Logger, counters: Counters, database: Database },
-  actionOptions: { harm: { timeout: 3000 }, run: { timeout: 1000 } },
-  maxAttempts: { run: 1 },
+  actionOptions: { harm: { timeout: 3000 }, runBriefly: { timeout: 5000 }, run: { timeout: 600_000 } },
+  maxAttempts: { runBriefly: 1, run: 1 },
   actions: {
     async fetchBoth({ call }, url) {
       const a = fetch(url), b = fetch(url);
@@ -45,9 +48,8 @@ export const plugin = defineEngine({
       while (!existsSync(file));
       await call('put', 'computed', true);
     },
-    async run(_, file) {
-      execFileSync('sh', ['-c', 'echo $$ > "$0"; exec sleep 600', file + '.started']);
-    },
+    run: sleepInShell,
+    runBriefly: sleepInShell,
     async wait({ call, attempt }, file) {
       appendFileSync(file + '.started', process.pid + '\\n');
       while (!existsSync(file)) await sleep(20);
@@ -196,7 +198,7 @@ for (const host of HOSTS)
     for (const cause of ['its timeout', 'the death of its node'])
       it(`take their programs with them when ${cause} kills them`, () =>
         run(async (deployment) => {
-          const [, pid] = await begin(deployment, 'run');
+          const [, pid] = await begin(deployment, cause === 'its timeout' ? 'runBriefly' : 'run');
           if (cause !== 'its timeout') await deployment.kill(...NODES);
           await until(() => (statOf(pid)?.[0] ?? 'Z') === 'Z', 'the end of the program', PATIENCE_MS);
         }));

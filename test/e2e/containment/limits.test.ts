@@ -36,6 +36,8 @@ const GROWN = sourceOf()
     "commands: { tagged: ({ rows }) => [...rows.by('tag').range({ limit: 1 })].length,",
   );
 
+const BATCH = 500;
+
 const heapOf = (megabytes: number) => ({ flags: [`--max-old-space-size=${megabytes}`] });
 
 function post(deployment: Deployment, name: string, args: unknown[], key: string): Promise<Response> {
@@ -124,10 +126,11 @@ for (const host of HOSTS)
             pattern.test((last = await client.call('migrate').then(String, String)));
           await until(migrates(/has not begun: .*for which node \d has memory/), () => last, PATIENCE_MS);
           const size = Number(await client.call('size'));
-          const removed = Array.from({ length: Math.ceil(0.9 * size) }, (_, key) =>
-            client.call('remove', key),
-          );
-          assert.ok((await Promise.all(removed)).every(Boolean));
+          // In batches, because the timeout of a call includes its wait behind the others.
+          for (let first = 0; first < 0.9 * size; first += BATCH) {
+            const removed = Array.from({ length: BATCH }, (_, i) => client.call('remove', first + i));
+            assert.ok((await Promise.all(removed)).every(Boolean));
+          }
           await until(migrates(/^done$/), () => last, PATIENCE_MS);
           assert.equal(await client.call('tagged'), 1);
           assert.deepEqual(deployment.running, NODES);

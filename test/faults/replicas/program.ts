@@ -24,7 +24,9 @@ export interface Booking {
 export type Order =
   | { readonly kind: 'fill'; readonly megabytes: number }
   | { readonly kind: 'audit' }
-  | { readonly kind: 'hold' };
+  | { readonly kind: 'hold' }
+  /** Its answer follows all earlier reports. */
+  | { readonly kind: 'flush' };
 
 export interface Audit {
   readonly start: number;
@@ -187,10 +189,14 @@ async function hold(): Promise<boolean> {
   return lock !== undefined;
 }
 
+async function execute(order: Order): Promise<unknown> {
+  if (order.kind === 'fill') return fill(order.megabytes);
+  if (order.kind === 'audit') return audit();
+  return order.kind === 'hold' ? hold() : true;
+}
+
 for await (const line of createInterface({ input: process.stdin })) {
   const order = JSON.parse(line) as Order;
-  const answer = await persist<unknown>(() =>
-    order.kind === 'fill' ? fill(order.megabytes) : order.kind === 'audit' ? audit() : hold(),
-  );
+  const answer = await persist(() => execute(order));
   report({ kind: 'answer', answer });
 }

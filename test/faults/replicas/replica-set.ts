@@ -155,7 +155,7 @@ export class ReplicaSet {
     await this.works();
     const booked = this.all.flatMap((replica) => replica.booked);
     const audits = (await Promise.all(this.ids.map((id) => this.ask(id, { kind: 'audit' })))) as Audit[];
-    const calls = this.all.flatMap((replica) => [...replica.calls.values()]);
+    const calls = await this.calls();
     const keys = [...new Set(calls.flatMap((one) => (one.kind === 'write' ? [one.key] : [])))];
     const history = calls.concat(
       audits.flatMap(({ start, end, entries }, i) =>
@@ -184,6 +184,18 @@ export class ReplicaSet {
         'acknowledged bookings are lost',
       );
     }
+  }
+
+  /** The calls so far. Each process has its own pipe, so a read may be reported before the write that it has seen. */
+  private async calls(): Promise<Operation[]> {
+    const known = this.all.map(({ calls }) => new Map(calls));
+    await Promise.all(this.ids.map((id) => this.ask(id, { kind: 'flush' })));
+    return known.flatMap((calls, i) => {
+      const later = [...this.all[i]!.calls].flatMap(([id, call]) =>
+        call.kind === 'write' && !calls.has(id) ? [{ ...call, version: undefined, end: undefined }] : [],
+      );
+      return [...calls.values(), ...later];
+    });
   }
 
   private each(ids: readonly number[], what: string, holds: (replica: Replica) => boolean): Promise<void> {

@@ -72,7 +72,7 @@ const LINES: Readonly<Record<string, () => Promise<void>>> = {
     assert.deepEqual(await c.use(first).find('bob'), [2]);
   },
 
-  async '`indexes`, `unique`'() {
+  async '`index`, `unique`'() {
     const loose = deskOf('mail', { unique: [], indexes: ['mail'] });
     const { c, install } = await withRow();
     await install(loose, [1, 2]);
