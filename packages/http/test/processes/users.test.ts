@@ -252,8 +252,10 @@ describe('end users over HTTP', function () {
       const problem = async (): Promise<string> =>
         String((await database.get(`${PROBLEM_KEYS}http.keys`))?.value);
       const now = performance.now.bind(performance);
-      const skip = (hours: number): void =>
-        void mock.method(performance, 'now', () => now() + hours * 3_600_000);
+      let skipped = 0;
+      // Only one mock, because `restoreAll` leaves the first of several in place.
+      mock.method(performance, 'now', () => now() + skipped * 3_600_000);
+      const skip = (hours: number): void => void (skipped = hours);
       published = setOf(first);
       assert.equal(await status(first.privateKey, '0'), 200);
       published = undefined;
