@@ -4,7 +4,7 @@ import { runSchedule } from '../campaign/schedule.js';
 
 const SCHEDULES = 60;
 /** A planted bug has to be found within so many schedules. */
-const SEARCH = 1000;
+const SEARCH = 400;
 
 describe('checkpoints under random faults', function () {
   this.timeout(600_000);

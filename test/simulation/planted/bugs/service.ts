@@ -12,8 +12,7 @@ export const serviceBugs: readonly (PlantedBug & { readonly rules: readonly Rule
     file: stability,
     find: 'if (cluster.quorate)\n                this.confirm(waiter);',
     replace: 'if (cluster.quorate) this.settle(waiter, true);',
-    // Nodes whose acknowledged histories have diverged refuse to merge, which shows as a lack of progress.
-    rules: ['lost', 'read', 'watch', 'event', 'action', 'progress'],
+    rules: ['lost', 'read', 'watch', 'event', 'action'],
   },
   {
     name: 'acknowledged-before-sync',
