@@ -33,7 +33,10 @@ export async function releasedProject(commit: string): Promise<string> {
 async function build(commit: string): Promise<string> {
   const run = async (script: string, ...args: string[]): Promise<string> =>
     (await promisify(execFile)('sh', ['-ec', script, ...args], { cwd: ROOT, maxBuffer: 1 << 26 })).stdout;
-  const folder = join((await run('git rev-parse --absolute-git-dir')).trim(), `release-${commit}`);
+  const folder = join(
+    (await run('git rev-parse --path-format=absolute --git-common-dir')).trim(),
+    `release-${commit}`,
+  );
   if (existsSync(folder)) return folder;
   const draft = mkdtempSync(`${folder}-`);
   try {
