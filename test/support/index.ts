@@ -15,3 +15,4 @@ export { ManualTime } from './manual-time.js';
 export { RecordedLog, type LoggedLine } from './recorded-log.js';
 export { Progress } from './progress.js';
 export { runSeeds, type SeedResult } from './seed-campaign.js';
+export { sourceSeed } from './source-seed.js';
