@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { plugin as cfg } from '@coterie/engine-cfg';
 import { CsError, empty, type NodeId } from '@coterie/sdk';
+import { explore } from '@coterie/test-support';
 import {
   cluster,
   CpgProgram,
@@ -16,7 +17,6 @@ const CFG = 1;
 const RELOAD = 7;
 /** Milliseconds that a change of the key takes approximately. */
 const CHANGE = 60;
-const SEEDS = 4;
 
 /** Starts a program on each node that sends messages all the time. */
 function keepTalking(c: SimulatedCluster, random: Prng): void {
@@ -79,26 +79,22 @@ async function isOver(c: SimulatedCluster, restarted?: NodeId): Promise<void> {
 describe('A change of the key of a simulated cluster with traffic', function () {
   this.timeout(600_000);
 
-  it('does not change the ring or its members', async () => {
-    for (let seed = 1; seed <= SEEDS / 2; seed++) {
-      const { c } = await inUse(seed);
-      const { ring } = c.node(1).view!;
-      await changeKey(c);
-      await isOver(c);
-      assert.deepEqual(c.node(1).view?.ring, ring);
-    }
+  explore('does not change the ring or its members', 8, async (seed) => {
+    const { c } = await inUse(seed);
+    const { ring } = c.node(1).view!;
+    await changeKey(c);
+    await isOver(c);
+    assert.deepEqual(c.node(1).view?.ring, ring);
   });
 
-  it('ends although a node crashes, which then returns with the new key', async () => {
-    for (let seed = 1; seed <= SEEDS; seed++) {
-      const { c, random } = await inUse(seed);
-      const victim = 2 + random.below(2);
-      c.schedule.after(random.below(CHANGE), () => c.crash(victim));
-      await changeKey(c);
-      await c.run(random.below(1500));
-      c.restart(victim);
-      await isOver(c, victim);
-      assert.equal(c.node(1).view?.members.length, 3);
-    }
+  explore('ends although a node crashes, which then returns with the new key', 8, async (seed) => {
+    const { c, random } = await inUse(seed);
+    const victim = 2 + random.below(2);
+    c.schedule.after(random.below(CHANGE), () => c.crash(victim));
+    await changeKey(c);
+    await c.run(random.below(1500));
+    c.restart(victim);
+    await isOver(c, victim);
+    assert.equal(c.node(1).view?.members.length, 3);
   });
 });

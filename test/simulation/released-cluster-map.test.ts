@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { MapRequest, Set as SetKey } from '@coterie/engine-confdb/messages';
 import { CsError, ValueType, type NodeId, type Plugin } from '@coterie/sdk';
 import { releasedProject } from '@coterie/test-support/projects/released';
+import { explore } from '@coterie/test-support';
 import { Prng, cluster, type ClusterOptions } from '@coterie/testkit';
 
 const SETUPS: Record<string, ClusterOptions & { nodes: NodeId[] }> = {
@@ -11,7 +12,6 @@ const SETUPS: Record<string, ClusterOptions & { nodes: NodeId[] }> = {
   'no provider': { nodes: [1, 2], config: { quorum: { provider: [] } } },
   two_node: { nodes: [1, 2], config: { quorum: { two_node: 1 } } },
 };
-const SEEDS = 6;
 
 describe('the cluster map beside the confdb of release 64e02ad5', function () {
   this.timeout(600_000);
@@ -76,7 +76,9 @@ describe('the cluster map beside the confdb of release 64e02ad5', function () {
   }
 
   for (const [name, options] of Object.entries(SETUPS))
-    it(`keeps its keys and takes changes in an upgrade, a rollback and another upgrade: ${name}`, async () => {
-      for (let seed = 1; seed <= SEEDS; seed++) await rollouts(options, seed);
-    });
+    explore(
+      `keeps its keys and takes changes in an upgrade, a rollback and another upgrade: ${name}`,
+      5,
+      (seed) => rollouts(options, seed),
+    );
 });

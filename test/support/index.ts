@@ -1,4 +1,5 @@
 export { childrenOf, companionsOf, killSilently } from './companions.js';
+export { explore } from './explore.js';
 export { FakeClient, type Frame } from './fake-client.js';
 export { FakeOutbox } from './fake-outbox.js';
 export { freeTcpPort, freeUdpPort, freeUdpPorts } from './free-port.js';

@@ -43,8 +43,12 @@ export async function settled(c: SimulatedCluster): Promise<void> {
 export function agree(c: SimulatedCluster, why = ''): void {
   const [first, ...others] = c.nodes.map(({ id }) => id);
   const expected = [...tables(c, first!).entries()];
-  for (const id of others)
-    assert.deepEqual([...tables(c, id).entries()], expected, `nodes ${first} and ${id} differ ${why}`);
+  for (const id of others) {
+    const actual = [...tables(c, id).entries()];
+    // One at a time, because a diff of megabytes takes many seconds.
+    for (let at = 0; at < Math.max(actual.length, expected.length); at++)
+      assert.deepEqual(actual[at], expected[at], `nodes ${first} and ${id} differ ${why}`);
+  }
 }
 
 /** An answer that comes, or the end of the connection. */

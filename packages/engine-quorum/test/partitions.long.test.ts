@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { value, type DatabaseValue, type NodeId } from '@coterie/sdk';
+import { explore } from '@coterie/test-support';
 import { Prng } from '@coterie/testkit/simulation';
 import { Lab } from './lab.js';
 
@@ -105,8 +106,10 @@ describe('partitions', () => {
   });
 
   for (const settings of [{}, { wait_for_all: on }]) {
-    it(`is safe through random splits, merges and restarts: ${Object.keys(settings).join() || 'plain'}`, () => {
-      for (let seed = 1; seed <= 60; seed++) {
+    explore(
+      `is safe through random splits, merges and restarts: ${Object.keys(settings).join() || 'plain'}`,
+      2,
+      (seed) => {
         const random = new Prng(seed);
         const n = 2 + random.below(6);
         const lab = cluster(n, settings);
@@ -116,8 +119,8 @@ describe('partitions', () => {
           lab.form(...sides);
           assert.ok(quorateSides(lab, sides) <= 1, `seed ${seed}, step ${step}: ${sides.join(' | ')}`);
         }
-      }
-    });
+      },
+    );
   }
 });
 

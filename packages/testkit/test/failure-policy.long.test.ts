@@ -13,6 +13,7 @@ import {
   type NodeId,
   type Timer,
 } from '@coterie/sdk';
+import { explore } from '@coterie/test-support';
 import { Prng, cluster, type SimulatedCluster } from '@coterie/testkit';
 
 const SERVICE = 2002;
@@ -276,25 +277,23 @@ describe('an engine that throws where others do not', () => {
     assert.ok(await c.runUntil(() => [1, 2, 3].every((id) => heard(id) === 'b'), SOON));
   });
 
-  for (let seed = 1; seed <= 20; seed++) {
-    it(`agrees with the others again whatever the ring does meanwhile (seed ${seed})`, async () => {
-      const { c, say, heard } = await started('restart', { nodes: 4, seed });
-      const random = new Prng(seed);
-      for (let step = 0; step < 8; step++) {
-        if (random.chance(0.4)) c.partition([1, random.pick([2, 3])], [4, random.pick([2, 3])]);
-        else c.heal();
-        for (const { id } of c.nodes) if (takesPart(c, id)) say(id, `${id}${step} `);
-        const { id } = random.pick(c.nodes);
-        if (step % 3 === 0 && takesPart(c, id)) say(id, 'bomb');
-        // Some restarts come while the ring is being formed, or synchronised.
-        await c.run(random.pick([5, 20, 300, 1000, 2300, 2500, 3500]));
-      }
-      c.heal();
-      // What a short cut took away is missed only when the token has been.
-      const agreed = () =>
-        c.stable && c.ids.every((id) => takesPart(c, id)) && new Set(c.ids.map(heard)).size === 1;
-      assert.ok(await c.runUntil(agreed, 10_000, 10), c.ids.map(heard).join('\n'));
-      assert.notEqual(heard(1), '');
-    });
-  }
+  explore('agrees with the others again whatever the ring does meanwhile', 4, async (seed) => {
+    const { c, say, heard } = await started('restart', { nodes: 4, seed });
+    const random = new Prng(seed);
+    for (let step = 0; step < 8; step++) {
+      if (random.chance(0.4)) c.partition([1, random.pick([2, 3])], [4, random.pick([2, 3])]);
+      else c.heal();
+      for (const { id } of c.nodes) if (takesPart(c, id)) say(id, `${id}${step} `);
+      const { id } = random.pick(c.nodes);
+      if (step % 3 === 0 && takesPart(c, id)) say(id, 'bomb');
+      // Some restarts come while the ring is being formed, or synchronised.
+      await c.run(random.pick([5, 20, 300, 1000, 2300, 2500, 3500]));
+    }
+    c.heal();
+    // What a short cut took away is missed only when the token has been.
+    const agreed = () =>
+      c.stable && c.ids.every((id) => takesPart(c, id)) && new Set(c.ids.map(heard)).size === 1;
+    assert.ok(await c.runUntil(agreed, 10_000, 10), c.ids.map(heard).join('\n'));
+    assert.notEqual(heard(1), '');
+  });
 });

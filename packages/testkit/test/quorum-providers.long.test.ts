@@ -9,6 +9,7 @@ import {
   type Engine,
   type Synchroniser,
 } from '@coterie/sdk';
+import { explore } from '@coterie/test-support';
 import { Prng, QuorumChecker, QuorumProgram, cluster, type SimulatedCluster } from '@coterie/testkit';
 
 /** Quorate is who can see node 1. */
@@ -82,44 +83,42 @@ describe('a quorum provider', () => {
     assert.ok(await c.runUntil(() => quorate(programs).join() === '2,3'), quorate(programs).join());
   });
 
-  for (let seed = 1; seed <= 20; seed++) {
-    it(`corosync_ykd: never makes two parts primary (seed ${seed})`, async () => {
-      const random = new Prng(seed);
-      const c = cluster({
-        nodes: 5,
-        seed,
-        config: { quorum: { provider: 'corosync_ykd' }, totem: { token: 300 } },
-      });
-      c.trace.attach(new QuorumChecker());
-      c.start();
-      let programs = new Map<number, QuorumProgram>();
-      const look = () => {
-        for (const node of c.nodes)
-          if (node.synchronised && programs.get(node.id)?.client.connected !== true)
-            programs.set(node.id, new QuorumProgram(c, node));
-      };
-      for (let step = 0; step < 12; step++) {
-        const id = random.pick(c.ids);
-        // oxlint-disable-next-line no-dupe-else-if -- each call is another draw
-        if (random.chance(0.5)) {
-          const side = c.ids.filter(() => random.chance(0.5));
-          c.partition(
-            side,
-            c.ids.filter((node) => !side.includes(node)),
-          );
-        } else if (random.chance(0.5)) c.heal();
-        else if (c.alive(id) === undefined) c.start(id);
-        else c.crash(id);
-        await c.run(random.between(0, 2000));
-        look();
-      }
-      c.heal();
-      for (const id of c.ids) if (c.alive(id) === undefined) c.start(id);
-      await c.settled();
-      look();
-      assert.ok(await c.runUntil(() => quorate(programs).length === 5), quorate(programs).join());
-      assert.deepEqual(c.trace.finish(), []);
-      programs = new Map();
+  explore('corosync_ykd: never makes two parts primary', 4, async (seed) => {
+    const random = new Prng(seed);
+    const c = cluster({
+      nodes: 5,
+      seed,
+      config: { quorum: { provider: 'corosync_ykd' }, totem: { token: 300 } },
     });
-  }
+    c.trace.attach(new QuorumChecker());
+    c.start();
+    let programs = new Map<number, QuorumProgram>();
+    const look = () => {
+      for (const node of c.nodes)
+        if (node.synchronised && programs.get(node.id)?.client.connected !== true)
+          programs.set(node.id, new QuorumProgram(c, node));
+    };
+    for (let step = 0; step < 12; step++) {
+      const id = random.pick(c.ids);
+      // oxlint-disable-next-line no-dupe-else-if -- each call is another draw
+      if (random.chance(0.5)) {
+        const side = c.ids.filter(() => random.chance(0.5));
+        c.partition(
+          side,
+          c.ids.filter((node) => !side.includes(node)),
+        );
+      } else if (random.chance(0.5)) c.heal();
+      else if (c.alive(id) === undefined) c.start(id);
+      else c.crash(id);
+      await c.run(random.between(0, 2000));
+      look();
+    }
+    c.heal();
+    for (const id of c.ids) if (c.alive(id) === undefined) c.start(id);
+    await c.settled();
+    look();
+    assert.ok(await c.runUntil(() => quorate(programs).length === 5), quorate(programs).join());
+    assert.deepEqual(c.trace.finish(), []);
+    programs = new Map();
+  });
 });

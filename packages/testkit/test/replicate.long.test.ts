@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { ServiceEngine, definePlugin, raw, replicate } from '@coterie/sdk';
+import { explore } from '@coterie/test-support';
 import { Prng, cluster, type SimulatedCluster } from '@coterie/testkit';
 import { SERVICE, engine, say, started, texts } from './journal.js';
 
@@ -113,29 +114,27 @@ describe('the strategy replicate', () => {
     );
   });
 
-  for (let seed = 1; seed <= 30; seed++) {
-    it(`makes members agree whatever happens meanwhile (seed ${seed})`, async () => {
-      const c = await started({ nodes: 4, seed });
-      const random = new Prng(seed);
-      for (let step = 0; step < 8; step++) {
-        const { nodes } = c;
-        const { id } = random.pick(nodes);
-        if (random.chance(0.2) && nodes.length > 1) c.crash(id);
-        else if (random.chance(0.4)) c.partition([1, random.pick([2, 3])], [4, random.pick([2, 3])]);
-        else c.heal();
-        for (const down of c.ids) if (c.alive(down) === undefined && random.chance(0.5)) c.start(down);
-        for (const node of c.nodes) {
-          const client = node.connect(SERVICE);
-          if (client.connected) client.request(0, raw, Buffer.from(`${node.id}${step} `));
-        }
-        // Some changes come while the one before is still being synchronised.
-        await c.run(random.pick([20, 300, 1000, 2300, 2500, 3500]));
+  explore('makes members agree whatever happens meanwhile', 4, async (seed) => {
+    const c = await started({ nodes: 4, seed });
+    const random = new Prng(seed);
+    for (let step = 0; step < 8; step++) {
+      const { nodes } = c;
+      const { id } = random.pick(nodes);
+      if (random.chance(0.2) && nodes.length > 1) c.crash(id);
+      else if (random.chance(0.4)) c.partition([1, random.pick([2, 3])], [4, random.pick([2, 3])]);
+      else c.heal();
+      for (const down of c.ids) if (c.alive(down) === undefined && random.chance(0.5)) c.start(down);
+      for (const node of c.nodes) {
+        const client = node.connect(SERVICE);
+        if (client.connected) client.request(0, raw, Buffer.from(`${node.id}${step} `));
       }
-      c.heal();
-      for (const down of c.ids) if (c.alive(down) === undefined) c.start(down);
-      await c.settled();
-      await c.run(100);
-      assert.equal(texts(c).length, 1, `seed ${seed}\n${texts(c).join('\n')}`);
-    });
-  }
+      // Some changes come while the one before is still being synchronised.
+      await c.run(random.pick([20, 300, 1000, 2300, 2500, 3500]));
+    }
+    c.heal();
+    for (const down of c.ids) if (c.alive(down) === undefined) c.start(down);
+    await c.settled();
+    await c.run(100);
+    assert.equal(texts(c).length, 1, `seed ${seed}\n${texts(c).join('\n')}`);
+  });
 });

@@ -11,3 +11,25 @@ export interface PlantedBug {
   readonly find: string;
   readonly replace: string;
 }
+
+export interface ScriptedBug extends PlantedBug {
+  /** The name of the script that finds it. */
+  readonly script: string;
+  /** Matches a violation that the script reports with this bug. */
+  readonly violation: RegExp;
+}
+
+/** Bugs that the same checker has to find. */
+export interface Area {
+  readonly title: string;
+  /** The source of a module that exports {@link Schedules}, below the root. */
+  readonly schedules: string;
+  readonly bugs: readonly ScriptedBug[];
+}
+
+/** Each schedule returns its violations. */
+export interface Schedules {
+  readonly scripts: Readonly<Record<string, () => Promise<readonly string[]>>>;
+  /** Runs a random schedule of the area's campaign. */
+  random(seed: number): Promise<readonly string[]>;
+}

@@ -1,19 +1,11 @@
+import { areas } from './areas.js';
 import type { PlantedBug } from './bug.js';
-import { cutOffBugs } from './bugs/cut-off.js';
 import { knownBugs } from './bugs/known.js';
-import { replicationBugs } from './bugs/replication.js';
-import { serviceBugs } from './bugs/service.js';
-import { stabilityBugs } from './bugs/stability.js';
 
-/**
- * All that can be planted: bugs that corosync had, and those of what it lacks: safe delivery, leases, replication and the service layer.
- */
+/** All that can be planted. A bug with a row is among the known ones, even if an area has a script for it. */
 export const bugs: readonly PlantedBug[] = [
   ...knownBugs,
-  ...stabilityBugs,
-  ...cutOffBugs,
-  ...replicationBugs,
-  ...serviceBugs,
+  ...Object.values(areas).flatMap((area) => area.bugs.filter(({ row }) => row === undefined)),
 ];
 
 export function findBug(name: string): PlantedBug {

@@ -1,4 +1,4 @@
-import type { LoadHook } from 'node:module';
+import type { LoadFnOutput, LoadHook } from 'node:module';
 import type { PlantedBug } from './bug.js';
 
 let bug: PlantedBug;
@@ -8,12 +8,14 @@ export function initialize(planted: PlantedBug): void {
   bug = planted;
 }
 
+export const load: LoadHook = async (url, context, nextLoad) =>
+  patched(bug, url, await nextLoad(url, context));
+
 /** Changes the file of the bug while it is loaded (node:module, customization hooks). */
-export const load: LoadHook = async (url, context, nextLoad) => {
-  const loaded = await nextLoad(url, context);
-  if (!url.endsWith(`/packages/${bug.file}`)) return loaded;
-  return { ...loaded, source: plant(bug, String(loaded.source)) };
-};
+export function patched(planted: PlantedBug, url: string, loaded: LoadFnOutput): LoadFnOutput {
+  if (!url.endsWith(`/packages/${planted.file}`)) return loaded;
+  return { ...loaded, source: plant(planted, String(loaded.source)) };
+}
 
 /** The source with the bug in it. Throws if the bug does not fit it any more. */
 export function plant({ name, find, replace, file }: PlantedBug, source: string): string {

@@ -53,10 +53,10 @@ export async function runSeed(seed: number): Promise<Outcome> {
   return { violation, story, hash: site.cluster.trace.hash(), acknowledged, struck };
 }
 
-class Run {
+export class Run {
   readonly workload: Workload;
   readonly struck: ProtocolEvent[] = [];
-  private readonly faults: Faults;
+  readonly faults: Faults;
   private readonly tactics: Tactics;
   private migration: 'none' | 'running' | 'done' = 'none';
 
@@ -80,11 +80,16 @@ class Run {
     await site.rollOut(2, [random.pick(cluster.ids)]);
     site.offered = [1, 2];
     await this.round();
-    await site.rollOut(2, cluster.ids);
+    await this.migrate();
+    await this.round();
+    await this.round();
+  }
+
+  /** Ends the rollout, and begins the migration of the rows. */
+  async migrate(): Promise<void> {
+    await this.site.rollOut(2, this.site.cluster.ids);
     this.migration = 'running';
-    workload.migrate(() => (this.migration = 'done'));
-    await this.round();
-    await this.round();
+    this.workload.migrate(() => (this.migration = 'done'));
   }
 
   private async round(): Promise<void> {
@@ -98,6 +103,7 @@ class Run {
     }
     site.tell('repair');
     await faults.repair();
+    workload.burst();
     await this.check();
   }
 
@@ -116,10 +122,10 @@ class Run {
     return changes;
   }
 
-  private async check(): Promise<void> {
+  /** Audits a repaired cluster. @throws Violation */
+  async check(): Promise<void> {
     const { site, workload } = this;
     const { cluster } = site;
-    workload.burst();
     await site.until('answers to all calls', () => workload.underway === 0 && this.migration !== 'running');
     await cluster.run(CRON_PERIOD_MS / 2);
     const calmSince = site.wall;
@@ -162,7 +168,7 @@ class Run {
     return count('shipped') >= count('order');
   }
 
-  private tablesOf(node: NodeId): Tables {
+  tablesOf(node: NodeId): Tables {
     return this.site.cluster.node(node).engine(this.site.codeOf(node).engine).state;
   }
 }

@@ -12,6 +12,35 @@ const CONFIG = {
 /** A healthy majority serves within this time. */
 export const DEADLINE_MS = 40_000;
 
+export interface Setup {
+  readonly durable: boolean;
+  readonly nodes: number;
+  readonly voters: readonly NodeId[];
+  /** Of a disk's sync, in milliseconds. */
+  readonly latency: number;
+  readonly keepsUnsynced: false | undefined;
+}
+
+function drawSetup(random: Prng): Setup {
+  const durable = random.chance(0.85);
+  const [voters, nonVoters] = random.pick([
+    [3, 0],
+    [3, 0],
+    [3, 2],
+    [3, 2],
+    [5, 0],
+  ] as const);
+  // The lowest id has a special role in Totem.
+  const first = random.pick([1, 1 + nonVoters]);
+  return {
+    durable,
+    nodes: voters + nonVoters,
+    voters: Array.from({ length: voters }, (_, at) => first + at),
+    latency: random.pick([0, 2, 40, 40]),
+    keepsUnsynced: random.pick([undefined, false] as const),
+  };
+}
+
 /** The machines of one seed, with their code and clocks. */
 export class SimulatedSite {
   readonly random: Prng;
@@ -30,20 +59,11 @@ export class SimulatedSite {
   clocksWereRight = true;
   private readonly running = new Map<NodeId, Version>();
 
-  constructor(seed: number) {
-    const random = (this.random = new Prng(seed));
-    this.durable = random.chance(0.85);
-    const [voters, nonVoters] = random.pick([
-      [3, 0],
-      [3, 0],
-      [3, 2],
-      [3, 2],
-      [5, 0],
-    ] as const);
-    const nodes = voters + nonVoters;
-    // The lowest id has a special role in Totem.
-    const first = random.pick([1, 1 + nonVoters]);
-    this.voters = Array.from({ length: voters }, (_, at) => first + at);
+  constructor(seed: number, setup?: Setup) {
+    this.random = new Prng(seed);
+    const { durable, nodes, voters, latency, keepsUnsynced } = setup ?? drawSetup(this.random);
+    this.durable = durable;
+    this.voters = voters;
     const others = Array.from({ length: nodes }, (_, at) => at + 1).filter(
       (node) => !this.voters.includes(node),
     );
@@ -60,8 +80,6 @@ export class SimulatedSite {
       timerRan: (node: NodeId) => this.events.happened('timer', node),
     };
     this.code = { 1: depotOf(1, this.durable, observer), 2: depotOf(2, this.durable, observer) };
-    const latency = random.pick([0, 2, 40, 40]);
-    const keepsUnsynced = random.pick([undefined, false]);
     for (const node of this.cluster.ids) Object.assign(this.cluster.disk(node), { latency, keepsUnsynced });
     this.tell(
       `${nodes} nodes, voters ${this.voters.join(' ')}, ${this.durable ? `durable, syncs of ${latency} ms` : 'in memory'}`,

@@ -69,7 +69,31 @@ export class Workload {
 
   /** Returns the call, which gets its answer later. */
   probe(node: NodeId): Call {
-    return this.begin(this.programs[node - 1]!, { kind: 'remove', gte: -1, lt: 0 }, false);
+    return this.call(node, { kind: 'remove', gte: -1, lt: 0 });
+  }
+
+  /** Makes a call that outlasts any fault. @param key its idempotency key */
+  call(node: NodeId, change: Change, key?: string): Call {
+    const { calls } = this.history;
+    const operation: Operation = { ...change, id: key ?? `call ${calls.length}` };
+    const floor = calls.find((call) => call.operation.id === key)?.floor ?? this.seen;
+    return this.send(this.programs[node - 1]!, { operation, keyed: key !== undefined, floor }, false);
+  }
+
+  /** Makes a plain query over a new connection, which must see `floor` entries. */
+  query(node: NodeId, view: View, floor: number): void {
+    const connection = this.site.cluster.use(this.site.code[2], node, { timeout: PATIENT_MS });
+    const read = connection.read(view).finally(() => connection.close());
+    this.track(read, (answer) => void this.history.reads.push({ view, floor, answer }));
+  }
+
+  watch(node: NodeId, view: View): void {
+    const results: unknown[] = [];
+    this.history.watches.push({ view, results });
+    const loop = async (): Promise<void> => {
+      for await (const result of this.programs[node - 1]!.client.view.watch(view)) results.push(result);
+    };
+    loop().catch((error: Error) => this.failed(error));
   }
 
   /** Calls `migrate` until that says `done`. It is refused while a node is down. */
@@ -160,9 +184,7 @@ export class Workload {
     const other = this.programs[random.pick(ring.members) - 1]!;
     if (cluster.alive(other.node)?.view?.ring.sequence !== ring.ring.sequence) return;
     const view: View = 'key' in operation ? { kind: 'row', key: operation.key } : drawView(random);
-    const connection = cluster.use(this.site.code[2], other.node, { timeout: PATIENT_MS });
-    const read = connection.read(view).finally(() => connection.close());
-    this.track(read, (answer) => void this.history.reads.push({ view, floor, answer }));
+    this.query(other.node, view, floor);
   }
 
   private track<T>(
@@ -180,18 +202,11 @@ export class Workload {
     if (!this.closed) this.errors.push(error.message);
   }
 
-  private follow({ client }: Program): void {
+  private follow({ node, client }: Program): void {
     const events: Answer[] = [];
     this.history.events.push(events);
     client.on('journalled', (event) => events.push(event));
-    for (let n = 0; n < WATCHES_PER_PROGRAM; n++) {
-      const [view, results] = [drawView(this.site.random), [] as unknown[]];
-      this.history.watches.push({ view, results });
-      const loop = async (): Promise<void> => {
-        for await (const result of client.view.watch(view)) results.push(result);
-      };
-      loop().catch((error: Error) => this.failed(error));
-    }
+    for (let n = 0; n < WATCHES_PER_PROGRAM; n++) this.watch(node, drawView(this.site.random));
   }
 
   private async ship({ id, attempt, use }: ActionContext, origin: string, failures: number): Promise<void> {

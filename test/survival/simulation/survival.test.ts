@@ -9,8 +9,6 @@ import { CLUSTER, type Schedule, type Step } from '../schedule.js';
 import { SimulatedDriver } from './driver.js';
 import { simulate } from './simulate.js';
 
-const SAMPLE = 25;
-
 async function mustHold(schedule: Schedule): Promise<void> {
   const { violations, story, acknowledged } = await simulate(schedule);
   assert.deepEqual([...violations], [], `seed ${schedule.seed}:\n${story.join('\n')}`);
@@ -149,10 +147,6 @@ describe('Acknowledged writes in the simulator survive', function () {
         await mustHold({ seed: writes, incidents: [], setup, steps: [...install, ...join, ...restart] });
       }
     });
-  });
-
-  it(`the first ${SAMPLE} schedules of the campaign`, async () => {
-    for (let seed = 1; seed <= SAMPLE; seed++) await mustHold(generate(seed));
   });
 });
 

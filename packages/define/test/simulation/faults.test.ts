@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { mayHaveTakenEffect } from '@coterie/sdk/client';
 import { defineEngine } from '@coterie/sdk/define';
+import { explore } from '@coterie/test-support';
 import { Prng } from '@coterie/testkit';
 import { agreed, ledger, ledgerOf, started } from '../defined-engines.js';
 import { strike } from './strike.js';
 
-const SEEDS = Number(process.env['COTERIE_SEEDS'] ?? 6);
 const durableLedger = ledgerOf(true);
 
 /** Programs call while faults strike. Each entry is in the ledger once at most, and exactly where its answer says. */
@@ -86,9 +86,9 @@ describe('a defined engine under faults', function () {
   this.timeout(120_000);
 
   for (const durable of [false, true])
-    for (let seed = 1; seed <= SEEDS; seed++)
-      it(`runs each call once and in order, ${durable ? 'with power losses' : 'in memory'}, seed ${seed}`, () =>
-        campaign(seed, durable));
+    explore(`runs each call once and in order, ${durable ? 'with power losses' : 'in memory'}`, 8, (seed) =>
+      campaign(seed, durable),
+    );
 
   it('repeats no call of a caller that it has forgotten', async () => {
     const c = await started([ledger]);

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { mayHaveTakenEffect } from '@coterie/sdk/client';
+import { explore } from '@coterie/test-support';
 import { Prng } from '@coterie/testkit';
 import { logged, started } from '../defined-engines.js';
 import { strike } from './strike.js';
 import { ACCOUNTS, bankOf, checkSerialisable, type Bug, type Operation, type Seen } from './tables-bank.js';
 
-const SEEDS = Number(process.env['COTERIE_SEEDS'] ?? 6);
 const HASTY_NODE = 2;
 
 /** Programs call while faults strike. Nodes 1 and 2 have different code, and the others change theirs between starts. */
@@ -98,9 +98,11 @@ describe('a bank with tables under faults', function () {
   this.timeout(120_000);
 
   for (const durable of [false, true])
-    for (let seed = 1; seed <= SEEDS; seed++)
-      it(`is strictly serialisable with two versions of its code, ${durable ? 'with power losses' : 'in memory'}, seed ${seed}`, () =>
-        campaign(seed, durable));
+    explore(
+      `is strictly serialisable with two versions of its code, ${durable ? 'with power losses' : 'in memory'}`,
+      8,
+      (seed) => campaign(seed, durable),
+    );
 
   it('has a checker that finds write skew, a stale read and a lost transfer', () => {
     const seen = (a: number[], b: number[]): Seen => ({

@@ -44,8 +44,9 @@ export class Lineage {
     private readonly apart: boolean,
   ) {}
 
-  /** Call it whenever a node has been started. */
-  follow(id: NodeId): void {
+  /** Starts a node, and follows its state. */
+  start(id: NodeId): void {
+    this.c.start(id);
     const engine = this.c.node(id).engine(CheckpointsEngine);
     const { onView, onSynchronised } = engine;
     const replacements = {
@@ -86,9 +87,7 @@ export class Lineage {
     const name = formatRing(ring);
     const arrivals = this.rings.get(name) ?? new Map<NodeId, Arrival>();
     this.rings.set(name, arrivals);
-    const cluster = clusterOf(engine);
-    // A planted bug may hide it from the engine.
-    const own = Reflect.get(Object.getPrototypeOf(cluster) as object, 'quorateIn', cluster) as number;
+    const own = clusterOf(engine).quorateIn ?? 0;
     const complete = isComplete(engine);
     const origin = this.origins.get(engine) ?? { since: 0, quorateIn: 0 };
     const quorateIn = complete && own >= origin.since ? own : origin.quorateIn;
@@ -141,7 +140,7 @@ function versionsOf({ tables }: CheckpointsEngine): Map<string, number> {
   return versions;
 }
 
-export function clusterOf(engine: CheckpointsEngine): Cluster {
+function clusterOf(engine: CheckpointsEngine): Cluster {
   return Reflect.get(engine, 'cluster') as Cluster;
 }
 

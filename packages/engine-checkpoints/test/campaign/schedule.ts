@@ -1,10 +1,8 @@
 import { CsError, empty, type NodeId } from '@coterie/sdk';
-import { CheckpointsEngine } from '@coterie/engine-checkpoints';
 import * as wire from '@coterie/engine-checkpoints/messages';
 import { Prng, cluster, type ClusterOptions, type SimulatedCluster } from '@coterie/testkit';
 import { NO_LIMITS, Program, agree, plugin, settled, writeOf } from '../program.js';
 import { Lineage } from './lineage.js';
-import { plants, type Plant } from './plants.js';
 
 const { CheckpointsRequest, NEVER, ANY_VERSION, WriteFlag } = wire;
 const STEPS = 8;
@@ -31,33 +29,33 @@ const settings: readonly Setting[] = [
 ];
 
 /** Programs on all nodes change a table while faults strike. Returns what is wrong, and nothing if all is well. */
-export async function runSchedule(seed: number, plant?: Plant): Promise<readonly string[]> {
+export async function runSchedule(seed: number): Promise<readonly string[]> {
   const random = new Prng(seed);
   const { apart = false, ...setting } = random.pick(settings);
   const c = cluster({ ...setting, plugins: [plugin], seed });
   const lineage = new Lineage(c, apart);
-  const start = (id: NodeId) => {
-    c.start(id);
-    lineage.follow(id);
-    if (plant !== undefined) plants[plant](c.node(id).engine(CheckpointsEngine));
-  };
-  for (const id of c.ids) start(id);
+  for (const id of c.ids) lineage.start(id);
   await c.settled();
   const writers = new Map(c.ids.map((id) => [id, new Writer(c, id, random, lineage)]));
   const size = random.pick([1, 1000, 20_000]);
   await fill(c, size);
   for (let step = 0; step < STEPS; step++) {
     strike(c, random);
-    for (const id of c.ids) if (c.alive(id) === undefined && random.chance(0.5)) start(id);
+    for (const id of c.ids) if (c.alive(id) === undefined && random.chance(0.5)) lineage.start(id);
     const end = c.now + random.pick([5, 50, 300, 1100, 2050, 2200, 3500]);
     while (c.now < end) {
       for (const { id } of c.nodes) writers.get(id)!.act();
       await c.run(random.pick([1, 10, 60, 200]));
     }
   }
+  return conclude(c, lineage);
+}
+
+/** Ends all faults, and returns what is wrong. */
+export async function conclude(c: SimulatedCluster, lineage: Lineage): Promise<readonly string[]> {
   c.network.calm();
   c.heal();
-  for (const id of c.ids) if (c.alive(id) === undefined) start(id);
+  for (const id of c.ids) if (c.alive(id) === undefined) lineage.start(id);
   const violations = [...lineage.violations];
   try {
     await settled(c);

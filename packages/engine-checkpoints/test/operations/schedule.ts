@@ -9,16 +9,14 @@ const firstNodes = (count: number): readonly NodeId[] => Array.from({ length: co
 /**
  * An operator restarts, kills and scales a cluster while programs write and the network fails. The operator's only care is not to
  * kill the last listed node that has the data. Returns what is wrong.
- * @param plant changes a node that has started
  */
 export async function runOperations(
   seed: number,
-  plant: (c: SimulatedCluster, id: NodeId) => void = () => undefined,
 ): Promise<{ violations: readonly string[]; writes: number }> {
   const random = new Prng(seed);
   const config = { totem: { token: 400 }, quorum: { founding_timeout: 0 } };
   const deployment = new Deployment({ nodes: 5, seed, folders: random.chance(0.4), config });
-  const operator = new Operator(deployment, random, plant);
+  const operator = new Operator(deployment, random);
   try {
     await operator.begin();
     for (let step = 0; step < STEPS; step++) await operator.act();
@@ -42,7 +40,6 @@ class Operator {
   constructor(
     private readonly deployment: Deployment,
     private readonly random: Prng,
-    private readonly plant: (c: SimulatedCluster, id: NodeId) => void,
   ) {
     this.c = deployment.c;
     this.list = firstNodes(random.pick(SIZES));
@@ -97,7 +94,6 @@ class Operator {
     this.c.list(this.list, id);
     this.c.start(id);
     this.outdated.delete(id);
-    this.plant(this.c, id);
   }
 
   private reload(id: NodeId): void {

@@ -1,13 +1,12 @@
 import type { NodeId } from '@coterie/sdk';
 import { Prng, cluster, pluginIn, type SimulatedCluster } from '@coterie/testkit';
 import { LocksEngine } from '@coterie/engine-locks';
-import type { Injectable } from '@coterie/sdk';
-import { definePlugin } from '@coterie/sdk';
 import { Program } from '../program.js';
 import { arrangements } from './arrangement.js';
 import { Referee } from './referee.js';
 
 const NAMES = ['a', 'b'];
+const FLAGS = [[], [], [], [], ['ifAvailable'], ['steal'], ['keep']] as const;
 const STEPS = 25;
 /** Milliseconds from one step to the next: some come in the middle of a change of the ring. */
 const PAUSES = [0.5, 2, 20, 100, 300, 1000, 1500, 2300, 3500];
@@ -22,11 +21,8 @@ export interface Outcome {
 }
 
 /** Programs take and release locks while nodes and the network fail, as `seed` decides. */
-export async function runSchedule(
-  seed: number,
-  engine: Injectable<LocksEngine> = LocksEngine,
-): Promise<Outcome> {
-  const schedule = new Schedule(seed, engine);
+export async function runSchedule(seed: number): Promise<Outcome> {
+  const schedule = new Schedule(seed);
   try {
     return await schedule.run();
   } catch (error) {
@@ -42,41 +38,53 @@ export class Schedule {
   /** Two parts that are apart are never both quorate. */
   private readonly exclusive: boolean;
 
-  constructor(
-    seed: number,
-    private readonly engine: Injectable<LocksEngine>,
-  ) {
+  /** @param arrangement one of {@link arrangements}. By default the seed decides. */
+  constructor(seed: number, arrangement?: string) {
     this.random = new Prng(seed);
-    const [name, { quorate, ...options }] = this.random.pick(Object.entries(arrangements));
-    const plugins = [{ ...plugin, plugin: definePlugin({ engines: [engine] }) }];
-    this.cluster = cluster({ ...options, seed, plugins });
+    const name = arrangement ?? this.random.pick(Object.keys(arrangements));
+    const { quorate, ...options } = arrangements[name]!;
+    this.cluster = cluster({ ...options, seed, plugins: [plugin] });
     this.cluster.note(name);
     this.exclusive = quorate !== undefined;
     this.referee = new Referee(this.cluster, { ...options, ...(quorate && { quorate }) });
   }
 
-  async run(): Promise<Outcome> {
-    const { cluster, random, referee } = this;
+  /** @param steps what happens between the first ring and the repair. By default the seed decides. */
+  async run(steps = (): Promise<void> => this.improvise()): Promise<Outcome> {
+    const { cluster, referee } = this;
     cluster.start();
     await cluster.settled();
-    for (let step = 0; step < STEPS; step++) {
-      if (random.chance(0.35)) this.fail();
-      for (let n = random.below(4); n > 0; n--) this.ask();
-      await this.pass(random.pick(PAUSES));
-    }
+    await steps();
     await this.recover();
     await this.drain();
     return { violations: referee.violations, grants: referee.grants };
   }
 
+  /** A new program on the node asks for a lock. */
+  claimOn(node: NodeId, name = 'a'): Program {
+    const program = new Program(this.cluster.node(node));
+    this.programs.push(program);
+    this.claim(program, name, false, []);
+    return program;
+  }
+
   /** Lets time pass, and looks at the locks meanwhile. */
-  private async pass(milliseconds: number): Promise<void> {
+  async pass(milliseconds: number): Promise<void> {
     const { cluster, referee } = this;
     const look = () => {
       referee.look();
       return false;
     };
     await cluster.runUntil(look, milliseconds, 2);
+  }
+
+  private async improvise(): Promise<void> {
+    const { random } = this;
+    for (let step = 0; step < STEPS; step++) {
+      if (random.chance(0.35)) this.fail();
+      for (let n = random.below(4); n > 0; n--) this.ask();
+      await this.pass(random.pick(PAUSES));
+    }
   }
 
   private fail(): void {
@@ -131,14 +139,11 @@ export class Schedule {
     if (what < 0.05) program.client.disconnect();
     else if (what < 0.4 && held.length > 0) program.release(random.pick(held));
     else if (what < 0.5 && waits.length > 0) program.release(random.pick(waits));
-    else this.claim(program);
+    else this.claim(program, random.pick(NAMES), random.chance(0.3), random.pick(FLAGS));
   }
 
-  private claim(program: Program): void {
-    const { random, referee } = this;
-    const name = random.pick(NAMES);
-    const shared = random.chance(0.3);
-    const flags = random.pick([[], [], [], [], ['ifAvailable'], ['steal'], ['keep']] as const);
+  private claim(program: Program, name: string, shared: boolean, flags: (typeof FLAGS)[number]): void {
+    const { referee } = this;
     const number = program.claim(name, { mode: shared ? 'shared' : 'exclusive', flags });
     const { onGranted } = program;
     program.onGranted = (granted, fence) => {
@@ -158,7 +163,7 @@ export class Schedule {
 
   /** Every program gives its locks back as soon as it has them: all that wait get theirs, and nothing is left. */
   private async drain(): Promise<void> {
-    const { cluster, referee, engine } = this;
+    const { cluster, referee } = this;
     const last = new Program(cluster.nodes[0]!);
     const all = () =>
       this.programs.flatMap((program) => [...program.told.keys()].map((n) => [program, n] as const));
@@ -176,7 +181,7 @@ export class Schedule {
     }
     for (const name of NAMES) last.purge(name);
     await this.pass(300);
-    const left = cluster.nodes.map((node) => node.engine(engine).table.size);
+    const left = cluster.nodes.map((node) => node.engine(LocksEngine).table.size);
     if (left.some((size) => size > 0)) referee.violations.push(`claims are left: ${left.join(' ')}`);
   }
 }

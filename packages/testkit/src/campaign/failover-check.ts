@@ -57,7 +57,7 @@ export async function checkFailover(target: FaultTarget): Promise<void> {
 }
 
 /** Does something while all programs send: the ring must not change, and all must receive everything. */
-async function keepsRing(
+export async function keepsRing(
   { world, workload, token }: FaultTarget,
   property: string,
   duration: number,

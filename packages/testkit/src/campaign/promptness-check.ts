@@ -109,7 +109,7 @@ export class PromptnessCheck {
     await this.world.run(LOSSY);
   }
 
-  private async leave(node: NodeId): Promise<void> {
+  async leave(node: NodeId): Promise<void> {
     const { world } = this;
     world.note(`leave ${node}`);
     world.leave(node);
@@ -117,7 +117,7 @@ export class PromptnessCheck {
     await this.expect(this.prompt, `the goodbye of ${node}`);
   }
 
-  private async start(node: NodeId): Promise<void> {
+  async start(node: NodeId): Promise<void> {
     this.world.note(`start ${node}`);
     this.world.start(node);
     await this.expect(this.prompt, `the start of ${node}`);

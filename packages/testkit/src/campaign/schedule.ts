@@ -34,7 +34,7 @@ export interface Outcome extends Run {
 
 /** Options for a single run. */
 export interface RunOptions {
-  /** Replaces the transport that the schedule names, for example by one with a planted bug. */
+  /** Replaces the transport that the schedule names. */
   readonly double?: SocketTransport | undefined;
 }
 
@@ -73,7 +73,7 @@ export async function runScript(script: Script, options: RunOptions = {}): Promi
   return conclude(target, new PromptnessCheck(target));
 }
 
-function setting(
+export function setting(
   { cluster: options, forgetful, latency, talk, token, windows = {}, safe }: Setting,
   { double }: RunOptions,
 ): FaultTarget {

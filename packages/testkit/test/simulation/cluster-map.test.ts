@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { CsError } from '@coterie/sdk';
+import { explore } from '@coterie/test-support';
 import {
   Prng,
   cluster,
@@ -286,9 +287,6 @@ describe('The cluster map', () => {
   });
 });
 
-/** Seeds of every run of the tests. */
-const SEEDS = 60;
-
 /** Faults strike while programs on all nodes change the map; then everything heals. */
 class Chaos {
   readonly random: Prng;
@@ -373,26 +371,20 @@ class Chaos {
   }
 }
 
-describe('The cluster map under random faults', function () {
-  this.timeout(120_000);
-
-  for (let from = 1; from <= SEEDS; from += 20) {
-    it(`becomes one map that has lost nothing (seeds ${from} to ${from + 19})`, async () => {
-      for (let seed = from; seed < from + 20; seed++) {
-        const chaos = new Chaos(seed);
-        await chaos.run();
-        const { cluster: c, all } = chaos;
-        const first = c.nodes[0]!;
-        for (const node of c.nodes) {
-          assert.deepEqual(contents(node), contents(first), `seed ${seed}: nodes ${node.id} and ${first.id}`);
-          assert.deepEqual(stamp(node), stamp(first), `seed ${seed}: stamps of ${node.id} and ${first.id}`);
-        }
-        assert.equal(disorder(all), undefined, `seed ${seed}`);
-        assert.ok(chaos.kept.length > 0 || c.ids.length === 2, `seed ${seed}: nothing was changed`);
-        if (chaos.crashed.size < c.ids.length / 2) mustBeThere(chaos, seed);
-      }
-    });
-  }
+describe('The cluster map under random faults', () => {
+  explore('becomes one map that has lost nothing', 15, async (seed) => {
+    const chaos = new Chaos(seed);
+    await chaos.run();
+    const { cluster: c, all } = chaos;
+    const first = c.nodes[0]!;
+    for (const node of c.nodes) {
+      assert.deepEqual(contents(node), contents(first), `seed ${seed}: nodes ${node.id} and ${first.id}`);
+      assert.deepEqual(stamp(node), stamp(first), `seed ${seed}: stamps of ${node.id} and ${first.id}`);
+    }
+    assert.equal(disorder(all), undefined, `seed ${seed}`);
+    assert.ok(chaos.kept.length > 0 || c.ids.length === 2, `seed ${seed}: nothing was changed`);
+    if (chaos.crashed.size < c.ids.length / 2) mustBeThere(chaos, seed);
+  });
 });
 
 function mustBeThere({ cluster: c, kept }: Chaos, seed: number): void {

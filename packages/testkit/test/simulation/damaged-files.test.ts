@@ -5,7 +5,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import { isIPv6 } from 'node:net';
 import { join } from 'node:path';
-import { describeWith, program, root } from '@coterie/test-support';
+import { describeWith, program, root, sourceSeed } from '@coterie/test-support';
 import { Prng } from '@coterie/testkit';
 import { Command } from '../damaged-files/command.js';
 import { hosts } from '../damaged-files/machine.js';
@@ -16,7 +16,7 @@ import { vary } from '../damaged-files/vary.js';
 const FOLDER = join(import.meta.dirname, '../../test/damaged-files/conf');
 const COUNT = Number(process.env['COTERIE_FILES'] ?? 2000);
 const COMMANDS = 24;
-const SEED = Number(process.env['COTERIE_SEED'] ?? 1);
+const SEED = sourceSeed();
 
 describe('coteried -t', function () {
   this.timeout(600_000);
@@ -55,7 +55,7 @@ describe('coteried -t', function () {
     });
   }
 
-  it(`has found what is wrong with a file before a start fails for it, in ${COUNT} that are damaged or varied`, async () => {
+  it(`has found what is wrong with a file before a start fails for it, in ${COUNT} that are damaged or varied (COTERIE_SEED=${SEED})`, async () => {
     const random = new Prng(SEED);
     const known = knownSettings(trials.schemas);
     const missed = new Map<string, string>();
@@ -76,7 +76,7 @@ describe('coteried -t', function () {
     before(() => void machines.push(new Command('one'), new Command('two')));
     after(() => machines.forEach((machine) => machine.remove()));
 
-    it('does so, too', async () => {
+    it(`does so, too (COTERIE_SEED=${SEED})`, async () => {
       const random = new Prng(SEED);
       // Damaged command lines of programs are not for a real machine.
       const known = knownSettings(new Map([...trials.schemas].filter(([name]) => name !== 'sam')));

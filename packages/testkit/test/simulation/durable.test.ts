@@ -16,11 +16,10 @@ import {
   type NodeId,
   type Synchroniser,
 } from '@coterie/sdk';
+import { explore } from '@coterie/test-support';
 import { Prng, cluster, type SimulatedCluster, type SimulatedPlugin } from '@coterie/testkit';
 
 const SERVICE = 2005;
-/** More with `DURABLE_SEEDS=2000`. */
-const SEEDS = Number(process.env['DURABLE_SEEDS'] ?? 4);
 /** Makes the delivery handler throw. */
 const POISON = 0;
 const Numbers = list(u32);
@@ -157,15 +156,17 @@ class Trial {
 }
 
 describe('durable state of an engine', function () {
-  this.timeout(SEEDS * 30_000);
+  this.timeout(120_000);
 
   for (const [name, replication] of Object.entries(replications)) {
-    it(`loses no acknowledged write in random schedules with power losses, as ${name}`, async () => {
-      for (let seed = 1; seed <= SEEDS; seed++) {
+    explore(
+      `loses no acknowledged write in random schedules with power losses, as ${name}`,
+      4,
+      async (seed) => {
         const trial = new Trial(replication, [3, 5, 2, 3][seed % 4]!, seed);
         assert.deepEqual(await trial.run(new Prng(seed)), [], `seed ${seed}`);
-      }
-    });
+      },
+    );
 
     it(`comes back from the disk when the engine fails on all nodes, as ${name}`, async () => {
       const trial = new Trial(replication, 3);
@@ -178,11 +179,17 @@ describe('durable state of an engine', function () {
     });
   }
 
-  it('loses writes in these schedules if they are acknowledged before the disks have them', async () => {
-    for (let seed = 1; seed <= 20; seed++) {
-      const trial = new Trial(replications['entries']!, 3, seed, { durable: false });
-      if ((await trial.run(new Prng(seed))).length > 0) return;
-    }
-    assert.fail('the schedules cannot find a lost write');
-  });
+  for (const durable of [true, false])
+    it(`${durable ? 'keeps' : 'loses'} a write at a power loss if it is acknowledged ${durable ? 'after' : 'before'} the disks have it`, async () => {
+      const trial = new Trial(replications['entries']!, 3, 1, { durable });
+      const { c } = trial;
+      c.start();
+      await trial.lost();
+      for (const id of c.ids) Object.assign(c.disk(id), { latency: 100, keepsUnsynced: false });
+      const number = trial.send(1);
+      assert.ok(await c.runUntil(() => trial.acknowledged.has(number)));
+      for (const id of c.ids) c.crash(id);
+      c.start();
+      assert.deepEqual(await trial.lost(), durable ? [] : [number]);
+    });
 });

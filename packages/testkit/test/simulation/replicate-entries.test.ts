@@ -12,6 +12,7 @@ import {
   u32,
   type Infer,
 } from '@coterie/sdk';
+import { explore } from '@coterie/test-support';
 import {
   Prng,
   cluster,
@@ -184,33 +185,31 @@ describe('the strategy replicateEntries', () => {
     assert.equal(Buffer.from(engine(c, 3).books.get(1)!.text).toString(), 'old');
   });
 
-  for (let seed = 1; seed <= 40; seed++) {
-    it(`makes members agree whatever happens meanwhile (seed ${seed})`, async () => {
-      const c = await started({ nodes: 4, seed });
-      const random = new Prng(seed);
-      const fill = 'x'.repeat(random.pick([10, 5000, 40_000]));
-      for (let number = 0; number < 60; number++) write(c, 1 + (number % 4), number, fill);
-      for (let step = 0; step < 12; step++) {
-        const { id } = random.pick(c.nodes);
-        if (random.chance(0.2) && c.nodes.length > 1) c.crash(id);
-        else if (random.chance(0.1)) c.node(id).process.pause(1500);
-        else if (random.chance(0.4)) c.partition([1, random.pick([2, 3])], [4, random.pick([2, 3])]);
-        else c.heal();
-        for (const down of c.ids) if (c.alive(down) === undefined && random.chance(0.6)) c.start(down);
-        const end = c.now + random.pick([20, 300, 1000, 2050, 2100, 2200, 3500]);
-        while (c.now < end) {
-          for (const node of c.nodes) write(c, node.id, random.below(70), ` ${node.id}.${step}`);
-          await c.run(random.pick([3, 20, 200]));
-        }
+  explore('makes members agree whatever happens meanwhile', 15, async (seed) => {
+    const c = await started({ nodes: 4, seed });
+    const random = new Prng(seed);
+    const fill = 'x'.repeat(random.pick([10, 5000, 40_000]));
+    for (let number = 0; number < 60; number++) write(c, 1 + (number % 4), number, fill);
+    for (let step = 0; step < 12; step++) {
+      const { id } = random.pick(c.nodes);
+      if (random.chance(0.2) && c.nodes.length > 1) c.crash(id);
+      else if (random.chance(0.1)) c.node(id).process.pause(1500);
+      else if (random.chance(0.4)) c.partition([1, random.pick([2, 3])], [4, random.pick([2, 3])]);
+      else c.heal();
+      for (const down of c.ids) if (c.alive(down) === undefined && random.chance(0.6)) c.start(down);
+      const end = c.now + random.pick([20, 300, 1000, 2050, 2100, 2200, 3500]);
+      while (c.now < end) {
+        for (const node of c.nodes) write(c, node.id, random.below(70), ` ${node.id}.${step}`);
+        await c.run(random.pick([3, 20, 200]));
       }
-      c.heal();
-      for (const down of c.ids) if (c.alive(down) === undefined) c.start(down);
-      await c.settled();
-      assert.ok(await served(c), 'a node never gets everything');
-      await c.run(1000);
-      agree(c, `differ with seed ${seed}`);
-      const harm = c.nodes.flatMap(({ log }) => log.filter((line) => line.includes(' threw: ')));
-      assert.deepEqual(harm, []);
-    });
-  }
+    }
+    c.heal();
+    for (const down of c.ids) if (c.alive(down) === undefined) c.start(down);
+    await c.settled();
+    assert.ok(await served(c), 'a node never gets everything');
+    await c.run(1000);
+    agree(c, `differ with seed ${seed}`);
+    const harm = c.nodes.flatMap(({ log }) => log.filter((line) => line.includes(' threw: ')));
+    assert.deepEqual(harm, []);
+  });
 });

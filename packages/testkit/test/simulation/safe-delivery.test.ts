@@ -14,6 +14,7 @@ import {
   type NodeId,
   type View,
 } from '@coterie/sdk';
+import { explore } from '@coterie/test-support';
 import {
   CpgProgram,
   GroupChecker,
@@ -139,17 +140,21 @@ describe('safe delivery to an engine', () => {
     assert.deepEqual(engine(c, 3).numbers, []);
   });
 
-  it('keeps its promises whatever happens to nodes and network (40 seeds)', async function () {
+  explore('keeps its promises whatever happens to nodes and network', 8, async (seed) => {
+    check(await disturbed(seed), `seed ${seed}`);
+  });
+
+  it('has many stable and unstable messages within 40 seeds', async function () {
     this.timeout(120_000);
     const labels = { true: 0, false: 0 };
-    for (let seed = 1; seed <= 40; seed++) {
+    for (let seed = 1; seed <= 40 && !areMany(labels); seed++) {
       const instances = await disturbed(seed);
       check(instances, `seed ${seed}`);
       for (const { ledger } of instances)
         for (const message of ledger.chapters.flatMap((chapter) => chapter.heard))
           for (const label of ['true', 'false'] as const) if (message.endsWith(label)) labels[label]++;
     }
-    assert.ok(labels.true > 1000 && labels.false > 50, JSON.stringify(labels));
+    assert.ok(areMany(labels), JSON.stringify(labels));
   });
 });
 
@@ -186,16 +191,20 @@ describe('safe delivery to programs', () => {
     assert.deepEqual(heard, ['1 of 10 true', 'without 30', '2 of 10 false', '1 of 20 undefined']);
   });
 
-  it('keeps its promises whatever happens to nodes and network (40 seeds)', async function () {
+  explore('keeps its promises whatever happens to nodes and network', 8, async (seed) => {
+    assert.deepEqual((await programs(seed)).trace.finish(), []);
+  });
+
+  it('has many stable and unstable messages within 40 seeds', async function () {
     this.timeout(120_000);
     const labels = { true: 0, false: 0 };
-    for (let seed = 1; seed <= 40; seed++) {
+    for (let seed = 1; seed <= 40 && !areMany(labels); seed++) {
       const { trace } = await programs(seed);
       assert.deepEqual(trace.finish(), [], `seed ${seed}`);
       for (const event of trace.events)
         if (event.kind === 'hear' && event.stable !== undefined) labels[`${event.stable}`]++;
     }
-    assert.ok(labels.true > 1000 && labels.false > 50, JSON.stringify(labels));
+    assert.ok(areMany(labels), JSON.stringify(labels));
   });
 });
 
@@ -300,4 +309,8 @@ function check(instances: readonly Instance[], about: string): void {
       }
     });
   }
+}
+
+function areMany(labels: { true: number; false: number }): boolean {
+  return labels.true > 1000 && labels.false > 50;
 }

@@ -15,11 +15,11 @@ import {
   type RingId,
 } from '@coterie/sdk';
 import { json } from '@coterie/sdk/json';
+import { explore } from '@coterie/test-support';
 import { Prng, cluster, type SimulatedCluster } from '@coterie/testkit';
 
 const SERVICE = 2003;
 const SOON = 5000;
-const SEEDS = 25;
 
 const Names = json<string[]>({ type: 'array', items: { type: 'string' } });
 
@@ -132,23 +132,21 @@ describe('replicate with merge', () => {
     assert.equal(names(c, 2), 'before on-1 on-2 on-3');
   });
 
-  for (let seed = 1; seed <= SEEDS; seed++) {
-    it(`loses nothing that anybody has heard (seed ${seed})`, async () => {
-      const c = await started(NamesEngine, seed);
-      const heard = new Set<string>();
-      await unrest(c, seed, (id, step) => {
-        for (const node of c.ids) for (const name of c.node(node).engine(NamesEngine).names) heard.add(name);
-        add(c, id, `${id}.${step}`);
-      });
-      for (const id of c.ids) assert.equal(names(c, id), names(c, 1));
-      const kept = new Set(c.node(1).engine(NamesEngine).names);
-      assert.ok(heard.size > 0);
-      assert.deepEqual(
-        [...heard].filter((name) => !kept.has(name)),
-        [],
-      );
+  explore('loses nothing that anybody has heard', 5, async (seed) => {
+    const c = await started(NamesEngine, seed);
+    const heard = new Set<string>();
+    await unrest(c, seed, (id, step) => {
+      for (const node of c.ids) for (const name of c.node(node).engine(NamesEngine).names) heard.add(name);
+      add(c, id, `${id}.${step}`);
     });
-  }
+    for (const id of c.ids) assert.equal(names(c, id), names(c, 1));
+    const kept = new Set(c.node(1).engine(NamesEngine).names);
+    assert.ok(heard.size > 0);
+    assert.deepEqual(
+      [...heard].filter((name) => !kept.has(name)),
+      [],
+    );
+  });
 });
 
 describe('a map whose last writer wins', () => {
@@ -185,17 +183,15 @@ describe('a map whose last writer wins', () => {
     ]);
   });
 
-  for (let seed = 1; seed <= SEEDS; seed++) {
-    it(`is the same everywhere after partitions (seed ${seed})`, async () => {
-      const c = await started(NotesEngine, seed);
-      const random = new Prng(seed + 1000);
-      await unrest(c, seed, (id, step) => {
-        write(c, id, random.pick(['a', 'b', 'c', 'd']), random.chance(0.3) ? null : `${id}.${step}`);
-      });
-      const expected = lastWrites(c);
-      for (const id of c.ids) assert.deepEqual(notes(c, id), expected);
+  explore('is the same everywhere after partitions', 5, async (seed) => {
+    const c = await started(NotesEngine, seed);
+    const random = new Prng(seed + 1000);
+    await unrest(c, seed, (id, step) => {
+      write(c, id, random.pick(['a', 'b', 'c', 'd']), random.chance(0.3) ? null : `${id}.${step}`);
     });
-  }
+    const expected = lastWrites(c);
+    for (const id of c.ids) assert.deepEqual(notes(c, id), expected);
+  });
 
   /** By what the nodes have heard: on the latest ring that anybody wrote a key on, the last write. */
   function lastWrites(c: SimulatedCluster): Record<string, string> {

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { explore } from '@coterie/test-support';
 import {
   MCAST_PLAIN,
   MCAST_SIZE,
@@ -403,20 +404,16 @@ describe('the ring, simulated', function () {
     settle(world);
   });
 
-  for (let seed = 1; seed <= 24; seed++) {
-    it(`keeps extended virtual synchrony through faults (seed ${seed})`, () => {
-      const world = new World(seed, [1, 2, 3, 4, 5].slice(0, 2 + (seed % 4)), quick);
-      world.packets = true;
-      throughFaults(world, 900);
-    });
-  }
+  explore('keeps extended virtual synchrony through faults', 8, (seed) => {
+    const world = new World(seed, [1, 2, 3, 4, 5].slice(0, 2 + (seed % 4)), quick);
+    world.packets = true;
+    throughFaults(world, 900);
+  });
 
-  for (let seed = 1001; seed <= 1012; seed++) {
-    it(`keeps messages of many packets whole through faults (seed ${seed})`, () => {
-      const world = new World(seed, [1, 2, 3, 4, 5].slice(0, 2 + (seed % 4)), quick);
-      throughFaults(world, seed % 2 === 0 ? 9000 : 900);
-    });
-  }
+  explore('keeps messages of many packets whole through faults', 8, (seed) => {
+    const world = new World(seed, [1, 2, 3, 4, 5].slice(0, 2 + (seed % 4)), quick);
+    throughFaults(world, seed % 2 === 0 ? 9000 : 900);
+  });
 
   it('removes a node at once when it sends a LEAVE', () => {
     const world = new World(1, [1, 2, 3]);

@@ -1,15 +1,17 @@
-import type { PlantedBug } from '../bug.js';
+import type { ScriptedBug } from '../bug.js';
 
 const lease = 'totem/dist/ring/lease.js';
 
 /** Bugs that let a node that is cut off keep its quorum after the others have gone on. */
-export const cutOffBugs: readonly PlantedBug[] = [
+export const cutOffBugs: readonly ScriptedBug[] = [
   {
     name: 'lease-never-ends',
     what: 'a node that is cut off waits for its own consensus timeout',
     file: lease,
     find: 'this.confirmedAt + this.r.tokenLossTimeout',
     replace: 'Infinity',
+    script: 'mute',
+    violation: /^Q8:/,
   },
   {
     name: 'lease-from-last-token',
@@ -17,6 +19,8 @@ export const cutOffBugs: readonly PlantedBug[] = [
     file: lease,
     find: 'this.confirmedAt = lastAt',
     replace: 'this.confirmedAt = this.r.ports.clock.now()',
+    script: 'mute',
+    violation: /^Q8:/,
   },
   {
     name: 'lease-not-awaited',
@@ -24,6 +28,8 @@ export const cutOffBugs: readonly PlantedBug[] = [
     file: 'totem/dist/ring/gather.js',
     find: 'r.lease.protects(silent)',
     replace: '0',
+    script: 'earlyGather',
+    violation: /^Q8:/,
   },
   {
     name: 'early-evictions-forgotten',
@@ -31,6 +37,8 @@ export const cutOffBugs: readonly PlantedBug[] = [
     file: lease,
     find: '!isSubset(nodes, this.alive)',
     replace: 'false',
+    script: 'mergeAfterResignation',
+    violation: /^Q8:/,
   },
   {
     name: 'adopted-evictions-forgotten',
@@ -38,5 +46,7 @@ export const cutOffBugs: readonly PlantedBug[] = [
     file: 'totem/dist/ring/gather.js',
     find: 'r.lease.adopted(',
     replace: 'void (',
+    script: 'deathAfterEviction',
+    violation: /^Q8:/,
   },
 ];

@@ -1,16 +1,17 @@
-import type { PlantedBug } from '../bug.js';
+import type { ScriptedBug } from '../bug.js';
 
 const folder = 'contract/dist/replication';
 
 /** Each breaks one of the invariants that a node asserts, with the words of that assertion. */
-export const replicationBugs: readonly (PlantedBug & { readonly found: string })[] = [
+export const replicationBugs: readonly ScriptedBug[] = [
   {
     name: 'one-save-confirms',
     what: 'an epoch is writable when one member has saved it',
     file: `${folder}/epoch-decision.js`,
     find: 'unsaved.length === 0 || this.isMajority(saved)',
     replace: 'unsaved.length < this.reports.size',
-    found: 'is writable, although only',
+    script: 'missedWrite',
+    violation: /is writable, although only/,
   },
   {
     name: 'epochs-count-down',
@@ -18,7 +19,8 @@ export const replicationBugs: readonly (PlantedBug & { readonly found: string })
     file: `${folder}/epoch-decision.js`,
     find: 'Math.max(this.round.view.ring.sequence, before.epoch + 1)',
     replace: '1000 - this.round.view.ring.sequence',
-    found: 'would go back from epoch',
+    script: 'missedWrite',
+    violation: /would go back from epoch/,
   },
   {
     name: 'commit-without-epoch',
@@ -26,7 +28,8 @@ export const replicationBugs: readonly (PlantedBug & { readonly found: string })
     file: `${folder}/durable-state.js`,
     find: 'this.ring !== undefined && this.epochs.writable &&',
     replace: 'this.ring !== undefined &&',
-    found: 'is not the writable epoch',
+    script: 'missedWrite',
+    violation: /is not the writable epoch/,
   },
   {
     name: 'worst-state-wins',
@@ -34,6 +37,7 @@ export const replicationBugs: readonly (PlantedBug & { readonly found: string })
     file: `${folder}/election.js`,
     find: 'resolve(ranked, reports)',
     replace: '{ winner: ranked.at(-1) }',
-    found: 'lacks the acknowledged write',
+    script: 'missedWrite',
+    violation: /lacks the acknowledged write/,
   },
 ];

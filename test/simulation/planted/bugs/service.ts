@@ -1,18 +1,18 @@
-import type { Rule } from '../../service/history.js';
-import type { PlantedBug } from '../bug.js';
+import type { ScriptedBug } from '../bug.js';
 
 const define = 'define/dist';
 const stability = 'core/dist/engines/engine-stability.js';
 
-/** One for each promise of the service layer, with the rules of the campaign that may find it. */
-export const serviceBugs: readonly (PlantedBug & { readonly rules: readonly Rule[] })[] = [
+/** One for each promise of the service layer. */
+export const serviceBugs: readonly ScriptedBug[] = [
   {
     name: 'acknowledged-by-new-ring',
     what: 'a new ring acknowledges a call in flight without asking its own disks',
     file: stability,
     find: 'if (cluster.quorate)\n                this.confirm(waiter);',
     replace: 'if (cluster.quorate) this.settle(waiter, true);',
-    rules: ['lost', 'read', 'watch', 'event', 'action'],
+    script: 'powerLossOfNewRing',
+    violation: /^lost:/,
   },
   {
     name: 'acknowledged-before-sync',
@@ -20,7 +20,8 @@ export const serviceBugs: readonly (PlantedBug & { readonly rules: readonly Rule
     file: stability,
     find: 'waiter.keeper === undefined ? 1 : 2',
     replace: '1',
-    rules: ['lost', 'read', 'watch', 'event', 'action'],
+    script: 'powerLossAtAcknowledgement',
+    violation: /^lost:/,
   },
   {
     name: 'waits-for-every-disk',
@@ -28,7 +29,8 @@ export const serviceBugs: readonly (PlantedBug & { readonly rules: readonly Rule
     file: 'contract/dist/replication/durable-state.js',
     find: 'return most(counted, (node) => nodes.has(node)) && decision.isMajority(nodes);',
     replace: 'return false;',
-    rules: ['progress'],
+    script: 'hungDisk',
+    violation: /^progress:/,
   },
   {
     name: 'waits-for-non-voters',
@@ -36,7 +38,8 @@ export const serviceBugs: readonly (PlantedBug & { readonly rules: readonly Rule
     file: 'contract/dist/replication/durable-state.js',
     find: 'return most(counted, (node) => nodes.has(node))',
     replace: 'return most(members, (node) => nodes.has(node))',
-    rules: ['progress'],
+    script: 'hungDisksOfNonVoters',
+    violation: /^progress:/,
   },
   {
     name: 'query-ignores-unsafe-writes',
@@ -44,7 +47,8 @@ export const serviceBugs: readonly (PlantedBug & { readonly rules: readonly Rule
     file: `${define}/handlers/unsafe-keys.js`,
     find: 'for (const write of writes) {',
     replace: 'for (const write of []) {',
-    rules: ['read'],
+    script: 'readOnLaggingNode',
+    violation: /^read:/,
   },
   {
     name: 'latest-clock-counts',
@@ -52,7 +56,8 @@ export const serviceBugs: readonly (PlantedBug & { readonly rules: readonly Rule
     file: `${define}/ring/clock/majority.js`,
     find: 'sorted.at(-majority)',
     replace: 'sorted.at(-1)',
-    rules: ['clock'],
+    script: 'restartWithClockAhead',
+    violation: /^clock:/,
   },
   {
     name: 'caller-forgotten-at-reconnect',
@@ -60,7 +65,8 @@ export const serviceBugs: readonly (PlantedBug & { readonly rules: readonly Rule
     file: `${define}/ring/callers.js`,
     find: 'size: 0, ...record, session',
     replace: 'size: 0, session',
-    rules: ['twice'],
+    script: 'reconnectInCall',
+    violation: /^twice:/,
   },
   {
     name: 'stale-record-commits',
@@ -68,7 +74,8 @@ export const serviceBugs: readonly (PlantedBug & { readonly rules: readonly Rule
     file: `${define}/ring/tables/machine.js`,
     find: 'step.readRevision !== this.revision ||',
     replace: '',
-    rules: ['lost', 'rows'],
+    script: 'concurrentLongWrites',
+    violation: /^(lost|rows):/,
   },
   {
     name: 'throw-keeps-writes',
@@ -76,7 +83,8 @@ export const serviceBugs: readonly (PlantedBug & { readonly rules: readonly Rule
     file: `${define}/ring/tables/batch.js`,
     find: 'return { error, blocked: transaction.blocked };',
     replace: 'this.writes.absorb(transaction.writes); return { error, blocked: transaction.blocked };',
-    rules: ['rows', 'twice', 'lost'],
+    script: 'failingCommands',
+    violation: /^rows:/,
   },
   {
     name: 'old-index-entry-stays',
@@ -84,7 +92,8 @@ export const serviceBugs: readonly (PlantedBug & { readonly rules: readonly Rule
     file: `${define}/handlers/open-table.js`,
     find: 'this.writes.set(prefix + old + key, undefined);',
     replace: 'index.unique && this.writes.set(prefix + old + key, undefined);',
-    rules: ['rows', 'watch', 'failure'],
+    script: 'changedAndDeletedRow',
+    violation: /^rows:/,
   },
   {
     name: 'unique-not-checked',
@@ -92,7 +101,8 @@ export const serviceBugs: readonly (PlantedBug & { readonly rules: readonly Rule
     file: `${define}/handlers/open-table.js`,
     find: 'if (index.unique && values !== undefined)',
     replace: 'if (false)',
-    rules: ['rows'],
+    script: 'failingCommands',
+    violation: /^rows:/,
   },
   {
     name: 'migration-skips-rows',
@@ -100,7 +110,8 @@ export const serviceBugs: readonly (PlantedBug & { readonly rules: readonly Rule
     file: `${define}/ring/tables/backfills.js`,
     find: 'shapeOf(stored) < table.shape',
     replace: 'stored.length % 2 === 0 && shapeOf(stored) < table.shape',
-    rules: ['migration'],
+    script: 'migration',
+    violation: /^migration:/,
   },
   {
     name: 'query-reads-unsafe-state',
@@ -108,7 +119,8 @@ export const serviceBugs: readonly (PlantedBug & { readonly rules: readonly Rule
     file: `${define}/ring/reads/safe-version.js`,
     find: 'const step = ++this.steps;',
     replace: 'const step = ++this.steps; this.set(store.hold());',
-    rules: ['read', 'watch'],
+    script: 'writeInMinority',
+    violation: /^watch:/,
   },
   {
     name: 'query-reads-earlier-version',
@@ -116,7 +128,8 @@ export const serviceBugs: readonly (PlantedBug & { readonly rules: readonly Rule
     file: `${define}/ring/engine.js`,
     find: 'publish?.(safe);',
     replace: 'this.ports.Timers.timer(() => publish?.(safe)).start(20);',
-    rules: ['read', 'watch'],
+    script: 'readAfterWrite',
+    violation: /^read:/,
   },
   {
     name: 'watch-misses-deletion',
@@ -124,7 +137,8 @@ export const serviceBugs: readonly (PlantedBug & { readonly rules: readonly Rule
     file: `${define}/ring/live/watches.js`,
     find: 'this.tree.stab(keyOf(write), found);',
     replace: 'if (write !== keyOf(write)) this.tree.stab(keyOf(write), found);',
-    rules: ['watch'],
+    script: 'changedAndDeletedRow',
+    violation: /^watch:/,
   },
   {
     name: 'event-of-unsafe-step',
@@ -132,7 +146,8 @@ export const serviceBugs: readonly (PlantedBug & { readonly rules: readonly Rule
     file: `${define}/ring/engine.js`,
     find: 'this.listeners.tell(applied.events, safe);',
     replace: 'this.listeners.tell(applied.events, true);',
-    rules: ['event'],
+    script: 'writeInMinority',
+    violation: /^event:/,
   },
   {
     name: 'timer-runs-early',
@@ -140,7 +155,8 @@ export const serviceBugs: readonly (PlantedBug & { readonly rules: readonly Rule
     file: `${define}/ring/tables/scheduled.js`,
     find: 'timer.due > batch.now',
     replace: 'timer.due > batch.now + 1000',
-    rules: ['timer'],
+    script: 'scheduledWork',
+    violation: /^timer:/,
   },
   {
     name: 'action-id-changes',
@@ -148,7 +164,8 @@ export const serviceBugs: readonly (PlantedBug & { readonly rules: readonly Rule
     file: `${define}/ring/actions/action-scheduler.js`,
     find: 'actionId(writes, timer) ?? setActionId',
     replace: 'setActionId',
-    rules: ['action', 'key'],
+    script: 'scheduledWork',
+    violation: /^action:/,
   },
   {
     name: 'cron-runs-again',
@@ -156,7 +173,8 @@ export const serviceBugs: readonly (PlantedBug & { readonly rules: readonly Rule
     file: `${define}/ring/tables/cron-jobs.js`,
     find: 'const written = [now, timer',
     replace: 'const written = [now - 300, timer',
-    rules: ['cron'],
+    script: 'scheduledWork',
+    violation: /^cron:/,
   },
   {
     name: 'key-forgotten-early',
@@ -164,6 +182,7 @@ export const serviceBugs: readonly (PlantedBug & { readonly rules: readonly Rule
     file: `${define}/ring/tables/idempotency.js`,
     find: 'now + RETENTION_MS) / step) * step',
     replace: 'now + 1000))',
-    rules: ['key'],
+    script: 'repeatedKey',
+    violation: /^key:/,
   },
 ];

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describeWith, program } from '@coterie/test-support';
-import { search } from './spin.js';
+import { verify } from './spin.js';
 
 const WITHOUT_FOLDERS = 'STEPS=4 RESTARTS=1 RESTARTING=1';
 const WITH_FOLDERS = 'STEPS=3 RESTARTS=1 FOLDERS=7';
@@ -53,18 +53,21 @@ describeWith([program('spin'), program('gcc')], 'The model of replicated state',
 
   for (const [what, macros] of Object.entries(configurations)) {
     it(`loses no acknowledged write with ${what}`, () => {
-      const report = search(macros);
-      assert.match(report, /errors: 0/);
-      assert.doesNotMatch(report, /Search not completed|depth too small/);
+      verify(macros, (report) => {
+        assert.match(report, /errors: 0/);
+        assert.doesNotMatch(report, /Search not completed|depth too small/);
+      });
     });
   }
 
   for (const [what, macros] of Object.entries(mutants))
-    it(`loses one if ${what}`, () => assert.match(search(macros), /assertion violated/));
+    it(`loses one if ${what}`, () => verify(macros, (report) => assert.match(report, /assertion violated/)));
 
   it('leaves all nodes waiting if the voters change before the next ones have caught up', () =>
-    assert.match(search(`NO_CATCH_UP ${DURABLE_GROWING}`), /assertion violated.*wipes/));
+    verify(`NO_CATCH_UP ${DURABLE_GROWING}`, (report) => assert.match(report, /assertion violated.*wipes/)));
 
   it('leaves a majority with its disks waiting if a store has to know the last epoch', () =>
-    assert.match(search(`DISKS_NEED_LAST_EPOCH ${DURABLE}`), /assertion violated.*wipes/));
+    verify(`DISKS_NEED_LAST_EPOCH ${DURABLE}`, (report) =>
+      assert.match(report, /assertion violated.*wipes/),
+    ));
 });

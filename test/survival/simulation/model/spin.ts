@@ -1,10 +1,21 @@
 import { execFileSync } from 'node:child_process';
-import { cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { createHash } from 'node:crypto';
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  readdirSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ROOT } from '@coterie/test-support';
 
 const MODELS = join(ROOT, 'test/survival/simulation/model');
+const PASSED = join(ROOT, 'build/spin');
 
 type Run = (file: string, ...args: string[]) => string;
 
@@ -18,8 +29,28 @@ function besideModels(use: (run: Run, cwd: string) => string): string {
   }
 }
 
+/**
+ * Gives `check` the report of a search. A report that has passed is reused while the search has the same inputs, unless
+ * `COTERIE_SPIN=all`.
+ */
+export function verify(macros: string, check: (report: string) => void): void {
+  const hash = createHash('sha256')
+    .update(macros)
+    .update(execFileSync('spin', ['-V']));
+  // This file has the flags.
+  for (const name of readdirSync(MODELS).sort())
+    if (name.endsWith('.pml') || name === 'spin.ts') hash.update(readFileSync(join(MODELS, name)));
+  const file = join(PASSED, hash.digest('hex'));
+  const report =
+    existsSync(file) && process.env['COTERIE_SPIN'] !== 'all' ? readFileSync(file, 'utf8') : search(macros);
+  rmSync(file, { force: true });
+  check(report);
+  mkdirSync(PASSED, { recursive: true });
+  writeFileSync(file, report);
+}
+
 /** Searches all states of epochs.pml with these macros, and returns the report of spin. */
-export function search(macros: string): string {
+function search(macros: string): string {
   return besideModels((run) => {
     run('spin', ...macros.split(' ').map((macro) => `-D${macro}`), '-a', 'epochs.pml');
     run('gcc', '-w', '-O1', '-DSAFETY', '-DNOREDUCE', '-o', 'pan', 'pan.c');

@@ -11,9 +11,8 @@ const { EpochDecision } = (await internal('epoch-decision')) as typeof decisions
 const { Flag, has, longestList } = (await internal('report')) as typeof reporting;
 const { Origin, compareConfigs } = (await internal('epoch')) as typeof epochs;
 
-export type Decision = decisions.EpochDecision;
+type Decision = decisions.EpochDecision;
 type Config = epochs.EpochConfig;
-type Method = (this: Decision, ...args: never[]) => unknown;
 
 /** The model leaves out the quorum provider, timeouts and operators. */
 const NOT_MODELLED = Flag.lenient | Flag.timedOut | Flag.forces | Flag.restored;
@@ -26,21 +25,11 @@ export interface Transition {
   readonly result: string;
 }
 
-/** Replaces methods of `EpochDecision` while `run` runs. */
-export async function patched<T>(
-  methods: Readonly<Record<string, Method>>,
-  run: () => Promise<T>,
-): Promise<T> {
-  const originals = Object.keys(methods).map((name) => [name, methodOf(name)] as const);
-  Object.assign(EpochDecision.prototype, methods);
-  return run().finally(() => Object.assign(EpochDecision.prototype, Object.fromEntries(originals)));
-}
-
 /** The distinct transitions that the nodes of this process take while `run` runs. */
 export async function record(run: () => Promise<void>): Promise<readonly Transition[]> {
   const found = new Map<string, Transition>();
   const first = new WeakMap<Decision, reporting.Reports>();
-  const original = methodOf('advance');
+  const original = Reflect.get(EpochDecision.prototype, 'advance') as (this: Decision) => void;
   function advance(this: Decision): void {
     if (!first.has(this)) first.set(this, new Map(this.reports));
     const { config, reason, writable } = this;
@@ -51,12 +40,14 @@ export async function record(run: () => Promise<void>): Promise<readonly Transit
       reason === undefined ? start(this, first.get(this)!) : later(this, config, voting, writable);
     if (transition !== undefined) found.set(JSON.stringify(transition), transition);
   }
-  await patched({ advance }, run);
+  Object.assign(EpochDecision.prototype, { advance });
+  await run().finally(() => Object.assign(EpochDecision.prototype, { advance: original }));
   return [...found.values()];
 }
 
 /** The transitions for which rules.pml has another result. */
 export function rejected(transitions: readonly Transition[]): readonly Transition[] {
+  if (transitions.length === 0) return [];
   const each = (line: (transition: Transition) => string): string =>
     transitions.map((transition, n) => `:: n == ${n} -> ${line(transition)}`).join('\n');
   const output = execute(`
@@ -169,10 +160,4 @@ function saying(reports: reporting.Reports, flag: number): number {
 
 function mask(nodes: Iterable<NodeId>): number {
   return [...nodes].reduce((set, node) => set | (1 << (node - 1)), 0);
-}
-
-export function methodOf(name: string): Method {
-  const method: unknown = Reflect.get(EpochDecision.prototype, name);
-  if (typeof method !== 'function') throw new TypeError(`EpochDecision has no method ${name}`);
-  return method as Method;
 }

@@ -1,6 +1,17 @@
 import { defineEngine, table } from '@coterie/sdk/define';
 import { cluster } from '@coterie/testkit';
 
+// Each node checks the invariants in every campaign.
+export { random } from '../../service/scripts.js';
+
+export const scripts = {
+  /** A violation counts only if it suspends the engine. */
+  async missedWrite(): Promise<readonly string[]> {
+    const { violations, suspended } = await run();
+    return suspended.length > 0 ? violations : [];
+  },
+};
+
 export interface Result {
   /** The log lines about violated invariants. */
   readonly violations: readonly string[];

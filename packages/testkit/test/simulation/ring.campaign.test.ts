@@ -1,0 +1,24 @@
+import assert from 'node:assert/strict';
+import { explore } from '@coterie/test-support';
+import { describeRun, runSchedule } from '@coterie/testkit';
+
+/** One seed in this many runs twice, to check that both runs give the same trace. */
+const REPEAT = 100;
+
+describe('random schedules', () => {
+  for (const [transport, seconds] of [
+    [undefined, 60],
+    ['knet', 20],
+    ['udpu', 10],
+  ] as const)
+    explore(
+      `violate no property ${transport ? `over ${transport}` : 'without sockets'}`,
+      seconds,
+      async (seed) => {
+        const run = await runSchedule(seed, transport);
+        if (run.violations.length > 0) assert.fail(describeRun(run));
+        if (seed % REPEAT === 0)
+          assert.equal((await runSchedule(seed, transport)).trace.hash(), run.trace.hash());
+      },
+    );
+});

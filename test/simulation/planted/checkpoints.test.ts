@@ -1,0 +1,5 @@
+import { areas } from './areas.js';
+import { describeArea } from './describe-area.js';
+
+describeArea(areas.checkpoints);
+describeArea(areas.operations);

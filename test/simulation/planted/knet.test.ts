@@ -1,0 +1,4 @@
+import { areas } from './areas.js';
+import { describeArea } from './describe-area.js';
+
+describeArea(areas.knet);

@@ -1,0 +1,9 @@
+import assert from 'node:assert/strict';
+import { explore } from '@coterie/test-support';
+import { runSeed } from './run.js';
+
+describe('The service layer under faults', () => {
+  explore('keeps its promises', 60, async (seed) => {
+    assert.deepEqual((await runSeed(seed)).violation, undefined);
+  });
+});
