@@ -38,6 +38,14 @@ describe('The pages', function () {
   });
 });
 
+describe('The README', () => {
+  it('states the limits, and links the manual, the changelog and the licence', () => {
+    assert.ok(headings('README.md').includes('limits'));
+    for (const target of ['docs/README.md', 'CHANGELOG.md', 'CONTRIBUTING.md', 'LICENSE'])
+      assert.ok(linksOf('README.md').includes(target), target);
+  });
+});
+
 describe('The manual', function () {
   this.timeout(60_000);
 
