@@ -42,7 +42,9 @@ describe('npm version patch', function () {
 
   it('pins the release in that commit, and the new version opens the pins', async () => {
     const changed = await release.type(release.clone, 'git show --format= --name-only -- test');
-    const pins = ['exports.json', 'stored.gz', 'stored.json'].map((file) => `pins/${NEXT}/${file}`);
+    const pins = ['cpg-client.mjs.gz', 'exports.json', 'stored.gz', 'stored.json'].map(
+      (file) => `pins/${NEXT}/${file}`,
+    );
     assert.deepEqual(
       changed.trim().split('\n'),
       [...pins, 'releases.json'].map((path) => `test/released/${path}`),

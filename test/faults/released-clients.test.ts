@@ -2,13 +2,15 @@ import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import type * as Cpg from '@coterie/engine-cpg/client';
-import { freeUdpPort, ROOT } from '@coterie/test-support';
+import { gunzipSync } from 'node:zlib';
+import * as Cpg from '@coterie/engine-cpg/client';
+import { freeUdpPort, ROOT, temporaryFolder } from '@coterie/test-support';
 import { releasedProject, RELEASES } from '@coterie/test-support/projects/released';
+import { pinsOf, type Release, releases } from '@coterie/test-support/projects/releases';
 
 /** About 26 MB, in sizes below and above those of the buffers on the way. The last size is sent in fragments. */
 const SIZES = [1, 3000, 16_200, 40_000, 40_000, 200_000, 1_000_000, 1_300_000];
@@ -38,17 +40,28 @@ async function withDaemon(root: string, test: (runDir: string) => Promise<void>)
   }
 }
 
-/** Both clients send at once, and keep all that they get until the end. */
-async function exchange(roots: readonly string[], runDir: string): Promise<void> {
-  const sent = roots.map(() =>
+async function pinnedClient(release: Release): Promise<typeof Cpg> {
+  const folder = temporaryFolder('coterie-client-');
+  const module = join(folder, 'client.mjs');
+  try {
+    writeFileSync(module, gunzipSync(readFileSync(join(pinsOf(release), 'cpg-client.mjs.gz'))));
+    return (await import(pathToFileURL(module).href)) as typeof Cpg;
+  } finally {
+    rmSync(folder, { recursive: true });
+  }
+}
+
+/** The release's client and today's send at once, and keep all that they get until the end. */
+async function exchange(release: Release, runDir: string): Promise<void> {
+  // Today's comes first, because the oldest client cannot wait for its daemon.
+  const modules = [Cpg, await pinnedClient(release)];
+  const sent = modules.map(() =>
     Array.from({ length: ROUNDS }, () => SIZES.map((size) => randomBytes(size))).flat(),
   );
   const clients: Cpg.CpgClient[] = [];
   try {
     const groups: Cpg.Group[] = [];
-    for (const [pid, root] of roots.entries()) {
-      const module = pathToFileURL(join(root, 'packages/engine-cpg/dist/client/index.js'));
-      const { CpgClient } = (await import(module.href)) as typeof Cpg;
+    for (const [pid, { CpgClient }] of modules.entries()) {
       clients.push(await CpgClient.connect({ runDir, wait: 60_000 }));
       groups.push(await clients[pid]!.join('mixed', { pid }));
     }
@@ -56,7 +69,7 @@ async function exchange(roots: readonly string[], runDir: string): Promise<void>
       for (const data of sent[pid]!) await group.send(data);
     });
     const receiving = groups.map(async (group) => {
-      const kept = roots.map((): Uint8Array[] => []);
+      const kept = modules.map((): Uint8Array[] => []);
       for await (const event of group) {
         if (event.type === 'deliver') kept[event.from.pid]!.push(event.data);
         if (kept.flat().length === sent.flat().length) break;
@@ -71,17 +84,14 @@ async function exchange(roots: readonly string[], runDir: string): Promise<void>
   }
 }
 
-for (const { commit: release } of RELEASES)
-  describe(`clients of release ${release} and today's in one group`, function () {
-    // The first test that needs the release builds it.
-    this.timeout(900_000);
+describe("A released client and today's in one group get all messages intact", function () {
+  // The first test that needs a release builds it.
+  this.timeout(900_000);
 
-    for (const daemon of ['released', 'current']) {
-      it(`get all messages intact from the ${daemon} daemon`, async () => {
-        const released = await releasedProject(release);
-        await withDaemon(daemon === 'released' ? released : ROOT, (runDir) =>
-          exchange([released, ROOT], runDir),
-        );
-      });
-    }
-  });
+  for (const release of releases)
+    it(`from today's daemon: ${release.name}`, () => withDaemon(ROOT, (runDir) => exchange(release, runDir)));
+
+  for (const release of RELEASES)
+    it(`from the released daemon: ${release.name}`, async () =>
+      withDaemon(await releasedProject(release.commit), (runDir) => exchange(release, runDir)));
+});

@@ -9,6 +9,7 @@ import { ROOT, temporaryFolder } from '@coterie/test-support';
 import { LIST, pinsOf, readPin, releases } from '@coterie/test-support/projects/releases';
 import { readFolder, writeArchive, type Files } from './archive.js';
 import { Build, type Feature } from './build.js';
+import { pinClient } from './client.js';
 import { added, exportsOf, type Exports } from './exports.js';
 import { formatsOf, type Formats } from './formats.js';
 import { writeDaemonState } from './write-daemon.js';
@@ -49,6 +50,7 @@ mkdirSync(pins, { recursive: true });
 writeJson(join(pins, 'exports.json'), exported);
 writeJson(join(pins, 'stored.json'), stored);
 writeArchive(join(pins, 'stored.gz'), files);
+await pinClient(build, pins);
 if (position < 0) writeJson(LIST, [...releases, { name }]);
 // The member still runs, with an action that never ends.
 process.exit();

@@ -11,13 +11,19 @@ function commitOf(release: Release): string {
   return execFileSync('git', args, { cwd: ROOT, encoding: 'utf8' }).trim().split('\n').at(-1)!;
 }
 
-/** The earlier releases that tests run beside today's code: those with members, which came with the history. */
-export const RELEASES = releases
+/** Members came with the history. */
+const withMembers = releases
   .map((release) => ({
-    commit: commitOf(release),
+    ...release,
     features: readPin<{ features: readonly string[] }>(release, 'stored.json').features,
   }))
   .filter(({ features }) => features.includes('history'));
+
+/** The oldest release with members and the previous one, which tests build. The pins cover all releases. */
+export const RELEASES = [withMembers[0]!, withMembers.at(-1)!].map((release) => ({
+  ...release,
+  commit: commitOf(release),
+}));
 
 /** Scenarios run in the background, so two tests can ask for a release while it is being built. */
 const builds = new Map<string, Promise<string>>();
@@ -40,7 +46,11 @@ async function build(commit: string): Promise<string> {
   if (existsSync(folder)) return folder;
   const draft = mkdtempSync(`${folder}-`);
   try {
-    await run('git archive "$0" | tar -x -C "$1"; cd "$1"; npm run build', commit, draft);
+    await run(
+      'git archive "$0" | tar -x -C "$1"; cd "$1"; npm_config_prefer_offline=true npm run build',
+      commit,
+      draft,
+    );
     // Another test process may have built it meanwhile.
     if (!existsSync(folder)) renameSync(draft, folder);
   } finally {
