@@ -8,8 +8,16 @@ export function packExample(name: string, output: string): void {
   execFileSync('npm', ['pack', ...options], { cwd: ROOT, stdio: 'pipe' });
 }
 
-/** Builds packages for this machine as users do. Returns the path of each, by name. */
+const built = { deb: new Map<string, string>(), rpm: new Map<string, string>() };
+
+/** Builds packages for this machine as users do, each once for all test files. Returns the path of each, by name. */
 export function build(format: 'deb' | 'rpm', ...names: readonly string[]): ReadonlyMap<string, string> {
+  const missing = names.filter((name) => !built[format].has(name));
+  if (missing.length > 0) for (const [name, file] of runBuild(format, missing)) built[format].set(name, file);
+  return new Map(names.map((name) => [name, built[format].get(name)!]));
+}
+
+function runBuild(format: 'deb' | 'rpm', names: readonly string[]): ReadonlyMap<string, string> {
   const options = ['--format', format, '--architecture', process.arch, ...names];
   const output = execFileSync('npm', ['run', '--silent', 'package', '--', ...options], {
     cwd: ROOT,
