@@ -13,20 +13,22 @@ defaults:
     shell: bash
 jobs:
   test:
-    name: ${{ matrix.suites }} on Node.js ${{ matrix.node }}
+    name: ${{ matrix.suites }} (${{ matrix.shard }}) on Node.js ${{ matrix.node }}
     runs-on: ubuntu-latest
     strategy:
       fail-fast: false
       matrix:
+        # A change gets the short tier. Every night, and on request, all tests run in three shards, except those on
+        # Kubernetes: they need cgroup v1, which these runners lack.
+        node: [24]
+        suites:
+          - ${{ contains(fromJSON('["push", "pull_request"]'), github.event_name) && 'ci' || 'lint quick long slow install sanitizers infiniband' }}
+        shard: ${{ fromJSON(contains(fromJSON('["push", "pull_request"]'), github.event_name) && '["1/1"]' || '["1/3", "2/3", "3/3"]') }}
         include:
-          # A change gets the short tier. Every night, and on request, all tests run, except those on
-          # Kubernetes: they need cgroup v1, which these runners lack.
-          - node: 24
-            suites: ${{ contains(fromJSON('["push", "pull_request"]'), github.event_name) && 'ci' || 'lint quick long slow install sanitizers infiniband' }}
-          - { node: 20, suites: quick long }
-          - { node: 22, suites: quick long }
-          - { node: 26, suites: quick long }
-    timeout-minutes: ${{ contains(matrix.suites, 'slow') && 240 || 40 }}
+          - { node: 20, suites: quick long, shard: 1/1 }
+          - { node: 22, suites: quick long, shard: 1/1 }
+          - { node: 26, suites: quick long, shard: 1/1 }
+    timeout-minutes: ${{ contains(matrix.suites, 'slow') && 120 || 40 }}
     # The tests need root, namespaces and the packages of Debian 12.
     container:
       image: node:${{ matrix.node }}-bookworm
@@ -38,9 +40,9 @@ jobs:
           fetch-depth: 0
           persist-credentials: false
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - run: TEST_NODE=$(command -v node) .ci/run ${{ matrix.suites }}
+      - run: TEST_NODE=$(command -v node) .ci/run ${{ matrix.suites }} --shard ${{ matrix.shard }}
       - uses: actions/upload-artifact@v4
         if: ${{ !cancelled() }}
         with:
-          name: test-durations-${{ matrix.node }}
+          name: test-durations-${{ matrix.node }}-${{ strategy.job-index }}
           path: build/test-durations.json

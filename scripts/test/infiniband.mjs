@@ -11,16 +11,15 @@ import { runProgram } from '../run/run-program.mjs';
 /** Each file gets a process of its own, because a process that has used a device prevents its deletion. */
 const files = ['controls', 'conformance', 'doctor', 'rings'];
 
-/** @param {NodeJS.ProcessEnv} env @param {import('./verdict.mjs').Verdict} total */
-export async function runInfiniband(env, total) {
-  const skipped = total.pending;
+/** @param {{ env: NodeJS.ProcessEnv }} runtime @param {import('./verdict.mjs').Verdict} total */
+export async function runInfiniband({ env }, total) {
   // The native part for arm64 does there what it does here. More would take long. Most of the time, each machine keeps
   // one processor busy, so both run at the same time.
   await Promise.all([
     runInGuest(env, total, 'amd64', files),
     runInGuest(env, total, 'arm64', ['conformance'], '--grep IPv4'),
   ]);
-  if (total.pending > skipped) total.fail('An emulated machine has skipped tests.');
+  if (total.pending > 0) total.fail('An emulated machine has skipped tests.');
 }
 
 /** Runs the tests of some files in an emulated machine of this architecture. */

@@ -1,13 +1,8 @@
-/** Turns the arguments of `npm test` into mocha processes. */
+/** Turns the arguments of `npm test` into test files. */
 import { existsSync, readdirSync } from 'node:fs';
 import { join, relative, resolve, sep } from 'node:path';
 import { root } from '../build/ready.mjs';
-import { FIXED_PART, GROUPS, PORTABLE } from './suites.mjs';
-
-/**
- * @typedef {{ path: string, titles?: readonly string[] }} Selection A test file or a folder, or some tests of it.
- * @typedef {{ suite: string, alone: boolean, files: readonly Selection[] }} Job One mocha process.
- */
+import { GROUPS, PORTABLE, SCRIPTS, TIERS } from './suites.mjs';
 
 const PACKAGE = /^(packages|examples)\/[^/]+$/;
 
@@ -32,29 +27,20 @@ export function projectOf(source) {
 }
 
 /**
- * @param {readonly string[]} targets suites, packages, folders of tests and test files
- * @param {readonly Selection[]} fixedPart what `fixed` stands for
- * @returns {Job[]}
+ * @param {readonly string[]} targets tiers, suites, packages, folders of tests and test files
+ * @returns {string[]} test files, and names of scripts
  * @throws {Error} if a target matches no file
  */
-export function plan(targets, fixedPart = FIXED_PART) {
-  const all = testFiles();
-  const selected = new Map();
-  for (const { path, titles } of targets.flatMap((path) => (path === 'fixed' ? fixedPart : [{ path }]))) {
-    const files = all.filter(matcherOf(path));
-    if (files.length === 0) throw new Error(`"${path}" is no suite, and matches no test file.`);
-    for (const file of files) {
-      const earlier = selected.has(file) ? selected.get(file) : [];
-      selected.set(file, titles && earlier && [...earlier, ...titles]);
-    }
-  }
-  return GROUPS.map((group) => ({
-    suite: group.suite,
-    alone: group.alone ?? false,
-    files: all
-      .filter((path) => selected.has(path) && groupOf(path) === group)
-      .map((path) => ({ path, titles: selected.get(path) })),
-  })).filter(({ files }) => files.length > 0);
+export function filesOf(targets) {
+  const all = [...SCRIPTS, ...testFiles()];
+  const selected = targets
+    .flatMap((name) => TIERS[name] ?? name)
+    .flatMap((target) => {
+      const files = all.filter(matcherOf(target));
+      if (files.length === 0) throw new Error(`"${target}" is no suite, and matches no test file.`);
+      return files;
+    });
+  return [...new Set(selected)];
 }
 
 /** A package stands for its quick and long tests, and its folder `test` for all. */
@@ -66,7 +52,8 @@ function matcherOf(target) {
   return (file) => file === path || file.startsWith(`${path}/`);
 }
 
-function groupOf(file) {
+/** @param {string} file @returns {import('./suites.mjs').Group} */
+export function groupOf(file) {
   return GROUPS.find(({ files }) => files.test(file));
 }
 

@@ -24,6 +24,7 @@ export default class FileReporter extends Mocha.reporters.Base {
     const print = Mocha.reporters.Base.consoleLog;
     const now = performance.now.bind(performance);
     const failed = [];
+    const failedFiles = [];
     const durationsMs = {};
     let file;
     let before = { passes: 0, failures: 0, pending: 0, at: now() };
@@ -60,7 +61,8 @@ export default class FileReporter extends Mocha.reporters.Base {
       if (omitted > 1) reason.splice(HEAD, omitted, `[${omitted} lines omitted]`);
       failed.push([`${file ?? 'mocha'}: ${titleOf(test)}`, ...reason].join('\n  '));
       print(failed.at(-1));
-      record(`${file ?? 'mocha'}: ${titleOf(test)}`, { failures: 1, failed: failed.slice(-1) });
+      if (file !== undefined) failedFiles.push(file);
+      record(`${file ?? 'mocha'}: ${titleOf(test)}`, { failures: 1, failed: failed.slice(-1), failedFiles });
     });
     runner.on(EVENT_TEST_PENDING, (test) => print(`skipped: ${titleOf(test)}`));
     runner.on(EVENT_TEST_PASS, (test) => {
@@ -71,7 +73,7 @@ export default class FileReporter extends Mocha.reporters.Base {
     runner.once(EVENT_RUN_END, () => {
       turnTo(undefined);
       const { passes, failures, pending } = this.stats;
-      const account = { passes, failures, pending, failed, durationsMs };
+      const account = { passes, failures, pending, failed, failedFiles, durationsMs };
       writeFileSync(options.reporterOptions.account, JSON.stringify(account));
     });
   }

@@ -4,80 +4,75 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { runInfiniband } from './infiniband.mjs';
 import { mainRuntime, ownRuntime } from '../run/main-runtime.mjs';
-import { compiledOf, plan, projectOf } from './plan.mjs';
+import { compiledOf, filesOf, groupOf, projectOf } from './plan.mjs';
 import { build, buildOnly, install, root } from '../build/ready.mjs';
 import { runProgram } from '../run/run-program.mjs';
 import { runSanitizers } from './sanitizers.mjs';
-import { PORTABLE } from './suites.mjs';
+import { fill, jobsOf, minutesOf, shard } from './schedule.mjs';
+import { CI_TEST_MINUTES, PORTABLE, SCRIPTS } from './suites.mjs';
 import { Verdict } from './verdict.mjs';
 
 /**
- * @param {readonly string[]} targets `lint`, `sanitizers`, `infiniband`, and what scripts/test/plan.mjs takes
- * @param {string} [title] selects the tests whose titles contain it
- * @param {boolean} [resumes] keeps its progress, and continues that of an interrupted run
+ * @param {readonly string[]} targets what scripts/test/plan.mjs takes
+ * @param {{ title?: string, shard?: string, resume?: boolean }} options those of scripts/test/test.mjs
  * @returns {Promise<Verdict>}
  */
-export async function runTests(targets, title, resumes = false) {
+export async function runTests(targets, options) {
   const verdict = new Verdict();
-  try {
-    await runStages(targets, title, resumes, verdict);
-  } catch (error) {
-    verdict.fail(error.message);
-  }
+  await runStages(targets, options, verdict).catch((error) => verdict.fail(error.message));
   return verdict;
 }
 
-async function runStages(targets, title, resumes, verdict) {
-  const jobs = plan(targets.filter((target) => !['lint', 'sanitizers', 'infiniband'].includes(target)));
-  const of = (...suites) => jobs.filter(({ suite }) => suites.includes(suite));
-  const [sanitizers, infiniband] = ['sanitizers', 'infiniband'].map((name) => targets.includes(name));
-  const runtime =
-    sanitizers || infiniband || of(...PORTABLE).length < jobs.length ? mainRuntime() : ownRuntime;
-
+async function runStages(targets, options, verdict) {
+  let files = filesOf(targets);
+  const runtime = files.every((file) => PORTABLE.includes(groupOf(file).suite)) ? ownRuntime : mainRuntime();
   if (!(await install({ tools: true }))) throw new Error('the installation');
-  // Lint reads the sources of all packages, so it need not wait for the build.
-  const linted = targets.includes('lint') ? lint(verdict) : Promise.resolve();
-  const projects = new Set(jobs.flatMap(({ files }) => files.map(({ path }) => projectOf(path))));
-  if (
-    !(await (sanitizers || infiniband || resumes || projects.has('test') ? build() : buildOnly(...projects)))
-  ) {
-    await linted;
+  const projects = new Set(files.map((file) => (SCRIPTS.includes(file) ? 'test' : projectOf(file))));
+  if (!(await (options.resume || projects.has('test') ? build() : buildOnly(...projects))))
     throw new Error('the build');
-  }
 
-  const progress = resumes ? await resume(targets, title, verdict) : undefined;
+  if (targets.includes('ci')) {
+    const { sourceSeed } = await import('../../test/support/dist/source-seed.js');
+    files = fill(files, filesOf(['slow']), CI_TEST_MINUTES, sourceSeed());
+    console.log(`COTERIE_SEED=${sourceSeed()} selects the rotating shard, and the seeds of the campaigns.`);
+  }
+  if (options.shard !== undefined) files = shard(files, options.shard);
+  const progress = options.resume ? await resume([files, options.title], verdict) : undefined;
+  files = files.filter((file) => !progress?.earlier.has(file));
+  if (minutesOf(files) > 5)
+    console.log(`${files.length} files: about ${minutesOf(files).toFixed(0)} minutes on two cores.`);
+
   const inTurn = async (waiting, background = false) => {
     for (const job of waiting) {
-      const files = job.files.filter(({ path }) => !progress?.earlier.has(path));
+      progress?.checkTree();
       const how = { ...(PORTABLE.includes(job.suite) ? ownRuntime : runtime), background, progress };
-      if (files.length > 0) await mocha({ ...job, files }, title, how, verdict);
+      await (SCRIPTS.includes(job.suite)
+        ? script(job, how, verdict)
+        : mocha(job, options.title, how, verdict));
     }
   };
-  // More would compete for the processors of a small machine, and rings of daemons have to answer in time.
-  const twoAtATime = (waiting) => Promise.all([inTurn(waiting), linted.then(() => inTurn(waiting))]);
+  const jobs = jobsOf(files);
+  const queue = (accepts) => jobs.filter(accepts).values();
+  const portable = queue(({ suite }) => PORTABLE.includes(suite));
+  const simulations = queue(({ suite }) => suite === 'simulation');
+  const shared = queue(({ suite, alone }) => !alone && ![...PORTABLE, 'simulation'].includes(suite));
 
-  await twoAtATime(of(...PORTABLE).values());
+  await Promise.all([inTurn(portable), inTurn(portable)]);
   // Simulations do not depend on real time, so they take what the real processes leave of the CPUs.
-  const simulations = of('simulation').values();
   const background = inTurn(simulations, true);
-  const real = of('faults', 'interop', 'e2e');
-  await inTurn(real.filter(({ alone }) => alone));
-  await twoAtATime(real.filter(({ alone }) => !alone).values());
-  await inTurn(of('install'));
-  await Promise.all([background, inTurn(simulations)]);
-  await inTurn(of('kubernetes'));
-  // These last stages run again after an interruption.
-  if (sanitizers) await runSanitizers(runtime, verdict);
-  if (infiniband) await runInfiniband(runtime.env, verdict);
+  await inTurn(queue(({ alone }) => alone));
+  // More would compete for the processors of a small machine, and rings of daemons have to answer in time.
+  const lanes = [inTurn(shared), inTurn(shared)];
+  await Promise.all([background, ...lanes, Promise.race(lanes).then(() => inTurn(simulations, true))]);
   progress?.finish();
-  if (jobs.length > 0 && verdict.passes + verdict.failures + verdict.pending === 0)
+  if (options.title !== undefined && verdict.passes + verdict.failures + verdict.pending === 0)
     throw new Error('No test has such a title.');
 }
 
 /** Adds what an interrupted run has found to the verdict. Its units are those of scripts/test/reporter.mjs. */
-async function resume(targets, title, verdict) {
+async function resume(selection, verdict) {
   const { Progress } = await import('../../test/support/dist/progress.js');
-  const progress = new Progress('tests', [targets, title, process.env.TEST_NODE, process.env.COTERIE_SEED]);
+  const progress = new Progress('tests', [selection, process.env.TEST_NODE, process.env.COTERIE_SEED]);
   if (progress.file === undefined) console.log('The tree is not clean, so this run cannot be resumed.');
   for (const { failed = [], ...account } of progress.earlier.values())
     verdict.add({ ...account, failed: failed.map((text) => `Before the interruption: ${text}`) });
@@ -86,32 +81,43 @@ async function resume(targets, title, verdict) {
   return progress;
 }
 
-async function lint(verdict) {
+async function lint(_, verdict) {
   if ((await runProgram(['npm', 'run', '--silent', 'lint'])) !== 0) verdict.fail('lint');
 }
 
+/** A script counts as one test file. */
+async function script({ suite }, how, verdict) {
+  const own = new Verdict();
+  const run = { lint, sanitizers: runSanitizers, infiniband: runInfiniband }[suite];
+  await run(how, own).catch((error) => own.fail(error.message));
+  own.durationsMs = { [suite]: performance.now() - own.began };
+  own.failedFiles = own.failures > 0 ? [suite] : [];
+  verdict.add(own);
+  how.progress?.record(suite, own);
+}
+
 async function mocha({ suite, files }, title, { node, env, background, progress }, verdict) {
-  progress?.checkTree();
   const folder = mkdtempSync(join(tmpdir(), 'coterie-test-'));
   const file = join(folder, 'account.json');
-  const script = (name) => join(import.meta.dirname, name);
+  const beside = (name) => join(import.meta.dirname, name);
   const code = await runProgram(
     [
       ...[node, join(root, 'node_modules', 'mocha', 'bin', 'mocha.js')],
-      ...['--require', script('seed.mjs'), '--require', script('select.mjs')],
-      ...(PORTABLE.includes(suite) ? ['--require', script('min-timeout.mjs')] : []),
-      ...['--reporter', script('reporter.mjs'), '--reporter-option', `account=${file}`],
+      ...['--require', beside('seed.mjs'), '--require', beside('select.mjs')],
+      ...(PORTABLE.includes(suite) ? ['--require', beside('min-timeout.mjs')] : []),
+      ...['--reporter', beside('reporter.mjs'), '--reporter-option', `account=${file}`],
       ...(progress?.file === undefined ? [] : ['--reporter-option', `progress=${progress.file}`]),
-      ...files.map(({ path }) => compiledOf(path)),
+      ...files.map(compiledOf),
     ],
-    { background, env: { ...env, TEST_SELECTION: JSON.stringify({ files, title }) } },
+    { background, env: { ...env, TEST_TITLE: title } },
   );
   const account = existsSync(file) ? JSON.parse(readFileSync(file, 'utf8')) : undefined;
   rmSync(folder, { recursive: true, force: true });
-  const name = `The mocha process that began with ${files[0].path}`;
+  const name = `The mocha process that began with ${files[0]}`;
   const fail = (what) => {
-    verdict.fail(what);
-    progress?.record(what, { failures: 1, failed: [what] });
+    const failure = { failures: 1, failed: [what], failedFiles: files };
+    verdict.add(failure);
+    progress?.record(what, failure);
   };
   if (account === undefined) fail(`${name} ended without its account.`);
   else verdict.add(account);

@@ -38,7 +38,10 @@ export async function runSanitizers({ node, env }, total) {
     mkdirSync(reports);
     chmodSync(reports, 0o1777);
     // A local build takes precedence over the prebuilt files, so in this checkout it would break all later runs.
-    execFileSync('cp', ['--archive', '--reflink=auto', root, copy]);
+    mkdirSync(copy);
+    const parts = readdirSync(root).filter((name) => !['.git', 'build'].includes(name));
+    if ((await runProgram(['cp', '--archive', '--reflink=auto', ...parts, copy])) !== 0)
+      throw new Error('the copy for the sanitizers');
     for (const name of ADDONS) await buildAddon(join(copy, 'packages', name, 'native'));
     const sanitized = {
       ...env,

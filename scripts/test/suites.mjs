@@ -4,72 +4,38 @@
  * test`. Only a file `NAME.long.test.ts` there does not: it takes over four seconds, and is in the suite `long`.
  */
 
-/**
- * What `.ci/run` runs after `npm test`: the suite `long`, and a part of the real-process suites. With `titles`, only
- * the scenarios or tests of a file whose titles contain one of them. An entry or a title that matches nothing is a
- * failure.
- *
- * @type {readonly import('./plan.mjs').Selection[]}
- */
-export const FIXED_PART = [
-  { path: 'long' },
+/** What `.ci/run` runs for every change. An entry that matches nothing is a failure. */
+const ALWAYS = {
+  portable: ['lint', 'quick', 'long'],
+  simulations: [
+    'packages/testkit/test/simulation/failover.test.ts',
+    'packages/testkit/test/simulation/lossy-node.test.ts',
+  ],
+  failover: ['test/faults/crashes.test.ts', 'test/faults/failover.test.ts', 'test/faults/members.test.ts'],
+  corosync: ['test/interop/mixed-ring.test.ts', 'test/interop/tools.test.ts'],
+  pacemaker: ['test/interop/pacemaker.test.ts'],
+  durability: ['test/e2e/durable.test.ts'],
+  http: ['test/e2e/http.test.ts', 'packages/http/test/processes'],
+  locks: ['test/e2e/locks.test.ts'],
+  plugins: ['test/e2e/author/compositions.test.ts'],
+};
 
-  { path: 'test/faults/crashes.test.ts' },
-  { path: 'test/faults/failover.test.ts' },
-  { path: 'test/faults/members.test.ts' },
-  { path: 'test/faults/versions.test.ts' },
-  { path: 'test/faults/rollouts.test.ts', titles: ['the previous release'] },
-  { path: 'test/faults/hung-disk.test.ts', titles: ['node 3 hangs, beside corosync'] },
-  { path: 'test/survival/processes/surge.test.ts' },
-  { path: 'test/survival/processes/survival.test.ts', titles: ['deletion of the files'] },
-  { path: 'test/survival/processes/call-in-flight.test.ts' },
-
-  { path: 'test/interop/knet.test.ts', titles: ['with coteried in the middle, encrypted'] },
-  { path: 'test/interop/mixed-ring.test.ts' },
-  { path: 'test/interop/pacemaker.test.ts' },
-  { path: 'test/interop/tools.test.ts' },
-
-  {
-    path: 'test/e2e/containment/actions.test.ts',
-    titles: ['members cost only attempts', 'daemons use what', 'daemons finish'],
-  },
-  {
-    path: 'test/e2e/containment/fatal-work.test.ts',
-    titles: ['members costs one node if "remote" carries allocate'],
-  },
-  {
-    path: 'test/e2e/containment/reads.test.ts',
-    titles: ['outside the ring', 'continue: program', 'another member has answered', 'without quorum'],
-  },
-  { path: 'test/e2e/clocks.test.ts', titles: ['keeps timers and keys'] },
-  { path: 'test/e2e/daemon.test.ts' },
-  { path: 'test/e2e/force.test.ts' },
-  { path: 'test/e2e/http-react.test.ts' },
-  { path: 'test/e2e/manual.test.ts' },
-  { path: 'test/e2e/author/agreeing-tools.test.ts' },
-  { path: 'test/e2e/author/compositions.test.ts' },
-  { path: 'test/e2e/author/containment-member.test.ts' },
-  { path: 'test/deployment/packaging/imports.test.ts' },
-  { path: 'test/deployment/packaging/platforms.test.ts' },
-  { path: 'test/deployment/packaging/prebuilds.test.ts' },
-  { path: 'packages/cli/test/processes/commands.test.ts' },
-  { path: 'packages/core/test/processes/coteried.test.ts' },
-  { path: 'packages/create-coterie/test/processes' },
-  { path: 'packages/http/test/processes' },
-  { path: 'packages/member/test/processes/member.test.ts' },
-  { path: 'packages/member/test/processes/takeover.test.ts', titles: ['event loop'] },
-];
+/** A rotating shard fills `.ci/run` up to this. The rest of its 30 minutes is for installing, building and noise. */
+export const CI_TEST_MINUTES = 22;
 
 /**
  * @typedef {object} Group Test files that share a mocha process.
  * @property {string} suite
  * @property {RegExp} files
  * @property {boolean} [alone] its daemons keep all CPUs busy at a high priority, and would starve another group
+ * @property {boolean} [apart] each of its files gets a process of its own
  */
 
+/** These have scripts of their names in place of test files. */
+export const SCRIPTS = ['lint', 'sanitizers', 'infiniband'];
+
 /**
- * A file belongs to the first group that matches its path. Short groups come last, so that all end at about the same
- * time.
+ * A file belongs to the first group that matches its path.
  *
  * @type {readonly Group[]}
  */
@@ -87,11 +53,12 @@ export const GROUPS = [
   { suite: 'e2e', files: /^test\/e2e\/containment\// },
   { suite: 'e2e', files: /\/processes\// },
   { suite: 'e2e', files: /^test\/e2e\/tutorial\./ },
-  { suite: 'simulation', files: /^test\/survival\/simulation\// },
-  { suite: 'simulation', files: /\/test\/simulation\// },
-  { suite: 'simulation', files: /^test\/simulation\// },
+  { suite: 'simulation', files: /\/simulation\//, apart: true },
   { suite: 'install', files: /^test\/deployment\/install\// },
-  { suite: 'kubernetes', files: /^test\/deployment\/kubernetes\// },
+  { suite: 'kubernetes', files: /^test\/deployment\/kubernetes\//, alone: true },
+  { suite: 'infiniband', files: /^infiniband$/, alone: true },
+  { suite: 'sanitizers', files: /^sanitizers$/ },
+  { suite: 'lint', files: /^lint$/ },
   { suite: 'long', files: /^packages\/(engine-[^/]+|testkit)\/.*\.long\./ },
   { suite: 'long', files: /^(packages|examples)\/.*\.long\./ },
   { suite: 'long', files: /\.long\./ },
@@ -101,16 +68,13 @@ export const GROUPS = [
 ];
 
 /** The suites that need nothing but Node.js, and run on any version of it. */
-export const PORTABLE = ['quick', 'long'];
+export const PORTABLE = ['lint', 'quick', 'long'];
 
 const slow = ['simulation', 'e2e', 'interop', 'faults'];
 
-/**
- * Names for several suites. `fixed` is {@link FIXED_PART}, and `sanitizers` and `infiniband` have scripts of their
- * names.
- */
+/** Names for several targets. */
 export const TIERS = {
-  ci: ['lint', 'quick', 'fixed'],
+  ci: Object.values(ALWAYS).flat(),
   slow,
-  all: ['lint', ...PORTABLE, ...slow, 'install', 'kubernetes', 'sanitizers', 'infiniband'],
+  all: [...PORTABLE, ...slow, 'install', 'kubernetes', 'sanitizers', 'infiniband'],
 };

@@ -1,25 +1,32 @@
 /**
- * `npm test -- [TARGET...] [--title TEXT] [--watch] [--resume]` installs, builds, and runs tests. A target is a tier or
- * a suite of scripts/test/suites.mjs, a package, a folder of tests or a test file. The last line is the sum. With
- * `--resume`, which the tier `all` implies, the same command continues an interrupted run.
+ * `npm test -- [TARGET...] [--title TEXT] [--shard I/N] [--failed] [--watch] [--resume]` installs, builds, and runs
+ * tests: see CONTRIBUTING.md. The last line is the sum.
  */
 import { existsSync, watch } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { projects, root } from '../build/ready.mjs';
+import { filesOf } from './plan.mjs';
 import { runTests } from './run-tests.mjs';
-import { TIERS } from './suites.mjs';
+import { recorded } from './verdict.mjs';
 
 /** An editor saves a file in several steps. */
 const DEBOUNCE_MS = 200;
+const [DURATIONS, FAILURES] = ['durations', 'failures'].map((name) => join(root, `build/test-${name}.json`));
 
+const [text, flag] = [{ type: 'string' }, { type: 'boolean' }];
 const { values, positionals } = parseArgs({
   allowPositionals: true,
-  options: { title: { type: 'string' }, watch: { type: 'boolean' }, resume: { type: 'boolean' } },
+  options: { title: text, shard: text, failed: flag, watch: flag, resume: flag },
 });
-const targets =
-  positionals.length > 0 ? positionals.flatMap((name) => TIERS[name] ?? name) : ['lint', 'quick'];
+let targets = positionals.length > 0 ? positionals : values.failed ? ['all'] : ['lint', 'quick'];
+if (values.failed) {
+  const failures = recorded(FAILURES) ?? [];
+  // The rotating shard of `ci` may have had any file.
+  targets = filesOf(targets.includes('ci') ? ['all'] : targets).filter((file) => failures.includes(file));
+  if (targets.length === 0) console.log('No test file has failed in its last run.');
+}
 
 let onSave = () => {};
 if (values.watch) {
@@ -30,8 +37,10 @@ if (values.watch) {
 }
 for (;;) {
   const saved = new Promise((resolve) => (onSave = resolve));
-  const verdict = await runTests(targets, values.title, values.resume || positionals.includes('all'));
-  verdict.recordDurations(join(root, 'build', 'test-durations.json'));
+  const verdict = await runTests(targets, { resume: targets.includes('all'), ...values });
+  // A part of a file says nothing about the whole.
+  if (values.title !== undefined) verdict.durationsMs = {};
+  verdict.record(DURATIONS, FAILURES);
   process.exitCode = verdict.tell() ? 0 : 1;
   if (!values.watch) break;
   console.log('Waiting for a change.');

@@ -6,20 +6,26 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { ROOT } from '@coterie/test-support';
 
-interface Selection {
-  readonly path: string;
-  readonly titles?: readonly string[];
-}
-
 const load = (path: string): Promise<unknown> => import(pathToFileURL(join(ROOT, path)).href);
-const { TIERS } = (await load('scripts/test/suites.mjs')) as { TIERS: { all: readonly string[] } };
-const { plan, compiledOf, sourceOf } = (await load('scripts/test/plan.mjs')) as {
-  plan(targets: readonly string[], fixed?: readonly Selection[]): { suite: string; files: Selection[] }[];
-  compiledOf(source: string): string;
-  sourceOf(file: string): string;
+const { CI_TEST_MINUTES, SCRIPTS } = (await load('scripts/test/suites.mjs')) as {
+  CI_TEST_MINUTES: number;
+  SCRIPTS: readonly string[];
 };
-const filesOf = (...targets: string[]): string[] =>
-  plan(targets).flatMap(({ files }) => files.map(({ path }) => path));
+const plan = (await load('scripts/test/plan.mjs')) as {
+  filesOf(targets: readonly string[]): string[];
+  compiledOf(source: string): string;
+};
+const { fill, jobsOf, minutesOf, shard } = (await load('scripts/test/schedule.mjs')) as {
+  fill(files: readonly string[], others: readonly string[], minutes: number, seed: number): string[];
+  jobsOf(files: readonly string[]): { suite: string; files: string[] }[];
+  minutesOf(files: readonly string[]): number;
+  shard(files: readonly string[], which: string): string[];
+};
+const { Verdict, recorded } = (await load('scripts/test/verdict.mjs')) as {
+  Verdict: new () => { add(account: unknown): void; record(durations: string, failures: string): void };
+  recorded(file: string): unknown;
+};
+const filesOf = (...targets: string[]): string[] => plan.filesOf(targets);
 
 describe('The test runner', () => {
   it('runs every test file once in test:all', async () => {
@@ -28,16 +34,40 @@ describe('The test runner', () => {
     };
     const built = ['{packages,examples}/*/dist-test/**/*.test.js', 'test/dist-test/**/*.test.js'];
     assert.deepEqual(
-      filesOf(...TIERS.all.filter((name) => !['lint', 'sanitizers', 'infiniband'].includes(name)))
-        .map(compiledOf)
+      jobsOf(filesOf('all'))
+        .flatMap(({ files }) => files)
+        .filter((file) => !SCRIPTS.includes(file))
+        .map(plan.compiledOf)
         .sort(),
       built.flatMap((pattern) => lookupFiles(pattern, ['js'])).sort(),
     );
   });
 
-  it('has a fixed part of each real-process suite, and the long tests', () => {
-    const suites = plan(['fixed']).map(({ suite }) => suite);
-    for (const suite of ['long', 'e2e', 'faults', 'interop']) assert.ok(suites.includes(suite), suite);
+  it('always runs a part of each suite in CI, and leaves time for the rotating shard', () => {
+    const suites = jobsOf(filesOf('ci')).map(({ suite }) => suite);
+    for (const suite of ['lint', 'quick', 'long', 'simulation', 'e2e', 'faults', 'interop'])
+      assert.ok(suites.includes(suite), suite);
+    assert.ok(minutesOf(filesOf('ci')) < CI_TEST_MINUTES - 2, 'make these tests faster');
+  });
+
+  it('fills the budget with files that follow from the seed', () => {
+    const [always, others] = [filesOf('interop').slice(0, 1), filesOf('slow')];
+    const [first, again, second] = [1, 1, 2].map((seed) => fill(always, others, 10, seed));
+    assert.deepEqual(first, again);
+    assert.notDeepEqual(first, second);
+    for (const files of [first!, second!]) {
+      assert.equal(files.filter((file) => file === always[0]).length, 1);
+      assert.ok(minutesOf(files) > 9 && minutesOf(files) <= 10);
+    }
+  });
+
+  it('puts each file into one shard, and balances the shards', () => {
+    const all = filesOf('all');
+    const shards = ['1/3', '2/3', '3/3'].map((which) => shard(all, which));
+    assert.deepEqual(shards.flat().sort(), all.toSorted());
+    for (const files of shards) assert.ok(minutesOf(files) < 0.4 * minutesOf(all));
+    for (const which of ['0/3', '4/3', '1', 'a/b'])
+      assert.throws(() => shard(all, which), /--shard takes I\/N/);
   });
 
   it('runs the long tests of a package with it, and not in npm test', () => {
@@ -47,7 +77,7 @@ describe('The test runner', () => {
   });
 
   it('refuses an entry that matches no file', () => {
-    assert.throws(() => plan(['fixed'], [{ path: 'test/e2e/gone.test.ts' }]), /gone.* matches no test file/);
+    assert.throws(() => filesOf('test/e2e/gone.test.ts'), /gone.* matches no test file/);
   });
 
   it('takes a package for its quick tests, and its test folder for all', () => {
@@ -58,12 +88,12 @@ describe('The test runner', () => {
     );
   });
 
-  describe('with titles', () => {
+  describe('with a title', () => {
     let folder: string;
     before(() => (folder = mkdtempSync(join(tmpdir(), 'coterie-runner-'))));
     after(() => rmSync(folder, { recursive: true }));
 
-    function run(titles: readonly string[]) {
+    function run(title: string) {
       const [file, account] = [join(folder, 'sample.cjs'), join(folder, 'account')];
       writeFileSync(file, "describe('a', () => { it('good', () => {}); it('bad', () => a.b); });");
       const options = [
@@ -74,13 +104,12 @@ describe('The test runner', () => {
         '-O',
         `account=${account}`,
       ];
-      const TEST_SELECTION = JSON.stringify({ files: [{ path: sourceOf(file), titles }] });
       const { status, stdout } = spawnSync(
         process.execPath,
         ['node_modules/mocha/bin/mocha.js', ...options, file],
         {
           cwd: ROOT,
-          env: { ...process.env, TEST_SELECTION },
+          env: { ...process.env, TEST_TITLE: title },
           encoding: 'utf8',
         },
       );
@@ -88,16 +117,24 @@ describe('The test runner', () => {
     }
 
     it('runs only those tests, and reports the file with its duration', () => {
-      const { status, stdout, account } = run(['a good']);
+      const { status, stdout, account } = run('a good');
       assert.equal(status, 0);
       assert.match(stdout, /^ok +[\d.]+ s .*sample\.cjs \(1 of 1\)$/m);
       assert.match(account, /"durationsMs":\{"[^"]*sample\.cjs":\d+\}/);
     });
 
-    it('fails if one of them matches no test', () => {
-      const { status, account } = run(['a good', 'renamed']);
+    it('remembers a failed file until it has passed', () => {
+      const failuresAfter = (account: string): unknown => {
+        const verdict = new Verdict();
+        verdict.add(JSON.parse(account));
+        verdict.record(join(folder, 'durations'), join(folder, 'failures'));
+        return recorded(join(folder, 'failures'));
+      };
+      const { status, account } = run('a bad');
       assert.equal(status, 1);
-      assert.match(account, /No test has such a title.*renamed/);
+      assert.match(String(failuresAfter(account)), /^[^,]*sample\.cjs$/);
+      assert.match(String(failuresAfter('{"durationsMs":{"other":1}}')), /^[^,]*sample\.cjs$/);
+      assert.deepEqual(failuresAfter(run('a good').account), []);
     });
   });
 });
