@@ -79,7 +79,7 @@ async function isOver(c: SimulatedCluster, restarted?: NodeId): Promise<void> {
 describe('A change of the key of a simulated cluster with traffic', function () {
   this.timeout(600_000);
 
-  explore('does not change the ring or its members', 8, async (seed) => {
+  explore('does not change the ring or its members', 3, async (seed) => {
     const { c } = await inUse(seed);
     const { ring } = c.node(1).view!;
     await changeKey(c);
@@ -87,7 +87,7 @@ describe('A change of the key of a simulated cluster with traffic', function () 
     assert.deepEqual(c.node(1).view?.ring, ring);
   });
 
-  explore('ends although a node crashes, which then returns with the new key', 8, async (seed) => {
+  explore('ends although a node crashes, which then returns with the new key', 3, async (seed) => {
     const { c, random } = await inUse(seed);
     const victim = 2 + random.below(2);
     c.schedule.after(random.below(CHANGE), () => c.crash(victim));

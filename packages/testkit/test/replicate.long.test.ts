@@ -133,6 +133,8 @@ describe('the strategy replicate', () => {
     }
     c.heal();
     for (const down of c.ids) if (c.alive(down) === undefined) c.start(down);
+    // After a short fault the ring looks stable until it misses the token.
+    await c.run(3000);
     await c.settled();
     await c.run(100);
     assert.equal(texts(c).length, 1, `seed ${seed}\n${texts(c).join('\n')}`);

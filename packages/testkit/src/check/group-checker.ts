@@ -16,6 +16,7 @@ interface Program {
   readonly pid: number;
   members: readonly Address[];
   entered: boolean;
+  enteredAt?: number;
   /** By sender: number of the last message received since this program joined. */
   readonly last: Map<number, number>;
   /** Last vertex in the group's order. */
@@ -73,6 +74,8 @@ interface Fate {
  * stayed with its sender since it was submitted, and C3 counts from the first message received from a sender.
  */
 export class GroupChecker implements Checker {
+  /** By node and group: when a program last heard a message that was held until nodes had left. */
+  private readonly releasedAt = new Map<string, number>();
   private readonly programs = new Map<number, Program>();
   /** Number of messages sent, by pid of the sender. */
   private readonly submitted = new Map<number, number>();
@@ -112,6 +115,11 @@ export class GroupChecker implements Checker {
     this.origins.set(`${pid}/${number}`, { way, length: way.length });
   }
 
+  /** A program whose join was held behind an unstable message gets the later held events, but not that message. */
+  private wasHeldWithJoin({ node, group, at }: Kind<'hear'>, { enteredAt }: Program): boolean {
+    return enteredAt === at && this.releasedAt.get(`${node} ${group}`) === at;
+  }
+
   private hear(event: Kind<'hear'>, program: Program, report: Report): void {
     const { from, number } = event;
     const what = `message ${number} of ${from.nodeId}:${from.pid}`;
@@ -120,8 +128,11 @@ export class GroupChecker implements Checker {
     else if (number > (this.submitted.get(from.pid) ?? 0))
       report('C6', `${program.name} heard ${what}, which was not sent`, event);
     if (!program.entered) report('C2', `${program.name} heard ${what} before its own join`, event);
-    if (event.stable === false) program.late = true;
-    if (!program.late && !has(program.members, from))
+    if (event.stable === false) {
+      program.late = true;
+      this.releasedAt.set(`${event.node} ${event.group}`, event.at);
+    }
+    if (!program.late && !has(program.members, from) && !this.wasHeldWithJoin(event, program))
       report('C3', `${program.name} heard ${what}, which is no member`, event);
     const last = program.last.get(from.pid);
     if (last !== undefined && number !== last + 1)
@@ -137,6 +148,7 @@ export class GroupChecker implements Checker {
       if (!joined.some(({ pid }) => pid === program.pid))
         report('C2', `${program.name}: its first configuration is not its own join`, event);
       program.entered = true;
+      program.enteredAt = event.at;
     } else this.checkChange(event, program, report);
     this.checkReasons(event, program, report);
     this.checkOnce(event, program, report);

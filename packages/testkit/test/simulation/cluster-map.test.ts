@@ -320,6 +320,8 @@ class Chaos {
     c.network.calm();
     for (const id of c.ids) if (!c.alive(id)) c.start(id);
     await c.settled();
+    // The faults may have left no time for a change.
+    await c.runUntil(() => this.kept.length > 0, 10_000);
     this.talking = false;
     await c.run(3000);
   }

@@ -205,6 +205,8 @@ describe('the strategy replicateEntries', () => {
     }
     c.heal();
     for (const down of c.ids) if (c.alive(down) === undefined) c.start(down);
+    // After a short fault the ring looks stable until it misses the token.
+    await c.run(3000);
     await c.settled();
     assert.ok(await served(c), 'a node never gets everything');
     await c.run(1000);

@@ -159,6 +159,26 @@ describe('safe delivery to an engine', () => {
 });
 
 describe('safe delivery to programs', () => {
+  it('gives a program whose join was held the later messages of a node that has left', async () => {
+    const c = cluster({ nodes: 3 });
+    c.trace.attach(new GroupChecker());
+    c.start();
+    await c.settled();
+    const [first, second] = [1, 2].map((id) => new CpgProgram(c, c.node(id), 'g', id));
+    await c.run(100);
+    c.network.losses.push({ rate: 1, to: 3, kinds: ['message'] });
+    first!.say(100, true);
+    await c.run(10);
+    new CpgProgram(c, c.node(1), 'g', 3);
+    await c.run(10);
+    second!.say(100, false);
+    await c.run(10);
+    c.partition([1], [2], [3]);
+    await c.run(5000);
+    assert.ok(c.trace.events.some((event) => event.kind === 'hear' && event.pid === 3));
+    assert.deepEqual(c.trace.finish(), []);
+  });
+
   it('says whether every node has the message, and comes behind the news of those that may lack it', async () => {
     const c = cluster({ nodes: 3 });
     c.start();
