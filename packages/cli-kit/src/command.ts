@@ -1,4 +1,5 @@
 import { CoterieError, type ErrorCode } from '@coterie/sdk';
+import { useReservedConnections } from '@coterie/sdk/client';
 import { printableJson } from '@coterie/sdk/portable';
 import { Args, Flags, Command as OclifCommand, ux } from '@oclif/core';
 import { runDirOf, type OnSkipped } from './daemon.js';
@@ -76,6 +77,7 @@ export abstract class DaemonCommand extends Command {
 
   /**
    * A read-only command may pick one of several clusters that run on this machine. Any other command refuses to guess.
+   * It may also use the connections that a full daemon reserves for administrators.
    */
   protected readOnly = false;
 
@@ -85,6 +87,7 @@ export abstract class DaemonCommand extends Command {
     flags: { 'run-dir'?: string | undefined; node?: number | undefined },
     skipped: OnSkipped = reportSkipped,
   ): string {
+    if (this.readOnly) useReservedConnections();
     this.#runDir = runDirOf(
       { runDir: flags['run-dir'], node: flags.node, writes: !this.readOnly },
       process.cwd(),

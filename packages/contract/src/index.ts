@@ -93,6 +93,7 @@ export {
   type HttpServer,
 } from './ports/http-listener.js';
 export { History, type KeptLines, type LinePage, type LinesWanted, RecentLog } from './ports/kept-lines.js';
+export { type Limit, Refusals, type ResponseLimit } from './ports/refusals.js';
 export type { NodeEvent, StallCause, TokenTrail } from './ports/node-events.js';
 export {
   Observations,

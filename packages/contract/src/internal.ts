@@ -27,7 +27,7 @@ export {
 export { removalIn, withRemovalMark } from './configuration/removal-mark.js';
 export { listedNodes, settingDifferences } from './configuration/setting-differences.js';
 export { mayHaveWrites } from './replication/epoch-file.js';
-export { REFUSED_ID } from './client/frames.js';
+export { DIAGNOSTIC_HELLO, REFUSED_ID } from './client/frames.js';
 export { BlockPool } from './client/block-pool.js';
 export { shown } from './configuration/shown.js';
 export { type Inflow, SocketInflow, streamInflow } from './client/inflow.js';

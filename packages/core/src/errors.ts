@@ -16,6 +16,12 @@ export const errors = declareErrors({
     remedy:
       'Choose one in "providers": a daemon has that below "coterie" in its package.json, and a member in the options of join.',
   },
+  COTERIE_W_LIMIT: {
+    meaning:
+      'The node has refused a request or a connection for one of its limits. It logs each limit at most once a minute, with the total of its refusals.',
+    remedy:
+      'The message has the remedy. "coterie status" shows it until five minutes after the last refusal.',
+  },
   COTERIE_W_SDK_MISSING: {
     meaning:
       'A plugin depends on @coterie/sdk, but cannot import it. In a project with the package coterie, the SDK is inside that package.',

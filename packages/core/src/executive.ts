@@ -1,5 +1,5 @@
 import { members, type Configuration, type Problem, type Reload } from '@coterie/config';
-import { describeNode, type MemoryDatabase } from '@coterie/observe';
+import { describeNode, type MemoryDatabase, type RefusalRegistry } from '@coterie/observe';
 import { CoterieError, CsError, formatRing, value, type Injectable, type Transport } from '@coterie/contract';
 import './errors.js';
 import { NodeParts } from './assembly/node.js';
@@ -45,6 +45,10 @@ export class Executive {
 
   get database(): MemoryDatabase {
     return this.node.database;
+  }
+
+  get refusals(): RefusalRegistry {
+    return this.node.refusals;
   }
 
   /** Returns the problems that engines find in the configuration, with their lines. Call it before {@link start}. */
@@ -240,6 +244,7 @@ export class Executive {
   private async undo(): Promise<void> {
     this.node.plugins.end();
     this.node.stateKeys.stop();
+    this.node.refusals.stop();
     while (this.started.length > 0) await this.stopLast();
   }
 

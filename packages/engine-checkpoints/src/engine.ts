@@ -26,6 +26,7 @@ import {
 import { Admission, type Accepted } from './admission.js';
 import { Answers, respond } from './answers.js';
 import { Followers } from './followers.js';
+import { RESPONSE_LIMITS } from './limits.js';
 import { openTable, programOf, type Program } from './program.js';
 import * as ring from './ring-messages.js';
 import { RingMessage } from './ring-messages.js';
@@ -57,6 +58,7 @@ const NO_QUORUM: RingId = { sequence: 0, representative: 0 };
  */
 @ServiceEngine({ name: 'checkpoints', service: SERVICE, onFailure: 'restart' })
 export class CheckpointsEngine extends TableReader implements Engine {
+  readonly responseLimits = RESPONSE_LIMITS;
   readonly tables: Tables;
   private readonly uploads = new Uploads();
   private readonly followers = new Followers();

@@ -5,6 +5,7 @@ import {
   Delivery,
   Logger,
   Outbox,
+  Refusals,
   Request,
   ServiceEngine,
   inject,
@@ -26,6 +27,7 @@ import {
 } from './client-wire.js';
 import { ConfigVersion } from './config-version.js';
 import { ClusterPart, Configuration, Statistics, type KeyMap } from './key-map.js';
+import { RESPONSE_LIMITS } from './limits.js';
 import { Replicated, type ReplicatedMap } from './replicated-map.js';
 import { Session } from './session.js';
 import { valueFromBytes, valueToBytes } from './value-bytes.js';
@@ -39,6 +41,7 @@ const ALL_FLAGS = TrackFlag.add | TrackFlag.delete | TrackFlag.modify | TrackFla
  */
 @ServiceEngine({ name: 'cmap', service: 0 })
 export class CmapEngine implements Engine {
+  readonly responseLimits = RESPONSE_LIMITS;
   readonly sync: ConfigVersion;
   /** The maps by their numbers. */
   private readonly maps: readonly KeyMap[];
@@ -49,12 +52,13 @@ export class CmapEngine implements Engine {
     @inject(Logger) logger: Logger,
     @inject(Outbox) outbox: Outbox,
     @inject(Replicated) replicated: ReplicatedMap,
+    @inject(Refusals, { optional: true }) refusals?: Refusals,
   ) {
     this.sync = new ConfigVersion(cluster, database, logger, outbox);
     this.maps = [
-      new Configuration(database, replicated),
+      new Configuration(database, replicated, refusals),
       new Statistics(database),
-      new ClusterPart(database, replicated),
+      new ClusterPart(database, replicated, refusals),
     ];
   }
 

@@ -1,7 +1,16 @@
-import { CsError, type Client, type Database, type DatabaseChange, type DatabaseValue } from '@coterie/sdk';
+import {
+  CsError,
+  type Client,
+  type Database,
+  type DatabaseChange,
+  type DatabaseValue,
+  type Refusals,
+} from '@coterie/sdk';
 import { apply, type Change, type ChangeDone } from './change.js';
 import { TrackFlag } from './client-wire.js';
+import { CLUSTER_MAP, MAX_VALUE_BYTES, VALUE_SIZE } from './limits.js';
 import { CLUSTER, type ReplicatedMap } from './replicated-map.js';
+import { valueToBytes } from './value-bytes.js';
 
 const STATISTICS = 'stats.';
 /** If a client sets a key below this one, the executive resets its counters (corosync-cmapctl -C). */
@@ -50,6 +59,7 @@ export class Configuration extends KeyMap {
   constructor(
     database: Database,
     private readonly replicated: ReplicatedMap,
+    private readonly refusals: Refusals | undefined,
   ) {
     super(database);
   }
@@ -60,13 +70,22 @@ export class Configuration extends KeyMap {
   }
 
   change(change: Change, done: ChangeDone): void {
-    if (change.key.startsWith(CLUSTER)) this.replicated.submit(change, done);
-    else done(apply(this.database, change), this.database.get(change.key));
+    const finish: ChangeDone = (error, value) => {
+      if (error === CsError.NO_SPACE) this.refusals?.report(CLUSTER_MAP);
+      else if (error === CsError.INVALID_PARAM && isTooLarge(change)) this.refusals?.report(VALUE_SIZE);
+      done(error, value);
+    };
+    if (change.key.startsWith(CLUSTER)) this.replicated.submit(change, finish);
+    else finish(apply(this.database, change), this.database.get(change.key));
   }
 
   protected shows(key: string): boolean {
     return !key.startsWith(STATISTICS);
   }
+}
+
+function isTooLarge(change: Change): boolean {
+  return 'value' in change && valueToBytes(change.value).length > MAX_VALUE_BYTES;
 }
 
 /** Only the keys below `cluster.`. */

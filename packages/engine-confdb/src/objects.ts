@@ -2,6 +2,7 @@ import {
   ConfigurationFile,
   CsError,
   Database,
+  Refusals,
   Request,
   ServiceEngine,
   ValueType,
@@ -14,6 +15,7 @@ import {
 import type { Change } from './change.js';
 import { asText, fromText } from './file-text.js';
 import { Configuration, type KeyMap } from './key-map.js';
+import { RESPONSE_LIMITS } from './limits.js';
 import { ObjectTrackers } from './object-trackers.js';
 import { ObjectTree, type TreeObject } from './object-tree.js';
 import * as lib from './objects-wire.js';
@@ -45,6 +47,7 @@ class Session {
  */
 @ServiceEngine({ name: 'confdb', service: 70 })
 export class ObjectsEngine implements Engine {
+  readonly responseLimits = RESPONSE_LIMITS;
   private readonly map: KeyMap;
   private readonly tree: ObjectTree;
   private readonly trackers: ObjectTrackers;
@@ -54,8 +57,9 @@ export class ObjectsEngine implements Engine {
     @inject(Database) database: Database,
     @inject(Replicated) replicated: ReplicatedMap,
     @inject(ConfigurationFile, { optional: true }) private readonly file: ConfigurationFile | undefined,
+    @inject(Refusals, { optional: true }) refusals?: Refusals,
   ) {
-    this.map = new Configuration(database, replicated);
+    this.map = new Configuration(database, replicated, refusals);
     this.tree = new ObjectTree(this.map);
     this.trackers = new ObjectTrackers(
       database,

@@ -50,6 +50,7 @@ import { Departures } from './departures.js';
 import { nameOf } from './group-name.js';
 import { Groups } from './groups.js';
 import { itemsOf } from './iterations.js';
+import { RESPONSE_LIMITS } from './limits.js';
 import { LocalProcesses } from './local-processes.js';
 import { Notices, addressOf } from './notices.js';
 import {
@@ -73,6 +74,7 @@ const MAX_LOCAL = Math.floor((MAX_MESSAGE - 24) / 144);
  */
 @ServiceEngine({ name: 'cpg', service: 2 })
 export class CpgEngine implements Engine {
+  readonly responseLimits = RESPONSE_LIMITS;
   readonly sync: GroupSynchroniser;
 
   private readonly groups = new Groups();

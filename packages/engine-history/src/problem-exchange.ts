@@ -5,7 +5,8 @@ import { HistoryMessage, Problems } from './wire.js';
 const OWN = 'runtime.';
 /** Before a node id, and the rest of that node's key. */
 const PEERS = 'runtime.peers.';
-const WATCHED = [PROBLEM_KEYS, 'runtime.state.problem.', 'runtime.services.'];
+/** The most severe first, because a message has only {@link MAX_KEYS}. */
+const WATCHED = ['runtime.state.problem.', 'runtime.services.', PROBLEM_KEYS];
 const SHARED = /^(?:(?:state\.)?problem\.[\w-]{1,100}\.\w{1,40}|services\.[\w-]{1,100}\.(?:held|failure))$/;
 /** A state that passes within this time, such as a short transfer, is not worth a message. */
 const DELAY_MS = 1000;

@@ -25,6 +25,7 @@ import {
   type Synchroniser,
 } from '@coterie/sdk';
 import { Heartbeats } from './heartbeats.js';
+import { RESPONSE_LIMITS } from './limits.js';
 import { LockDelay } from './lock-delay.js';
 import { LockTable, type Claim, type ClaimListener } from './lock-table.js';
 import { Programs, type GivenUp } from './programs.js';
@@ -53,6 +54,7 @@ const ALL_FLAGS = Flag.ifAvailable | Flag.keep | Flag.steal;
  */
 @ServiceEngine({ name: 'locks', service: SERVICE, onFailure: 'restart' })
 export class LocksEngine implements Engine, ClaimListener {
+  readonly responseLimits = RESPONSE_LIMITS;
   readonly table: LockTable = new LockTable(this);
   readonly sync: Synchroniser;
 

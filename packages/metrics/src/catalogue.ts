@@ -307,6 +307,17 @@ export const catalogue: readonly Metric[] = [
       for (const [source, kind] of problems) give(1, source, kind);
     },
   ),
+  counter(
+    'coterie_refusals_total',
+    ['source', 'limit'],
+    'Requests and connections that were refused for a limit; `coterie status` has the remedy',
+    ({ plugins }, give) => {
+      for (const { plugin, name, value } of plugins) {
+        const limit = REFUSALS.exec(name)?.[1];
+        if (limit !== undefined) give(value, plugin, limit);
+      }
+    },
+  ),
   ...engineCalls,
   gauge('coterie_ready', [], '1: every replicated engine serves on this node', ({ engines }, give) =>
     give(Number(engines.every(({ waiting }) => waiting === undefined))),
@@ -344,12 +355,13 @@ export const catalogue: readonly Metric[] = [
 
 /** These have metrics of their own. */
 const COMMON = new Set(['failures', 'slow_handlers', 'restarts', 'divergences']);
+const REFUSALS = /^limit\.(\w+)\.refusals$/;
 
 /** A metric for each name under which plugins count something themselves. */
 export function pluginMetrics({ plugins }: Reading): readonly Metric[] {
   const byName = new Map<string, PluginCount[]>();
   for (const counted of plugins) {
-    if (COMMON.has(counted.name) || isOfDefinedEngine(counted.name)) continue;
+    if (COMMON.has(counted.name) || REFUSALS.test(counted.name) || isOfDefinedEngine(counted.name)) continue;
     // Prometheus knows only these characters in names.
     const name = `coterie_plugin_${counted.name.replace(/[^A-Za-z0-9_]/g, '_')}`;
     const others = byName.get(name);

@@ -1,5 +1,6 @@
 export { ConnectionCounts, ConnectionKeys, type CountedConnection } from './connections.js';
 export { CounterRegistry } from './counters.js';
+export { RefusalRegistry } from './refusals.js';
 export type { EngineTraffic, Traffic } from './counts.js';
 export { MemoryDatabase } from './database/database.js';
 export { describeNode } from './description.js';

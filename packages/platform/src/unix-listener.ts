@@ -16,8 +16,8 @@ import {
   type StreamListener,
 } from '@coterie/contract/internal';
 
-/** More than the router accepts, so that it can tell the others why it refuses them. */
-const MAX_SOCKETS = 1024 + 128;
+/** More than the router accepts with its reserve, so that it can tell the others why it refuses them. */
+const MAX_SOCKETS = 1024 + 32 + 128;
 
 /** The address of a Unix socket has room for this many bytes. The system would cut a longer path without an error. */
 export const LONGEST_PATH = 107;

@@ -29,6 +29,8 @@ export const EVENT = 1;
 
 /** The id of the first frame in each direction. */
 export const HELLO_ID = -1;
+/** The kind of the first frame of a diagnostic tool. Earlier releases ignore it. */
+export const DIAGNOSTIC_HELLO = 1;
 /** The id of a response with ACCESS whose body is the reason for which a call hook has refused the request. */
 export const REFUSED_ID = -2;
 

@@ -4,7 +4,17 @@ import { CoterieError } from '../diagnostics/coterie-error.js';
 import type { Infer } from '../codec/codec.js';
 import { oneLine } from '../portable/escape.js';
 import { FrameReader } from './frame-reader.js';
-import { ERROR_AT, HELLO_ID, Hello, ID_AT, RESPONSE_HEADER, STREAM_VERSION, Welcome } from './frames.js';
+import {
+  DIAGNOSTIC_HELLO,
+  ERROR_AT,
+  HELLO_ID,
+  Hello,
+  ID_AT,
+  KIND_AT,
+  RESPONSE_HEADER,
+  STREAM_VERSION,
+  Welcome,
+} from './frames.js';
 import { type Inflow, SocketInflow, streamInflow } from './inflow.js';
 import { encodeFrame } from './outbox.js';
 import { ServiceError } from './service-error.js';
@@ -20,6 +30,13 @@ const MAX_FRAME_BYTES = 64 * 1024 * 1024;
 
 /** Bytes of the longest frame with a reason for a refusal. */
 const MAX_REFUSAL_BYTES = 8192;
+
+let isDiagnostic = false;
+
+/** Lets this thread use the connections that a full daemon reserves for an administrator's diagnostic tools. */
+export function useReservedConnections(): void {
+  isDiagnostic = true;
+}
 
 /** The daemon has refused a connection, perhaps with a reason. */
 export class Refusal extends ServiceError {
@@ -101,7 +118,9 @@ function greet(
     };
     socket.on('error', onError).on('close', onClose);
     signal?.addEventListener('abort', onAbort, { once: true });
-    socket.write(encodeFrame(HELLO_ID, Hello, { version: STREAM_VERSION, service }, undefined));
+    const hello = encodeFrame(HELLO_ID, Hello, { version: STREAM_VERSION, service }, undefined);
+    if (isDiagnostic) hello[KIND_AT] = DIAGNOSTIC_HELLO;
+    socket.write(hello);
   });
 }
 

@@ -36,3 +36,4 @@ export { isBusy, isLost, RECONNECT_DELAY_MS, retry, type RetryOptions } from './
 export { ServiceError, isAnswer, unless } from './service-error.js';
 export { unlessAborted } from '../portable/abort.js';
 export type { StreamSocket } from './stream-socket.js';
+export { useReservedConnections } from './handshake.js';

@@ -4,6 +4,7 @@ import type { Synchroniser } from '../ports/cluster.js';
 import type { Codec } from '../codec/codec.js';
 import { invalidArgument } from '../portable/invalid-argument.js';
 import type { ConfigurationFault } from '../ports/config.js';
+import type { ResponseLimit } from '../ports/refusals.js';
 import type { NodeId, ViewChange } from '../ring.js';
 
 /** The optional properties and lifecycle hooks of a service engine, besides its handlers. */
@@ -19,6 +20,8 @@ export interface Engine {
    * leaves it out.
    */
   readonly sync?: Synchroniser;
+  /** For each response with one of these errors, the executive reports the first matching limit to `Refusals`. */
+  readonly responseLimits?: readonly ResponseLimit[];
   /**
    * Returns what is wrong with the configuration, if the engine cannot start with it. The executive calls this after
    * it has constructed all engines and before it starts anything, and so does `coteried -t`: the user then sees all

@@ -34,6 +34,8 @@ export interface Connection {
   readonly peer: Peer;
   /** Whether the peer is a plugin of this node. Call hooks do not see its calls. */
   readonly internal?: boolean;
+  /** Whether the peer is a diagnostic tool, for which an administrator has connections beyond the limits. */
+  readonly diagnostic?: boolean;
   /** Whether the peer has {@link BEHIND} or more unread bytes. Requests that need no answer are then throttled. */
   readonly behind: boolean;
   /**

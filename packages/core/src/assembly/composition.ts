@@ -18,6 +18,7 @@ import {
   QuorumControl,
   Random,
   RecentLog,
+  Refusals,
   Storage,
   Timers,
   TransportContext,
@@ -89,6 +90,7 @@ export class Composition {
         [Config, section],
         [Logger, guard.log],
         [Counters, counters.of(name)],
+        [Refusals, offer.refusals.of(name)],
         [Timers, timers],
       );
       return { ...plugin, container: this.containers.open(plugin, own), section, timers, guard };

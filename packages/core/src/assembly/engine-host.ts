@@ -5,6 +5,7 @@ import {
   CoterieError,
   Counters,
   Logger,
+  Refusals,
   Timers,
   type Engine,
   type EngineOptions,
@@ -290,6 +291,7 @@ export class EngineHost {
       [Clients, clients],
       [Logger, guard.log],
       [Counters, offer.counters.of(identity.name)],
+      [Refusals, offer.refusals.of(identity.name)],
       [Timers, timers],
       ...ports,
     ]);

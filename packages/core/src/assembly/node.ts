@@ -16,6 +16,7 @@ import {
   MemoryDatabase,
   Monitor,
   NodeObservations,
+  RefusalRegistry,
   watchDisk,
 } from '@coterie/observe';
 import {
@@ -72,6 +73,7 @@ export class NodeParts {
   readonly engines: EngineSet;
   readonly stateKeys: StateKeys;
   readonly monitor: Monitor;
+  readonly refusals: RefusalRegistry;
   readonly progress: ProgressWatch;
   readonly silentMembers: SilentMembers;
   /** Called when the ring has forwarded the token, if something waits for that. */
@@ -108,7 +110,8 @@ export class NodeParts {
     const provider = configuration.keys.get('quorum.provider')?.value.toString();
     const state = (this.state = new ClusterState(nodeId, provider, threw('a listener of quorum')));
     state.nodes = configuration.nodes.map((node) => node.nodeId);
-    const offer: PluginOffer = { ...ports, configuration, database, state, counters };
+    const refusals = (this.refusals = new RefusalRegistry({ database, counters, clock, timers, logs }));
+    const offer: PluginOffer = { ...ports, configuration, database, state, counters, refusals };
     this.plugins = new Composition(loaded, offer);
     const { transport, containers, nodelist, frontEnds } = this.plugins;
 

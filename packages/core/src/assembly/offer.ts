@@ -1,5 +1,5 @@
 import type { Configuration } from '@coterie/config';
-import type { CounterRegistry, NodeObservations } from '@coterie/observe';
+import type { CounterRegistry, NodeObservations, RefusalRegistry } from '@coterie/observe';
 import type { Cluster, Database, Nodelist } from '@coterie/contract';
 import type { Totem } from '@coterie/totem';
 import type { ClusterState } from '../engines/cluster-state.js';
@@ -19,6 +19,7 @@ export interface PluginOffer extends ExecutivePorts {
   readonly database: Database;
   readonly state: ClusterState;
   readonly counters: CounterRegistry;
+  readonly refusals: RefusalRegistry;
 }
 
 /** The dependencies of engines and front-ends, which exist once there is a ring. */

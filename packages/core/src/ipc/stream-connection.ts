@@ -23,7 +23,12 @@ import {
   STREAM_VERSION,
   Welcome,
 } from '@coterie/contract/client';
-import type { BlockPool, ByteStream, ByteStreamEvents } from '@coterie/contract/internal';
+import {
+  type BlockPool,
+  type ByteStream,
+  type ByteStreamEvents,
+  DIAGNOSTIC_HELLO,
+} from '@coterie/contract/internal';
 import { Output } from './output.js';
 
 /** The maximum length of the reason for a refusal. */
@@ -49,6 +54,7 @@ export interface ConnectionHost {
 /** One client on the stream socket (docs/internals/protocol.md, "The client stream"). */
 export class StreamConnection implements Connection, ByteStreamEvents {
   readonly peer: Peer;
+  diagnostic = false;
   private readonly reader: FrameReader;
   private readonly output: Output;
   private handle: number | undefined;
@@ -162,6 +168,7 @@ export class StreamConnection implements Connection, ByteStreamEvents {
     const hello = Hello.decode(view, offset + REQUEST_HEADER, length - REQUEST_HEADER);
     if (!hello.ok || view.getInt32(offset + ID_AT, true) !== HELLO_ID) return this.close('no handshake');
     const { version, service } = hello.value;
+    this.diagnostic = view.getUint32(offset + KIND_AT, true) === DIAGNOSTIC_HELLO;
     const answer =
       version === STREAM_VERSION ? this.host.router.accept(service, this) : { error: CsError.VERSION };
     if (!this.open) return;

@@ -1,4 +1,4 @@
-import type { ConnectionKeys } from '@coterie/observe';
+import type { ConnectionKeys, RefusalRegistry } from '@coterie/observe';
 import {
   Complaints,
   CsError,
@@ -12,6 +12,7 @@ import {
   type Logger,
   type Observations,
   type ObservedEngine,
+  type Refusals,
   type Timer,
   type Timers,
 } from '@coterie/contract';
@@ -22,12 +23,18 @@ import { SESSIONS_ENDED } from '../engines/engine-sessions.js';
 import { observed, readinessOf, type Readiness } from '../engines/readiness.js';
 import { Reserve } from './backlog.js';
 import { EngineClients, LocalClient } from './clients.js';
+import {
+  CONNECTIONS,
+  MAX_CONNECTIONS,
+  MAX_CONNECTIONS_OF_A_USER,
+  RESERVED_CONNECTIONS,
+  UNREAD_EVENTS,
+  USER_CONNECTIONS,
+} from './limits.js';
 import { method, type Handler, type RunningEngine } from '../engines/running-engine.js';
 
 /** The size of a request's header: i32 id at 0, i32 size at 8. */
 const HEADER_BYTES = 16;
-const MAX_CONNECTIONS = 1024;
-const MAX_CONNECTIONS_OF_A_USER = 64;
 /** The header of an engine's message may exceed that of the request by this much. */
 const HEADER_MARGIN_BYTES = 512;
 /** The send queue never has room for a larger request, which would wait forever. */
@@ -75,6 +82,7 @@ export interface ClientPorts {
   /** The memory limit of the node's process, if it is known. */
   readonly memoryBytes?: number | undefined;
   readonly watch: HandlerWatch;
+  readonly refusals: RefusalRegistry;
   readonly log: Logger;
 }
 
@@ -103,14 +111,16 @@ export class LocalClientRouter implements ClientRouter {
   /** Undefined if the node has no call hooks. */
   monitor: CallMonitor | undefined;
 
-  private readonly refusals: Complaints;
+  private readonly refusals: Refusals;
+  private readonly complaints: Complaints;
   /** Expires when a throttled client may send again. */
   private readonly turn: Timer;
 
   constructor(private readonly ports: ClientPorts) {
     this.reserve = new Reserve(ports.memoryBytes);
     this.turn = ports.timers.timer(() => this.resume());
-    this.refusals = new Complaints(ports.log, ports.clock);
+    this.refusals = ports.refusals.of('ipc');
+    this.complaints = new Complaints(ports.log, ports.clock);
   }
 
   get size(): number {
@@ -177,11 +187,15 @@ export class LocalClientRouter implements ClientRouter {
       this.ports.log[this.leaving ? 'info' : 'warn'](`client disconnected: ${reason}`, fields);
       connection.close(reason);
       this.closed(handle);
+      if (client.ending === 'behind') this.refusals.report(UNREAD_EVENTS);
     });
+    client.onErrorResponse = (id, error) => this.reportLimit(service.running, id, error);
     const reader = !this.mayChange(client.uid, client.gid);
     client.readOnly = reader;
     this.connected.set(handle, { client, service, reader });
     this.ofUser.set(client.uid, (this.ofUser.get(client.uid) ?? 0) + 1);
+    // With as many clients of libqb, its front-end refuses the next ones without asking the router.
+    if (this.connected.size === MAX_CONNECTIONS) this.refusals.report(CONNECTIONS, 0);
     return { handle };
   }
 
@@ -359,7 +373,7 @@ export class LocalClientRouter implements ClientRouter {
   }
 
   private refusal(
-    { peer }: Connection,
+    { peer, diagnostic }: Connection,
     { identity, participation }: RunningEngine,
   ): { error: number; reason: string } | undefined {
     if (!this.mayChange(peer.uid, peer.gid) && !this.listed(['readers'], peer.uid, peer.gid)) {
@@ -390,11 +404,20 @@ export class LocalClientRouter implements ClientRouter {
     // One user must not take the connections of all others. There is no limit for root, who has daemons that need
     // many.
     const ofUser = peer.uid > 0 ? (this.ofUser.get(peer.uid) ?? 0) : 0;
-    if (this.connected.size >= MAX_CONNECTIONS || ofUser >= MAX_CONNECTIONS_OF_A_USER) {
+    const isAdministrator = peer.uid <= 0 || peer.uid === this.ports.uid;
+    const reserved = diagnostic === true && isAdministrator ? RESERVED_CONNECTIONS : 0;
+    const isFull = this.connected.size >= MAX_CONNECTIONS + reserved;
+    if (isFull || ofUser >= MAX_CONNECTIONS_OF_A_USER + reserved) {
       this.refused.limit++;
+      this.refusals.report(isFull ? CONNECTIONS : USER_CONNECTIONS);
       return this.refuse(peer.uid, CsError.NO_RESOURCES, 'too many connections');
     }
     return undefined;
+  }
+
+  private reportLimit({ engine, identity }: RunningEngine, id: number, error: CsError): void {
+    const limit = engine.responseLimits?.find((each) => each.error === error && (each.response ?? id) === id);
+    if (limit !== undefined) this.ports.refusals.of(identity.name).report(limit);
   }
 
   private refuse(uid: number, error: number, reason: string): { error: number; reason: string } {
@@ -442,7 +465,7 @@ export class LocalClientRouter implements ClientRouter {
   }
 
   private logRefusal(uid: number, reason: string): void {
-    this.refusals.warn(`a program of user ${uid} was refused: ${reason}`, `${uid}`);
+    this.complaints.warn(`a program of user ${uid} was refused: ${reason}`, `${uid}`);
   }
 }
 

@@ -38,6 +38,7 @@ export class LocalClient implements Answerable, CountedConnection, Borrower {
   /** Why its connection ends: as in `Observations.disconnected`. */
   ending: keyof Observations['disconnected'] = 'left';
   lastRequest = 0;
+  onErrorResponse: ((id: number, error: CsError) => void) | undefined;
   /** The answers to requests that have failed while earlier ones wait for theirs. */
   private failed: Map<number, () => void> | undefined;
   /** The requests whose outcomes call hooks wait for, by number. */
@@ -81,6 +82,7 @@ export class LocalClient implements Answerable, CountedConnection, Borrower {
     this.awaiting = false;
     if (error !== CsError.OK) this.served--;
     this.send('response', id, error, codec, value, tail);
+    if (error !== CsError.OK) this.onErrorResponse?.(id, error);
     if (this.monitored !== undefined) this.endMonitored(this.monitored, error);
     if (this.failed !== undefined) this.answerFailed();
   }

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { ConnectionKeys, MemoryDatabase } from '@coterie/observe';
+import { ConnectionKeys, CounterRegistry, MemoryDatabase, RefusalRegistry } from '@coterie/observe';
 import { BEHIND, CsError, value, type DatabaseValue, type Peer } from '@coterie/contract';
 import { engineIdentity } from '@coterie/contract/host';
 import { ManualTime, RecordedLog } from '@coterie/test-support';
@@ -25,6 +25,7 @@ class Setup {
   readonly connections = new ConnectionKeys(this.keys, (pid) => `program ${pid}`);
   readonly log = new RecordedLog();
   readonly time = new ManualTime();
+  readonly counters = new CounterRegistry();
   /** Bytes that the send queue has room for. */
   room = Infinity;
   readonly router = new LocalClientRouter({
@@ -38,6 +39,13 @@ class Setup {
     timers: this.time,
     watch: new HandlerWatch(this.time, () => Infinity),
     log: this.log,
+    refusals: new RefusalRegistry({
+      database: this.keys,
+      counters: this.counters,
+      clock: this.time,
+      timers: this.time,
+      logs: () => new RecordedLog(),
+    }),
   });
   readonly clients;
 
@@ -259,6 +267,23 @@ describe('client router', () => {
     setup.router.closed(mine[0] ?? 0);
     setup.connect(peer);
     assert.equal(setup.router.size, 1024);
+  });
+
+  it("reserves 32 connections for an administrator's diagnostic tools, and reports the refusals", () => {
+    const setup = new Setup();
+    const admits = (uid: number, diagnostic: boolean): boolean =>
+      'handle' in
+      setup.router.accept(1027, Object.assign(new FakeConnection({ pid: 5, uid, gid: 0 }), { diagnostic }));
+    while (admits(1000, false));
+    assert.ok(admits(1000, true), "the daemon's own user");
+    while (admits(0, false));
+    assert.ok(!admits(2000, true));
+    while (admits(0, true));
+    assert.equal(setup.router.size, 1024 + 32);
+    assert.deepEqual(Object.fromEntries(setup.counters.entries()), {
+      'stats.ipc.limit.user_connections.refusals': { value: 1 },
+      'stats.ipc.limit.connections.refusals': { value: 3 },
+    });
   });
 
   it('answers bad requests with INVALID_PARAM and keeps the connection', () => {

@@ -147,6 +147,7 @@ export class DefinedEngine implements Engine {
     this.queries = new Queries({
       run: (queries) => this.gate.run(queries),
       sendBarrier: () => sender.trySend({ kind: 'tick', isBarrier: true }),
+      refusals: ports.Refusals,
     });
     this.watches = new Watches(ports, {
       isCurrent: sender.isCurrent,

@@ -9,6 +9,7 @@ import {
   type NodeId,
   Outbox,
   Random,
+  Refusals,
   Sessions,
   Stability,
   Timers,
@@ -49,6 +50,7 @@ export const OPTIONAL_PORTS = {
   CallMonitor,
   ImportableEngines,
   NodeMemory,
+  Refusals,
   TimeLimits,
 };
 export type Ports = Injected<typeof PORTS> & Partial<Injected<typeof OPTIONAL_PORTS>>;

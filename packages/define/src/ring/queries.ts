@@ -1,5 +1,7 @@
+import type { Refusals } from '@coterie/contract';
 import type { KeyInterval } from '../handlers/read-set.js';
 import type { QueryOutcome } from '../wire/index.js';
+import { QUEUED_CALLS, reportLimitOf } from './limits/refusals.js';
 
 /** The limit for the queries that wait on a node. Each query counts as its text plus an overhead. */
 const MAX_QUEUED_CHARS = 32 * 1024 * 1024;
@@ -28,6 +30,7 @@ export interface QuerySource {
   run(queries: readonly Query[]): void;
   /** Returns false if this node cannot send now. */
   sendBarrier(): boolean;
+  readonly refusals: Refusals | undefined;
 }
 
 /** Answers with `unavailable`, so that the clients retry. */
@@ -51,13 +54,20 @@ export class Queries {
   /** @param batched whether the query may wait for other queries of this turn of the event loop */
   add({ line, linearizable, watcher, answer }: Query, batched: boolean): void {
     const chars = line.length + QUERY_OVERHEAD_CHARS;
-    if (this.chars + chars > MAX_QUEUED_CHARS) return answer(UNAVAILABLE);
+    if (this.chars + chars > MAX_QUEUED_CHARS) {
+      this.source.refusals?.report(QUEUED_CALLS);
+      return answer(UNAVAILABLE);
+    }
     this.chars += chars;
     const query: Query = {
       line,
       linearizable,
       watcher,
-      answer: (outcome) => ((this.chars -= chars), answer(outcome)),
+      answer: (outcome) => {
+        this.chars -= chars;
+        if (outcome.kind === 'answered') reportLimitOf(outcome.answer, this.source.refusals);
+        answer(outcome);
+      },
     };
     if (linearizable) {
       this.unfenced.push(query);

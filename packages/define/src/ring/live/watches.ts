@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import type { Client, Timer } from '@coterie/contract';
 import { invalid } from '../../handlers/invocation.js';
+import { WATCHES } from '../limits/refusals.js';
 import type { Ports } from '../ports.js';
 import type { Watcher } from '../queries.js';
 import { detached } from '../../storage/page.js';
@@ -81,7 +82,7 @@ export class Watches {
   private readonly retry: Timer;
 
   constructor(
-    ports: Ports,
+    private readonly ports: Ports,
     private readonly source: WatchSource,
   ) {
     this.turn = ports.Timers.timer(() => this.run());
@@ -103,8 +104,10 @@ export class Watches {
     if (own.has(number)) this.end(own.get(number)!);
     if (request.kind === 'end') return;
     const { call: line } = request;
-    if (this.count >= MAX_WATCHES || this.chars + line.length > MAX_CHARS)
+    if (this.count >= MAX_WATCHES || this.chars + line.length > MAX_CHARS) {
+      this.ports.Refusals?.report(WATCHES);
       return send(client, number, invalid(`a node takes ${MAX_WATCHES} watches, with 32 MiB of arguments`));
+    }
     const watch = this.byLine.get(line) ?? {
       line,
       subscribers: new Set(),

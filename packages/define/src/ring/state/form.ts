@@ -116,7 +116,13 @@ export class StateForm implements Form {
       const done = answers?.length ?? 0;
       const count = callsIn(step.lines).length;
       if (done > 0)
-        reply(client, step.firstCall, result.differs ? answers!.map(() => OTHER_RESULTS) : answers!, safe);
+        reply(
+          client,
+          step.firstCall,
+          result.differs ? answers!.map(() => OTHER_RESULTS) : answers!,
+          safe,
+          this.ports.Refusals,
+        );
       if (done < count) refuse(client, step.firstCall + done, count - done);
     };
     return { events, significant, reply: answer };

@@ -1,5 +1,6 @@
-import type { Client, Session } from '@coterie/contract';
+import type { Client, Refusals, Session } from '@coterie/contract';
 import { MAX_UNREAD_CHARS, unreadChars, type CallerRecord } from '../callers.js';
+import { QUEUED_CALLS } from '../limits/refusals.js';
 import { refuse } from '../replies.js';
 import { encodePart } from '../../storage/keys.js';
 import { Prefix, firstWith } from '../../storage/keyspace.js';
@@ -50,6 +51,8 @@ export class CallQueue {
   private underway: readonly Taken[] = [];
   private chars = 0;
 
+  constructor(private readonly refusals: Refusals | undefined) {}
+
   get isEmpty(): boolean {
     return this.queue.size === 0;
   }
@@ -57,8 +60,10 @@ export class CallQueue {
   add(client: Client, session: Session, batch: CallBatch, arrived: number): void {
     const { firstCall: first, oldestPending } = batch;
     const lines = callsIn(batch.lines);
-    if (this.chars > MAX_QUEUED_CHARS)
+    if (this.chars > MAX_QUEUED_CHARS) {
+      this.refusals?.report(QUEUED_CALLS);
       return refuse(client, first, lines.length, 'too many calls wait on the node');
+    }
     this.chars += charsOf(lines);
     this.queue.add({ client, session, first, oldestPending, arrived, lines, sent: 0 });
   }

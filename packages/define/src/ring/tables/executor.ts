@@ -46,7 +46,7 @@ export interface ExecutorDependencies {
  * join it.
  */
 export class Executor {
-  readonly calls = new CallQueue();
+  readonly calls: CallQueue;
   readonly scheduled: Scheduled;
   private readonly schemaChanges: SchemaChanges;
   private readonly actions: ActionScheduler;
@@ -72,6 +72,7 @@ export class Executor {
     private readonly sender: StepSender,
     private readonly dependencies: ExecutorDependencies,
   ) {
+    this.calls = new CallQueue(ports.Refusals);
     this.actions = new ActionScheduler(runtime.version.actions, dependencies.runner, ports.Cluster);
     this.scheduled = new Scheduled(
       runtime.version,

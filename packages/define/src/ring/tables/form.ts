@@ -185,7 +185,7 @@ export class TablesForm implements Form {
     const answer = (safe: boolean): void => {
       for (const { session: caller, first, answers } of replies) {
         const client = this.ports.Sessions.client(caller);
-        if (client !== undefined) reply(client, first, answers, safe);
+        if (client !== undefined) reply(client, first, answers, safe, this.ports.Refusals);
       }
       whenSafe?.(safe);
     };
