@@ -65,7 +65,7 @@ export function secretOf(secret: string | Uint8Array): readonly VerificationKey[
  * Reads a JSON Web Key Set, one such key, or certificates by key id as Firebase has them. It skips keys that cannot
  * verify.
  */
-export function keysInJson(json: unknown): VerificationKey[] {
+export function keysInJson(json: unknown, { mayBeEmpty = false } = {}): VerificationKey[] {
   const { keys, kty } = Object(json) as { keys?: unknown; kty?: unknown };
   const entries = Array.isArray(keys)
     ? keys
@@ -73,7 +73,9 @@ export function keysInJson(json: unknown): VerificationKey[] {
       ? Object.entries(Object(json) as object)
       : [json];
   const found = entries.flatMap((entry) => attempt(() => keyOfEntry(entry)) ?? []);
-  if (found.length === 0) throw new Error('a key set has a list "keys" with a public key for signatures');
+  const isSet = Array.isArray(keys) || JSON.stringify(json) === '{}';
+  if (found.length === 0 && !(mayBeEmpty && isSet))
+    throw new Error('a key set has a list "keys" with a public key for signatures');
   return found;
 }
 

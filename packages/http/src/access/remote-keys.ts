@@ -1,7 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { keysInJson, type VerificationKey } from './jwt-keys.js';
 
-const REFRESH_MS = 10 * 60_000;
+/** Older keys may have been withdrawn, and are used only after a fetch has failed. */
+const STALE_MS = 10 * 60_000;
+/** A busy node fetches in the background before that, so that no request waits. */
+const REFRESH_MS = 9 * 60_000;
 /** While the issuer is down, its keys stay valid for this time since the last fetch. */
 const MAX_AGE_MS = 24 * 3_600_000;
 const FETCH_TIMEOUT_MS = 5000;
@@ -9,6 +12,8 @@ const MAX_SET_BYTES = 1024 * 1024;
 /** The pause doubles with each fetch that fails or brings nothing new. */
 const FIRST_PAUSE_MS = 1000;
 const MAX_PAUSE_MS = { unchanged: 4000, failed: 60_000 };
+/** An older failure does not show that the issuer is down. A busy node tries again within this time. */
+const RECENT_FAILURE_MS = 1.5 * MAX_PAUSE_MS.failed;
 
 type Listener = (outage: string | undefined) => void;
 
@@ -34,6 +39,7 @@ export class RemoteKeys {
   private keys: readonly VerificationKey[] = [];
   private text = '';
   private fetchedAt = -Infinity;
+  private failedAt = -Infinity;
   private notBefore = -Infinity;
   private pauseMs = 0;
   /** The fetch that has not begun yet, and the last one that was planned. */
@@ -44,14 +50,17 @@ export class RemoteKeys {
   constructor(private readonly url: URL) {}
 
   /**
-   * Returns the keys that pass the test. That is none only if a fetch that began after this call lacks them too.
+   * Returns the keys that pass the test. That is none only if they were withdrawn, or if a fetch that began after this
+   * call lacks them too.
    * @throws Error if the issuer cannot be asked
    */
   async find(fits: (key: VerificationKey) => boolean): Promise<readonly VerificationKey[]> {
     const found = (): readonly VerificationKey[] => (this.ageMs < MAX_AGE_MS ? this.keys.filter(fits) : []);
     const mayFetch = this.outage === undefined || this.notBefore - performance.now() <= FIRST_PAUSE_MS;
     if (found().length > 0) {
-      if (this.ageMs > REFRESH_MS && this.unfinished === 0 && mayFetch) void this.refresh();
+      if (this.ageMs > STALE_MS && performance.now() - this.failedAt > RECENT_FAILURE_MS)
+        await (this.unfinished > 0 ? this.last : this.refresh());
+      else if (this.ageMs > REFRESH_MS && this.unfinished === 0 && mayFetch) void this.refresh();
       return found();
     }
     if (this.unfinished > 0 && this.planned === undefined) await this.last;
@@ -81,11 +90,12 @@ export class RemoteKeys {
     const { outage: before, text: known } = this;
     try {
       const text = await download(this.url);
-      this.keys = keysInJson(JSON.parse(text));
+      this.keys = keysInJson(JSON.parse(text), { mayBeEmpty: true });
       this.text = text;
       this.fetchedAt = performance.now();
       this.outage = undefined;
     } catch (error) {
+      this.failedAt = performance.now();
       const { message, cause } = error as Error & { cause?: Error };
       this.outage = `the keys for JWTs cannot be fetched from ${this.url.origin}${this.url.pathname}: ${cause?.message || message}`;
     }
