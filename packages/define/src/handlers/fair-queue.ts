@@ -1,13 +1,28 @@
 import { authOf } from './invocation.js';
+import type { Evaluation } from './query-job.js';
+import { ResultRates } from './result-rates.js';
 
-/** Queries that wait for a thread. End users take turns, and all programs together have one turn. */
+/** Queries that wait for a thread. End users take turns, by count and by bytes, and all programs together have one turn. */
 export class FairQueue<T> {
   /** In the order of their turns. */
   private readonly users = new Map<string | undefined, Set<T>>();
   private readonly userOf = new Map<T, string | undefined>();
+  private readonly rates: ResultRates;
+
+  constructor(now: () => number) {
+    this.rates = new ResultRates(now);
+  }
 
   get isEmpty(): boolean {
     return this.userOf.size === 0;
+  }
+
+  /** How long it takes until an item may run, unless the queue is empty. */
+  get delayMs(): number {
+    let least = Infinity;
+    for (const user of this.users.keys())
+      if ((least = Math.min(least, this.rates.delayMs(user))) === 0) break;
+    return Math.ceil(least);
   }
 
   add(item: T, line: string): void {
@@ -16,10 +31,11 @@ export class FairQueue<T> {
     this.users.set(user, (this.users.get(user) ?? new Set<T>()).add(item));
   }
 
-  /** Yields the items in the order in which they should run, and leaves them in the queue. */
+  /** Yields the items that may run now, in their order, and leaves them in the queue. */
   *[Symbol.iterator](): Generator<T, void> {
     let round: Iterator<T, undefined>[] = [];
-    for (const own of this.users.values()) {
+    for (const [user, own] of this.users) {
+      if (this.rates.delayMs(user) > 0) continue;
       round.push(own.values());
       yield round.at(-1)!.next().value!;
     }
@@ -36,9 +52,10 @@ export class FairQueue<T> {
   }
 
   /** Removes an item that has run. Its user's next turn comes after those of all others. */
-  remove(item: T): void {
+  remove(item: T, result?: Evaluation): void {
     const user = this.userOf.get(item);
     if (!this.userOf.delete(item)) return;
+    this.rates.charge(user, result?.outcome?.kind === 'answered' ? result.outcome.answer.length : 0);
     const own = this.users.get(user)!;
     own.delete(item);
     this.users.delete(user);

@@ -23,11 +23,13 @@ type Thrown = Parameters<HandlerEnvironment['threw']>;
  */
 export class RingLane implements Lane {
   /** Each job has a number, by which the time limit recognises it when it runs again. */
-  private readonly queue = new FairQueue<Numbered>();
+  private readonly queue = new FairQueue<Numbered>(() => this.ports.Clock.now());
   private jobs = 0;
   private readonly runner: QueryRunner;
   private readonly timeLimit: TimeLimit;
   private readonly pause: Timer;
+  /** Runs while all waiting users are over their rate. */
+  private readonly throttle: Timer;
   /** Buffers errors during a slice, which could be terminated halfway through writing to the log. */
   private thrown: Thrown[] | undefined;
 
@@ -42,6 +44,7 @@ export class RingLane implements Lane {
     this.runner = new QueryRunner(version, { ...environment, threw });
     this.timeLimit = timeLimitOf(ports, limitMs);
     this.pause = ports.Timers.timer(() => this.slice());
+    this.throttle = ports.Timers.timer(() => this.run([]));
   }
 
   run(jobs: readonly Job[]): void {
@@ -51,13 +54,16 @@ export class RingLane implements Lane {
 
   private slice(): void {
     const { queue } = this;
+    if (queue.isEmpty) return;
+    const { delayMs } = queue;
+    if (delayMs > 0) return this.throttle.start(delayMs);
     const view = this.hold();
     if (view === undefined) return queue.takeAll().forEach(([job]) => job.done(UNAVAILABLE));
     const thrown: Thrown[] = (this.thrown = []);
     const results = this.evaluate(view, thrown);
     this.thrown = undefined;
     view.release();
-    for (const [numbered] of results) queue.remove(numbered);
+    for (const [numbered, evaluation] of results) queue.remove(numbered, evaluation);
     if (!queue.isEmpty) this.pause.start(1);
     for (const error of thrown) this.environment.threw(...error);
     for (const [[job], evaluation] of results) {

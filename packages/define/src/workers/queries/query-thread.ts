@@ -63,7 +63,7 @@ interface Started {
  */
 export class QueryThread implements Lane {
   /** The jobs without a result, including those that are underway. */
-  private readonly queue = new FairQueue<Job>();
+  private readonly queue = new FairQueue<Job>(() => performance.now());
   /** A slice of slow queries has only a few, and the others would be copied to the thread in vain. */
   private batchJobs = MAX_BATCH_JOBS;
   private thread: Started | undefined;
@@ -73,6 +73,8 @@ export class QueryThread implements Lane {
   private readonly watchdog: ThreadWatchdog;
   /** Times out the start of the thread, and then its idle time. */
   private readonly deadline: Timer;
+  /** Runs while all waiting users are over their rate. */
+  private readonly throttle: Timer;
   private readonly retry: LoadRetry;
 
   constructor(
@@ -84,6 +86,7 @@ export class QueryThread implements Lane {
     this.watchdog = new ThreadWatchdog(owner.timers, (running, isComputing) =>
       this.fail(running, errorOf, isComputing ? this.thread!.worker : undefined),
     );
+    this.throttle = owner.timers.timer(() => this.proceed());
     this.deadline = owner.timers.timer(() =>
       this.thread!.isReady ? this.terminate() : this.giveUp('its import does not end'),
     );
@@ -103,6 +106,7 @@ export class QueryThread implements Lane {
   /** Returns the jobs that have no result. */
   stop(): Job[] {
     this.retry.stop();
+    this.throttle.stop();
     this.terminate();
     return this.queue.takeAll();
   }
@@ -112,6 +116,8 @@ export class QueryThread implements Lane {
     if (this.underway !== undefined || queue.isEmpty) return;
     if (thread === undefined) return this.start();
     if (!thread.isReady) return;
+    const { delayMs } = queue;
+    if (delayMs > 0) return this.throttle.start(delayMs);
     const view = this.owner.hold();
     if (view === undefined) return void queue.takeAll().forEach((job) => job.done(UNAVAILABLE));
     const jobs: Job[] = [];
@@ -194,9 +200,10 @@ export class QueryThread implements Lane {
     const jobs = this.endBatch();
     this.batchJobs =
       results.length < jobs.length ? results.length + 1 : Math.min(MAX_BATCH_JOBS, 2 * this.batchJobs);
-    for (const job of jobs.slice(0, results.length)) this.queue.remove(job);
+    const evaluations = results.map((result) => (typeof result === 'string' ? answered(result) : result));
+    evaluations.forEach((evaluation, at) => this.queue.remove(jobs[at]!, evaluation));
     this.blamelessEnds = 0;
-    results.forEach((result, at) => jobs[at]!.done(typeof result === 'string' ? answered(result) : result));
+    evaluations.forEach((evaluation, at) => jobs[at]!.done(evaluation));
   }
 
   /**
