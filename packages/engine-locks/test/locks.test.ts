@@ -186,6 +186,10 @@ describe('locks', () => {
     for (let n = 0; n < MOST_OF_A_PROGRAM; n++) one.claim(`${n}`);
     assert.ok(await c.runUntil(() => one.answers === MOST_OF_A_PROGRAM + 3));
     assert.deepEqual(one.refused, [CsError.NAME_TOO_LONG, CsError.INVALID_PARAM, CsError.NO_RESOURCES]);
+    assert.deepEqual(c.node(1).executive.database.keys('runtime.problem.'), [
+      'runtime.problem.locks.limit_claims',
+      'runtime.problem.locks.limit_name_size',
+    ]);
   });
 });
 

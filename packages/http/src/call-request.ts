@@ -4,6 +4,7 @@ import { fromTypedJson } from '@coterie/sdk/portable';
 import { EXPIRES_HEADER, KEY_HEADER, TYPED_JSON, type CallEnvelope } from './client/protocol.js';
 import { MAX_BODY_BYTES, PEER_TIMEOUT_MS } from './limits.js';
 import { Refusal, invalidCall } from './problem.js';
+import { BODY_SIZE, REQUEST_TIME } from './refusals.js';
 
 const utf8 = new TextDecoder('utf-8', { fatal: true });
 
@@ -25,7 +26,7 @@ export async function readBody(
       take = (chunk) => {
         try {
           if ((bytes += chunk.length) > MAX_BODY_BYTES)
-            throw invalidCall(413, `a body has ${MAX_BODY_BYTES} bytes at most`);
+            throw invalidCall(413, `a body has ${MAX_BODY_BYTES} bytes at most`).for(BODY_SIZE);
           reserve(chunk.length);
           chunks.push(chunk);
         } catch (error) {
@@ -39,7 +40,7 @@ export async function readBody(
         .on('end', resolve)
         .on('error', () => reject(new Refusal(400, 'the body is incomplete')));
       timer = setTimeout(
-        () => reject(new Refusal(408, 'the body has not arrived', { connection: 'close' })),
+        () => reject(new Refusal(408, 'the body has not arrived', { connection: 'close' }).for(REQUEST_TIME)),
         PEER_TIMEOUT_MS,
       );
     });

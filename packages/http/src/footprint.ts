@@ -1,4 +1,7 @@
-/* Upper estimates of the memory that requests hold, in all threads of a node. docs/building/http.md states them. */
+/*
+ * The memory that requests hold, in all threads of a node. docs/building/http.md states it, and `npm run bench -- http
+ * --parts memory` measures it.
+ */
 import type { IncomingMessage } from 'node:http';
 import type { Identity } from '@coterie/sdk/define';
 import { toTypedJson } from '@coterie/sdk/portable';
@@ -8,27 +11,47 @@ const KIB = 1024;
 export const CONNECTION_BYTES = 16 * KIB;
 export const CALL_BYTES = 8 * KIB;
 export const CHUNK_BYTES = 256;
-export const STREAM_BYTES = 8 * KIB;
-export const SUBSCRIPTION_BYTES = 6 * KIB;
+const STREAM_BYTES = 7 * KIB;
+/** What OpenSSL and its buffers add to a connection. */
+const TLS_BYTES = 32 * KIB;
+/** The timers and listeners that follow a credential. */
+export const HOLD_BYTES = 2 * KIB;
+/** A request that is kept after its response, with the object of its socket. */
+export const ANSWERED_REQUEST_BYTES = 6 * KIB;
+const SUBSCRIPTION_BYTES = 4.5 * KIB;
 /** Text is held as bytes, as a string, as parsed values, and as the line for the engine. */
 export const TEXT_FACTOR = 6;
 /** What an array, an object or an item of either adds when it is parsed. */
 const VALUE_BYTES = 48;
-const HEADER_BYTES = 100;
+const HEADER_BYTES = 60;
 
-/** A request that is kept, with its headers and with a body that the application has parsed. */
+/** The headers of a request, and a body that the application has parsed. */
 export function requestBytes({
   rawHeaders,
   url = '',
   headers,
   body,
 }: IncomingMessage & { body?: unknown }): number {
-  const headerBytes = rawHeaders.reduce((sum, text) => sum + 2 * text.length + HEADER_BYTES, 2 * url.length);
-  return (
-    CONNECTION_BYTES +
-    headerBytes +
-    (body === undefined ? 0 : TEXT_FACTOR * Number(headers['content-length'] ?? 0))
-  );
+  const headerBytes = rawHeaders.reduce((sum, text) => sum + text.length + HEADER_BYTES, 2 * url.length);
+  return headerBytes + (body === undefined ? 0 : TEXT_FACTOR * Number(headers['content-length'] ?? 0));
+}
+
+export function streamBytes(request: IncomingMessage): number {
+  const { encrypted = false } = request.socket as { encrypted?: boolean };
+  return CONNECTION_BYTES + STREAM_BYTES + (encrypted ? TLS_BYTES : 0) + requestBytes(request);
+}
+
+/**
+ * The client and the engine each keep the identity as text. Parsed arguments count twice, because the budget expects
+ * only half of a stream on this thread's heap.
+ */
+export function subscriptionBytes(identity: string, args: string): number {
+  return SUBSCRIPTION_BYTES + 2 * textBytes(identity) + TEXT_FACTOR * args.length + 2 * parsedBytes(args);
+}
+
+/** One character beyond Latin-1 makes V8 use two bytes for each. */
+function textBytes(text: string): number {
+  return /[\u0100-\uffff]/.test(text) ? 2 * text.length : text.length;
 }
 
 /** What parsing this JSON adds to its text: `[{},{}]` grows twentyfold. */
@@ -44,8 +67,9 @@ export function parsedBytes(json: string): number {
   return values * VALUE_BYTES;
 }
 
-export function identityBytes(auth: Identity | undefined): number {
+/** @param copies how often its text is held */
+export function identityBytes(auth: Identity | undefined, copies = TEXT_FACTOR / 2): number {
   if (auth === undefined) return 0;
   const json = toTypedJson(auth);
-  return TEXT_FACTOR * json.length + parsedBytes(json);
+  return copies * textBytes(json) + parsedBytes(json);
 }

@@ -1,5 +1,5 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import type { Problem } from '@coterie/sdk';
+import type { Problem, Refusals } from '@coterie/sdk';
 import type { DaemonOptions } from '@coterie/sdk/client';
 import { oneLine } from '@coterie/sdk/portable';
 import { Authenticator, type Credentials } from './access/authenticator.js';
@@ -19,11 +19,13 @@ import { EVENT_STREAM, NEW_STREAM, STREAMS, SUSPECT_HEADER } from './client/prot
 import {
   CALL_BYTES,
   CHUNK_BYTES,
+  CONNECTION_BYTES,
   TEXT_FACTOR,
   identityBytes,
   parsedBytes,
   requestBytes,
 } from './footprint.js';
+import type { Limits } from './limits.js';
 import { openApiOf } from './openapi.js';
 import { Output } from './output.js';
 import { Refusal, stopping } from './problem.js';
@@ -39,6 +41,8 @@ export interface Routes {
 }
 
 export interface GatewayHost {
+  readonly limits: Limits;
+  readonly refusals: Refusals;
   readonly warn: (text: string) => void;
   /** Shows a problem in the status of the node, or with undefined removes it. */
   readonly report?: ((problem: Problem | undefined) => void) | undefined;
@@ -67,8 +71,9 @@ export class Gateway {
   private readonly authenticator: Authenticator;
   private readonly grants: Grants;
   private readonly served = new Map<string, Promise<Served>>();
-  private readonly output = new Output();
-  private readonly usage = new Usage();
+  private readonly output: Output;
+  private readonly usage: Usage;
+  private readonly refusals: Refusals;
   private readonly stopReporting: () => void;
   private closing: Promise<void> | undefined;
   private idle: (() => void) | undefined;
@@ -77,8 +82,11 @@ export class Gateway {
     { engines, origins, prefix = '' }: Routes,
     credentials: Credentials,
     private readonly daemon: DaemonOptions,
-    { warn, report }: GatewayHost,
+    { limits, refusals, warn, report }: GatewayHost,
   ) {
+    this.refusals = refusals;
+    this.output = new Output(limits.unreadChars, refusals);
+    this.usage = new Usage(limits.shared, refusals);
     this.prefix = `/${prefix}/`.replace(/\/+/g, '/');
     this.addresses = new Map(engines.map((engine) => [engine.name, engine]));
     this.origins = new Origins(origins);
@@ -106,9 +114,11 @@ export class Gateway {
         confirmUser(sender, request, response);
         return this.route({ request, response, search, sender }, steps.map(decoded));
       })
-      .catch((error: unknown) =>
-        response.headersSent ? response.destroy() : this.output.problem(response, error, isOperator),
-      );
+      .catch((error: unknown) => {
+        if (error instanceof Refusal && error.limit !== undefined) this.refusals.report(error.limit);
+        if (response.headersSent) response.destroy();
+        else this.output.problem(response, error, isOperator);
+      });
   }
 
   /** Ends the streams whose credentials no longer hold. */
@@ -138,7 +148,7 @@ export class Gateway {
 
   /** A request holds memory while it waits for a session store or an issuer. */
   private async authenticate(request: IncomingMessage): Promise<Principal> {
-    const release = this.usage.take('callMemory', undefined, requestBytes(request));
+    const release = this.usage.take('callMemory', undefined, CONNECTION_BYTES + requestBytes(request));
     try {
       return await this.authenticator.check(request);
     } finally {
@@ -258,7 +268,7 @@ export class Gateway {
     const releases = [usage.take('calls', user)];
     const reserve = (bytes: number): void => void releases.push(usage.take('callMemory', user, bytes));
     try {
-      reserve(CALL_BYTES + requestBytes(request) + identityBytes(sender.auth));
+      reserve(CALL_BYTES + CONNECTION_BYTES + requestBytes(request) + identityBytes(sender.auth));
       if (request.method !== 'GET') refuseParameters(search);
       const text =
         request.method === 'GET'

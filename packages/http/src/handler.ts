@@ -1,10 +1,12 @@
 import type { IncomingMessage, OutgoingHttpHeader, ServerResponse } from 'node:http';
-import type { Problem } from '@coterie/sdk';
+import type { Problem, Refusals } from '@coterie/sdk';
 import type { DaemonOptions } from '@coterie/sdk/client';
 import { invalidArgument } from '@coterie/sdk/portable';
 import type { Authenticate } from './access/authenticator.js';
 import { Tokens, type TokenLists } from './access/tokens.js';
 import { Gateway } from './gateway.js';
+import { budgetOf, limitsOf } from './limits.js';
+import { batched, warnings } from './refusals.js';
 import type { EngineAddress } from './served-engine.js';
 
 export interface HttpOptions {
@@ -26,6 +28,8 @@ export interface HttpOptions {
    * does.
    */
   readonly prefix?: string;
+  /** The MiB that calls and streams may hold, at least 32. The default follows the heap and the container. */
+  readonly memory?: number;
 }
 
 /** A listener for Node's HTTP server, and middleware for Express. It calls `next` for paths that are not its own. */
@@ -62,12 +66,15 @@ export interface HttpHandler {
 /**
  * Serves engines of a daemon or a member over HTTP: see docs/building/http.md.
  * @param report shows a problem in the status of the node, or with undefined removes it
+ * @param refusals gets the refusals for limits. By default they are warnings of the process.
  * @throws TypeError without tokens and `authenticate`, or for an invalid token or origin
+ * @throws RangeError for an invalid `memory`
  */
 export function httpHandler(
   options: HttpOptions,
   daemon: DaemonOptions = {},
   report?: (problem: Problem | undefined) => void,
+  refusals: Refusals = warnings((text) => process.emitWarning(text)),
 ): HttpHandler {
   const { authenticate } = options;
   const tokens = new Tokens(options.tokens ?? {});
@@ -76,6 +83,8 @@ export function httpHandler(
   const gateway = new Gateway(options, { tokens, authenticate }, daemon, {
     warn: (text) => process.emitWarning(text),
     report,
+    limits: limitsOf(budgetOf(options.memory)),
+    refusals: batched(refusals),
   });
   const fastify: HttpHandler['fastify'] = ({ raw: request }, reply, done) => {
     if (!gateway.owns(request)) return done();

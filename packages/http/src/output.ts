@@ -1,9 +1,11 @@
 import { STATUS_CODES, type IncomingMessage, type OutgoingHttpHeaders, type ServerResponse } from 'node:http';
+import type { Limit, Refusals } from '@coterie/sdk';
 import { toPlainJson } from '@coterie/sdk/define';
 import { toTypedJson } from '@coterie/sdk/portable';
 import { PROBLEM_JSON, TYPED_JSON } from './client/protocol.js';
-import { MAX_UNREAD_BYTES, MAX_UNREAD_EVENT_BYTES, PEER_TIMEOUT_MS } from './limits.js';
+import { MAX_UNREAD_EVENT_BYTES, PEER_TIMEOUT_MS } from './limits.js';
 import { Refusal, problemOf } from './problem.js';
+import { SLOW_READER, UNREAD_MEMORY } from './refusals.js';
 
 export const COMMON_HEADERS = { 'cache-control': 'no-store', 'x-content-type-options': 'nosniff' };
 
@@ -45,7 +47,10 @@ export class Output {
   private readonly stalls = new Map<ServerResponse, Stall>();
   private unreadChars = 0;
 
-  constructor(private readonly maxUnreadChars = MAX_UNREAD_BYTES) {}
+  constructor(
+    private readonly maxUnreadChars: number,
+    private readonly refusals?: Refusals,
+  ) {}
 
   value(response: ServerResponse, value: unknown): void {
     this.send(response, 200, encode(response.req, value), {
@@ -68,7 +73,8 @@ export class Output {
     const stall = this.stalls.get(response);
     if (stall === undefined) {
       if (!response.destroyed && !response.write(text)) this.stall(response, text, 'drain');
-    } else if ((stall.eventChars += text.length) > MAX_UNREAD_EVENT_BYTES) this.disconnect(response);
+    } else if ((stall.eventChars += text.length) > MAX_UNREAD_EVENT_BYTES)
+      this.disconnect(response, SLOW_READER);
     else {
       stall.queue.set(Symbol(), text);
       this.charge(stall, text.length);
@@ -95,7 +101,7 @@ export class Output {
   }
 
   private stall(response: ServerResponse, written: string, event: string): void {
-    const timer = setTimeout(() => this.disconnect(response), PEER_TIMEOUT_MS);
+    const timer = setTimeout(() => this.disconnect(response, SLOW_READER), PEER_TIMEOUT_MS);
     const resume = (): void => {
       stall.end();
       if (stall.queue.size > 0 && !response.writableEnded)
@@ -116,10 +122,12 @@ export class Output {
   private charge(stall: Stall, chars: number): void {
     stall.chars += chars;
     this.unreadChars += chars;
-    while (this.unreadChars > this.maxUnreadChars) this.disconnect(this.stalls.keys().next().value!);
+    while (this.unreadChars > this.maxUnreadChars)
+      this.disconnect(this.stalls.keys().next().value!, UNREAD_MEMORY);
   }
 
-  private disconnect(response: ServerResponse): void {
+  private disconnect(response: ServerResponse, limit: Limit): void {
+    this.refusals?.report(limit);
     this.stalls.get(response)?.end();
     response.destroy();
   }

@@ -1,9 +1,13 @@
 import type { OutgoingHttpHeaders } from 'node:http';
+import type { Limit } from '@coterie/sdk';
 import { mayHaveTakenEffect } from '@coterie/sdk/client';
 import { UNAVAILABLE, type Problem } from './client/protocol.js';
 
 /** An answer that the engine had no part in. */
 export class Refusal extends Error {
+  /** The limit that the gateway reports when it answers with this. */
+  limit: Limit | undefined;
+
   constructor(
     readonly status: number,
     message: string,
@@ -11,6 +15,11 @@ export class Refusal extends Error {
     readonly code: string = status === 503 ? UNAVAILABLE : 'COTERIE_E_HTTP_REFUSED',
   ) {
     super(message);
+  }
+
+  for(limit: Limit): this {
+    this.limit = limit;
+    return this;
   }
 }
 

@@ -1,7 +1,7 @@
-import { SHARED_LIMITS } from './limits.js';
+import type { Refusals } from '@coterie/sdk';
+import type { Limits, Resource } from './limits.js';
 import { Refusal, invalidCall } from './problem.js';
-
-type Resource = keyof typeof SHARED_LIMITS;
+import { sharedLimit } from './refusals.js';
 
 /** Calls end within seconds, so a client waits for them. Streams may stay for good, and their refusal is final. */
 const BRIEF: readonly Resource[] = ['calls', 'bodyBytes', 'callMemory'];
@@ -11,33 +11,43 @@ export class Usage {
   /** By resource, and by resource and user. */
   private readonly held = new Map<string, number>();
 
+  constructor(
+    private readonly limits: Limits['shared'],
+    private readonly refusals: Refusals,
+  ) {}
+
   of(resource: Resource): number {
     return this.held.get(resource) ?? 0;
   }
 
   /** Returns the function that gives it back, to be called once. @throws Refusal */
   take(resource: Resource, user: string | undefined, amount = 1): () => void {
-    const limit = SHARED_LIMITS[resource];
+    const limit = this.limits[resource];
     const own = user === undefined ? undefined : `${resource} ${user}`;
-    if (resource === 'callMemory' && amount > (own === undefined ? limit.node : limit.user))
-      throw invalidCall(413, `the arguments need more than the node's ${limit.what}`);
-    if (own !== undefined && (this.held.get(own) ?? 0) + amount > limit.user) {
-      const code = BRIEF.includes(resource) ? 'COTERIE_E_HTTP_UNAVAILABLE' : 'COTERIE_E_HTTP_REFUSED';
-      throw new Refusal(
-        429,
-        `a user may have ${Math.floor(limit.user)} ${limit.what}`,
-        { 'retry-after': '1' },
-        code,
-      );
-    }
-    if (this.of(resource) + amount > limit.node)
-      throw new Refusal(503, `a node takes ${Math.floor(limit.node)} ${limit.what}`);
+    if (own !== undefined && (this.held.get(own) ?? 0) + amount > limit.user)
+      throw this.refuse(resource, 'user', amount);
+    if (this.of(resource) + amount > limit.node) throw this.refuse(resource, 'node', amount);
     const change = (by: number): void => {
       this.add(resource, by);
       if (own !== undefined) this.add(own, by);
     };
     change(amount);
     return () => change(-amount);
+  }
+
+  private refuse(resource: Resource, scope: 'node' | 'user', amount: number): Refusal {
+    const limit = this.limits[resource];
+    this.refusals.report(sharedLimit(resource, limit, scope));
+    if (resource === 'callMemory' && amount > limit[scope])
+      return invalidCall(413, `the arguments need more than the node's ${limit.what}`);
+    if (scope === 'node') return new Refusal(503, `a node takes ${Math.floor(limit.node)} ${limit.what}`);
+    const code = BRIEF.includes(resource) ? 'COTERIE_E_HTTP_UNAVAILABLE' : 'COTERIE_E_HTTP_REFUSED';
+    return new Refusal(
+      429,
+      `a user may have ${Math.floor(limit.user)} ${limit.what}`,
+      { 'retry-after': '1' },
+      code,
+    );
   }
 
   private add(key: string, amount: number): void {

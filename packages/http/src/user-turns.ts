@@ -1,5 +1,6 @@
 import { CALL_TIMEOUT_MS } from './limits.js';
 import { Refusal } from './problem.js';
+import { USER_TURN } from './refusals.js';
 
 interface Waiter {
   readonly timer: NodeJS.Timeout;
@@ -41,7 +42,7 @@ function turnIn(waiting: Set<Waiter>): Promise<void> {
           "the user's earlier calls take too long",
           { 'retry-after': '1' },
           'COTERIE_E_HTTP_UNAVAILABLE',
-        ),
+        ).for(USER_TURN),
       );
     };
     const resume = (): void => {

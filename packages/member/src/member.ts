@@ -1,6 +1,6 @@
 import { MessageChannel, type MessagePort } from 'node:worker_threads';
 import { httpHandler, type HttpHandler, type HttpOptions } from '@coterie/http';
-import type { CoterieError, NodeId, Problem } from '@coterie/sdk';
+import type { CoterieError, Limit, NodeId, Problem } from '@coterie/sdk';
 import type { DaemonOptions, StreamSocket } from '@coterie/sdk/client';
 import { use, type EngineClient, type EngineDescription } from '@coterie/sdk/define';
 import { ended } from './ended.js';
@@ -21,6 +21,8 @@ export interface NodeHandle {
   leave(reason: string): void;
   /** Shows a problem of the program's HTTP server in the status, or with undefined removes it. */
   report(problem: Problem | undefined): void;
+  /** Shows that this server has refused requests for a limit. */
+  refused(limit: Limit, count: number | undefined): void;
   /** Resolves when the node has left: with the reason, unless it was asked to. */
   readonly left: Promise<CoterieError | undefined>;
 }
@@ -109,7 +111,9 @@ export class Member implements AsyncDisposable {
    */
   http(options: HttpOptions): HttpHandler {
     for (const engine of options.engines) this.mustRun(engine);
-    const handler = httpHandler(options, { open: this.open }, (problem) => this.node.report(problem));
+    const handler = httpHandler(options, { open: this.open }, (problem) => this.node.report(problem), {
+      report: (limit, count) => this.node.refused(limit, count),
+    });
     this.handlers.push(handler);
     return handler;
   }

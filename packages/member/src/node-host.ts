@@ -3,7 +3,8 @@ import { rmdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import type { MessagePort } from 'node:worker_threads';
-import { CoterieError, type NodeId, type Problem } from '@coterie/sdk';
+import { Complaints, CoterieError, type Limit, type NodeId, type Problem } from '@coterie/sdk';
+import { loggerOf } from '@coterie/sdk/host';
 import { SOCKET_NAME, connect } from '@coterie/sdk/client';
 import { attempt } from '@coterie/sdk/internal';
 import { onAbort } from '@coterie/sdk/portable';
@@ -45,7 +46,13 @@ export class NodeHost {
   private readonly streams = new Set<PortStream>();
   /** Hands a client to the node. False if that does not listen now. */
   private serve: ((stream: PortStream) => boolean | Promise<boolean>) | undefined;
-  private node: { report(problem: Problem | undefined): void } | undefined;
+  private node:
+    | { report(problem: Problem | undefined): void; refused(limit: Limit, count?: number): void }
+    | undefined;
+  private readonly complaints = new Complaints(
+    loggerOf((level, text) => this.log(level, text)),
+    { now: () => performance.now(), wall: Date.now },
+  );
   private over = false;
   /** The replicated states, while discovery gives this replica another id. */
   private readonly states = new Map<string, unknown>();
@@ -86,6 +93,11 @@ export class NodeHost {
   /** A process that only passes its clients on has no node to show the problem, and just warns. */
   report(problem: Problem | undefined): void {
     this.node?.report(problem);
+  }
+
+  refused(limit: Limit, count: number | undefined): void {
+    if (this.node !== undefined) this.node.refused(limit, count);
+    else this.complaints.warn(`COTERIE_W_LIMIT: ${limit.what} ${limit.hint}`, limit.name);
   }
 
   leave(reason: string): void {

@@ -52,6 +52,7 @@ export function startInWorker(options: MemberConfiguration, log: Log, joined: ()
     connect: (port, leases) => say({ connect: port, leases }, port),
     leave,
     report: (problem) => say({ problem }),
+    refused: (limit, count) => say({ limit, count }),
     left,
   };
 }

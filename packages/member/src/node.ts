@@ -24,7 +24,14 @@ import {
   systemRandom,
 } from '@coterie/platform';
 import { HistoryFiles, HistoryStore, MemoryHistory } from '@coterie/engine-history/internal';
-import { type Logger, type NodeId, type Problem, reportProblem, type Storage } from '@coterie/sdk';
+import {
+  type Limit,
+  type Logger,
+  type NodeId,
+  type Problem,
+  reportProblem,
+  type Storage,
+} from '@coterie/sdk';
 import { ImportableEngines, NodeMemory, systemMemory } from '@coterie/sdk/host';
 import type { MemberConfiguration } from './configuration.js';
 import { configure } from './configure.js';
@@ -158,6 +165,10 @@ export class MemberNode {
 
   report(problem: Problem | undefined): void {
     reportProblem(this.executive.database, 'http', 'keys', problem);
+  }
+
+  refused(limit: Limit, count: number | undefined): void {
+    this.executive.refusals.of('http').report(limit, count);
   }
 
   leave(reason: string): void {

@@ -20,6 +20,7 @@ export function startInProgram(options: MemberConfiguration, log: Log, joined: (
     connect: (port) => void host.connect(port),
     leave: (reason) => host.leave(reason),
     report: (problem) => host.report(problem),
+    refused: (limit, count) => host.refused(limit, count),
     left: host.ended,
   };
 }

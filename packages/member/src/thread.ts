@@ -1,5 +1,5 @@
 import type { MessagePort } from 'node:worker_threads';
-import type { Problem } from '@coterie/sdk';
+import type { Limit, Problem } from '@coterie/sdk';
 import type { MemberConfiguration } from './configuration.js';
 import type { Log } from './log.js';
 
@@ -16,6 +16,7 @@ export type ToThread =
   | { readonly connect: MessagePort; readonly leases: boolean | undefined }
   | { readonly leave: string }
   | { readonly problem: Problem | undefined }
+  | { readonly limit: Limit; readonly count: number | undefined }
   | { readonly pong: true };
 
 export type FromThread =

@@ -32,6 +32,7 @@ program.on('message', (note: ToThread) => {
       onUndeclaredLeases(note.connect, () => watchdog.watch(stream));
   } else if ('leave' in note) host.leave(note.leave);
   else if ('problem' in note) host.report(note.problem);
+  else if ('limit' in note) host.refused(note.limit, note.count);
   else watchdog?.answered();
 });
 

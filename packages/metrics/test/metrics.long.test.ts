@@ -2,8 +2,9 @@ import assert from 'node:assert/strict';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { value } from '@coterie/sdk';
+import { defineEngine, table } from '@coterie/sdk/define';
 import { catalogue } from '@coterie/metrics';
-import { get, observedCluster, scrape } from './scrape.js';
+import { get, metrics, observedCluster, scrape } from './scrape.js';
 
 const CPG = 2;
 
@@ -54,6 +55,24 @@ describe('the metrics of a node', () => {
     const after = await scrape(nodes);
     assert.equal(after.get('coterie_engine_problem{engine="orders",kind="missing"}'), 1);
     assert.equal(after.get('coterie_ready'), 0);
+  });
+
+  it('count the refusals of each limit, and the node stays ready', async () => {
+    const store = defineEngine({
+      name: 'store',
+      maxBytes: 1000,
+      tables: { rows: table<string>() },
+      commands: { grow: ({ rows }) => void rows.set('row', '.'.repeat(2000)) },
+      queries: { huge: () => '.'.repeat(2_000_000) },
+    });
+    const nodes = await observedCluster({ nodes: 1, plugins: [metrics, store] });
+    const client = nodes.use(store);
+    for (const call of [client.grow, client.grow, client.huge]) await assert.rejects(call());
+    const after = await scrape(nodes);
+    assert.equal(after.get('coterie_refusals_total{source="store",limit="full"}'), 2);
+    assert.equal(after.get('coterie_refusals_total{source="store",limit="too_large"}'), 1);
+    assert.equal(after.get('coterie_problem{source="store",kind="limit_full"}'), 1);
+    assert.equal((await get(nodes, 1, '/readyz')).status, 200);
   });
 
   it('name broken connections', async () => {

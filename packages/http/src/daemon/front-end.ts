@@ -4,6 +4,7 @@ import {
   Database,
   LocalSocket,
   Logger,
+  Refusals,
   Timers,
   inject,
   reportProblem,
@@ -35,6 +36,7 @@ export class HttpFrontEnd implements FrontEnd {
     @inject(Timers) timers: Timers,
     @inject(Logger) private readonly log: Logger,
     @inject(LocalSocket, { optional: true }) private readonly socket: LocalSocket | undefined,
+    @inject(Refusals, { optional: true }) private readonly refusals?: Refusals,
   ) {
     this.retry = timers.timer(() => void this.change());
     config.onReload(() => void this.change());
@@ -82,6 +84,7 @@ export class HttpFrontEnd implements FrontEnd {
     thread.on('message', (note: ServerNote) => {
       if (note.kind === 'listening') this.listening(section);
       else if (note.kind === 'warning') this.log.warn(note.text);
+      else if (note.kind === 'refused') this.refusals?.report(note.limit, note.count);
       else if (this.thread === thread) reportProblem(this.database, 'http', 'keys', note.problem);
     });
   }

@@ -3,11 +3,13 @@ import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import { Server as TlsServer } from 'node:https';
+import type { Socket } from 'node:net';
 import { getPriority, setPriority } from 'node:os';
 import { isDeepStrictEqual } from 'node:util';
 import { parentPort, workerData } from 'node:worker_threads';
 import { Gateway } from '../gateway.js';
-import { MAX_CONNECTIONS, PEER_TIMEOUT_MS } from '../limits.js';
+import { PEER_TIMEOUT_MS, budgetOf, limitsOf } from '../limits.js';
+import { HEADER_SIZE, REQUEST_TIME, batched, connectionLimit } from '../refusals.js';
 import { readFiles, secretsOf } from './credentials.js';
 import type { ServerData, ServerNote } from './settings.js';
 
@@ -28,13 +30,15 @@ let files = await readFiles(section);
 const secrets = secretsOf(section, files);
 if (secrets.faults.length > 0) throw new Error(secrets.faults[0]);
 const origins = section.origins?.match(/[^\s,]+/g) ?? [];
+const limits = limitsOf(budgetOf(section.memory));
+const refusals = batched({ report: (limit, count) => tell({ kind: 'refused', limit, count }) });
 const gateway = new Gateway(
   { engines, origins },
   secrets,
   { path },
-  { warn, report: (problem) => tell({ kind: 'problem', problem }) },
+  { limits, refusals, warn, report: (problem) => tell({ kind: 'problem', problem }) },
 );
-const limits = {
+const timeouts = {
   headersTimeout: HEADERS_TIMEOUT_MS,
   handshakeTimeout: HEADERS_TIMEOUT_MS,
   requestTimeout: PEER_TIMEOUT_MS,
@@ -42,9 +46,14 @@ const limits = {
   connectionsCheckingInterval: 1000,
 };
 const server =
-  secrets.tls === undefined ? createServer(limits) : new TlsServer({ ...limits, ...secrets.tls });
+  secrets.tls === undefined ? createServer(timeouts) : new TlsServer({ ...timeouts, ...secrets.tls });
 server.on('request', (request, response) => gateway.handle(request, response));
-server.maxConnections = Math.min(MAX_CONNECTIONS, Math.floor((await descriptorLimit()) / 2));
+server.maxConnections = Math.min(limits.connections, Math.floor((await descriptorLimit()) / 2));
+server.on('drop', () => refusals.report(connectionLimit(server.maxConnections)));
+// A listener for `clientError` would have to answer in place of Node.js.
+server.on(secrets.tls ? 'secureConnection' : 'connection', (socket: Socket) =>
+  socket.on('error', reportLimit),
+);
 const colon = section.listen.lastIndexOf(':');
 server.listen(
   Number(section.listen.slice(colon + 1)),
@@ -59,6 +68,12 @@ await once(parentPort!, 'message');
 server.close();
 await gateway.close();
 process.exit();
+
+function reportLimit(this: Socket, { code }: NodeJS.ErrnoException): void {
+  if (code === 'HPE_HEADER_OVERFLOW') refusals.report(HEADER_SIZE);
+  // Browsers open connections that they never use.
+  else if (code === 'ERR_HTTP_REQUEST_TIMEOUT' && this.bytesRead > 0) refusals.report(REQUEST_TIME);
+}
 
 /** Tokens, keys and certificates are rotated without a change of the configuration. */
 async function reread(): Promise<void> {

@@ -1,4 +1,4 @@
-import type { Problem } from '@coterie/sdk';
+import type { Limit, Problem } from '@coterie/sdk';
 import type { EngineAddress } from '../served-engine.js';
 
 /** The section `http`, as its schema has checked it. */
@@ -12,6 +12,7 @@ export interface Section {
   readonly jwt_issuer?: string;
   readonly jwt_audience?: string;
   readonly jwt_audience_claim?: string;
+  readonly memory?: number;
   readonly origins?: string;
   readonly tls_cert_file?: string;
   readonly tls_key_file?: string;
@@ -29,4 +30,5 @@ export interface ServerData {
 export type ServerNote =
   | { readonly kind: 'listening' }
   | { readonly kind: 'warning'; readonly text: string }
+  | { readonly kind: 'refused'; readonly limit: Limit; readonly count: number | undefined }
   | { readonly kind: 'problem'; readonly problem: Problem | undefined };

@@ -1,7 +1,7 @@
 import type { IncomingMessage } from 'node:http';
 import type { Grants } from '../access/grants.js';
 import type { Principal } from '../access/principal.js';
-import { STREAM_BYTES, identityBytes, requestBytes } from '../footprint.js';
+import { HOLD_BYTES, identityBytes } from '../footprint.js';
 import type { ServedEngine } from '../served-engine.js';
 import type { Usage } from '../usage.js';
 import { UserStreams } from './user-streams.js';
@@ -22,13 +22,17 @@ export class Holds {
 
   /**
    * Calls `end` later if the credential no longer holds. Returns the function that releases the request.
+   * @param bytes the memory that only this hold keeps
    * @throws Refusal
    */
-  hold(request: IncomingMessage, principal: Principal, end: (reason: unknown) => void): () => void {
+  hold(
+    request: IncomingMessage,
+    principal: Principal,
+    bytes: number,
+    end: (reason: unknown) => void,
+  ): () => void {
     const { auth } = principal;
-    const releases = [
-      this.usage.take('streamMemory', auth?.id, STREAM_BYTES + requestBytes(request) + identityBytes(auth)),
-    ];
+    const releases = [this.usage.take('streamMemory', auth?.id, HOLD_BYTES + bytes + identityBytes(auth, 1))];
     releases.push(this.grants.hold(request, principal, end));
     if (auth !== undefined) releases.push(this.users.add(auth.id, (reason) => end(reason)));
     return () => releases.splice(0).forEach((release) => release());

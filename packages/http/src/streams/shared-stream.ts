@@ -2,6 +2,7 @@ import type { IncomingMessage } from 'node:http';
 import { changed, isSame } from '../access/grants.js';
 import { onBehalfOf, type Principal } from '../access/principal.js';
 import type { Addition, StreamChange } from '../client/protocol.js';
+import { ANSWERED_REQUEST_BYTES, requestBytes } from '../footprint.js';
 import { encode, problemText } from '../output.js';
 import type { ServedEngine } from '../served-engine.js';
 import type { Usage } from '../usage.js';
@@ -64,7 +65,11 @@ export class SharedStream {
   }
 
   private hold(request: IncomingMessage, subscriber: Subscriber): () => void {
-    return this.holds.hold(request, subscriber.principal, (reason) => this.failAll(subscriber, reason));
+    // The stream is charged for the request that has opened it.
+    const bytes = request === this.stream.response.req ? 0 : ANSWERED_REQUEST_BYTES + requestBytes(request);
+    return this.holds.hold(request, subscriber.principal, bytes, (reason) =>
+      this.failAll(subscriber, reason),
+    );
   }
 
   private add(subscriber: Subscriber, [number, typed, isSuspect]: Addition): void {

@@ -3,6 +3,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Grants } from '../access/grants.js';
 import type { Principal } from '../access/principal.js';
 import { SUSPECT_HEADER, type StreamChange, type Topic } from '../client/protocol.js';
+import { streamBytes } from '../footprint.js';
 import { encode, type Output } from '../output.js';
 import { stopping } from '../problem.js';
 import type { ServedEngine } from '../served-engine.js';
@@ -90,7 +91,7 @@ export class Streams {
     let releaseHold: (() => void) | undefined;
     try {
       await this.all.serve(response, sender.access !== 'user', (stream) => {
-        releaseHold = this.holds.hold(response.req, sender, stream.end);
+        releaseHold = this.holds.hold(response.req, sender, streamBytes(response.req), stream.end);
         return start(stream);
       });
     } finally {

@@ -2,7 +2,7 @@ import type { Identity, Watchable } from '@coterie/sdk/define';
 import { toTypedJson } from '@coterie/sdk/portable';
 import { permit, type Principal } from '../access/principal.js';
 import type { Topic } from '../client/protocol.js';
-import { SUBSCRIPTION_BYTES, TEXT_FACTOR, parsedBytes } from '../footprint.js';
+import { parsedBytes, subscriptionBytes } from '../footprint.js';
 import { Refusal } from '../problem.js';
 import type { ServedEngine } from '../served-engine.js';
 import type { Usage } from '../usage.js';
@@ -56,10 +56,13 @@ export function subscribe(
     if (releases.length > 0) sink.ready();
   };
   try {
-    const json = toTypedJson([auth, ...('query' in topic ? topic.args : [])]);
-    if ('query' in topic && auth !== undefined) releases.push(usage.take('watchChars', auth.id, json.length));
-    const bytes = SUBSCRIPTION_BYTES + TEXT_FACTOR * json.length + parsedBytes(json);
-    releases.push(usage.take('streamMemory', auth?.id, bytes));
+    const identity = toTypedJson(auth);
+    const args = 'query' in topic ? toTypedJson(topic.args) : '';
+    if ('query' in topic && auth !== undefined)
+      releases.push(usage.take('watchChars', auth.id, identity.length + args.length));
+    // A listener keeps a parsed identity, for its filter.
+    const filterBytes = 'event' in topic ? parsedBytes(identity) : 0;
+    releases.push(usage.take('streamMemory', auth?.id, subscriptionBytes(identity, args) + filterBytes));
   } catch (error) {
     cancel();
     throw error;

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { get, request, type IncomingMessage } from 'node:http';
+import { ConfdbClient } from '@coterie/engine-confdb/client';
 import { until } from '@coterie/test-support';
 import { Validator } from '@seriousme/openapi-schema-validator';
 import { Ajv2020 } from 'ajv/dist/2020.js';
@@ -40,6 +41,19 @@ describe('the HTTP handler of a member', function () {
     response.on('data', (chunk: Buffer) => (text += String(chunk))).on('error', () => undefined);
     return { response, data: () => Array.from(text.matchAll(/^data: (.*)\n/gm), ([, data]) => data!) };
   }
+
+  it('keeps to the memory that the operator sets, and shows what it refuses', async () => {
+    const member = site.members[0]!;
+    assert.throws(() => member.http({ ...OPTIONS, memory: 31 }), RangeError);
+    const small = await site.serve(member.http({ ...OPTIONS, memory: 32 }));
+    const objects = `[[${'{},'.repeat(200_000)}{}]]`;
+    assert.equal((await ask('/counter/rich', objects))[0], 200);
+    assert.equal((await ask('/counter/rich', objects, {}, small))[0], 413);
+    assert.equal((await ask('/counter/rich', ' '.repeat(1_000_001)))[0], 413);
+    await using database = await ConfdbClient.connect(member);
+    for (const name of ['call_memory', 'body_size'])
+      await until(async () => (await database.get(`runtime.problem.http.limit_${name}`)) !== undefined, name);
+  });
 
   it('takes commands and queries as JSON, and a command with an idempotency key once', async () => {
     assert.deepEqual(await ask('/counter/add', '["a", 2]'), [200, 2]);
