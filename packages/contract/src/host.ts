@@ -36,6 +36,7 @@ export { loggerOf } from './ports/runtime.js';
 export { syncDelivery } from './replication/sync-delivery.js';
 export { AgreedClock } from './time/agreed-clock.js';
 export { Alarm } from './time/alarm.js';
+export { UserRates } from './time/user-rates.js';
 
 // For the administration of a node: its corosync.conf, its problems and its error codes
 export { CATCHING_UP } from './ports/config-editor.js';

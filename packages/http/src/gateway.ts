@@ -1,6 +1,8 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { Problem, Refusals } from '@coterie/sdk';
 import type { DaemonOptions } from '@coterie/sdk/client';
+import { UserRates } from '@coterie/sdk/host';
 import { oneLine } from '@coterie/sdk/portable';
 import { Authenticator, type Credentials } from './access/authenticator.js';
 import { Grants } from './access/grants.js';
@@ -15,7 +17,7 @@ import {
   readBody,
   refuseParameters,
 } from './call-request.js';
-import { EVENT_STREAM, NEW_STREAM, STREAMS, SUSPECT_HEADER } from './client/protocol.js';
+import { EVENT_STREAM, NEW_STREAM, STREAMS, SUSPECT_HEADER, type StreamChange } from './client/protocol.js';
 import {
   CALL_BYTES,
   CHUNK_BYTES,
@@ -62,6 +64,8 @@ interface Exchange {
 }
 
 const OPENAPI = 'openapi.json';
+/** Starting a subscription takes about as long as parsing so much text. */
+const ADDITION_CHARS = 2000;
 
 /** Routes requests to the engines. */
 export class Gateway {
@@ -74,6 +78,8 @@ export class Gateway {
   private readonly output: Output;
   private readonly usage: Usage;
   private readonly refusals: Refusals;
+  /** Node.js accepts one connection in each turn of its event loop, so a user who fills the turns locks others out. */
+  private readonly rates = new UserRates(() => performance.now());
   private readonly stopReporting: () => void;
   private closing: Promise<void> | undefined;
   private idle: (() => void) | undefined;
@@ -233,11 +239,11 @@ export class Gateway {
     allow(request, ['POST']);
     if (id !== NEW_STREAM)
       return this.withText(exchange, (text) =>
-        this.output.value(response, streams.change(id, request, sender, changeOf(text))),
+        this.output.value(response, streams.change(id, request, sender, this.readChange(sender, text))),
       );
     // The body counts as that of a call until the stream has taken it.
     const { ended } = await this.withText(exchange, async (text) => {
-      const first = [changeOf(text)];
+      const first = [this.readChange(sender, text)];
       let taken: () => void;
       const isTaken = new Promise<void>((resolve) => (taken = resolve));
       const stream = streams.openShared(response, sender, () => (taken(), first.pop()!));
@@ -245,6 +251,12 @@ export class Gateway {
       return { ended: stream };
     });
     await ended;
+  }
+
+  private readChange({ auth }: Principal, text: string): StreamChange {
+    const change = changeOf(text);
+    this.rates.charge(auth?.id, ADDITION_CHARS * change.add.length);
+    return change;
   }
 
   private async endStreamsOf(
@@ -278,7 +290,11 @@ export class Gateway {
               // Each chunk has a buffer of its own, however small it is.
               reserve(bytes + CHUNK_BYTES);
             });
-      reserve((TEXT_FACTOR - 1) * text.length + parsedBytes(text));
+      const parsed = parsedBytes(text);
+      reserve((TEXT_FACTOR - 1) * text.length + parsed);
+      const delayMs = this.rates.delayMs(user);
+      this.rates.charge(user, text.length + parsed / TEXT_FACTOR);
+      if (delayMs > 0) await sleep(delayMs);
       return await work(text);
     } finally {
       for (const release of releases) release();

@@ -1,16 +1,17 @@
+import { UserRates } from '@coterie/contract/host';
 import { authOf } from './invocation.js';
 import type { Evaluation } from './query-job.js';
-import { ResultRates } from './result-rates.js';
 
 /** Queries that wait for a thread. End users take turns, by count and by bytes, and all programs together have one turn. */
 export class FairQueue<T> {
   /** In the order of their turns. */
   private readonly users = new Map<string | undefined, Set<T>>();
   private readonly userOf = new Map<T, string | undefined>();
-  private readonly rates: ResultRates;
+  /** A large result takes its time later, in the ring's thread and the HTTP server, which serve in order of arrival. */
+  private readonly rates: UserRates;
 
   constructor(now: () => number) {
-    this.rates = new ResultRates(now);
+    this.rates = new UserRates(now);
   }
 
   get isEmpty(): boolean {

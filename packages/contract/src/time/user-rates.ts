@@ -1,26 +1,25 @@
-/** A smaller result takes less time than the query itself. */
+/** A smaller text takes less time than its call. */
 const LARGE_CHARS = 16_000;
 const CHARS_PER_MS = 10_000;
 const BURST_MS = 200;
-/** For so long after a query, its user counts as present. */
+/** For so long after a call, its user counts as present. */
 const PRESENT_MS = 60_000;
 
 /**
- * A leaky bucket for the large results of each end user. Turns in the query's thread are not enough: a large result
- * takes longer in the ring's thread and in the HTTP server, which serve in order of arrival. A user who is alone has no
- * limit, and neither have programs.
+ * A leaky bucket for the large requests or results of each end user. A user who is alone has no limit, and neither
+ * have programs, whose `user` is undefined.
  */
-export class ResultRates {
-  /** When each user's bucket is empty, in the order of their last results. */
+export class UserRates {
+  /** When each user's bucket is empty, in the order of their last charges. */
   private readonly emptyAt = new Map<string, number>();
   private lastUser: string | undefined;
   private lastAt = -Infinity;
-  /** When somebody other than {@link lastUser} had a result. */
+  /** When somebody other than {@link lastUser} was charged. */
   private otherAt = -Infinity;
 
   constructor(private readonly now: () => number) {}
 
-  /** How long the user's next query has to wait. */
+  /** How long the user's next call has to wait. */
   delayMs(user: string | undefined): number {
     const emptyAt = user === undefined ? undefined : this.emptyAt.get(user);
     return emptyAt === undefined ? 0 : Math.max(0, emptyAt - BURST_MS - this.now());
