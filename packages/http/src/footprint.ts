@@ -24,7 +24,6 @@ export const TEXT_FACTOR = 6;
 /** What an array, an object or an item of either adds when it is parsed. */
 const VALUE_BYTES = 48;
 const HEADER_BYTES = 60;
-const [QUOTE, COMMA, BRACKET, BACKSLASH, BRACE] = Buffer.from('",[\\{');
 
 /** The headers of a request, and a body that the application has parsed. */
 export function requestBytes({
@@ -60,11 +59,10 @@ export function parsedBytes(json: string): number {
   let values = 0;
   let isInString = false;
   for (let at = 0; at < json.length; at++) {
-    const char = json.charCodeAt(at);
-    if (char === BACKSLASH) at++;
-    else if (char === QUOTE) isInString = !isInString;
-    else if (!isInString && (char === COMMA || char === BRACE || char === BRACKET))
-      values += char === COMMA ? 0.5 : 1;
+    const char = json[at];
+    if (char === '\\') at++;
+    else if (char === '"') isInString = !isInString;
+    else if (!isInString && (char === ',' || char === '{' || char === '[')) values += char === ',' ? 0.5 : 1;
   }
   return values * VALUE_BYTES;
 }

@@ -277,6 +277,11 @@ describe('The cluster map', () => {
         [CsError.NO_SPACE, 5],
       ],
     );
+    assert.equal(await a.answered((done) => a.set('key.1', 'x'.repeat(16_385), done)), CsError.INVALID_PARAM);
+    assert.deepEqual(c.node(1).executive.database.keys('runtime.problem.'), [
+      'runtime.problem.cmap.limit_cluster_map',
+      'runtime.problem.cmap.limit_value_size',
+    ]);
     assert.equal(await b.answered((done) => b.delete('key.1', done)), CsError.OK);
     assert.equal(await b.answered((done) => b.set('key.1', 'again', done)), CsError.OK);
     c.crash(2);
