@@ -2,11 +2,9 @@
 import * as http from 'node:http';
 import * as https from 'node:https';
 import type { AddressInfo } from 'node:net';
-import { jwt } from '@coterie/http';
 import { join } from '@coterie/member';
 import { defineEngine, table } from '@coterie/sdk/define';
 import { NAME } from '@coterie/test-support/members/deployment';
-import { SECRET } from '@coterie/test-support/members/http-user';
 
 const [, , pem] = process.argv;
 const engine = defineEngine({
@@ -18,9 +16,10 @@ const engine = defineEngine({
 });
 const [member] = await join.local(1, { engines: [engine], thread: 'program', log: () => undefined });
 await member!.ready;
+// Verifying each JWT every 10 s would add garbage outside the heap.
 const api = member!.http({
   engines: [engine],
-  authenticate: jwt({ secret: SECRET, issuer: 'login', audience: NAME }),
+  authenticate: ({ headers }) => ({ id: headers.authorization!.slice(-16) }),
 });
 const server = pem ? https.createServer({ key: pem, cert: pem }, api) : http.createServer(api);
 server.listen(0, '127.0.0.1', () =>

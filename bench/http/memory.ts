@@ -2,8 +2,8 @@ import { execFileSync, fork } from 'node:child_process';
 import { once } from 'node:events';
 import { Crowd } from '@coterie/test-support/members/crowd';
 
-const WARM_UP = 500;
-const USERS = 1500;
+const WARM_UP = 300;
+const USERS = 1000;
 const CERTIFICATE =
   'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=bench -addext subjectAltName=IP:127.0.0.1 -keyout -';
 
@@ -16,7 +16,7 @@ export async function memoryOfStreams(): Promise<void> {
 }
 
 async function measure(title: string, add: 'addStreams' | 'addClients', pem?: string): Promise<void> {
-  const execArgv = ['--expose-gc', '--max-semi-space-size=1'];
+  const execArgv = ['--expose-gc', '--max-semi-space-size=2'];
   const server = fork(new URL('memory-server.js', import.meta.url), [pem ?? ''], { execArgv });
   const [url] = (await once(server, 'message')) as [string];
   await using crowd = new Crowd(url, pem);

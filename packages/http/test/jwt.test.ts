@@ -1,12 +1,16 @@
 import assert from 'node:assert/strict';
 import { generateKeyPairSync, randomBytes, randomUUID, type KeyObject } from 'node:crypto';
+import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import type { IncomingMessage } from 'node:http';
+import { createServer, type IncomingMessage } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { mock } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { jwt, type JwtOptions } from '@coterie/http';
 import { checkIdentity } from '@coterie/sdk/define';
+import { until } from '@coterie/test-support';
 import { SignJWT } from 'jose';
 
 const rsa = generateKeyPairSync('rsa', { modulusLength: 2048 });
@@ -193,5 +197,62 @@ describe('a JWT', () => {
       assert.equal(await verdict({ key }, signed(rsa.privateKey, claims)), 401, JSON.stringify(claims));
     assert.equal(await verdict({ key, audienceClaim: 'azp' }, signed(rsa.privateKey)), 401);
     assert.equal(await verdict({ key }, signed(ec.privateKey)), 401);
+  });
+});
+
+describe('a key that its issuer has withdrawn', () => {
+  const setOf = (...keys: KeyObject[]): object => ({
+    keys: keys.map((each) => ({ ...each.export({ format: 'jwk' }), kid: 'one' })),
+  });
+  const issuer = createServer((_, response) =>
+    response.writeHead(published ? 200 : 500).end(JSON.stringify(published)),
+  );
+  let published: object | undefined;
+  let minutes: number;
+  let key: string;
+  const logIn = (): Promise<unknown> => verdict({ key }, signed(ec.privateKey));
+
+  before(() => once(issuer.listen(0, '127.0.0.1'), 'listening'));
+  after(() => issuer.close().closeAllConnections());
+  beforeEach(async () => {
+    const now = performance.now.bind(performance);
+    minutes = 0;
+    mock.method(performance, 'now', () => now() + minutes * 60_000);
+    key = `http://127.0.0.1:${(issuer.address() as AddressInfo).port}/${randomUUID()}`;
+    published = setOf(ec.publicKey);
+    assert.equal(await logIn(), 'ada');
+  });
+  afterEach(() => mock.reset());
+
+  for (const [how, set] of Object.entries({
+    replaced: setOf(rsa.publicKey),
+    emptied: setOf(),
+    'an empty map': {},
+  }))
+    it(`is refused by a quiet node from the first request, if the set is ${how}`, async () => {
+      published = set;
+      minutes = 60;
+      const statuses = await Promise.all([1, 2, 3].map(() => logIn()));
+      assert.deepEqual(statuses, [401, 401, 401]);
+    });
+
+  it('is refused although a fetch has failed long ago', async () => {
+    published = undefined;
+    minutes = 60;
+    assert.equal(await logIn(), 'ada');
+    assert.match(
+      String(await verdict({ key }, signed(rsa.privateKey, {}, { kid: 'unknown' }))),
+      /cannot be fetched/,
+    );
+    published = setOf(rsa.publicKey);
+    minutes = 120;
+    assert.equal(await logIn(), 401);
+  });
+
+  it('is noticed by a busy node without making a request wait', async () => {
+    published = setOf(rsa.publicKey);
+    minutes = 9.1;
+    assert.equal(await logIn(), 'ada');
+    await until(async () => (await logIn()) === 401, 'the refusal');
   });
 });

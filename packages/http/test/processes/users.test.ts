@@ -247,47 +247,6 @@ describe('end users over HTTP', function () {
       assert.equal(await status(createPrivateKey(pem), 'one'), 200);
     });
 
-    describe('that withdraws a key', () => {
-      let minutes: number;
-
-      beforeEach(async () => {
-        const now = performance.now.bind(performance);
-        minutes = 0;
-        mock.method(performance, 'now', () => now() + minutes * 60_000);
-        published = setOf(first);
-        assert.equal(await status(first.privateKey, '0'), 200);
-      });
-
-      for (const [how, set] of Object.entries({
-        replaced: setOf(second),
-        emptied: setOf(),
-        'an empty map': {},
-      }))
-        it(`are refused by a quiet node from the first request, if the set is ${how}`, async () => {
-          published = set;
-          minutes = 60;
-          const statuses = await Promise.all([1, 2, 3].map(() => status(first.privateKey, '0')));
-          assert.deepEqual(statuses, [401, 401, 401]);
-        });
-
-      it('are refused although a fetch has failed long ago', async () => {
-        published = undefined;
-        minutes = 60;
-        assert.equal(await status(first.privateKey, '0'), 200);
-        assert.equal(await status(second.privateKey, '1'), 503);
-        published = setOf(second);
-        minutes = 120;
-        assert.equal(await status(first.privateKey, '0'), 401);
-      });
-
-      it('do not wait for the fetch on a busy node', async () => {
-        published = setOf(second);
-        minutes = 9.1;
-        assert.equal(await status(first.privateKey, '0'), 200);
-        await until(async () => (await status(first.privateKey, '0')) === 401, 'the refusal');
-      });
-    });
-
     it('stay logged in for a day while it is down, which the status shows', async () => {
       await using database = await ConfdbClient.connect(site.members[0]!);
       const problem = async (): Promise<string> =>
