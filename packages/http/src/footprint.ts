@@ -13,12 +13,12 @@ export const CALL_BYTES = 8 * KIB;
 export const CHUNK_BYTES = 256;
 const STREAM_BYTES = 7 * KIB;
 /** What OpenSSL and its buffers add to a connection. */
-const TLS_BYTES = 32 * KIB;
+const TLS_BYTES = 52 * KIB;
 /** The timers and listeners that follow a credential. */
 export const HOLD_BYTES = 2 * KIB;
 /** A request that is kept after its response, with the object of its socket. */
 export const ANSWERED_REQUEST_BYTES = 6 * KIB;
-const SUBSCRIPTION_BYTES = 4.5 * KIB;
+const SUBSCRIPTION_BYTES = 5.5 * KIB;
 /** Text is held as bytes, as a string, as parsed values, and as the line for the engine. */
 export const TEXT_FACTOR = 6;
 /** What an array, an object or an item of either adds when it is parsed. */

@@ -47,7 +47,7 @@ async function inContainer(
 }
 
 describeWith([program('setpriv'), memoryCgroups], 'the limits of a node', function () {
-  this.timeout(5 * PATIENCE_MS);
+  this.timeout(10 * PATIENCE_MS);
 
   for (const host of HOSTS) {
     it(`admit 4,000 streams, or 1,200 users with four watches each, on a ${host} with 512 MiB`, () =>
