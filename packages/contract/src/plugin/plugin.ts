@@ -1,5 +1,6 @@
 import type { Engine } from './engine.js';
 import type { FrontEnd } from '../ports/front-end.js';
+import type { Owner } from '../ports/owner.js';
 import type { Token } from '../ports/token.js';
 import type { TransportClass } from '../ports/transport.js';
 
@@ -24,7 +25,11 @@ export interface Lifecycle {
   /** Returns the service. A value or a factory has a class only to hold that. */
   serviceOf(instance: unknown): unknown;
   start?(service: unknown): unknown;
+  readonly startTimeout?: number;
+  ready?(service: unknown): unknown;
+  quiesce?(service: unknown): unknown;
   stop?(service: unknown): unknown;
+  forOwner?(service: unknown, owner: Owner): unknown;
 }
 
 /** The export `plugin` of the module that a manifest names as its `entry`. */

@@ -1,7 +1,11 @@
-import { invalidArgument } from '../portable/invalid-argument.js';
+import { argumentOutOfRange, invalidArgument } from '../portable/invalid-argument.js';
+import type { Owner } from '../ports/owner.js';
 import { describeToken, type ExtensionPoint, type Token } from '../ports/token.js';
 import { inject } from './inject.js';
-import type { Injectable, Provision } from './plugin.js';
+import type { Injectable, Lifecycle, Provision } from './plugin.js';
+
+/** The longest delay of a timer of Node.js. */
+const MAX_TIMEOUT_MS = 2 ** 31 - 1;
 
 /** Tokens by the keys under which a factory gets their objects. */
 export type Dependencies = Readonly<Record<string, Token<unknown>>>;
@@ -17,14 +21,32 @@ export type Recipe<T, D extends Dependencies> = (
   | { readonly inject?: D; readonly useFactory: (dependencies: Resolved<D>) => T }
 ) & {
   /**
-   * Called after the `start` of all that the service injects, and before engines start. It has ten seconds. The node is
-   * in no ring yet, so it must not wait for the cluster. If it throws, the node does not start.
+   * Called after the `start` of all that the service injects, and before engines start. The node is in no ring yet, so it
+   * must not wait for the cluster. If it throws, the node does not start.
    */
   start?(service: T): unknown;
+  /** The milliseconds that `start` may take. Default 10,000. */
+  readonly startTimeout?: number;
+  /** Called once, when the node first has quorum and its engines serve. A stop waits for it as for `quiesce`. */
+  ready?(service: T): unknown;
+  /**
+   * Called when the node stops, after the service's users have drained and the signal of its `Owner` has aborted. The
+   * node stays in its ring until it has ended, for at most five seconds.
+   */
+  quiesce?(service: T): unknown;
   /** Called after the engines have stopped, and before the `stop` of what the service injects. It has two seconds. */
   stop?(service: T): unknown;
 };
 
+/** Provides a service of which each user gets its own view. */
+export function provide<T, S, D extends Dependencies = Dependencies>(
+  token: Token<T>,
+  recipe: Recipe<S, D> & {
+    readonly scope?: Provision['scope'];
+    /** Returns what `owner` gets in place of the service. Called once for each owner. */
+    forOwner(service: S, owner: Owner): NoInfer<T>;
+  },
+): Provision;
 /**
  * Makes an entry for `provides` of `definePlugin`. Each node has one instance of the service.
  * @param recipe its `scope` is `daemon` by default: every plugin may inject the service. With `plugin`, only this one
@@ -34,6 +56,10 @@ export type Recipe<T, D extends Dependencies> = (
 export function provide<T, S extends T = T, D extends Dependencies = Dependencies>(
   token: Token<T>,
   recipe: Recipe<S, D> & { readonly scope?: Provision['scope'] },
+): Provision;
+export function provide(
+  token: Token<unknown>,
+  recipe: Recipe<unknown, Dependencies> & { readonly scope?: Provision['scope'] },
 ): Provision {
   const { name, isExtensionPoint } = describeToken(token);
   if (isExtensionPoint) throw invalidArgument(`${name} is an extension point: add to it with extend`);
@@ -52,14 +78,23 @@ export function extend<T, S extends T = T, D extends Dependencies = Dependencies
 
 function provisionOf<T, D extends Dependencies>(
   token: Token<unknown>,
-  recipe: Recipe<T, D>,
+  recipe: Recipe<T, D> & Pick<Lifecycle, 'forOwner'>,
   scope: Provision['scope'],
 ): Provision {
   const { name } = describeToken(token);
   if (['useValue', 'useClass', 'useFactory'].filter((way) => way in recipe).length !== 1)
     throw invalidArgument(`the provider of ${name} needs one of useValue, useClass and useFactory`);
-  const { start, stop } = recipe;
-  const hooks = { ...(start && { start }), ...(stop && { stop }) };
+  const { start, startTimeout, ready, quiesce, stop, forOwner } = recipe;
+  if (startTimeout !== undefined && !(startTimeout > 0 && startTimeout <= MAX_TIMEOUT_MS))
+    throw argumentOutOfRange(`the provider of ${name}: a startTimeout of ${startTimeout} ms`);
+  const hooks = {
+    ...(start && { start }),
+    ...(startTimeout && { startTimeout }),
+    ...(ready && { ready }),
+    ...(quiesce && { quiesce }),
+    ...(stop && { stop }),
+    ...(forOwner && { forOwner }),
+  };
   if ('useClass' in recipe)
     return {
       token,

@@ -65,6 +65,8 @@ export interface Observations {
   /** The current stall. Undefined while the ring makes progress. */
   readonly ringStall?: RingStall | undefined;
   readonly engines: readonly ObservedEngine[];
+  /** The reasons that plugins have given to `Owner.setUnready`, each after the plugin's name. */
+  readonly unready?: readonly string[];
   /** How often the process has not run for a large part of the token timeout. */
   readonly stalls: number;
   /**

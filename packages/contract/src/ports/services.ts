@@ -55,7 +55,7 @@ export interface ProcessGroupMember {
 /** The process groups of cpg, which plugins share with programs. */
 export interface ProcessGroups {
   /**
-   * Joins a group as soon as the node is in a ring.
+   * Joins a group as soon as the node is in a ring. The membership ends with the user's `Owner`.
    * @throws ServiceError EXIST if a plugin of this node is in that group already
    */
   join(group: string, listener: GroupListener): Promise<ProcessGroupMember>;
@@ -63,9 +63,9 @@ export interface ProcessGroups {
 export const ProcessGroups = token<ProcessGroups>('@coterie/ProcessGroups', '@coterie/engine-cpg');
 
 export interface HeldLock {
-  /** The fencing token at the time of the grant. Each later holder has a higher one. */
+  /** The fencing token. Each later holder has a higher one. It grows when the ring changes, so read it at each use. */
   readonly fence: bigint;
-  /** Aborts if the lock is lost, as it is with the quorum. The work has to stop then. */
+  /** Aborts if the lock is lost, as it is with the quorum, and when its `Owner` ends. The work has to stop then. */
   readonly signal: AbortSignal;
 }
 
@@ -73,7 +73,7 @@ export interface HeldLock {
 export interface Locks {
   /**
    * Waits for a lock, runs `work`, and releases the lock when that has ended. It waits also while the node has no
-   * quorum.
+   * quorum. Once the user's `Owner` ends, it gets no more locks, and only `signal` settles a request that waits.
    * @param options `signal` ends the waiting. The default `mode` is `exclusive`.
    */
   request<T>(
