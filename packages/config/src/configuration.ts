@@ -1,6 +1,7 @@
 import type { ConfiguredNode, DatabaseValue, TotemTransportSettings } from '@coterie/contract';
 import type { TransportCapabilities } from '@coterie/contract/manifest';
 import type { TotemSettings } from '@coterie/totem';
+import type { Secrets } from './secrets/secrets.js';
 import type { SharedKey } from './shared-key.js';
 
 /** A node of the nodelist. */
@@ -57,6 +58,7 @@ export interface Configuration {
   readonly key?: SharedKey | undefined;
   /** Only decrypts. No file can set it: `@coterie/member` adds it. */
   readonly secondaryKey?: SharedKey | undefined;
+  readonly secrets: Secrets;
   readonly nodes: readonly NodeSettings[];
   readonly local: NodeSettings;
   readonly logging: LoggingSettings;
@@ -68,7 +70,8 @@ export interface Configuration {
   /** Where a setting stands (`quorum.two_node`, `sam.process.0.user`), or else the section around it; 0: nowhere. */
   lineOf(setting: string): number;
   /**
-   * What the database starts with: every key of the file, and the derived ones (`runtime.config.*`, `uidgid.config.*`).
+   * What the database starts with: every key of the file but the secret ones, and the derived ones
+   * (`runtime.config.*`, `uidgid.config.*`).
    */
   readonly keys: ReadonlyMap<string, DatabaseValue>;
 }
@@ -144,7 +147,19 @@ export interface KeyFile {
 /** A plugin's JSON Schema (draft 2020-12) for its section; schema.ts says what it may contain beyond the standard. */
 export type SectionSchema = Readonly<Record<string, unknown>>;
 
+/** The value of a setting, or why there is none, such as `is empty`. */
+export type SettingText = string | { readonly fault: string };
+
+/** What `NAME_file` and `NAME_env` refer to. */
+export interface SettingSources {
+  /** False for a tool that checks the configuration: the node may have variables that the tool lacks. */
+  readonly isOfNode: boolean;
+  file(path: string): SettingText;
+  variable(name: string): SettingText;
+}
+
 export interface LoadInput extends Source {
+  readonly sources?: SettingSources;
   /** The files of `uidgid.d` beside the configuration. */
   readonly uidgidFiles?: readonly SourceFile[];
   /** Which node of the nodelist this daemon is, by id or name, where the host does not tell (`--node`). */

@@ -10,8 +10,11 @@ export {
 } from '@coterie/contract';
 
 /** Runs the SDK's parser, and gives its problems their file and their codes. */
-export function parseCorosyncConf(source: Source): { root: ConfSection; problems: Problems } {
-  const parsed = parseConf(source);
+export function parseCorosyncConf(
+  source: Source,
+  secretSections: readonly string[] = [],
+): { root: ConfSection; problems: Problems } {
+  const parsed = parseConf({ ...source, secretSections });
   const problems = new Problems(source.file);
   for (const { kind, line, message } of parsed.problems) {
     if (kind === 'latin-1') problems.warning('COTERIE_W_CONFIG_ENCODING', line, message);

@@ -21,6 +21,10 @@ export const errors = declareErrors({
     remedy:
       'Disable the service. Or add the machine again: run "coterie cluster invite" on a node of the cluster, and the command that it prints here.',
   },
+  COTERIE_E_CONFIG_SOURCE: {
+    meaning: 'A setting comes from a file or an environment variable that is missing, empty or unreadable.',
+    remedy: "Let the node's user read the file, or set the variable for the node's process and restart it.",
+  },
   COTERIE_E_CONFIG_UNSUPPORTED: {
     meaning: 'The configuration uses a feature of corosync that Coterie does not have.',
     remedy:
@@ -71,6 +75,14 @@ export const errors = declareErrors({
       'The nodes send their packets unencrypted, and the configuration does not say that this is intended.',
     remedy:
       'To encrypt them, use transport knet with "crypto_cipher: aes256", "crypto_hash: sha256" and a key. If the network between the nodes is trusted, write "crypto_cipher: none".',
+  },
+  COTERIE_W_CONFIG_SECRET_EXPOSED: {
+    meaning: 'The configuration file has a secret setting, and every user of this machine can read it.',
+    remedy: 'Move the value into a file that only the daemon can read, and write "NAME_file: PATH".',
+  },
+  COTERIE_W_CONFIG_SOURCE: {
+    meaning: 'A setting comes from an environment variable that this command lacks, so it was not checked.',
+    remedy: "Make sure that the daemon's service sets the variable. To check the value, set it here too.",
   },
   COTERIE_W_CONFIG_UNRESOLVED: {
     meaning: 'The daemon cannot reach a node, because it knows no address for it.',

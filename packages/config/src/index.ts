@@ -2,6 +2,7 @@ export { FileEditor } from './adapters/editor.js';
 export { readHost, type HostOptions } from './adapters/host.js';
 export { protectionOf } from './adapters/protection.js';
 export { readConfiguration, textOf, type Place } from './adapters/read.js';
+export { settingSources } from './adapters/setting-sources.js';
 export { isHostName } from './address.js';
 export { settingsByCapabilities, transportNamed } from './capabilities.js';
 export type * from './configuration.js';

@@ -6,6 +6,7 @@ import { escapePointer, leaveOut } from './pointer.js';
 import { compileSchema } from './schema-compiler.js';
 import { reportFault, settingPath, tolerateFault } from './schema-problems.js';
 import { choicesOf, isObject, itemSchema, propertySchema } from './schema-property.js';
+import type { HiddenSetting } from './secrets/resolve.js';
 import { shown } from './text.js';
 
 /** A section as an object: what its schema says about it holds, or there were problems. */
@@ -27,6 +28,7 @@ export interface NamedUser {
  * integer or a boolean (yes/no, on/off) where the schema has one, a repeated section or setting an array where
  * the schema has one. Defaults are filled in. Everything the schema refuses is a problem with its line.
  * @param shared is it a section that corosync has too? What it runs with there is no more than a warning.
+ * @param hidden the settings whose values no message may show, by their lines
  */
 export function interpret(
   name: string,
@@ -34,15 +36,25 @@ export function interpret(
   schema: SectionSchema,
   problems: Problems,
   shared: boolean,
+  hidden: ReadonlyMap<number, HiddenSetting> = new Map(),
 ): Interpreted {
-  const reader = new Reader(name, schema, problems, shared);
+  const reader = new Reader(name, schema, problems, (line) => shared && !hidden.has(line));
   const value: Record<string, unknown> = {};
   for (const section of sections) reader.section(section, value, schema, '');
   const reported = new Set<string>();
   for (const fault of compileSchema(schema)(value)) {
     const about = `${fault.pointer} ${fault.key}`;
     const section = { name, value, lines: reader.lines };
-    if (!reported.has(about) && !(shared && tolerateFault(section, fault, problems)))
+    const setting = hidden.get(reader.lines.get(fault.pointer) ?? 0);
+    // A value that could not be read has its problem already.
+    const isNew = !reported.has(about) && (setting === undefined || setting.value !== undefined);
+    if (isNew && setting !== undefined)
+      problems.error(
+        'COTERIE_E_CONFIG_VALUE',
+        setting.line,
+        `${setting.path.join('.')} is invalid; ${fault.wanted}`,
+      );
+    else if (isNew && !(shared && tolerateFault(section, fault, problems)))
       reportFault(section, fault, problems);
     reported.add(about);
     if (fault.keyword === 'type') leaveOut(value, fault.pointer);
@@ -58,7 +70,7 @@ class Reader {
     private readonly name: string,
     private readonly root: SectionSchema,
     private readonly problems: Problems,
-    private readonly shared: boolean,
+    private readonly warnsOfComment: (line: number) => boolean,
   ) {}
 
   section(section: Section, into: Record<string, unknown>, schema: SectionSchema, pointer: string): void {
@@ -73,7 +85,7 @@ class Reader {
   private entry(item: Entry, into: Record<string, unknown>, schema: SectionSchema, pointer: string): void {
     const path = `${pointer}/${escapePointer(item.key)}`;
     this.remark(path, item.line, schema);
-    if (this.shared && isFreeText(schema)) this.findComment(path, item);
+    if (this.warnsOfComment(item.line) && isFreeText(schema)) this.findComment(path, item);
     if (schema['x-account'] === 'user') this.users.push({ user: item.value, line: item.line });
     if (schema.type === 'array') {
       const list = listAt(into, item.key);

@@ -19,6 +19,9 @@ import { Problems } from './problems.js';
 import { checkRemoval } from './removal.js';
 import { coreSchemas } from './schema-sections.js';
 import { totemSchemaFor } from './schema-totem.js';
+import { resolveSettings } from './secrets/resolve.js';
+import { hasSecrets } from './secrets/schema-cursor.js';
+import { Secrets } from './secrets/secrets.js';
 import { shown } from './text.js';
 import { runtimeKeys, totemSettings } from './runtime-keys.js';
 import { checkTiming, deriveTiming, type TotemTiming } from './totem-timing.js';
@@ -33,7 +36,7 @@ const NOZZLE = 'nozzle';
  * reported, in the order of their lines, not only the first.
  */
 export function loadConfiguration(input: LoadInput): Loaded {
-  const { root, problems } = parseCorosyncConf(input);
+  const { root, problems } = parseCorosyncConf(input, secretSections(input));
   joinNodelists(root, problems);
   const grants = (input.uidgidFiles ?? []).map((source) => {
     const parsed = parseCorosyncConf(source);
@@ -49,6 +52,15 @@ export function loadConfiguration(input: LoadInput): Loaded {
   return { configuration, problems: all };
 }
 
+function secretSections({ pluginSchemas }: LoadInput): string[] {
+  return [...pluginSchemas].flatMap(([name, schema]) => (hasSecrets(schema) ? name : []));
+}
+
+/** Whether corosync has the section too. */
+function isShared(section: string): boolean {
+  return coreSchemas.has(section) || LENIENT_SECTIONS.has(section);
+}
+
 type MutableConfiguration = Configuration & { readonly keys: Map<string, DatabaseValue> };
 
 /** What is in a file without syntax errors; undefined if it cannot be used. */
@@ -61,10 +73,16 @@ function check(root: Section, input: LoadInput, problems: Problems): MutableConf
   const schemas = new Map([...input.pluginSchemas, ...coreSchemas]).set('totem', totemSchemaFor(transport));
   reportUnowned(root, schemas, problems);
   const sections = new Map<string, Interpreted>();
-  for (const [name, schema] of schemas) {
-    const isShared = coreSchemas.has(name) || LENIENT_SECTIONS.has(name);
-    sections.set(name, interpret(name, sectionsOf(root, name), schema, problems, isShared));
-  }
+  const ofPlugins = new Map(
+    [...input.pluginSchemas].filter(([name, schema]) => !isShared(name) || hasSecrets(schema)),
+  );
+  const { resolved, visible, hidden } = resolveSettings(root, ofPlugins, input, problems);
+  const hiddenByLine = new Map(hidden.map((setting) => [setting.line, setting]));
+  for (const [name, schema] of schemas)
+    sections.set(
+      name,
+      interpret(name, sectionsOf(resolved, name), schema, problems, isShared(name), hiddenByLine),
+    );
   for (const { users } of sections.values()) checkUsers(users, input, problems);
   const totem = sections.get('totem') as Interpreted;
   const nodelist = sections.get('nodelist') as Interpreted;
@@ -87,7 +105,7 @@ function check(root: Section, input: LoadInput, problems: Problems): MutableConf
   // Plugins can ask for sections.
   delete totem.value['key'];
   const access = accessKeys(root, input.host, problems);
-  const keys = problems.failed ? undefined : databaseKeys(root, schemas, problems);
+  const keys = problems.failed ? undefined : databaseKeys(visible, schemas, problems);
   if (problems.failed || keys === undefined || local === undefined || settings === undefined) {
     key?.wipe();
     return undefined;
@@ -107,6 +125,7 @@ function check(root: Section, input: LoadInput, problems: Problems): MutableConf
     },
     transportSettings: settings,
     key,
+    secrets: new Secrets(secretSections(input), hidden),
     nodes: nodes.map(({ node }) => node),
     local: local.node,
     logging: loggingSettings(keys),

@@ -37,9 +37,9 @@ export function reviewReload(
   return { reload: undefined, report: { changed: [], warnings, errors, ...(unlisted && { unlisted }) } };
 }
 
-/** A new key in the same file is a change too, although no key of the database shows it. */
+/** A new secret, or a new key in the same file, is a change too, although no key of the database shows it. */
 function changes(old: Configuration, { configuration, deleted, set }: Reload): string[] {
-  const changed = new Set([...deleted, ...set.keys()]);
+  const changed = new Set([...deleted, ...set.keys(), ...configuration.secrets.changedSince(old.secrets)]);
   if (!sameKey(old.key, configuration.key)) changed.add('totem.keyfile');
   return [...changed].sort();
 }

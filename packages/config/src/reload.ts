@@ -102,6 +102,7 @@ function merged(
     transportSettings: reloadedSettings(old, next),
     totem: { ...next.totem, netmtu: old.totem.netmtu },
     system: old.system,
+    secrets: next.secrets.after(old.secrets),
     keys,
     section: (name) => mergedSection(name, old, next.section(name)),
   };

@@ -67,7 +67,7 @@ const options: Options = {
   keywords: [
     { keyword: 'x-icmap', metaSchema: { enum: icmapTypes } },
     { keyword: ['x-unit', 'x-unused', 'x-otherwise', 'x-account'], schemaType: 'string' },
-    { keyword: ['x-caseless', CLOSED_HERE], schemaType: 'boolean' },
+    { keyword: ['x-caseless', 'x-secret', CLOSED_HERE], schemaType: 'boolean' },
   ],
 };
 const validators = new URL('validators.cjs', import.meta.url);

@@ -26,13 +26,17 @@ export function itemSchema(root: SectionSchema, schema: SectionSchema): SectionS
 /** Follows references within the schema (`#/$defs/...`). */
 function resolved(root: SectionSchema, schema: unknown): SectionSchema {
   let here = schema;
-  for (let hops = 0; hops < 16 && isObject(here) && typeof here.$ref === 'string'; hops++) {
-    if (!here.$ref.startsWith('#/')) return {};
-    let target: unknown = root;
-    for (const part of here.$ref.slice(2).split('/')) target = isObject(target) ? target[part] : undefined;
-    here = target;
-  }
+  for (let hops = 0; hops < 16 && isObject(here) && typeof here.$ref === 'string'; hops++)
+    here = referenced(root, here);
   return isObject(here) ? here : {};
+}
+
+/** The target of a schema's `$ref`, if that is within `root`. */
+export function referenced(root: SectionSchema, { $ref }: SectionSchema): unknown {
+  if (typeof $ref !== 'string' || !$ref.startsWith('#/')) return undefined;
+  let target: unknown = root;
+  for (const part of $ref.slice(2).split('/')) target = isObject(target) ? target[part] : undefined;
+  return target;
 }
 
 export function isObject(value: unknown): value is Record<string, unknown> {

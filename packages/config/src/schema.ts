@@ -8,6 +8,7 @@ import type { SectionSchema } from './configuration.js';
  * - `x-unit`: the unit, for the documentation;
  * - `x-unused`: the setting is known and has no effect; why, for a warning;
  * - `x-otherwise`: what corosync takes any value for that is none of the `enum`;
+ * - `x-secret`: only the plugin gets the value, and diagnostics are redacted;
  * - `x-caseless`: capital letters count as small ones;
  * - `x-account: user`: the name or number of a user, whom this machine must have;
  * - `format: host`: an IP address or a host name;

@@ -193,7 +193,8 @@ export class Executive {
     if (state.leaving) await this.undo();
   }
 
-  private async stop(ending: Ending): Promise<Ending> {
+  private async stop(cause: Ending): Promise<Ending> {
+    const ending = { ...cause, reason: this.node.configuration.secrets.redactor.text(cause.reason) };
     const { state, monitor, progress, silentMembers, totem } = this.node;
     if (state.leaving) return this.ended;
     state.leaving = true;

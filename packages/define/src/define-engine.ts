@@ -102,6 +102,7 @@ export function defineEngine(given: object): EngineDefinition {
   const engine = classOf(description, versions);
   const wire = { min: versions[0]!.number, max: latest.number };
   const settings = versions.flatMap((each) => Object.entries(each.spec.settings ?? {}));
+  const secrets = versions.flatMap((each) => each.spec.secrets ?? []);
   const plugin = definePlugin({ engines: [engine] });
   return Object.assign(plugin, description, {
     [VERSIONS]: versions,
@@ -109,7 +110,7 @@ export function defineEngine(given: object): EngineDefinition {
     plugin,
     wire,
     durable,
-    ...(settings.length > 0 && { schema: schemaOf(settings) }),
+    ...(settings.length > 0 && { schema: schemaOf(settings, secrets) }),
     manifest: { manifest: 1, kind: 'engine', name, service: { number: service, wire } } as const,
     module: modules[0],
   });
@@ -163,8 +164,14 @@ function classOf(description: EngineDescription, versions: readonly Version[]): 
 /** The schema has no defaults: those of the version in force apply, not those of the node that started last. */
 function schemaOf(
   settings: readonly (readonly [string, unknown])[],
+  secrets: readonly string[],
 ): NonNullable<EngineDefinition['schema']> {
-  const properties = Object.fromEntries(settings.map(([key, value]) => [key, { type: typeof value }]));
+  const properties = Object.fromEntries(
+    settings.map(([key, value]) => [
+      key,
+      { type: typeof value, ...(secrets.includes(key) && { 'x-secret': true }) },
+    ]),
+  );
   const schema = { type: 'object', properties, additionalProperties: false } as const;
   return schema;
 }

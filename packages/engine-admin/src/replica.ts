@@ -41,8 +41,8 @@ export class Replica {
   }
 
   get file(): LocalFile {
-    const [{ path }, text] = [this.editor, this.read()];
-    return { path, text, owner: ownerOf(path, text) };
+    const [{ path, secretSections }, text] = [this.editor, this.read()];
+    return { path, text, owner: ownerOf(path, text), ...(secretSections?.length && { secretSections }) };
   }
 
   get keyFile(): KeyFileEditor | undefined {

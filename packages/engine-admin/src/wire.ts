@@ -57,6 +57,8 @@ export interface LocalFile {
   readonly text: string;
   /** The tool that manages the file. */
   readonly owner?: string | undefined;
+  /** The sections that may have secret settings, by the schemas of the daemon's plugins. */
+  readonly secretSections?: readonly string[] | undefined;
 }
 
 /** What a member tells the others about its configuration. */
@@ -100,7 +102,10 @@ function object(required: object, optional: object = {}): Record<string, unknown
   return { type: 'object', properties: { ...required, ...optional }, required: Object.keys(required) };
 }
 
-export const LocalFile = json<LocalFile>(object({ path: text, text }, { owner: text }), validators);
+export const LocalFile = json<LocalFile>(
+  object({ path: text, text }, { owner: text, secretSections: lines }),
+  validators,
+);
 export const ApplyRequest = json<ApplyOptions & { readonly text: string }>(
   object({ text }, { dryRun: flag, force: flag, overrideOwner: flag, base: text }),
   validators,

@@ -4,6 +4,7 @@ import {
   loadConfiguration,
   namesToResolve,
   readHost,
+  settingSources,
   SharedKey,
   type Configuration,
   type Host,
@@ -44,10 +45,12 @@ export async function configure(
   });
   if (nonVoter !== undefined && isAliasOfVoter(nonVoter, options.nodes, host))
     return configure({ ...options, nonVoter: undefined }, node, installed, log);
+  const sources = settingSources('.', true);
   const load = (nodes: readonly ListedNode[], warn: (problem: Problem) => void): Configuration => {
     const { configuration, problems } = loadConfiguration({
       ...source(nodes),
       host,
+      sources,
       // Whoever loads a configuration wipes the key.
       ...(key && { key: { file: 'the key', bytes: new Uint8Array(key), readableByOthers: false } }),
     });

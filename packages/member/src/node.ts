@@ -90,7 +90,8 @@ export class MemberNode {
     if (problems.length > 0)
       throw refused([...problems, ...lacksSdk].map(({ message }) => message).join('\n'));
     const recentLog = new RecentLines(systemClock);
-    const logs = logsTo((level, message, { subsystem, code }) => {
+    const logs = logsTo((level, line, { subsystem, code }) => {
+      const message = configuration.secrets.redactor.text(line);
       // The plugin would announce an address on which nobody listens.
       if (!options.listens && level === 'info' && subsystem === 'metrics') return;
       recentLog.add(level === 'warn' ? 'warning' : level, message);
@@ -108,7 +109,7 @@ export class MemberNode {
       options.history === undefined
         ? new MemoryHistory()
         : new HistoryFiles(folderOf(options, options.history, node), systemClock, logs('main'));
-    const executive = new Executive(configuration, plugins, {
+    const ports: ExecutivePorts = {
       clock: systemClock,
       timers,
       random: systemRandom,
@@ -130,10 +131,8 @@ export class MemberNode {
           : []),
       ]),
       recentLog,
-    });
-    publishVersion(executive.database);
-    const wrong = executive.check().filter(({ severity }) => severity === 'error');
-    if (wrong.length > 0) throw refused(wrong.map(({ message }) => message).join('\n'));
+    };
+    const executive = checkedExecutive(configuration, plugins, ports);
     const stopWatching = watchSharedNames(options.nodes, logs('main'));
     return new MemberNode(configuration.local.nodeId, executive, configuration, read, stopWatching);
   }
@@ -144,7 +143,7 @@ export class MemberNode {
       await this.executive.start();
     } catch (error) {
       this.cleanUp();
-      throw error;
+      this.configuration.secrets.redactor.rethrow(error);
     }
   }
 
@@ -162,6 +161,21 @@ export class MemberNode {
 
   leave(reason: string): void {
     void this.executive.leave(reason);
+  }
+}
+
+/** @throws CoterieError with all problems that the plugins find */
+function checkedExecutive(
+  ...[configuration, plugins, ports]: ConstructorParameters<typeof Executive>
+): Executive {
+  try {
+    const executive = new Executive(configuration, plugins, ports);
+    publishVersion(executive.database);
+    const wrong = executive.check().filter(({ severity }) => severity === 'error');
+    if (wrong.length > 0) throw refused(wrong.map(({ message }) => message).join('\n'));
+    return executive;
+  } catch (error) {
+    return configuration.secrets.redactor.rethrow(error);
   }
 }
 

@@ -96,8 +96,12 @@ export default class Doctor extends DaemonCommand {
         examine('links', checkLinks(configuration, thisMachine));
     }
     const distrust = flags.project === undefined ? distrustOf(project) : undefined;
+    const redact = configuration?.secrets.redactor.text ?? String;
     for await (const { area, findings } of pluginChecks(plan, configuration, runDir, distrust))
-      examine(area, findings);
+      examine(
+        area,
+        findings.map((each) => ({ ...each, what: redact(each.what), hint: redact(each.hint) })),
+      );
     if (configuration !== undefined) {
       examine('multicast', await checks.checkMulticast(configuration, thisMachine));
       examine('firewall', checks.checkFirewall(configuration, thisMachine));

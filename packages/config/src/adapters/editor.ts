@@ -43,6 +43,10 @@ export class FileEditor extends FileReplacement implements ConfigurationEditor {
     return agreedSettings(this.daemon.inForce());
   }
 
+  get secretSections(): readonly string[] {
+    return this.daemon.inForce().secrets.sections;
+  }
+
   read(): string {
     return textOf(readFileSync(this.path)).text;
   }

@@ -10,6 +10,7 @@ import { loadConfiguration } from '../load.js';
 import { namesToResolve } from '../names-to-resolve.js';
 import { type HostOptions, readHost } from './host.js';
 import { readKeyFile } from './key-file.js';
+import { settingSources } from './setting-sources.js';
 
 /** The places of the configuration and of the plugins. */
 export interface Place {
@@ -46,6 +47,8 @@ export async function readConfiguration(
   return loadConfiguration({
     ...sources,
     strict,
+    // Only the daemon states a purpose.
+    sources: settingSources(dirname(place.config), options.purpose !== undefined),
     host: await readHost(namesToResolve(sources), options),
     // Read it last, so that the key is not in memory while names are resolved.
     ...(keyFile === undefined ? {} : { key: readKeyFile(keyFile) }),

@@ -11,6 +11,8 @@ export interface ConfSource {
   readonly sections?: Readonly<Record<string, ConfSettings>>;
   /** Whether the file was decoded as Latin-1, because it is not UTF-8. */
   readonly isLegacy?: boolean;
+  /** The sections that may have secrets. No message quotes their lines. */
+  readonly secretSections?: readonly string[];
 }
 
 export interface ConfProblem {
@@ -51,7 +53,7 @@ const PATH_LIMIT_CHARS = 255;
  */
 export function parseConf(source: ConfSource): { root: ConfSection; problems: readonly ConfProblem[] } {
   const { text = '', sections = {} } = source;
-  const parser = new Parser(source.isLegacy ?? false);
+  const parser = new Parser(source.isLegacy ?? false, source.secretSections ?? []);
   if (isWide(text)) {
     const message = 'the file is saved as UTF-16 ("Unicode"); save it as UTF-8.';
     parser.problems.push({ kind: 'utf-16', line: 1, message });
@@ -88,19 +90,23 @@ interface Open {
   readonly section: ConfSection & { endLine?: number };
   /** The number of characters in the path of the section. */
   readonly path: number;
+  readonly hasSecrets: boolean;
 }
 
 class Parser {
   readonly problems: ConfProblem[] = [];
   private readonly root: ConfSection = { kind: 'section', name: '', line: 0, items: [] };
-  private readonly open: Open[] = [{ section: this.root, path: 0 }];
-  /** Whether the line has the shared key, which no message may show. */
-  private secret = false;
+  private readonly open: Open[] = [{ section: this.root, path: 0, hasSecrets: false }];
+  /** What messages show in place of the line, if it has the shared key or may have another secret. */
+  private mask: string | undefined;
   /** Given sections have no lines, so their items are numbered instead. */
   private givenItems = 0;
 
-  /** @param isLegacy as in {@link ConfSource} */
-  constructor(private readonly isLegacy: boolean) {}
+  /** The parameters are as in {@link ConfSource}. */
+  constructor(
+    private readonly isLegacy: boolean,
+    private readonly secretSections: readonly string[],
+  ) {}
 
   line(raw: string, line: number): void {
     if (raw.length * 3 >= LINE_LIMIT_BYTES && Buffer.byteLength(raw) >= LINE_LIMIT_BYTES) {
@@ -112,7 +118,8 @@ class Parser {
     }
     const text = trimBlanks(raw.endsWith('\r') ? raw.slice(0, -1) : raw);
     if (text === '' || text.startsWith('#')) return;
-    this.secret = /^key\b/.test(text);
+    const mayHaveSecret = this.innermost.hasSecrets || this.secretSections.includes(/^[\w-]*/.exec(text)![0]);
+    this.mask = /^key\b/.test(text) ? '"key ..."' : mayHaveSecret ? '"(hidden)"' : undefined;
     if (text.includes('\0')) {
       this.syntax(line, 'the line contains a NUL character');
       return;
@@ -158,7 +165,9 @@ class Parser {
   private sectionStart(text: string, brace: number, line: number): void {
     // A key may contain a brace, and must not become the name of a section.
     const name =
-      this.secret && !/^[\w.-]+[ \t]*\{$/.test(text) ? 'key' : text.slice(0, brace).replace(/[ \t:]+$/, '');
+      this.mask !== undefined && !/^[\w.-]+[ \t]*\{$/.test(text)
+        ? 'key'
+        : text.slice(0, brace).replace(/[ \t:]+$/, '');
     const behind = trimBlanks(text.slice(brace + 1));
     if (behind !== '')
       this.syntax(
@@ -173,14 +182,20 @@ class Parser {
     const path = this.check(name, line);
     const section: ConfSection = { kind: 'section', name, line, items: [] };
     this.innermost.section.items.push(section);
-    this.open.push({ section, path });
+    this.open.push({
+      section,
+      path,
+      hasSecrets: this.innermost.hasSecrets || this.secretSections.includes(name),
+    });
   }
 
   private braceInValue(key: string, line: number): void {
     this.syntax(
       line,
       `the value of ${shown(trimBlanks(key))} contains "{", which always begins a section. ` +
-        'Write $NAME for ${NAME}, or put the command into a script.',
+        (this.innermost.hasSecrets
+          ? 'Put it into a file, and write "NAME_file: PATH".'
+          : 'Write $NAME for ${NAME}, or put the command into a script.'),
     );
   }
 
@@ -219,7 +234,7 @@ class Parser {
   }
 
   private shown(text: string): string {
-    return this.secret ? '"key ..."' : shown(text);
+    return this.mask ?? shown(text);
   }
 
   private get innermost(): Open {

@@ -61,6 +61,7 @@ const keys = {
       type: { enum: ['string', 'integer', 'number', 'boolean'], description: 'the type of a single value' },
       'x-zero-is-default': flag,
       'x-restart': flag,
+      'x-secret': { const: false, description: "false: a secret belongs into the plugin's own section" },
       'x-supported': { type: 'array', minItems: 1, description: 'a list of values' },
     },
     description: 'a JSON Schema like { "type": "integer", "default": 3 }',

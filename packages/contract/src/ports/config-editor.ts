@@ -10,6 +10,8 @@ export interface ConfigurationEditor {
   readonly path: string;
   /** The agreed settings of the configuration in force. */
   readonly settings: AgreedSettings;
+  /** The sections that may have secret settings. */
+  readonly secretSections?: readonly string[];
   /** Returns the file's current text from the disk. */
   read(): string;
   /**

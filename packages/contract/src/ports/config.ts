@@ -7,6 +7,13 @@ export interface Config<T = Record<string, unknown>> {
   readonly section: T;
   /** Whether corosync.conf has the section, even an empty one. */
   readonly present: boolean;
+  /** The keys of `section` that hold a secret now, by `x-secret` of the schema. Absent in earlier releases. */
+  readonly secretKeys?: readonly string[];
+  /**
+   * Replaces the secret settings of this node in a text, for a plugin that stores or sends an error message. The log and
+   * `reportProblem` do that by themselves. Absent in earlier releases.
+   */
+  readonly redact?: (text: string) => string;
   /**
    * Calls `listener` after each reload that changed, added or removed the section. Returns the function that removes
    * the listener.
@@ -44,7 +51,7 @@ export const Nodelist = token<Nodelist>('Nodelist');
  * The changes that reading corosync.conf again makes, or would make. If the file has an error, it changes nothing.
  */
 export interface ReloadReport {
-  /** Database keys that are added, removed or get another value; sorted. */
+  /** Database keys and secret settings that are added, removed or get another value; sorted. */
   readonly changed: readonly string[];
   /** Changes that need a restart of the daemon, and other warnings: a line each, with their codes. */
   readonly warnings: readonly string[];

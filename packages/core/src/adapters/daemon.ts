@@ -71,13 +71,18 @@ export async function main(args: readonly string[], program: string): Promise<nu
     if (line.action === 'test') {
       const { plugins, warnings } = await load(plan);
       for (const warning of warnings) await reportError(formatPluginProblem(warning), line);
-      const problems = await rehearse(configuration, plugins, line);
+      const problems = await rehearse(configuration, plugins, line).catch(
+        configuration.secrets.redactor.rethrow,
+      );
       refuse(problems);
       for (const warning of problems) await reportError(formatProblem(warning), line);
       return print(`${line.config}: no errors`);
     }
     for (let daemon = new Daemon(line, configuration, plan); ;) {
-      const code = await daemon.run().finally(() => daemon.close());
+      const code = await daemon
+        .run()
+        .catch(daemon.redactor.rethrow)
+        .finally(() => daemon.close());
       if (code !== 'again') return code;
       const fresh = await check(line);
       daemon = new Daemon(line, fresh.configuration, fresh.plan);
@@ -138,6 +143,7 @@ async function load(plan: PluginPlan): Promise<LoadResult> {
 
 /** One executive on this machine, from the import of its plugins to its exit. */
 class Daemon {
+  readonly redactor: Configuration['secrets']['redactor'];
   private readonly logging: Logging;
   private readonly storage: FileStorage;
   private readonly trace: TraceFile | undefined;
@@ -148,7 +154,8 @@ class Daemon {
     private readonly configuration: Configuration,
     private readonly plan: PluginPlan,
   ) {
-    this.logging = new Logging(configuration.logging, line.foreground);
+    this.redactor = configuration.secrets.redactor;
+    this.logging = new Logging(configuration.logging, line.foreground, this.redactor.text);
     this.log = this.logging.logs('main');
     const stateDir = line.stateDir ?? configuration.system.stateDir ?? defaultStateDir();
     this.storage = new FileStorage(stateDir);
@@ -287,7 +294,7 @@ class Daemon {
     this.trace?.flush();
     try {
       const dump = JSON.stringify(executive.dump(), (_, member: unknown) =>
-        typeof member === 'bigint' ? member.toString() : member,
+        typeof member === 'bigint' ? member.toString() : this.redactor.jsonMember(member),
       );
       this.log.info(`state: ${dump}`);
       await this.storage.save('state-dump.json', Buffer.from(dump));

@@ -7,6 +7,8 @@ import { Listeners } from '../engines/listeners.js';
 export class LiveSection implements Config {
   section: Record<string, unknown>;
   present: boolean;
+  secretKeys: readonly string[];
+  readonly redact: (text: string) => string;
   private readonly listeners;
 
   constructor(
@@ -16,6 +18,8 @@ export class LiveSection implements Config {
   ) {
     this.section = configuration.section(name);
     this.present = configuration.lineOf(name) > 0;
+    this.secretKeys = configuration.secrets.keysOf(name);
+    this.redact = configuration.secrets.redactor.text;
     this.listeners = new Listeners<Record<string, unknown>>(failed);
   }
 
@@ -29,6 +33,7 @@ export class LiveSection implements Config {
     if (present === this.present && isDeepStrictEqual(section, this.section)) return;
     this.section = section;
     this.present = present;
+    this.secretKeys = configuration.secrets.keysOf(this.name);
     this.listeners.call(section);
   }
 }

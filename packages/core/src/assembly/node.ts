@@ -105,6 +105,7 @@ export class NodeParts {
     const settings = () => this.configuration.totem;
     const threw = (what: string) => (error: unknown) => log.error(`${what} threw: ${String(error)}`);
     const database = (this.database = new MemoryDatabase(threw('a tracker of the database')));
+    database.redact = configuration.secrets.redactor.text;
     for (const [key, value] of configuration.keys) database.set(key, value);
     const { nodeId } = configuration.local;
     const provider = configuration.keys.get('quorum.provider')?.value.toString();

@@ -103,6 +103,11 @@ export interface EngineSpec<S, N extends string, C, Q, E, T, I, Old> {
   readonly schemas?: NoInfer<{ readonly [K in N | keyof Q]?: readonly ArgumentSchema[] }>;
   /** The keys of the engine's section in corosync.conf, with their defaults. */
   readonly settings?: T;
+  /**
+   * The settings that are secret. They are neither replicated nor stored: an action gets the values of its node, and
+   * all other handlers get the defaults.
+   */
+  readonly secrets?: NoInfer<readonly (keyof T & string)[]>;
   /** Adds objects of the executive or of other plugins to the context, by token: `{ log: Logger }`. */
   readonly inject?: I;
   /** Whether the data survives a stop of all nodes. Default false. See docs/reference/durable.md. */
@@ -228,7 +233,7 @@ export interface TablesSpec<
   Queries extends string = never,
 > extends Pick<
   EngineSpec<never, never, never, Q, E, T, I, never>,
-  'name' | 'service' | 'events' | 'settings' | 'inject' | 'durable' | 'version' | 'onFailure'
+  'name' | 'service' | 'events' | 'settings' | 'secrets' | 'inject' | 'durable' | 'version' | 'onFailure'
 > {
   /** The tables, each of which becomes a property of the context: `{ accounts: table<Account>() }`. */
   readonly tables: B;

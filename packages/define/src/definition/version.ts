@@ -80,7 +80,7 @@ export function handlerLimitMs({ spec }: Version): number {
 }
 
 const OPTIONS =
-  'name service commands queries events gone schemas settings inject durable version upgrade onFailure handlerTimeout';
+  'name service commands queries events gone schemas settings secrets inject durable version upgrade onFailure handlerTimeout';
 /** The members of every client, and those that JavaScript looks for in any object. */
 const OF_CLIENTS = ['call', 'on', 'events', 'onResync', 'close', 'then'];
 const OF_CONTEXTS = ['state', 'now', 'settings', 'caller', 'random', 'after', 'cancel', 'emit'];
@@ -152,6 +152,8 @@ export function versionOf(
       /^(string|number|boolean)$/.test(typeof value),
       `setting ${key} needs a string, number or boolean`,
     );
+  for (const key of spec.secrets ?? [])
+    demand(Object.hasOwn(spec.settings ?? {}, key), `"secrets" names ${key}, which "settings" lacks`);
   for (const [key, token] of Object.entries(spec.inject ?? {})) {
     demand(typeof token === 'symbol', `inject.${key} is not a token`);
     demand(!OF_CONTEXTS.includes(key), `every context has a member "${key}": choose another name`);

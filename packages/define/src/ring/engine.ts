@@ -66,6 +66,7 @@ import {
   type StepOf,
 } from '../wire/index.js';
 import { MonitoredCalls } from './monitored-calls.js';
+import { checkSecrets, sharedSettings } from './node-settings.js';
 
 /** How long a leaving node waits for the snapshot to reach the disks. */
 const FINAL_SNAPSHOT_TIMEOUT_MS = 5000;
@@ -164,9 +165,13 @@ export class DefinedEngine implements Engine {
       else this.tablesForm?.runner.abort('its node has lost quorum');
     });
     if (versions.every(({ spec }) => spec.settings === undefined)) return;
-    sender.propose(ports.Config.section);
-    ports.Config.onReload((section) => {
-      sender.propose(section);
+    const propose = (): void => {
+      checkSecrets(description.name, latest.spec.secrets ?? [], ports.Config);
+      sender.propose(sharedSettings(ports.Config));
+    };
+    propose();
+    ports.Config.onReload(() => {
+      propose();
       this.announce();
     });
   }

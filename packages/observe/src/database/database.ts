@@ -10,6 +10,10 @@ import { checkValue, isDatabaseKey, sameValue, stepped } from '@coterie/contract
 import { readOnlyKeys, readOnlyPrefixes } from './read-only.js';
 import { SortedKeys } from './sorted-keys.js';
 
+/** The keys with messages for operators, which may quote an error. Other values are data, and are never altered. */
+const MESSAGES =
+  /^runtime\.(?:problem\.|state\.(?:problem\.|waiting|discarded)|services\..*\.(?:held|failure)$)/;
+
 /** Gets every changed key. */
 interface Tracker {
   readonly key: string;
@@ -31,6 +35,8 @@ interface Follower {
  * get the one before.
  */
 export class MemoryDatabase implements Database {
+  /** Removes the secrets from a message. */
+  redact: (text: string) => string = (text) => text;
   private readonly values = new Map<string, DatabaseValue>();
   private readonly sorted = new SortedKeys();
   private readonly trackers = new Set<Tracker>();
@@ -55,8 +61,10 @@ export class MemoryDatabase implements Database {
     return this.values.get(key);
   }
 
-  set(key: string, value: DatabaseValue): void {
-    checkValue(key, value);
+  set(key: string, given: DatabaseValue): void {
+    checkValue(key, given);
+    const isMessage = given.type === ValueType.string && MESSAGES.test(key);
+    const value = isMessage ? { ...given, value: this.redact(given.value) } : given;
     const old = this.values.get(key);
     if (old === undefined) {
       if (!isDatabaseKey(key)) {

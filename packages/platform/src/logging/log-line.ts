@@ -6,8 +6,13 @@ import { oneLine } from '@coterie/contract/internal';
 const MONTHS = ['Jan', 'Feb', 'Mar', 'Apr', 'May', 'Jun', 'Jul', 'Aug', 'Sep', 'Oct', 'Nov', 'Dec'];
 
 /** A message with its subsystem, on one line. */
-export function logText(tag: string, message: string, fields?: Record<string, unknown>): string {
-  return oneLine(`[${tag.padEnd(6)}] ${message}${describe(fields)}`);
+export function logText(
+  tag: string,
+  message: string,
+  fields?: Record<string, unknown>,
+  redact = (text: string): string => text,
+): string {
+  return oneLine(`[${tag.padEnd(6)}] ${redact(`${message}${describe(fields)}`)}`);
 }
 
 /** A line in corosync's format: the time if it is wanted, the level, and the {@link logText}. */

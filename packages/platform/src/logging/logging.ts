@@ -158,11 +158,13 @@ export class Logging {
 
   /**
    * @param foreground true if there is a reader for standard error
+   * @param redact removes the secrets from a message and its fields
    * @throws CoterieError COTERIE_E_LOG_FILE
    */
   constructor(
     settings: LoggingSettings,
     private readonly foreground: boolean,
+    private readonly redact?: (text: string) => string,
   ) {
     this.output = new Output(settings, foreground, this.recent);
   }
@@ -170,7 +172,7 @@ export class Logging {
   readonly logs = (subsystem: string): Logger => {
     const tag = subsystem.toUpperCase();
     let known = this.subsystems.get(tag);
-    if (known === undefined) this.subsystems.set(tag, (known = new Subsystem(tag, this.output)));
+    if (known === undefined) this.subsystems.set(tag, (known = new Subsystem(tag, this.output, this.redact)));
     return known;
   };
 
@@ -207,6 +209,7 @@ class Subsystem implements Logger {
   constructor(
     private readonly tag: string,
     private output: Output,
+    private readonly redact: ((text: string) => string) | undefined,
   ) {
     this.thresholds = output.thresholds(tag);
   }
@@ -247,7 +250,7 @@ class Subsystem implements Logger {
   private line(method: keyof typeof METHODS, message: string, fields?: Record<string, unknown>): void {
     const level = METHODS[method];
     if (!this.wanted(level.weight)) return;
-    this.output.write(this.thresholds, { ...level, text: logText(this.tag, message, fields) });
+    this.output.write(this.thresholds, { ...level, text: logText(this.tag, message, fields, this.redact) });
   }
 }
 

@@ -1,4 +1,4 @@
-import { formatProblem, loadConfiguration, type Configuration } from '@coterie/config';
+import { formatProblem, loadConfiguration, settingSources, type Configuration } from '@coterie/config';
 import type { NodeId } from '@coterie/sdk';
 import { addressOf } from './address.js';
 import type { SimulatedPlugin } from './plugins.js';
@@ -56,6 +56,7 @@ export function configure(
     host: { hostname: 'simulated', addresses: [] },
     pluginSchemas: new Map(plugins.flatMap(({ name, schema }) => (schema ? [[name, schema]] : []))),
     transports: [transport],
+    sources: settingSources('.', true),
   });
   if (configuration === undefined) throw new TypeError(problems.map(formatProblem).join('\n'));
   return configuration;

@@ -98,7 +98,7 @@ export class SimulatedNode {
     this.recent = new RecentLines(process);
     const inForce = configuration();
     this.file = new SimulatedConfigurationFile(inForce, configuration);
-    const log = this.logger();
+    const log = this.logger(inForce.secrets.redactor.text);
     const { provides } = storesPlugin(disk, process, this.sources);
     // Every node records its history, also one without the engine that shows it to others.
     const records = plugins.some(({ plugin }) => plugin.provides.some(({ token }) => token === History));
@@ -271,8 +271,9 @@ export class SimulatedNode {
     };
   }
 
-  private logger(): Logger {
-    return loggerOf((level, message) => {
+  private logger(redact: (text: string) => string): Logger {
+    return loggerOf((level, line) => {
+      const message = redact(line);
       this.recent.add(level === 'warn' ? 'warning' : level, message);
       this.log.push(`${this.process.schedule.now.toFixed(3)} ${level} ${message}`);
       if (this.log.length > LOGGED) this.log.shift();

@@ -20,7 +20,7 @@ export default class ConfigApply extends DaemonCommand {
     // "--help" imports every command.
     const { textOf } = await import('@coterie/config');
     const { AdminClient, comparable } = await import('@coterie/engine-admin/client');
-    const { structuredPatch } = await import('diff');
+    const { configDiff } = await import('../../config-diff.js');
     const bytes = await readFile(args.file).catch((cause: Error) => {
       throw new CoterieError('COTERIE_E_CONFIG_READ', `cannot read ${args.file}: ${cause.message}`, {
         cause,
@@ -28,15 +28,11 @@ export default class ConfigApply extends DaemonCommand {
     });
     const { text } = textOf(bytes);
     await using admin = await AdminClient.connect({ runDir: this.runDir(flags) });
-    const { path, text: base } = await admin.read();
-    const { hunks = [] } =
-      structuredPatch(path, args.file, comparable(base), comparable(text), '', '', { timeout: 2000 }) ?? {};
-    if (hunks.length > 0) this.log(`--- ${printable(path)}\n+++ ${printable(args.file)}`);
-    for (const { oldStart, oldLines, newStart, newLines, lines } of hunks) {
-      this.log(`@@ -${oldStart},${oldLines} +${newStart},${newLines} @@`);
-      for (const line of lines.map((each) => printable(each.replaceAll('\t', '    ').trimEnd())))
-        this.log(line.startsWith('+') ? paint.good(line) : line.startsWith('-') ? paint.bad(line) : line);
-    }
+    const { path, text: base, secretSections = [] } = await admin.read();
+    const diff = configDiff(comparable(base), comparable(text), secretSections);
+    if (diff.length > 0) this.log(`--- ${printable(path)}\n+++ ${printable(args.file)}`);
+    for (const line of diff.map((each) => printable(each.replaceAll('\t', '    ').trimEnd())))
+      this.log(line.startsWith('+') ? paint.good(line) : line.startsWith('-') ? paint.bad(line) : line);
     const { 'dry-run': dryRun, 'override-owner': overrideOwner, force } = flags;
     const result = await admin.apply(text, { base, dryRun, force, overrideOwner });
     this.report(result, dryRun);

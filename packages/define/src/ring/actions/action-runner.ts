@@ -1,6 +1,7 @@
 import { Complaints } from '@coterie/contract';
 import type { CallStatistics } from '../call-statistics.js';
 import type { SettingValues } from '../../definition/spec.js';
+import { secretSettings } from '../node-settings.js';
 import type { Ports } from '../ports.js';
 import type { ActionPool } from './action-pool.js';
 import type { Action } from '../../definition/action.js';
@@ -107,7 +108,11 @@ export class ActionRunner {
     const end: Ended = (failure) => {
       if (!running.delete(attempt)) return;
       timer.stop();
-      Object.assign(attempt, failure);
+      // The error is replicated and stored.
+      Object.assign(
+        attempt,
+        failure && { ...failure, error: ports.Config.redact?.(failure.error) ?? failure.error },
+      );
       if (failure !== undefined)
         this.failures.warn(
           `action ${name} ${attempt.timer} failed in attempt ${number}: ${failure.error}`,
@@ -117,7 +122,8 @@ export class ActionRunner {
       this.finished.add(attempt);
       own.report();
     };
-    const abortSignal = own.pool.start({ name, id, number, line, timeout, settings: own.settings() }, end);
+    const settings = { ...own.settings(), ...secretSettings(ports.Config) };
+    const abortSignal = own.pool.start({ name, id, number, line, timeout, settings }, end);
     const abort: Abort = (error) => {
       end({ error, terminal: false });
       abortSignal(error);

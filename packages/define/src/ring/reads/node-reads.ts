@@ -1,6 +1,6 @@
 import { reportProblem } from '@coterie/contract';
 import type { LoadedCode } from '../../definition/code-files.js';
-import type { SettingValues } from '../../definition/spec.js';
+import { sharedSettings } from '../node-settings.js';
 import { resolve, type HandlerEnvironment } from '../../handlers/invocation.js';
 import type { Trials } from '../isolation/trials.js';
 import type { Ports } from '../ports.js';
@@ -100,7 +100,7 @@ export class NodeReads {
       root,
       now: source.now(),
       unsafeKeys,
-      section: root === 0 ? (this.ports.Config.section as SettingValues) : undefined,
+      section: root === 0 ? sharedSettings(this.ports.Config) : undefined,
       release: () => hold && versions.release(hold),
     };
   };

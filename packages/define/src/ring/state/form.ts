@@ -1,5 +1,5 @@
 import type { Client } from '@coterie/contract';
-import type { SettingValues } from '../../definition/spec.js';
+import { sharedSettings } from '../node-settings.js';
 import type { Applied, Form, StepSender } from '../form.js';
 import type { Ports } from '../ports.js';
 import type { Query } from '../queries.js';
@@ -86,12 +86,7 @@ export class StateForm implements Form {
     for (const { watcher } of queries) watcher?.began();
     return queries.map(({ line }) => ({
       kind: 'answered',
-      answer: machine.query(
-        line,
-        this.sender.now(),
-        agreedVersion,
-        this.ports.Config.section as SettingValues,
-      ),
+      answer: machine.query(line, this.sender.now(), agreedVersion, sharedSettings(this.ports.Config)),
     }));
   }
 

@@ -1,0 +1,71 @@
+import { attempt } from '@coterie/contract';
+
+const MASK = '(redacted)';
+/** Shorter texts occur in almost any message. */
+const MIN_CHARS = 4;
+/** Beyond it the oldest are forgotten, so that rotation does not slow the log down. */
+const MAX_SECRETS = 1000;
+const MAX_CAUSES = 10;
+
+/** Removes the values of secret settings from diagnostics, where the errors of libraries tend to quote them. */
+export class Redactor {
+  // Private at run time, so that an inspected configuration does not show them.
+  #secrets: readonly string[] = [];
+  /** The longest first, because one may contain another. */
+  #spellings: readonly string[] = [];
+
+  constructor(secrets: readonly string[] = []) {
+    this.#learn(secrets);
+  }
+
+  /** Adds the secrets of a later configuration. The earlier ones stay: open connections still have them. */
+  absorb(later: Redactor): this {
+    this.#learn(later.#secrets);
+    return this;
+  }
+
+  readonly text = (text: string): string =>
+    this.#spellings.reduce((rest, spelling) => rest.replaceAll(spelling, MASK), text);
+
+  /** For a replacer of `JSON.stringify`: redacts a string, or the keys of an object. */
+  jsonMember(member: unknown): unknown {
+    if (typeof member === 'string') return this.text(member);
+    if (this.#spellings.length === 0 || typeof member !== 'object' || member === null) return member;
+    if (Array.isArray(member) || Object.keys(member).every((key) => this.text(key) === key)) return member;
+    return Object.fromEntries(Object.entries(member).map(([key, value]) => [this.text(key), value]));
+  }
+
+  /** Redacts an error and its causes in place, so that it keeps its class, and throws it. */
+  readonly rethrow = (error: unknown): never => {
+    let each = error;
+    for (let depth = 0; each instanceof Error && depth < MAX_CAUSES; each = each.cause, depth++)
+      for (const key of Object.getOwnPropertyNames(each)) {
+        const value: unknown = Reflect.get(each, key);
+        if (typeof value === 'string') Reflect.set(each, key, this.text(value));
+      }
+    throw typeof error === 'string' ? this.text(error) : error;
+  };
+
+  #learn(secrets: readonly string[]): void {
+    this.#secrets = [...new Set([...secrets, ...this.#secrets])].slice(0, secrets.length + MAX_SECRETS);
+    const spellings = new Set(this.#secrets.flatMap(partsOf).flatMap(spellingsOf));
+    this.#spellings = [...spellings].sort((a, b) => b.length - a.length);
+  }
+}
+
+/** A message may quote one line of a key, or only the password of a connection string. */
+function partsOf(secret: string): string[] {
+  const password = attempt(() => new URL(secret).password) ?? '';
+  const decoded = attempt(() => decodeURIComponent(password)) ?? '';
+  const lines = secret.split('\n').map((line) => line.trim());
+  return [secret, ...lines, password, decoded].filter(({ length }) => length >= MIN_CHARS);
+}
+
+/** As it is, and as JSON, `util.inspect` and URLs escape it. */
+function spellingsOf(text: string): string[] {
+  const json = JSON.stringify(text).slice(1, -1);
+  const inspected = json.replaceAll('\\"', '"');
+  const { password } = Object.assign(new URL('a://b'), { password: text });
+  const encoded = attempt(() => encodeURIComponent(text)) ?? text;
+  return [text, json, inspected, inspected.replaceAll("'", "\\'"), password, encoded];
+}

@@ -1,0 +1,37 @@
+import assert from 'node:assert/strict';
+import { defineEngine, table } from '@coterie/sdk/define';
+import { started } from './started-cluster.js';
+
+const used: string[] = [];
+
+const mail = defineEngine({
+  name: 'mail',
+  tables: { sent: table<boolean>() },
+  settings: { api_key: 'none', from: 'nobody' },
+  secrets: ['api_key'],
+  actions: { deliver: ({ settings }) => Promise.resolve(void used.push(settings.api_key)) },
+  commands: { send: ({ after, settings }) => (after(0, 'deliver'), settings) },
+  queries: { shown: ({ settings }) => settings },
+});
+
+describe('A secret setting of defineEngine', () => {
+  const settings = { mail: { api_key: 'hunter2', from: 'ada' } };
+
+  it('reaches only actions, and follows a reload', async () => {
+    const c = await started({ nodes: 3, plugins: [mail], settings });
+    const client = c.use(mail);
+    for (const call of [client.shown, client.send, client.shown])
+      assert.deepEqual(await call(), { api_key: 'none', from: 'ada' });
+    await c.run(1000);
+    c.reload({ mail: { api_key: 'hunter3' } });
+    await client.send();
+    await c.run(1000);
+    assert.deepEqual(used, ['hunter2', 'hunter3']);
+  });
+
+  it("is not replicated if the package's schema is outdated", async () => {
+    const schema = { type: 'object', additionalProperties: true };
+    const plugins = [{ name: 'mail', plugin: mail.plugin, schema }];
+    await assert.rejects(started({ nodes: 1, plugins, settings }), /coterie generate manifest/);
+  });
+});
