@@ -13,8 +13,11 @@ const UNBUNDLED = ['c-client', 'create-coterie', 'testkit'];
 const BY_PATH = {
   cli: ['main.js', 'help.js', 'commands'],
   core: ['adapters/daemon.js'],
+  define: ['workers/queries/query-main.js', 'workers/actions/action-main.js', 'workers/trials/trial-main.js'],
   member: ['worker.js', 'seat-here.js', 'plugin.js'],
 };
+/** It has state from before the bundles are in use, which a second instance would lack. */
+const RECORDER = 'modules/record.js';
 
 await inlinePortable();
 
@@ -54,7 +57,7 @@ function modulesAt(dist, path) {
   const paths = statSync(join(dist, path)).isDirectory()
     ? readdirSync(join(dist, path), { recursive: true }).map((below) => join(path, below))
     : [path];
-  return paths.filter((each) => each.endsWith('.js'));
+  return paths.filter((each) => each.endsWith('.js') && each !== RECORDER);
 }
 
 /** Entries share chunks, so each module has one instance. Returns the file of each entry. */

@@ -24,7 +24,7 @@ export type { TokenOutbox } from './ports/token-hook.js';
 
 // Ports that a host may offer
 export { CallMonitor, type MonitoredCall } from './ports/call-hooks.js';
-export { ImportableEngines } from './ports/importable-engines.js';
+export { ImportableEngines, LoadedModules } from './ports/importable-engines.js';
 export { type MemoryLimits, type MemoryUser, NodeMemory } from './ports/node-memory.js';
 export { systemMemory } from './system/system-memory.js';
 

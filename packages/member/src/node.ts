@@ -23,9 +23,10 @@ import {
   systemProcesses,
   systemRandom,
 } from '@coterie/platform';
+import { loadedModules } from '@coterie/platform/modules';
 import { HistoryFiles, HistoryStore, MemoryHistory } from '@coterie/engine-history/internal';
 import { type Logger, type NodeId, type Problem, reportProblem, type Storage } from '@coterie/sdk';
-import { ImportableEngines, NodeMemory, systemMemory } from '@coterie/sdk/host';
+import { ImportableEngines, LoadedModules, NodeMemory, systemMemory } from '@coterie/sdk/host';
 import type { MemberConfiguration } from './configuration.js';
 import { configure } from './configure.js';
 import { MemberEngine } from './engine.js';
@@ -124,6 +125,7 @@ export class MemberNode {
       uid: process.getuid?.() ?? -1,
       hostPorts: new Map<symbol, unknown>([
         [HistoryStore, history],
+        [LoadedModules, loadedModules()],
         [NodeMemory, systemMemory()],
         ...((workerData as ThreadData | undefined)?.isCoterieMember
           ? [[ImportableEngines, true] as const]

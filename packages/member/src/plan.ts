@@ -1,5 +1,4 @@
 import { join } from 'node:path';
-import { pathToFileURL } from 'node:url';
 import {
   findPackage,
   hostSdk,
@@ -9,6 +8,7 @@ import {
   type PluginPackage,
   type PluginPlan,
 } from '@coterie/core';
+import { importPlugin, recordingImport } from '@coterie/platform/modules';
 import type { EngineDefinition } from '@coterie/sdk/define';
 import type { MemberConfiguration } from './configuration.js';
 import { definitionsOf } from './local-engines.js';
@@ -61,11 +61,10 @@ export async function planOf({
     name: 'member',
     service: { number: 85 },
   });
+  const imported = localEngines.length === 0 ? [] : await recordingImport(() => definitionsOf(localEngines));
   // Local definitions are validated as if they were packages in this folder. `unmask` then restores their own entries
   // and schemas.
-  const definitions = (await definitionsOf(localEngines)).map(
-    (each) => [`engine ${each.name}`, each] as const,
-  );
+  const definitions = imported.map((each) => [`engine ${each.name}`, each] as const);
   const local = definitions.map(([name, { manifest }]) => listed(name, manifest));
   const plan = planPlugins([own, ...packages, ...local], sdk, packageFiles, choices);
   const errors = plan.problems.filter(({ severity }) => severity === 'error');
@@ -82,7 +81,6 @@ export async function planOf({
     order: plan.order.map(unmask),
     problems: plan.problems,
     choices,
-    importModule: async (entry) =>
-      defined.get(entry) ?? ((await import(pathToFileURL(entry).href)) as unknown),
+    importModule: async (entry) => defined.get(entry) ?? (await importPlugin(entry, plan.order)),
   };
 }

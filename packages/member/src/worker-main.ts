@@ -1,5 +1,6 @@
 /** The first module of a member's thread. */
 import { useBundles } from '@coterie/platform/bundles';
+import { recordModules } from '@coterie/platform/modules';
 
-useBundles();
+recordModules(useBundles());
 await import('./worker.js');

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { describeWith, program, until } from '@coterie/test-support';
+import { describeWith, program, ROOT, until } from '@coterie/test-support';
 import { freePorts } from '@coterie/test-support/cluster/loopback';
 import { Deployment, HOSTS, NAME, NODES, PATIENCE_MS } from '@coterie/test-support/members/deployment';
 import { joining, MemberProject, onPorts } from '@coterie/test-support/members/member-program';
@@ -16,7 +16,8 @@ export const plugin = defineEngine({
   internal: { put: ({ rows }, key, value) => void rows.set(key, value) },
   actions: { note: ({ call }, key) => call('put', key, where()) },
   commands: { command: where, act: ({ after }, key) => after(0, 'note', key) },
-  queries: { query: where, get: ({ rows }, key) => rows.get(key) },
+  queryTimeout: { report: 30_000 },
+  queries: { report() { for (const end = Date.now() + 1500; Date.now() < end; ); return where(); }, query: where, get: ({ rows }, key) => rows.get(key) },
 });`;
 
 type Where = [version: string, thread: string];
@@ -25,7 +26,7 @@ for (const host of HOSTS)
   describeWith([program('setpriv')], `${host}s between an installation and their restart`, function () {
     this.timeout(5 * PATIENCE_MS);
 
-    it('run the old code everywhere, say so, and isolate it again when its files are back', () =>
+    it('run the old code everywhere, in its usual threads and processes', () =>
       Deployment.of(host, SOURCE, async (deployment) => {
         const install = (source: string): void => {
           for (const node of NODES) writeFileSync(join(deployment.engineFolder(node), 'plugin.js'), source);
@@ -40,15 +41,13 @@ for (const host of HOSTS)
         };
         install(SOURCE.replace("'old'", "'new'"));
         const inRing = (await client.call('command')) as Where;
-        assert.deepEqual(await client.call('query'), inRing);
-        assert.equal((await action())[0], 'old');
-        await deployment.status(1, /plugin\.js has changed since this node started.*restart the node/);
-        install(SOURCE);
-        await deployment.status(1, /All is well\./);
-        const nodes = NODES.map((node) => `${deployment.process(node).pid}`);
         const [query, attempt] = [(await client.call('query')) as Where, await action()];
-        assert.deepEqual([query[0], attempt[0]], ['old', 'old']);
-        assert.ok(query[1] !== inRing[1] && !nodes.includes(attempt[1].split('/')[0]!));
+        for (const node of NODES) rmSync(deployment.engineFolder(node), { recursive: true });
+        const report = (await client.call('report')) as Where;
+        assert.deepEqual([inRing[0], query[0], attempt[0], report[0]], ['old', 'old', 'old', 'old']);
+        assert.equal(new Set([inRing[1], query[1], report[1]]).size, 3);
+        assert.ok(NODES.every((node) => !attempt[1].startsWith(`${deployment.process(node).pid}/`)));
+        await deployment.status(1, /All is well\./);
       }));
 
     it('try again if another thread could not load the engine', async () => {
@@ -78,7 +77,7 @@ describe("a member's program", function () {
       '{',
       '{engines: [plugin],',
     );
-    const code = `import { writeFileSync } from 'node:fs';
+    const code = `import { rmSync, writeFileSync } from 'node:fs';
       import { plugin } from './engine.mjs';
       ${start}
       const client = member.use(plugin);
@@ -98,9 +97,42 @@ describe("a member's program", function () {
     const engine = `import version from './helper.mjs';${SOURCE.replace("'old'", 'version')}`;
     assert.deepEqual(await run(engine, `writeFileSync('helper.mjs', "export default 'new';");`), [
       'old',
-      'old here',
+      'old apart',
     ]);
     assert.match(readFileSync(helper, 'utf8'), /new/);
+  });
+
+  it('keeps a CommonJS engine, and the SDK that it requires', async () => {
+    const engine = join(app.folder, 'engine');
+    for (const name of ['sdk', 'define', 'contract'])
+      for (const part of ['package.json', 'dist'])
+        cpSync(join(ROOT, 'packages', name, part), join(engine, 'node_modules/@coterie', name, part), {
+          recursive: true,
+          preserveTimestamps: true,
+        });
+    const source = SOURCE.replaceAll(/import (.*) from (.*);/g, 'const $1 = require($2);');
+    writeFileSync(join(engine, 'index.cjs'), source.replace('export const ', 'exports.'));
+    const got = await run(
+      "export { plugin } from './engine/index.cjs';",
+      "rmSync('engine', { recursive: true });",
+    );
+    assert.deepEqual(got, ['old', 'old apart']);
+  });
+
+  it('gives a module that its engine imports later the same SDK', async () => {
+    writeFileSync(join(app.folder, 'later.mjs'), "export { table } from '@coterie/sdk/define';");
+    const engine = SOURCE.replace(
+      "({ call }, key) => call('put', key, where())",
+      "async ({ call }, key) => call('put', key, [(await import('./later.mjs')).table === table, where()[1]])",
+    );
+    assert.deepEqual(await run(engine, ''), ['old', 'true apart']);
+  });
+
+  it('takes no file that a string names for code', async () => {
+    const data = join(app.folder, 'x.csv');
+    writeFileSync(data, '1');
+    const engine = `export const sql = "select * from '${data}'";${SOURCE}`;
+    assert.deepEqual(await run(engine, "writeFileSync('x.csv', '2');"), ['old', 'old apart']);
   });
 
   it('has its actions run with --env-file, after it has changed its directory', async () => {

@@ -1,7 +1,8 @@
 import { join } from 'node:path';
 import { ConfigurationEditor, LocalSocket } from '@coterie/contract';
 import { SOCKET_NAME } from '@coterie/contract/client';
-import { ImportableEngines, NodeMemory, systemMemory } from '@coterie/contract/host';
+import { ImportableEngines, LoadedModules, NodeMemory, systemMemory } from '@coterie/contract/host';
+import { loadedModules } from '@coterie/platform/modules';
 import type { Ports } from '../plugins/container.js';
 
 /** Returns the ports that a daemon offers its plugins in addition to the executive's. `coteried -t` offers the same. */
@@ -9,6 +10,7 @@ export function daemonPorts(editor: ConfigurationEditor, runDir: string): Ports 
   return new Map<symbol, unknown>([
     [ConfigurationEditor, editor],
     [ImportableEngines, true],
+    [LoadedModules, loadedModules()],
     [NodeMemory, systemMemory()],
     [LocalSocket, { path: join(runDir, SOCKET_NAME) }],
   ]);

@@ -1,6 +1,5 @@
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { pathToFileURL } from 'node:url';
 import { formatProblem, readConfiguration, type Configuration, type Problem } from '@coterie/config';
 import { CoterieError, value, type Database, type ErrorCode } from '@coterie/contract';
 import { SOCKET_NAME } from '@coterie/contract/client';
@@ -27,6 +26,7 @@ import {
   TraceFile,
   UnixListener,
 } from '@coterie/platform';
+import { importPlugin } from '@coterie/platform/modules';
 import { onDemand } from '../engines/state-keys.js';
 import { Executive } from '../executive.js';
 import type { Ending } from '../executive-ports.js';
@@ -124,7 +124,7 @@ async function check(line: CommandLine): Promise<{ configuration: Configuration;
 
 /** @throws Refused */
 async function load(plan: PluginPlan): Promise<LoadResult> {
-  const importModule = (path: string): Promise<unknown> => import(pathToFileURL(path).href);
+  const importModule = (path: string): Promise<unknown> => importPlugin(path, plan.order);
   const loaded = await loadPlugins(
     plan.order,
     { importModule, timers, clock: systemClock },

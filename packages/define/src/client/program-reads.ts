@@ -1,6 +1,6 @@
 import { empty, type Timers } from '@coterie/contract';
 import { connect, type Connection, type DaemonOptions } from '@coterie/contract/client';
-import type { LoadedCode } from '../definition/code-files.js';
+import type { LoadedCode } from '../workers/launch.js';
 import type { LocalReads } from './host.js';
 import { isDebuggerAttached } from '../handlers/time-limit/debugger.js';
 import { handlerLimitMs, type Version } from '../definition/version.js';
@@ -126,7 +126,6 @@ export class ProgramReads implements LocalReads {
   }
 
   private attach(subscription: Subscription, connection: Connection): void {
-    const { source, files } = subscription.node!;
     const threadFor = (reader: Reader, code: LoadedCode): QueryThread =>
       new QueryThread(
         {
@@ -138,7 +137,7 @@ export class ProgramReads implements LocalReads {
         },
         reader === Reader.long,
       );
-    const code = files && { source, files };
+    const { code } = subscription.node!;
     const threads = code && ([threadFor(Reader.short, code), threadFor(Reader.long, code)] as const);
     const attached: Attached = (this.attached = { subscription, connection, threads });
     void connection.closed.then(() => this.attached === attached && this.detach());

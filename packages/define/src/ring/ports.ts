@@ -18,6 +18,7 @@ import {
   type Audit,
   CallMonitor,
   ImportableEngines,
+  LoadedModules,
   NodeMemory,
   type TokenOutbox,
 } from '@coterie/contract/host';
@@ -48,6 +49,7 @@ export const OPTIONAL_PORTS = {
   ActionFakes,
   CallMonitor,
   ImportableEngines,
+  LoadedModules,
   NodeMemory,
   TimeLimits,
 };

@@ -1,10 +1,12 @@
-import { spawn, type ChildProcess, type StdioOptions } from 'node:child_process';
+import { spawn, type ChildProcess, type IOType } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
+import type { Socket } from 'node:net';
 import { setPriority } from 'node:os';
 import { fileURLToPath } from 'node:url';
+import { serialize } from 'node:v8';
 import { Worker } from 'node:worker_threads';
 import { attempt } from '@coterie/contract';
-import type { EngineSource } from '../definition/version.js';
+import { LAUNCHER, type LoadedCode } from './launch.js';
 
 /**
  * Only these flags are inherited. Loaders and permissions must apply to the engine's module in the child too, but a
@@ -16,29 +18,47 @@ const PLAIN_FLAG =
 /** The ring gets the CPU first. */
 const NICE = 5;
 const ORPHAN_CHECK_MS = 500;
+/** Reads the launcher's argument from standard input. Libraries must not see what `--eval` adds to a process. */
+const BOOTSTRAP = [
+  "require('node:stream/consumers').buffer(process.stdin).then(require('node:v8').deserialize).then((launch) => {",
+  "for (const name of ['module', 'exports', 'require', '__dirname', '__filename']) delete globalThis[name];",
+  'process.execArgv.splice(-2);',
+  `return (${LAUNCHER.replaceAll(/\s+/g, ' ')})(launch); });`,
+].join(' ');
 
 /**
  * Starts a process that imports an engine's code. It keeps no program running, and is the first that the kernel ends
  * for lack of memory. It leads a process group: so signals to the node's group miss it, and {@link killGroup} reaches
  * what it has started.
+ * @param stdio the descriptors from 1 on
  * @throws Error if the system or the permission model refuses
  */
 export function spawnChild(
-  main: URL,
-  source: EngineSource,
-  stdio: StdioOptions,
+  role: 'actions' | 'trials',
+  { source, modules, mains }: LoadedCode,
+  stdio: readonly IOType[],
   flags: readonly string[] = [],
 ): ChildProcess {
   const NODE_OPTIONS = process.env['NODE_OPTIONS']?.replaceAll(/--inspect\S*/g, '');
-  const args = [...inheritedFlags(), ...flags, fileURLToPath(main), JSON.stringify(source)];
+  const main = mains[role];
+  const args = [...inheritedFlags(), ...flags, '--eval', BOOTSTRAP, fileURLToPath(main)];
   const child = spawn(process.execPath, args, {
-    stdio,
+    stdio: ['pipe', ...stdio],
     env: { ...process.env, NODE_OPTIONS },
     detached: true,
   });
   const { pid } = child;
   child.unref();
   if (pid === undefined) return child;
+  const copy = modules && {
+    ...modules,
+    logs: modules.logs.map((log) => Buffer.from(log, 0, log.byteLength)),
+  };
+  // The exit status says more than the pipe's error.
+  (child.stdin as Socket)
+    .unref()
+    .on('error', () => undefined)
+    .end(serialize({ main, source, modules: copy }));
   attempt(() => setPriority(pid, NICE));
   attempt(() => writeFileSync(`/proc/${pid}/oom_score_adj`, '1000'));
   return child;
@@ -57,11 +77,6 @@ export function endWithParent(): void {
   const check = `process.ppid === ${process.ppid} || process.kill(-process.pid, 'SIGKILL')`;
   const code = `setInterval(() => ${check}, ${ORPHAN_CHECK_MS});`;
   attempt(() => new Worker(code, { eval: true, execArgv: [], env: {} }).on('error', () => undefined).unref());
-}
-
-/** Returns the `source` that {@link spawnChild} has passed to this process. */
-export function sourceOfChild(): EngineSource {
-  return JSON.parse(process.argv.pop()!) as EngineSource;
 }
 
 function inheritedFlags(): string[] {

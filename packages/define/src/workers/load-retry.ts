@@ -1,5 +1,4 @@
 import type { Timer, Timers } from '@coterie/contract';
-import { codeChange, type LoadedCode } from '../definition/code-files.js';
 
 const FIRST_DELAY_MS = 2000;
 /** Each try runs the top level of the engine's modules again. */
@@ -13,9 +12,8 @@ export class LoadRetry {
   private readonly timer: Timer;
 
   /** @param load must lead to {@link failed} or {@link loaded} */
-  constructor(timers: Timers, code: LoadedCode, load: () => void) {
+  constructor(timers: Timers, load: () => void) {
     this.timer = timers.timer(() => {
-      if (codeChange(code) !== undefined) return this.timer.start(FIRST_DELAY_MS);
       this.delayMs = Math.min(MAX_DELAY_MS, 2 * this.delayMs);
       load();
     });

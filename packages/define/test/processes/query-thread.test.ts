@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { systemTimers } from '../../dist/client/system-host.js';
-import { loadedCode } from '../../dist/definition/code-files.js';
+import { loadedCode } from '../../dist/workers/launch.js';
 import { versionsOf } from '../../dist/definition/identify.js';
 import type { Report } from '../../dist/handlers/query-job.js';
 import { Arena } from '../../dist/storage/memory/arena.js';

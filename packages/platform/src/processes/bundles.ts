@@ -21,13 +21,14 @@ interface Resolved {
 /** The file in `dist/bundle` for each entry point of a package. */
 type Entries = Readonly<Record<string, string>>;
 
-/** The folder `dist` of a package, in a clone or in node_modules, and the path below it. */
-const MODULE = /^(file:.*\/(?:packages|@coterie)\/[\w-]+\/dist\/)(.+\.js)$/;
+/** The folder `dist` of a package, in a clone or in node_modules. */
+const MODULE = /^(file:.*\/(?:packages|@coterie)\/[\w-]+\/dist\/).+\.js$/;
 /** Preloaded code may have imported modules already, or hook them. Source maps and breakpoints refer to the modules. */
 const NEEDS_MODULES =
   /(^|[\s"])(-r|--(require|import|(experimental.)?loader|inspect|enable.source.maps|preserve.symlinks))\b/;
 
-const packages = new Map<string, Entries>();
+const packages = new Set<string>();
+const bundles = new Map<string, string>();
 /** The folders of the bundles. Their imports need no search. */
 const inUse = new Set<string>();
 /** What bundles have imported, by folder and specifier. */
@@ -36,11 +37,13 @@ const resolved = new Map<string, Resolved>();
 /**
  * From now on, an entry point of a package resolves to its bundle, whoever imports it. So there is still one instance
  * of each module. Call it first, and only in a process or thread of our own. Before Node.js 22.15 it does nothing.
+ * @returns the URL of the bundle for each entry point of the packages in use, as they come into use
  */
-export function useBundles(): void {
+export function useBundles(): ReadonlyMap<string, string> {
   const { NODE_OPTIONS = '', NODE_V8_COVERAGE } = process.env;
-  if (NODE_V8_COVERAGE || NEEDS_MODULES.test([...process.execArgv, NODE_OPTIONS].join(' '))) return;
-  registerHooks?.({ resolve });
+  if (!NODE_V8_COVERAGE && !NEEDS_MODULES.test([...process.execArgv, NODE_OPTIONS].join(' ')))
+    registerHooks?.({ resolve });
+  return bundles;
 }
 
 function resolve(
@@ -61,13 +64,16 @@ function resolve(
 }
 
 function bundled(found: Resolved): Resolved {
-  const [, dist, path] = MODULE.exec(found.url) ?? [];
+  const [, dist] = MODULE.exec(found.url) ?? [];
   if (dist === undefined) return found;
-  if (!packages.has(dist)) packages.set(dist, entriesIn(dist));
-  const file = packages.get(dist)![path!];
-  if (file === undefined) return found;
+  if (!packages.has(dist))
+    for (const [path, file] of Object.entries(entriesIn(dist)))
+      bundles.set(dist + path, `${dist}bundle/${file}`);
+  packages.add(dist);
+  const bundle = bundles.get(found.url);
+  if (bundle === undefined) return found;
   inUse.add(`${dist}bundle/`);
-  return moduleAt(`${dist}bundle/${file}`);
+  return moduleAt(bundle);
 }
 
 function moduleAt(url: string): Resolved {

@@ -1,5 +1,5 @@
 import { Complaints, reportProblem } from '@coterie/contract';
-import { codeChange, type LoadedCode } from '../../definition/code-files.js';
+import type { LoadedCode } from '../../workers/launch.js';
 import type { EngineDescription } from '../../definition/spec.js';
 import type { Ports } from '../ports.js';
 import { isDebuggerAttached } from '../../handlers/time-limit/debugger.js';
@@ -37,7 +37,7 @@ export class ActionPool {
     this.complaints = new Complaints(ports.Logger, ports.Clock);
     this.contexts = new ActionContexts(engine, (service) => loopback.host(service), injected);
     this.children = code && {
-      retry: new LoadRetry(ports.Timers, code, () => this.spawn()),
+      retry: new LoadRetry(ports.Timers, () => this.spawn()),
       owner: {
         engine,
         code,
@@ -48,7 +48,7 @@ export class ActionPool {
         loaded: () => this.loadEnded(undefined),
         unusable: (reason, attempts) => {
           if (this.isStopped) return;
-          this.loadEnded(codeChange(code) ?? reason);
+          this.loadEnded(reason);
           for (const { order, ended } of attempts) this.returned.set(order, this.runHere(order, ended));
         },
       },
@@ -84,8 +84,6 @@ export class ActionPool {
 
   private spawn(): ActionProcess | undefined {
     const { owner } = this.children!;
-    const change = codeChange(owner.code);
-    if (change !== undefined) return void this.loadEnded(change);
     try {
       const process = new ActionProcess(owner);
       this.processes = [...this.processes.filter(({ hasEnded }) => !hasEnded), process];
@@ -112,7 +110,7 @@ export class ActionPool {
     else retry.failed(failure);
     const problem = {
       what: `The actions of the engine ${name} run in the thread of the ring, because another process cannot load them: ${failure}`,
-      hint: 'There, an action that computes delays all nodes. After an installation, restart the node. Otherwise allow child processes, and define the engine once, at the top level of a module that any process can import.',
+      hint: 'There, an action that computes delays all nodes. Allow child processes, and define the engine once, at the top level of a module that any process can import.',
     };
     reportProblem(this.ports.Database, name, 'actions', failure === undefined ? undefined : problem);
   }

@@ -4,7 +4,7 @@ import { attempt, type Timer, type Timers } from '@coterie/contract';
 import type { EngineDescription } from '../../definition/spec.js';
 import type { ClientHost } from '../../client/host.js';
 import { killGroup, spawnChild } from '../../workers/child.js';
-import { codeChange, type LoadedCode } from '../../definition/code-files.js';
+import type { LoadedCode } from '../../workers/launch.js';
 import { explain } from '../../handlers/explain.js';
 import type { Abort, Ended } from '../../workers/actions/attempt.js';
 import type { AttemptOrder } from '../../workers/actions/context.js';
@@ -58,8 +58,7 @@ export class ActionProcess {
 
   /** @throws Error if the system refuses a process at once */
   constructor(private readonly owner: ProcessOwner) {
-    const main = new URL('../../workers/actions/action-main.js', import.meta.url);
-    this.child = spawnChild(main, owner.code.source, ['ignore', 'inherit', 'inherit', 'pipe', 'pipe']);
+    this.child = spawnChild('actions', owner.code, ['inherit', 'inherit', 'pipe', 'pipe']);
     this.links = new NodeLinks(
       (service) => owner.hostOf(service),
       (event) => this.send(event),
@@ -158,9 +157,6 @@ export class ActionProcess {
   }
 
   private loaded(): void {
-    // An installation may have run during the import.
-    const change = codeChange(this.owner.code);
-    if (change !== undefined) return this.end(change);
     this.isReady = true;
     this.owner.loaded();
     for (const [attempt, { order }] of this.running) this.send({ kind: 'start', attempt, order });

@@ -6,7 +6,7 @@ import { getHeapStatistics } from 'node:v8';
 import { attempt, type Timer, type Timers } from '@coterie/contract';
 import { successor, type Keyspace, type Pair } from '../../storage/keyspace.js';
 import { killGroup, spawnChild } from '../../workers/child.js';
-import { codeChange, type LoadedCode } from '../../definition/code-files.js';
+import type { LoadedCode } from '../../workers/launch.js';
 import {
   STOPPED,
   TRIAL_FD,
@@ -84,18 +84,17 @@ export class TrialProcess {
 
   private start(): void {
     this.deadline.start(START_TIMEOUT_MS);
-    this.child = codeChange(this.code) === undefined ? attempt(() => this.spawn()) : undefined;
+    this.child = attempt(() => this.spawn());
     if (this.child === undefined) this.end(undefined);
   }
 
   private spawn(): ChildProcess {
     const { heap_size_limit: limit, used_heap_size: used } = getHeapStatistics();
     const heapMib = Math.ceil(Math.min(MAX_HEAP_MIB, (limit - used) / MIB_BYTES + OWN_HEAP_MIB));
-    const main = new URL('../../workers/trials/trial-main.js', import.meta.url);
     const child = spawnChild(
-      main,
-      this.code.source,
-      ['ignore', 'ignore', 'ignore', 'pipe'],
+      'trials',
+      this.code,
+      ['ignore', 'ignore', 'pipe'],
       [`--max-old-space-size=${heapMib}`],
     );
     child.on('error', () => this.child === child && this.end(undefined));
@@ -116,9 +115,7 @@ export class TrialProcess {
     if (request[0] === 'seek') return this.answer(readAhead(this.keyspace(), request));
     const { trial } = this;
     this.isWaiting = true;
-    // An installation may have run during the import, and other code proves nothing.
-    if (trial?.started === false)
-      return codeChange(this.code) === undefined ? this.next() : this.end(undefined);
+    if (trial?.started === false) return this.next();
     this.trial = undefined;
     this.deadline.start(IDLE_MS);
     trial?.ended(undefined);

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import type { Timer } from '@coterie/contract';
-import type { LoadedCode } from '../../definition/code-files.js';
+import type { LoadedCode } from '../../workers/launch.js';
 import { nameOf } from '../../handlers/invocation.js';
 import { LimitError } from '../../wire/limit-error.js';
 import type { Ports } from '../ports.js';

@@ -2,7 +2,7 @@ import { BroadcastChannel } from 'node:worker_threads';
 import type { Client, Timer, Timers } from '@coterie/contract';
 import type { PagedStore } from '../../storage/paged-store.js';
 import type { Hold } from '../../storage/memory/versions.js';
-import type { CodeFile } from '../../definition/code-files.js';
+import type { LoadedCode } from '../../workers/launch.js';
 import type { Version } from '../../definition/version.js';
 import { Control, LAYOUT, type Published } from '../../workers/queries/control.js';
 import type { FeedNote } from '../../workers/queries/feed-protocol.js';
@@ -15,7 +15,7 @@ const LEASE_MS = 2500;
 export interface FeedSource extends ReadSource {
   readonly version: Version;
   /** Undefined if other threads cannot import the engine. */
-  readonly files: readonly CodeFile[] | undefined;
+  readonly code: LoadedCode | undefined;
   /** Whether programs may read the tables directly. Otherwise every query has to come to the node. */
   isOpen(): boolean;
   report(report: Report): void;
@@ -125,8 +125,8 @@ export class Feed {
     if (program.publication?.store !== store) {
       this.retire(program);
       const { control } = (program.publication = new Publication(store));
-      const { version, files } = this.source;
-      tell({ kind: 'store', layout: LAYOUT, control: control.memory, source: version.source, files });
+      const { version, code } = this.source;
+      tell({ kind: 'store', layout: LAYOUT, control: control.memory, source: version.source, code });
     }
     const { publication } = program;
     if (publication.chunks < arena.chunks.length)

@@ -1,5 +1,5 @@
 import { reportProblem } from '@coterie/contract';
-import type { LoadedCode } from '../../definition/code-files.js';
+import type { LoadedCode } from '../../workers/launch.js';
 import type { SettingValues } from '../../definition/spec.js';
 import { resolve, type HandlerEnvironment } from '../../handlers/invocation.js';
 import type { Trials } from '../isolation/trials.js';
@@ -185,7 +185,7 @@ export class NodeReads {
     const failure = this.threads![0].failure ?? this.threads![1].failure;
     const problem = {
       what: `The queries of the engine ${name} run in the thread of the ring, because another thread cannot load them: ${failure}`,
-      hint: 'There, a slow query delays all nodes. After an installation, restart the node. Otherwise define the engine once, at the top level of a module that any thread can import.',
+      hint: 'There, a slow query delays all nodes. Define the engine once, at the top level of a module that any thread can import.',
     };
     reportProblem(this.ports.Database, name, 'queries', failure === undefined ? undefined : problem);
     this.distribute(jobs);

@@ -3,7 +3,7 @@ import { ActionPool } from '../actions/action-pool.js';
 import { ActionRunner } from '../actions/action-runner.js';
 import { Loopback } from '../actions/loopback.js';
 import { CallStatistics } from '../call-statistics.js';
-import { loadedCode } from '../../definition/code-files.js';
+import { loadedCode } from '../../workers/launch.js';
 import type { EngineDescription, SettingValues } from '../../definition/spec.js';
 import type { Applied, Form, StepSender } from '../form.js';
 import { unusable, type HandlerEnvironment } from '../../handlers/invocation.js';
@@ -62,7 +62,7 @@ export class TablesForm implements Form {
       () => (replica.tables.started ? replica.tables.settings : (ports.Config.section as SettingValues)),
       replica.limits,
     );
-    const code = ports.ImportableEngines && loadedCode(version.source);
+    const code = ports.ImportableEngines && loadedCode(version.source, ports.LoadedModules);
     const loopback = (this.loopback = new Loopback(ports));
     const statistics = new CallStatistics(version, ports);
     // Actions end outside of any handler, and perhaps after the engine.
@@ -86,7 +86,7 @@ export class TablesForm implements Form {
     this.feed = new Feed(ports.Timers, {
       ...source,
       version,
-      files: code?.files,
+      code,
       isOpen: () => replica.usesTables && quarantine.isEmpty,
       report: reads.report,
     });

@@ -2,10 +2,10 @@
 import { readSync, writeSync } from 'node:fs';
 import { Socket } from 'node:net';
 import { codeOrigin, refuseExit } from '@coterie/contract/host';
-import { endWithParent, killGroup, sourceOfChild } from '../child.js';
+import { endWithParent, killGroup } from '../child.js';
 import { importVersion } from '../../definition/source.js';
 import { SystemHost } from '../../client/system-host.js';
-import type { Version } from '../../definition/version.js';
+import type { EngineSource, Version } from '../../definition/version.js';
 import { explain } from '../../handlers/explain.js';
 import { runHere, type Abort } from './attempt.js';
 import { ActionContexts } from './context.js';
@@ -14,18 +14,10 @@ import { ChildLinks } from './links.js';
 import { MESSAGES_FD, OPERATIONS_FD, type FromChild, type ToChild } from './protocol.js';
 import { RemoteObjects, type Operation, type Outcome } from './remote-objects.js';
 
-endWithParent();
+let socket: Socket;
 const exit = (): void => killGroup(process);
-// `process.exit` in one action would also end the attempts that run beside it.
-refuseExit();
-const socket = new Socket({ fd: MESSAGES_FD });
 const send = (message: FromChild): void => void socket.write(frameOf(message));
 const late = (error: unknown): void => send({ kind: 'strayError', error: explain(error) });
-socket.on('error', () => exit()).on('close', () => exit());
-// A supervisor may signal every process of the service, and the node then lets running attempts finish.
-for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => undefined);
-for (const event of ['uncaughtException', 'unhandledRejection'])
-  process.on(event, (error: unknown) => (codeOrigin.getStore()?.claimant ?? late)(error));
 
 const outcomes = new FrameParser<Outcome>();
 
@@ -80,14 +72,26 @@ function serve({ actions }: Version): void {
   });
 }
 
-const found = await importVersion(sourceOfChild()).catch(
-  (error: unknown) => `importing its module failed: ${explain(error)}`,
-);
-if (typeof found === 'object') serve(found);
-else
-  socket.end(
-    frameOf({
-      kind: 'unusable',
-      reason: found ?? 'importing its module does not define it',
-    } satisfies FromChild),
+export async function main(source: EngineSource): Promise<void> {
+  endWithParent();
+  // `process.exit` in one action would also end the attempts that run beside it.
+  refuseExit();
+  socket = new Socket({ fd: MESSAGES_FD });
+  socket.on('error', () => exit()).on('close', () => exit());
+  // A supervisor may signal every process of the service, and the node then lets running attempts finish.
+  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => undefined);
+  for (const event of ['uncaughtException', 'unhandledRejection'])
+    process.on(event, (error: unknown) => (codeOrigin.getStore()?.claimant ?? late)(error));
+
+  const found = await importVersion(source).catch(
+    (error: unknown) => `importing its module failed: ${explain(error)}`,
   );
+  if (typeof found === 'object') serve(found);
+  else
+    socket.end(
+      frameOf({
+        kind: 'unusable',
+        reason: found ?? 'importing its module does not define it',
+      } satisfies FromChild),
+    );
+}

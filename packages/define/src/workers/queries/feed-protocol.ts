@@ -1,4 +1,4 @@
-import type { CodeFile } from '../../definition/code-files.js';
+import type { LoadedCode } from '../launch.js';
 import type { EngineSource } from '../../definition/version.js';
 
 /** A message from a node to a program in its process. The program sends reports back. */
@@ -10,6 +10,6 @@ export type FeedNote =
       readonly control: SharedArrayBuffer;
       readonly source: EngineSource;
       /** Undefined if other threads cannot import the engine. */
-      readonly files: readonly CodeFile[] | undefined;
+      readonly code: LoadedCode | undefined;
     }
   | { readonly kind: 'chunks'; readonly chunks: readonly SharedArrayBuffer[] };

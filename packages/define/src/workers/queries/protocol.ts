@@ -1,5 +1,5 @@
 import type { SettingValues } from '../../definition/spec.js';
-import type { EngineSource } from '../../definition/version.js';
+import type { Launch } from '../launch.js';
 import type { Evaluation, ReadMode, Report } from '../../handlers/query-job.js';
 
 /**
@@ -12,8 +12,7 @@ export const THREAD_ID = 1;
 export const NOT_BEGUN = 0;
 export const FINISHED = -1;
 
-export interface ThreadData {
-  readonly source: EngineSource;
+export interface ThreadData extends Launch {
   readonly progress: Int32Array;
   /** The least nice value that the thread takes. */
   readonly nice: number;

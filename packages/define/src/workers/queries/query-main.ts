@@ -6,18 +6,18 @@ import { attempt } from '@coterie/contract';
 import { refuseExit } from '@coterie/contract/host';
 import { describe } from '../../handlers/invocation.js';
 import { importVersion } from '../../definition/source.js';
+import type { EngineSource } from '../../definition/version.js';
 import { Arena } from '../../storage/memory/arena.js';
 import { SLICE_MS, type Evaluation } from '../../handlers/query-job.js';
 import { QueryRunner } from '../../handlers/query-runner.js';
 import { remoteEnvironment } from '../../handlers/remote-environment.js';
 import { FINISHED, RUNNING, THREAD_ID, type Order, type ThreadData, type ThreadNote } from './protocol.js';
 
-const { source, progress, nice } = workerData as ThreadData;
 const tell = (note: ThreadNote): void => parentPort!.postMessage(note);
-const environment = remoteEnvironment(tell);
 let arena = new Arena();
 
 function serve(runner: QueryRunner, { root, now, unsafeKeys, lines, modes, section, memory }: Order): void {
+  const { progress } = workerData as ThreadData;
   if (memory?.first === 0) {
     arena.abandon();
     arena = new Arena();
@@ -37,23 +37,27 @@ function serve(runner: QueryRunner, { root, now, unsafeKeys, lines, modes, secti
   tell(results);
 }
 
-// Only Linux has a priority for each thread.
-if (process.platform === 'linux') {
-  attempt(() => getPriority() < nice && setPriority(nice));
-  progress[THREAD_ID] = Number(attempt(() => readlinkSync('/proc/thread-self').split('/').at(-1)) ?? 0);
-}
-refuseExit(() => true);
-for (const event of ['uncaughtException', 'unhandledRejection'])
-  process.on(event, (error: unknown) =>
-    environment.threw('a promise or callback that a handler has left behind', error, false),
-  );
+export async function main(source: EngineSource): Promise<void> {
+  const { progress, nice } = workerData as ThreadData;
+  const environment = remoteEnvironment(tell);
+  // Only Linux has a priority for each thread.
+  if (process.platform === 'linux') {
+    attempt(() => getPriority() < nice && setPriority(nice));
+    progress[THREAD_ID] = Number(attempt(() => readlinkSync('/proc/thread-self').split('/').at(-1)) ?? 0);
+  }
+  refuseExit(() => true);
+  for (const event of ['uncaughtException', 'unhandledRejection'])
+    process.on(event, (error: unknown) =>
+      environment.threw('a promise or callback that a handler has left behind', error, false),
+    );
 
-try {
-  const version = await importVersion(source);
-  if (version === undefined) throw new Error('its module does not define it once');
-  const runner = new QueryRunner(version, environment);
-  parentPort!.on('message', (order: Order) => serve(runner, order));
-  tell({ kind: 'ready' });
-} catch (error) {
-  tell({ kind: 'unusable', reason: describe(error).message });
+  try {
+    const version = await importVersion(source);
+    if (version === undefined) throw new Error('its module does not define it once');
+    const runner = new QueryRunner(version, environment);
+    parentPort!.on('message', (order: Order) => serve(runner, order));
+    tell({ kind: 'ready' });
+  } catch (error) {
+    tell({ kind: 'unusable', reason: describe(error).message });
+  }
 }

@@ -5,7 +5,7 @@ import { describe } from '../../handlers/invocation.js';
 import { LimitError } from '../../wire/limit-error.js';
 import type { Arena } from '../../storage/memory/arena.js';
 import { timeLimitExceeded } from '../../handlers/time-limit/terminable.js';
-import { codeChange, type LoadedCode } from '../../definition/code-files.js';
+import { LAUNCHER, type LoadedCode } from '../launch.js';
 import { LoadRetry } from '../load-retry.js';
 import {
   UNAVAILABLE,
@@ -20,6 +20,7 @@ import {
 import { NOT_BEGUN, RUNNING, type Order, type ThreadData, type ThreadNote } from './protocol.js';
 import { ThreadWatchdog } from './thread-watchdog.js';
 
+const BOOTSTRAP = `import { workerData } from 'node:worker_threads'; await (${LAUNCHER})(workerData);`;
 const MAX_BATCH_JOBS = 256;
 const MAX_BATCH_CHARS = 1024 * 1024;
 const START_TIMEOUT_MS = 30_000;
@@ -87,7 +88,7 @@ export class QueryThread implements Lane {
     this.deadline = owner.timers.timer(() =>
       this.thread!.isReady ? this.terminate() : this.giveUp('its import does not end'),
     );
-    this.retry = new LoadRetry(owner.timers, owner.code, () => this.start());
+    this.retry = new LoadRetry(owner.timers, () => this.start());
   }
 
   /** Why no thread can run the code of this node at present. Meanwhile the lane must get no jobs. */
@@ -126,15 +127,19 @@ export class QueryThread implements Lane {
   }
 
   private start(): void {
-    const { code } = this.owner;
-    const change = codeChange(code);
-    if (change !== undefined) return this.giveUp(change);
+    const { source, modules, mains } = this.owner.code;
     if (this.threads >= MAX_THREADS) return this.refuse();
     const progress = new Int32Array(new SharedArrayBuffer(8));
-    const workerData: ThreadData = { source: code.source, progress, nice: this.isLong ? LONG_NICE : 0 };
+    const workerData: ThreadData = {
+      main: mains.queries,
+      source,
+      modules,
+      progress,
+      nice: this.isLong ? LONG_NICE : 0,
+    };
     let worker: Worker;
     try {
-      worker = new Worker(new URL('query-main.js', import.meta.url), {
+      worker = new Worker(new URL(`data:text/javascript,${encodeURIComponent(BOOTSTRAP)}`), {
         workerData,
         name: 'coterie queries',
         // Rows die young, so a larger nursery would only take memory.
@@ -180,9 +185,6 @@ export class QueryThread implements Lane {
   }
 
   private loaded(): void {
-    // An installation may have run during the import.
-    const change = codeChange(this.owner.code);
-    if (change !== undefined) return this.giveUp(change);
     const hadFailed = this.failure !== undefined;
     this.thread!.isReady = true;
     this.deadline.stop();
@@ -232,7 +234,7 @@ export class QueryThread implements Lane {
 
   private giveUp(reason: string): void {
     const jobs = this.stop();
-    this.retry.failed(codeChange(this.owner.code) ?? reason);
+    this.retry.failed(reason);
     this.owner.loadEnded(jobs);
   }
 

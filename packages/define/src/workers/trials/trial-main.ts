@@ -13,8 +13,8 @@ import { Runtime } from '../../handlers/runtime.js';
 import { runTerminable } from '../../handlers/time-limit/terminable.js';
 import { RealTimeLimit } from '../../handlers/time-limit/time-limit.js';
 import { Transaction } from '../../handlers/transaction.js';
-import type { Version } from '../../definition/version.js';
-import { endWithParent, sourceOfChild } from '../child.js';
+import type { EngineSource, Version } from '../../definition/version.js';
+import { endWithParent } from '../child.js';
 import { importVersion } from '../../definition/source.js';
 import { STOPPED, TRIAL_FD, type TrialAnswer, type TrialOrder, type TrialRequest } from './protocol.js';
 
@@ -23,10 +23,6 @@ const buffer = Buffer.alloc(64 * 1024);
 /** How long the callbacks that a job has left behind count as part of it. */
 const MAX_LINGER_MS = 1000;
 const exit = process.exit.bind(process);
-endWithParent();
-// Neither `process.exit` nor a stray error would end a node, so they must not fail a trial.
-refuseExit(() => true);
-for (const event of ['uncaughtException', 'unhandledRejection']) process.on(event, () => undefined);
 
 function ask(request: TrialRequest): TrialAnswer {
   const line = Buffer.from(`${JSON.stringify(request)}\n`);
@@ -114,6 +110,12 @@ function run(runtime: Runtime, { kind, line, caller, now }: TrialOrder): void {
   runtime.transaction.close();
 }
 
-const version = await importVersion(sourceOfChild());
-if (version === undefined) exit(1);
-await serve(version!);
+export async function main(source: EngineSource): Promise<void> {
+  endWithParent();
+  // Neither `process.exit` nor a stray error would end a node, so they must not fail a trial.
+  refuseExit(() => true);
+  for (const event of ['uncaughtException', 'unhandledRejection']) process.on(event, () => undefined);
+  const version = await importVersion(source);
+  if (version === undefined) exit(1);
+  await serve(version!);
+}

@@ -1,0 +1,35 @@
+import type { LoadedModules } from '@coterie/contract/host';
+import type { EngineSource } from '../definition/version.js';
+
+/** An engine's code, as its node has loaded it. */
+export interface LoadedCode {
+  readonly source: EngineSource;
+  /** Undefined if the host does not keep them. Then they come from their files. */
+  readonly modules: LoadedModules | undefined;
+  /** The URLs of the first modules of threads and processes. Each exports `main(source)`, and has no other effect. */
+  readonly mains: Readonly<Record<'queries' | 'actions' | 'trials', string>>;
+}
+
+/** The argument of {@link LAUNCHER}. */
+export interface Launch extends Pick<LoadedCode, 'source' | 'modules'> {
+  readonly main: string;
+}
+
+/** The function with which a thread or process begins. It is text, because an installation may have replaced any file. */
+export const LAUNCHER = `async ({ main, source, modules }) => {
+  process.argv[1] = process.getBuiltinModule('node:url').fileURLToPath(main);
+  if (modules) await (await import(modules.loader)).replay(modules.logs);
+  await (await import(main)).main(source);
+}`;
+
+/** Call it when the node starts: it imports the first modules, so that the host keeps those too. */
+export function loadedCode(source: EngineSource, modules?: LoadedModules): LoadedCode {
+  const mains = {
+    queries: new URL('queries/query-main.js', import.meta.url).href,
+    actions: new URL('actions/action-main.js', import.meta.url).href,
+    trials: new URL('trials/trial-main.js', import.meta.url).href,
+  };
+  // The thread or process that needs the module reports a failure.
+  for (const url of Object.values(mains)) import(url).catch(() => undefined);
+  return { source, modules, mains };
+}

@@ -1,0 +1,138 @@
+/**
+ * Keeps the modules that this thread loads, for `replay.ts`. It runs before the bundles and is in none, so it imports no
+ * other package.
+ */
+import type { LoadedModules } from '@coterie/contract/host';
+import { ModuleLog, logMemory } from './log.js';
+import { recordLoaded, recordResolved } from './record-hooks.js';
+import { HAS_SYNC_HOOKS, Module, ModuleIndex, isRequire, linkOnly, moduleUrl, requireKey } from './replay.js';
+
+const { openSync, readFileSync } = process.getBuiltinModule('node:fs');
+const { fileURLToPath, pathToFileURL } = process.getBuiltinModule('node:url');
+const { isModuleNamespaceObject } = process.getBuiltinModule('node:util/types');
+
+let recorder: Recorder | undefined;
+
+/**
+ * Call it first, and only in a process or thread of our own.
+ * @param bundles the result of `useBundles`
+ */
+export function recordModules(bundles: ReadonlyMap<string, string>): void {
+  recorder = new Recorder(bundles);
+}
+
+/** Runs the import of code that may define an engine, and completes the record of its modules. */
+export async function recordingImport<T>(load: () => Promise<T>): Promise<T> {
+  if (recorder?.prepare() === false) recorder = undefined;
+  const loaded = await load();
+  await recorder?.complete();
+  return loaded;
+}
+
+/** Imports the entry of one of these packages. Coterie's own define no engine that another thread imports. */
+export function importPlugin(
+  path: string,
+  packages: readonly { readonly packageName: string; readonly entry: string }[],
+): Promise<unknown> {
+  const load = (): Promise<unknown> => import(pathToFileURL(path).href);
+  const isOwn = packages.some(
+    ({ packageName, entry }) => entry === path && packageName.startsWith('@coterie/'),
+  );
+  return isOwn ? load() : recordingImport(load);
+}
+
+/** Undefined if this thread does not record. */
+export function loadedModules(): LoadedModules | undefined {
+  return recorder?.modules;
+}
+
+class Recorder {
+  readonly modules: LoadedModules;
+  private readonly log = new ModuleLog(logMemory());
+  private readonly logs = [this.log.memory];
+
+  constructor(private readonly bundles: ReadonlyMap<string, string>) {
+    const { log, logs } = this;
+    const replay = new URL('replay.js', import.meta.url);
+    this.modules = {
+      loader: moduleUrl(`${readFileSync(replay, 'utf8')}\n//# sourceURL=${replay.href}`),
+      logs,
+    };
+    recordCommonJs(log);
+    Module.registerHooks?.({
+      resolve: (specifier, context, next) =>
+        recordResolved(log, specifier, { ...context }, next(specifier, context)),
+    });
+    if (HAS_SYNC_HOOKS)
+      Module.registerHooks!({
+        load(url, context, next) {
+          const loaded = next(url, context);
+          return isRequire(context) && !loaded.format?.startsWith('module')
+            ? loaded
+            : recordLoaded(log, url, loaded);
+        },
+      });
+  }
+
+  /** Asynchronous hooks take a thread, so they wait until there is a use. Returns false if threads are forbidden. */
+  prepare(): boolean {
+    if (HAS_SYNC_HOOKS || this.logs.length > 1) return true;
+    if (process.permission?.has('worker') === false) return false;
+    const data = logMemory();
+    Module.register(new URL('record-hooks.js', import.meta.url), { data });
+    this.logs.push(data);
+    return true;
+  }
+
+  async complete(): Promise<void> {
+    const { log } = this;
+    const index = new ModuleIndex(this.logs);
+    for (const [url, bundle] of this.bundles) log.add('bundle', url, bundle);
+    if (!HAS_SYNC_HOOKS) recordMissed(index);
+    for (const url of index.keys('imported')) {
+      const path = fileURLToPath(url);
+      const isCommonJs =
+        Module._cache[path]?.loaded && !path.endsWith('.json') && !index.get('required', url);
+      if (!isCommonJs || index.get('names', url)) continue;
+      // It has run already, so this only gets the exports that Node.js has detected.
+      const namespace = (await import(url).catch(() => undefined)) as object | undefined;
+      if (namespace !== undefined) log.add('names', url, JSON.stringify(Object.keys(namespace)));
+    }
+  }
+}
+
+/** Asynchronous hooks miss the ES modules that were loaded before them, or by `require`. So their thread links these. */
+function recordMissed(index: ModuleIndex): void {
+  const imported = index.keys('imported').filter((url) => !index.get('script', fileURLToPath(url)));
+  const missed = [...imported, ...index.keys('required')].filter((url) => !index.get('source', url));
+  for (const url of missed)
+    try {
+      if (!index.get('source', url)) Module.register(linkOnly(url));
+    } catch {
+      // It always throws.
+    }
+}
+
+/** Hooks do not see CommonJS in all versions, nor what a loader in `require.extensions` makes of a file. */
+function recordCommonJs(log: ModuleLog): void {
+  const { _resolveFilename, prototype } = Module;
+  const { _compile, load } = prototype;
+  Module._resolveFilename = function (...args) {
+    const path = _resolveFilename.apply(this, args);
+    if (path !== args[0]) log.add('path', requireKey(...args), path);
+    return path;
+  };
+  prototype._compile = function (...args) {
+    const [source, path, format] = args;
+    log.add('script', path, format ?? '', source);
+    return _compile.apply(this, args);
+  };
+  prototype.load = function (path) {
+    load.call(this, path);
+    if (path.endsWith('.json')) log.add('script', path, 'json', JSON.stringify(this.exports));
+    // The descriptor outlives the name of the file.
+    else if (path.endsWith('.node')) log.add('addon', path, `/proc/${process.pid}/fd/${openSync(path, 'r')}`);
+    else if (isModuleNamespaceObject(this.exports) && this.children.length === 0)
+      log.add('required', pathToFileURL(path).href, '');
+  };
+}

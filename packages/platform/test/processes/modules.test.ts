@@ -1,0 +1,119 @@
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { copyFileSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+
+const ADDON = new URL(`../../native/prebuilds/linux-${process.arch}/platform.glibc.node`, import.meta.url);
+const LOADER = `export async function load(url, context, next) {
+  if (!url.endsWith('.txt')) return next(url, context);
+  const { source } = await next(url, { format: 'module' });
+  return { format: 'module', source: 'export default ' + JSON.stringify(String(source)) };
+}`;
+
+/** Each kind of module exports its version. */
+function project(version: string): Record<string, string> {
+  const [esm, cjs] = [`export default '${version}';`, `exports.version = '${version}';`];
+  return {
+    'package.json': JSON.stringify({ type: 'module', imports: { '#private': `./${version}.js` } }),
+    'engine.js': `import esm from './é.js';
+      import mapped from '#private';
+      import json from './rates.json' with { type: 'json' };
+      import dual from 'dual';
+      import linked from 'linked';
+      import { version as reexported } from 'legacy';
+      import required from './required.cjs';
+      const computed = (await import('./com' + 'puted.js')).default;
+      export const later = async () => (await import('./later.js')).default;
+      export default { esm, mapped, json, dual, linked, reexported, computed, ...required };`,
+    'required.cjs': `module.exports = {
+      requiredDual: require('dual').version,
+      requiredJson: require('./limits'),
+      requiredEsm: require('./outer.js').default,
+      cache: require.cache[require.resolve('dual')].exports.version,
+      addon: require('./addon.node').lockCode && '${version}',
+    };`,
+    'typed.ts': `import { version } from './typed.cts'; export default { esm: '${version}' as string, version };`,
+    'typed.cts': `exports.version = ('${version}' as string) === 'old' && require('legacy').version;`,
+    'loaded.js': `import text from './version.txt'; import { version } from 'legacy'; export default { text, version };`,
+    'version.txt': version,
+    'é.js': esm,
+    [`${version}.js`]: esm,
+    'computed.js': esm,
+    'later.js': esm,
+    'outer.js': `export { default } from './inner.js';`,
+    'inner.js': esm,
+    'rates.json': `"${version}"`,
+    'limits.json': `"${version}"`,
+    'node_modules/dual/package.json': JSON.stringify({
+      exports: { import: `./${version}.mjs`, require: `./${version}.cjs` },
+    }),
+    [`node_modules/dual/${version}.mjs`]: esm,
+    [`node_modules/dual/${version}.cjs`]: cjs,
+    'node_modules/legacy/index.js': `module.exports = require('./lib');`,
+    'node_modules/legacy/lib/index.js': cjs,
+    [`store/${version}/index.js`]: `module.exports = '${version}';`,
+    [`store/${version}/package.json`]: '{}',
+  };
+}
+
+/** Imports a module, changes the files, and prints what a child process then imports. */
+const NODE = `
+import { execFileSync, execSync } from 'node:child_process';
+import { serialize } from 'node:v8';
+import { loadedModules, recordModules, recordingImport } from '${import.meta.resolve('../../dist/modules/record.js')}';
+recordModules(new Map());
+const [file, installation] = process.argv.slice(2);
+await (await recordingImport(() => import('./old/' + file))).later?.();
+execSync(installation);
+const { loader, logs } = loadedModules();
+const input = serialize({ file, loader, logs: logs.map((log) => Buffer.from(log, 0, log.byteLength)) });
+process.stdout.write(execFileSync(process.execPath, [...process.execArgv, 'child.mjs'], { input }));`;
+const CHILD = `
+import { readFileSync } from 'node:fs';
+import { deserialize } from 'node:v8';
+const { file, loader, logs } = deserialize(readFileSync(0));
+await (await import(loader)).replay(logs);
+const module = await import('./old/' + file);
+console.log(JSON.stringify({ ...module.default, later: await module.later?.() }));`;
+
+for (const [fate, installation] of Object.entries({
+  replaced: 'rm -r old; mv new old',
+  deleted: 'rm -r old',
+}))
+  describe(`recorded modules whose files were ${fate}`, function () {
+    this.timeout(120_000);
+    let folder: string;
+    const write = (name: string, text: string): void => {
+      mkdirSync(dirname(join(folder, name)), { recursive: true });
+      writeFileSync(join(folder, name), text);
+    };
+    const assertOld = (file: string, count: number, ...flags: string[]): void => {
+      const args = ['--no-warnings', ...flags, 'node.mjs', file, installation];
+      const output = execFileSync(process.execPath, args, { cwd: folder, encoding: 'utf8' });
+      assert.deepEqual(Object.values(JSON.parse(output) as object), Array(count).fill('old'), output);
+    };
+
+    beforeEach(() => {
+      folder = mkdtempSync(join(tmpdir(), 'coterie-modules-'));
+      for (const version of ['old', 'new']) {
+        for (const [name, text] of Object.entries(project(version))) write(join(version, name), text);
+        symlinkSync(`../store/${version}`, join(folder, version, 'node_modules/linked'));
+      }
+      copyFileSync(ADDON, join(folder, 'old/addon.node'));
+      write('new/addon.node', 'another addon');
+      write('node.mjs', NODE);
+      write('child.mjs', CHILD);
+    });
+    afterEach(() => rmSync(folder, { recursive: true }));
+
+    it('are replayed: ES modules, CommonJS, JSON, packages and addons', () => assertOld('engine.js', 13));
+
+    it('are replayed as a loader has compiled them', () => {
+      write('loader.mjs', LOADER);
+      assertOld('loaded.js', 2, '--loader=./loader.mjs');
+    });
+
+    if (Reflect.get(process.features, 'typescript'))
+      it('are replayed if they are TypeScript', () => assertOld('typed.ts', 2));
+  });
