@@ -9,6 +9,7 @@ import {
   type NodeId,
   Outbox,
   Random,
+  Refusals,
   Sessions,
   Stability,
   Timers,
@@ -51,6 +52,7 @@ export const OPTIONAL_PORTS = {
   ImportableEngines,
   LoadedModules,
   NodeMemory,
+  Refusals,
   TimeLimits,
 };
 export type Ports = Injected<typeof PORTS> & Partial<Injected<typeof OPTIONAL_PORTS>>;
