@@ -19,6 +19,7 @@ import {
   type Audit,
   CallMonitor,
   ImportableEngines,
+  LoadedModules,
   NodeMemory,
   type TokenOutbox,
 } from '@coterie/contract/host';
@@ -49,6 +50,7 @@ export const OPTIONAL_PORTS = {
   ActionFakes,
   CallMonitor,
   ImportableEngines,
+  LoadedModules,
   NodeMemory,
   Refusals,
   TimeLimits,
