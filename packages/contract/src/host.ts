@@ -30,6 +30,7 @@ export { systemMemory } from './system/system-memory.js';
 
 // For handlers that run in other threads and processes
 export { claimingStrayErrors, type CodeOrigin, codeOrigin, refuseExit } from './diagnostics/stray-errors.js';
+export { callingModules } from './plugin/calling-modules.js';
 export { loggerOf } from './ports/runtime.js';
 
 // The parts of `AgreedTime` and of synchronisers

@@ -103,6 +103,7 @@ export {
   type RingWatcher,
 } from './ports/observations.js';
 export { Outbox } from './ports/outbox.js';
+export { type ChildOwner, Owner } from './ports/owner.js';
 export {
   CHANNEL_FD,
   CHANNEL_LIMIT,

@@ -21,6 +21,7 @@ export {
   LOOP,
   type Enclose,
   type Handler,
+  type PluginCode,
   type Supervised,
   type Supervisor,
 } from './ports/supervisor.js';

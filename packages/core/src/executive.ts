@@ -4,6 +4,7 @@ import { CoterieError, CsError, formatRing, value, type Injectable, type Transpo
 import './errors.js';
 import { NodeParts } from './assembly/node.js';
 import type { Part } from './assembly/services.js';
+import { isAbortOfOwner } from './engines/guard.js';
 import { closeFollowers } from './engines/running-engine.js';
 import { START_TIMEOUT, STOP_TIMEOUT, within } from './plugins/load.js';
 import type { Ending, ExecutivePorts } from './executive-ports.js';
@@ -21,6 +22,9 @@ export class Executive {
   private readonly node: NodeParts;
   /** The parts that were started. They are stopped in the opposite order. */
   private readonly started: [what: string, part: Part][] = [];
+  /** Resolves when the part that is starting has started or failed. */
+  private starting: Promise<unknown> | undefined;
+  private undoing: Promise<void> | undefined;
   private becomeReady!: () => void;
   private end!: (ending: Ending) => void;
   /** Ends the wait for quiescing engines, if there is one. */
@@ -74,11 +78,18 @@ export class Executive {
         const loaded = !state.leaving && (await plugins.load(running));
         await this.begin(`engine ${name}`, {
           start: running.guard.enclose('start', () => loaded && running.engine.start?.(), false),
-          stop: () => (running.participation.disabled ? undefined : running.engine.stop?.()),
+          stop: running.guard.enclose(
+            'stop',
+            () => running.participation.disabled || running.engine.stop?.(),
+            false,
+          ),
+          log: running.guard.log,
         });
       }
       await this.begin('the transport', { start: () => this.open(transport), stop: () => transport.close() });
     } catch (error) {
+      if (state.leaving && isAbortOfOwner(error)) return;
+      await this.node.owners.drain();
       await this.undo();
       throw error;
     }
@@ -112,6 +123,7 @@ export class Executive {
 
   /** Like {@link leave}, but without waiting, for a process that exits at once. */
   abandon(): void {
+    this.node.owners.abort();
     while (this.started.length > 0) void this.stopLast();
   }
 
@@ -188,9 +200,22 @@ export class Executive {
   private async begin(what: string, part: Part): Promise<void> {
     const { state } = this.node;
     if (state.leaving) return;
-    await within(START_TIMEOUT, this.ports.timers, `starting ${what}`, Promise.resolve(part.start?.()));
-    this.started.push([what, part]);
-    if (state.leaving) await this.undo();
+    const { startTimeout = START_TIMEOUT } = part;
+    const starting = within(
+      startTimeout,
+      this.ports.timers,
+      `starting ${what}`,
+      Promise.resolve(part.start?.()),
+    );
+    this.starting = starting.then(
+      () => this.started.push([what, part]),
+      () => undefined,
+    );
+    try {
+      await starting;
+    } finally {
+      this.starting = undefined;
+    }
   }
 
   private async stop(cause: Ending): Promise<Ending> {
@@ -203,6 +228,7 @@ export class Executive {
     const failed = new Promise<void>((resolve) => (this.stopWaiting = resolve));
     const quiet = ending.kind === 'failure' ? undefined : this.node.engines.quiesce();
     if (quiet !== undefined) await Promise.race([failed, quiet]);
+    this.node.owners.abort();
     monitor.stop();
     progress.stop();
     silentMembers.stop();
@@ -241,12 +267,19 @@ export class Executive {
     this.node.tokenSeen = undefined;
   }
 
-  /** Stops the parts that were started. */
-  private async undo(): Promise<void> {
+  /** Stops the parts that were started, once: a failed start and a stop may both ask for it. */
+  private undo(): Promise<void> {
+    return (this.undoing ??= this.stopAll());
+  }
+
+  private async stopAll(): Promise<void> {
+    // It may still use the parts before it, and has to stop before them.
+    if (this.starting !== undefined) await this.starting;
     this.node.plugins.end();
     this.node.stateKeys.stop();
     this.node.refusals.stop();
     while (this.started.length > 0) await this.stopLast();
+    this.node.owners.release();
   }
 
   /** A part that fails to stop, or times out, is logged and abandoned. */
@@ -255,7 +288,7 @@ export class Executive {
     try {
       await within(STOP_TIMEOUT, this.ports.timers, `stopping ${what}`, Promise.resolve(part.stop()));
     } catch (error) {
-      this.log.error(`${what} did not stop: ${String(error)}`);
+      (part.log ?? this.log).error(`${what} did not stop: ${String(error)}`);
     }
   }
 }

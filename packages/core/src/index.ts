@@ -8,6 +8,7 @@ export type { Ending, ExecutivePorts, Logs, RingObserver } from './executive-por
 export type { ByteStream, ByteStreamEvents, StreamListener } from '@coterie/contract/internal';
 export type { HostSdk } from './plugins/compatibility.js';
 export type { PluginChoices } from './plugins/choices.js';
+export { codeOf, isSupervised } from './plugins/code.js';
 export { PluginContainers, PluginContainer, type Ports } from './plugins/container.js';
 export { findPackage, findProject, type ListedPackage } from './plugins/installed.js';
 export { LISTED_PROJECT, listedProject } from './plugins/listed-project.js';

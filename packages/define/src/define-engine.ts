@@ -1,4 +1,5 @@
 import { definePlugin, inject, type Injectable, ServiceEngine } from '@coterie/contract';
+import { callingModules } from '@coterie/contract/host';
 import { invalidArgument } from '@coterie/contract/portable';
 import type {
   CallsOf,
@@ -20,7 +21,7 @@ import type {
 } from './definition/spec.js';
 import { VERSIONS, serviceOf, versionsOf } from './definition/identify.js';
 import { DefinedEngine } from './ring/engine.js';
-import { callingModules, noteDefinition } from './definition/source.js';
+import { noteDefinition } from './definition/source.js';
 import { OPTIONAL_PORTS, PORTS, type Ports } from './ring/ports.js';
 import type { MapsOf, TableTypes } from './definition/table.js';
 import type { Identity } from './definition/identity.js';

@@ -4,6 +4,7 @@ import {
   CsError,
   type GroupListener,
   inject,
+  type Owner,
   type ProcessGroupMember,
   type ProcessGroups,
   Timers,
@@ -30,7 +31,7 @@ const RETRY_MS = 100;
 const MAX_UNSENT_BYTES = 16 * 1024 * 1024;
 
 /** Process groups for other plugins. Each membership is a client of the engine, as that of a program is. */
-export class GroupsService implements ProcessGroups {
+export class GroupsService {
   private readonly soon: Soon;
 
   constructor(
@@ -40,34 +41,62 @@ export class GroupsService implements ProcessGroups {
     this.soon = soonOn(timers);
   }
 
-  async join(group: string, listener: GroupListener): Promise<ProcessGroupMember> {
+  forOwner(owner: Owner): ProcessGroups {
+    return { join: (group, listener) => this.join(owner, group, boundTo(owner, listener)) };
+  }
+
+  private async join(owner: Owner, group: string, listener: GroupListener): Promise<ProcessGroupMember> {
     const name = Buffer.from(group).toString('latin1');
     if (name.length > MAX_GROUP_NAME) throw refused(CsError.NAME_TOO_LONG, group);
     for (let delay = 0; ; delay = RETRY_MS) {
-      await new Promise<void>((resolve) => this.timers.timer(resolve).start(delay));
+      await this.pause(owner, delay);
       try {
-        return await new Membership(this.router, this.soon, listener).join(name, group);
+        return await new Membership(this.router, this.soon, owner, listener).join(name, group);
       } catch (error) {
         if (!isBusy(error)) throw error;
       }
     }
   }
+
+  /** Never resolves if the owner ends first: a rejection would make a caller spin that joins again after each error. */
+  private pause(owner: Owner, milliseconds: number): Promise<void> {
+    return new Promise((resolve) => {
+      const timer = this.timers.timer(() => {
+        cancel();
+        resolve();
+      });
+      timer.start(milliseconds);
+      const cancel = owner.onEnd(() => timer.stop());
+    });
+  }
+}
+
+function boundTo(owner: Owner, listener: GroupListener): GroupListener {
+  const where = 'a listener of a group';
+  return {
+    message: owner.bind(where, (data, from) => listener.message?.(data, from)),
+    members: owner.bind(where, (members) => listener.members?.(members)),
+    ended: owner.bind(where, (reason) => listener.ended?.(reason)),
+  };
 }
 
 class Membership implements ProcessGroupMember {
   private readonly link: LocalLink;
   /** The fragments of the long messages that programs are sending, by node and pid. */
   private readonly fragments = new Map<string, Uint8Array[]>();
+  private readonly disown: () => void;
   private isOver = false;
   /** Rejects `join` if the connection ends first. */
   private failJoin: ((reason: Error) => void) | undefined;
 
-  constructor(router: ClientRouter, soon: Soon, listener: GroupListener) {
+  constructor(router: ClientRouter, soon: Soon, owner: Owner, listener: GroupListener) {
     const link = (this.link = new LocalLink(router, SERVICE, soon, (reason) => {
       if (this.failJoin !== undefined) this.failJoin(reason);
       else if (!this.isOver) listener.ended?.(reason);
       this.isOver = true;
+      this.disown();
     }));
+    this.disown = owner.onEnd(() => this.close());
     const deliver = (data: Uint8Array, nodeId: number, pid: number): void => {
       if (!this.isOver) listener.message?.(data, { nodeId, pid });
     };
@@ -129,6 +158,11 @@ class Membership implements ProcessGroupMember {
   }
 
   leave(): void {
+    this.disown();
+    this.close();
+  }
+
+  private close(): void {
     this.isOver = true;
     this.link.close();
   }

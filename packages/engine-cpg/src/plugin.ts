@@ -4,5 +4,7 @@ import { GroupsService } from './groups-service.js';
 
 export const plugin = definePlugin({
   engines: [CpgEngine],
-  provides: [provide(ProcessGroups, { useClass: GroupsService })],
+  provides: [
+    provide(ProcessGroups, { useClass: GroupsService, forOwner: (groups, owner) => groups.forOwner(owner) }),
+  ],
 });

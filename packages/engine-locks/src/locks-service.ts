@@ -5,6 +5,7 @@ import {
   type HeldLock,
   inject,
   type Locks,
+  type Owner,
   type Timer,
   Timers,
 } from '@coterie/sdk';
@@ -31,16 +32,17 @@ const RETRY_MS = 100;
 interface Request {
   readonly name: string;
   readonly mode: number;
-  readonly granted: (lock: HeldLock) => void;
+  readonly granted: () => void;
+  readonly lost: (why: string, options?: ErrorOptions) => void;
   readonly failed: (error: unknown) => void;
   /** Its claim on the present connection. Undefined if it has yet to be sent. */
   number?: number | undefined;
   /** Set from the grant on. */
-  held?: AbortController;
+  fence?: bigint;
 }
 
 /** Locks for other plugins. They share one connection to the engine, as the parts of a program do. */
-export class LocksService implements Locks {
+export class LocksService {
   private readonly soon: Soon;
   private readonly sender: Timer;
   private readonly unsent = new Set<Request>();
@@ -56,23 +58,53 @@ export class LocksService implements Locks {
     this.sender = timers.timer(() => this.send());
   }
 
-  async request<T>(
+  forOwner(owner: Owner): Locks {
+    return { request: (name, work, options) => this.request(owner, name, work, options) };
+  }
+
+  private async request<T>(
+    owner: Owner,
     name: string,
     work: (lock: HeldLock) => T | Promise<T>,
     { mode = 'exclusive', signal }: Parameters<Locks['request']>[2] = {},
   ): Promise<T> {
     if (Buffer.byteLength(name) > LONGEST_NAME) throw refused(CsError.NAME_TOO_LONG, name);
     signal?.throwIfAborted();
-    let request!: Request;
-    const grant = new Promise<HeldLock>(
-      (granted, failed) => (request = { name, mode: Mode[mode] ?? 0, granted, failed }),
+    const held = new AbortController();
+    const lost = owner.bind('the signal of a lock', (why: string, options?: ErrorOptions) =>
+      held.abort(new CoterieError('COTERIE_E_LOCK_LOST', `the lock ${name} is lost: ${why}`, options)),
     );
+    let request!: Request;
+    let workEnded: (() => void) | undefined;
+    const grant = new Promise<void>((resolve, failed) => {
+      const granted = (): void => {
+        void owner.waitFor(new Promise<void>((ended) => (workEnded = ended)));
+        resolve();
+      };
+      request = { name, mode: Mode[mode] ?? 0, granted, lost, failed };
+    });
     const stop = onAbort(signal, () => request.failed(signal!.reason));
     this.queue(request, 0);
+    const unwatch = onAbort(owner.signal, () => {
+      const cause = owner.signal.reason as Error;
+      // A rejection would make a caller spin that asks again after each error.
+      if (request.fence === undefined) this.release(request);
+      else lost(cause.message, { cause });
+    });
+    const cancel = owner.onEnd(() => this.release(request));
     try {
-      return await work(await grant.finally(stop));
+      await grant.finally(stop);
+      return await work({
+        get fence() {
+          return request.fence!;
+        },
+        signal: held.signal,
+      });
     } finally {
+      unwatch();
+      cancel();
       this.release(request);
+      workEnded?.();
     }
   }
 
@@ -113,10 +145,13 @@ export class LocksService implements Locks {
       this.link = undefined;
       for (const number of this.claims.keys()) this.lose(number, message);
     });
-    link.on(LockEvent.granted, Granted, ({ number, fence }) => {
-      const request = this.claims.get(number);
-      request?.granted({ fence, signal: (request.held = new AbortController()).signal });
-    });
+    for (const event of [LockEvent.granted, LockEvent.renumbered])
+      link.on(event, Granted, ({ number, fence }) => {
+        const request = this.claims.get(number);
+        if (request === undefined) return;
+        request.fence = fence;
+        if (event === LockEvent.granted) request.granted();
+      });
     link.on(LockEvent.denied, Denied, ({ number }) => {
       const request = this.claims.get(number);
       request?.failed(refused(CsError.NO_RESOURCES, request.name));
@@ -135,9 +170,8 @@ export class LocksService implements Locks {
     const request = this.claims.get(number);
     if (request === undefined) return;
     this.claims.delete(number);
-    if (request.held === undefined) this.queue(request, RETRY_MS);
-    else
-      request.held.abort(new CoterieError('COTERIE_E_LOCK_LOST', `the lock ${request.name} is lost: ${why}`));
+    if (request.fence === undefined) this.queue(request, RETRY_MS);
+    else request.lost(why);
   }
 }
 

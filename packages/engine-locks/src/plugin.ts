@@ -4,5 +4,5 @@ import { LocksService } from './locks-service.js';
 
 export const plugin = definePlugin({
   engines: [LocksEngine],
-  provides: [provide(Locks, { useClass: LocksService })],
+  provides: [provide(Locks, { useClass: LocksService, forOwner: (locks, owner) => locks.forOwner(owner) })],
 });

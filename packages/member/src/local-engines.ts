@@ -1,31 +1,43 @@
 import { realpathSync } from 'node:fs';
 import { pathToFileURL } from 'node:url';
+import type { Plugin } from '@coterie/sdk';
 import { isEngineDefinition, type EngineDefinition } from '@coterie/sdk/define';
 import { attempt } from '@coterie/sdk/internal';
+import { describePlugin, isServicePlugin } from './local-services.js';
 import type { JoinOptions } from './options.js';
 import { refused } from './refused.js';
 
 /** Where the thread of a member finds definitions: functions cannot go to another thread. */
 interface EngineModule {
   readonly url: string;
-  /** Left out: the latest version of each engine that the module exports. */
-  readonly only?: { readonly name: string; readonly version: number };
+  /**
+   * An engine, or the description of a plugin of services. Left out: all such plugins that the module exports, and the
+   * latest version of each engine.
+   */
+  readonly only?: { readonly name: string; readonly version: number } | string;
 }
 
-/** An engine that is no package. */
-export type LocalEngine = EngineDefinition | EngineModule;
+/** An engine, or a plugin of services, that is no package. */
+export type LocalEngine = Definition | EngineModule;
+export type Definition = EngineDefinition | Plugin;
 
 /** The engines of the options that are no packages. @throws CoterieError COTERIE_E_MEMBER_OPTIONS */
 export function localEnginesOf({ engines = [], thread }: Partial<JoinOptions>): readonly LocalEngine[] {
   return engines.flatMap((engine): LocalEngine[] => {
     if (typeof engine === 'string') return [];
     if (engine instanceof URL) return [{ url: engine.href }];
-    if (!isEngineDefinition(engine))
-      throw refused('"engines" takes definitions from defineEngine, URLs of modules, and names of packages');
+    if (!isEngineDefinition(engine)) {
+      if (!isServicePlugin(engine))
+        throw refused(
+          '"engines" takes definitions from defineEngine, URLs of modules, and names of packages, and plugins from definePlugin that only provide services',
+        );
+      if (thread === 'program') return [engine];
+      const only = describePlugin(engine);
+      return [{ url: importable(engine.local?.module, only, 'plugin'), only }];
+    }
     if (thread === 'program') return [engine];
-    const { name, wire, module: url } = engine;
-    if (url === undefined || url === mainModule()) throw needsOwnModule(`the engine ${name}`);
-    return [{ url, only: { name, version: wire.max } }];
+    const { name, wire, module } = engine;
+    return [{ url: importable(module, `the engine ${name}`, 'engine'), only: { name, version: wire.max } }];
   });
 }
 
@@ -34,38 +46,63 @@ export function localEnginesOf({ engines = [], thread }: Partial<JoinOptions>): 
  * has.
  */
 export function lacks({ engines = [] }: Partial<JoinOptions>, name: string): boolean {
-  return engines.every((engine) => isEngineDefinition(engine) && engine.name !== name);
-}
-
-/** Imports the modules of local engines. @throws CoterieError COTERIE_E_MEMBER_OPTIONS */
-export async function definitionsOf(engines: readonly LocalEngine[]): Promise<readonly EngineDefinition[]> {
-  const definitions: EngineDefinition[] = [];
-  for (const engine of engines)
-    definitions.push(...(isEngineDefinition(engine) ? [engine] : await read(engine)));
-  return definitions;
-}
-
-export function needsOwnModule(what: string): Error {
-  return refused(
-    `the thread of the member has to import ${what}, and would run the program again: export the engine from a module of its own. With a bundler, see docs/reference/member-reference.md#bundlers-and-bun`,
+  return engines.every((engine) =>
+    isEngineDefinition(engine) ? engine.name !== name : isServicePlugin(engine),
   );
 }
 
-async function read({ url, only }: EngineModule): Promise<readonly EngineDefinition[]> {
+/** Imports the modules of local engines. @throws CoterieError COTERIE_E_MEMBER_OPTIONS */
+export async function definitionsOf(engines: readonly LocalEngine[]): Promise<readonly Definition[]> {
+  const definitions: Definition[] = [];
+  for (const engine of engines) definitions.push(...('url' in engine ? await read(engine) : [engine]));
+  return definitions;
+}
+
+export function needsOwnModule(what: string, kind = 'engine'): Error {
+  return refused(
+    `the thread of the member has to import ${what}, and would run the program again: export the ${kind} from a module of its own. With a bundler, see docs/reference/member-reference.md#bundlers-and-bun`,
+  );
+}
+
+function importable(url: string | undefined, what: string, kind: string): string {
+  if (url === undefined || url === mainModule()) throw needsOwnModule(what, kind);
+  return url;
+}
+
+async function read({ url, only }: EngineModule): Promise<readonly Definition[]> {
   const exported = (await import(url).catch((error: unknown) => {
     throw refused(`importing ${url} failed: ${error instanceof Error ? error.message : String(error)}`);
   })) as { default?: unknown };
   // Node.js does not find all names that a CommonJS module exports.
-  const found = [...Object.values(exported), ...Object.values(exported.default ?? {})]
+  const values = [
+    ...new Set<unknown>([...Object.values(exported), ...Object.values(exported.default ?? {})]),
+  ];
+  const plugins = values.filter(isServicePlugin);
+  if (typeof only === 'string') return [select(plugins, only, url)];
+  const found = values
     .filter(isEngineDefinition)
     .filter(({ name, wire }) => only === undefined || (name === only.name && wire.max === only.version))
     .sort((a, b) => a.wire.max - b.wire.max);
-  if (found.length > 0) return [...new Map(found.map((each) => [each.name, each])).values()];
+  const all = [...new Map(found.map((each) => [each.name, each])).values(), ...(only ? [] : plugins)];
+  if (all.length > 0) return all;
   throw refused(
     only === undefined
-      ? `${url} exports no engine from defineEngine`
+      ? `${url} exports no engine from defineEngine, and no services from definePlugin`
       : `${url} defines the engine ${only.name}, but does not export it: export it, or list the URL of a module that does`,
   );
+}
+
+function select(plugins: readonly Plugin[], description: string, url: string): Plugin {
+  const [found, another] = plugins.filter((each) => describePlugin(each) === description);
+  if (found === undefined)
+    throw refused(
+      `${url} defines ${description}, but does not export it: export it, or list the URL of a module that does`,
+    );
+  if (another !== undefined)
+    throw refused(
+      `${url} exports more than one like ${description}: give each its own "name" in definePlugin`,
+    );
+  return found;
 }
 
 function mainModule(): string | undefined {

@@ -35,7 +35,8 @@ export function startInWorker(options: MemberConfiguration, log: Log, joined: ()
     if ('log' in note) log(...note.log);
     else if ('ping' in note) say({ pong: true });
     else if ('failed' in note) reason = new CoterieError(note.code as ErrorCode, note.failed);
-    else {
+    // Under `node --watch`, a thread also reports its imports.
+    else if ('joined' in note) {
       if (!leaving) worker.unref();
       nodeId = note.joined;
       joined();

@@ -12,6 +12,7 @@ import {
 import {
   closeOnExec,
   FileStorage,
+  importAsPlugin,
   RecentLines,
   ReservedRingIds,
   StoredRingId,
@@ -41,6 +42,7 @@ import { watchSharedNames } from './shared-names.js';
 import { refuseIgnoredData } from './state-folder.js';
 import type { ThreadData } from './thread.js';
 
+const hasOwnThread = (workerData as ThreadData | undefined)?.isCoterieMember === true;
 const timers = new SystemTimers(systemClock);
 
 /** The executive of a member, in whatever thread. */
@@ -82,6 +84,7 @@ export class MemberNode {
       plan.order,
       {
         importModule: plan.importModule,
+        importAsPlugin: hasOwnThread ? importAsPlugin : undefined,
         timers,
         clock: systemClock,
       },
@@ -121,16 +124,14 @@ export class MemberNode {
       processes: systemProcesses,
       httpListener: new Monitoring(options.listens ? new SystemHttpListener() : undefined),
       ringIds: ringIds(options, configuration.local.nodeId, storage, logs('totem')),
-      supervisor: new SystemSupervisor(logs('main')),
+      supervisor: new SystemSupervisor(logs('main'), plan.code, !hasOwnThread),
       listener,
       uid: process.getuid?.() ?? -1,
       hostPorts: new Map<symbol, unknown>([
         [HistoryStore, history],
         [LoadedModules, loadedModules()],
         [NodeMemory, systemMemory()],
-        ...((workerData as ThreadData | undefined)?.isCoterieMember
-          ? [[ImportableEngines, true] as const]
-          : []),
+        ...(hasOwnThread ? [[ImportableEngines, true] as const] : []),
       ]),
       recentLog,
     };

@@ -1,3 +1,4 @@
+import type { Plugin } from '@coterie/sdk';
 import type { EngineDefinition } from '@coterie/sdk/define';
 import type { Log } from './log.js';
 
@@ -52,10 +53,11 @@ export interface JoinOptions {
   /** The UDP port of the members. Default 5405. */
   readonly port?: number;
   /**
-   * Further engines: definitions from `defineEngine`, URLs of modules that export such definitions, or names of plugins
-   * of any kind. The member's thread imports the module of a definition, so that module must not be the program itself.
+   * Further engines and services: definitions from `defineEngine`, plugins of services and hooks from `definePlugin`,
+   * URLs of modules that export these, or names of packages with plugins of any kind. The member's thread imports the
+   * module of a definition, so that module must not be the program itself.
    */
-  readonly engines?: readonly (EngineDefinition | URL | string)[];
+  readonly engines?: readonly (EngineDefinition | Plugin | URL | string)[];
   /**
    * For a built-in plugin, the installed package that takes its place: `{ '@coterie/engine-quorum': '@acme/quorum' }`.
    */

@@ -1,7 +1,9 @@
 import { join } from 'node:path';
 import {
+  codeOf,
   findPackage,
   hostSdk,
+  isSupervised,
   packageFiles,
   planPlugins,
   type ListedPackage,
@@ -9,9 +11,9 @@ import {
   type PluginPlan,
 } from '@coterie/core';
 import { importPlugin, recordingImport } from '@coterie/platform/modules';
-import type { EngineDefinition } from '@coterie/sdk/define';
 import type { MemberConfiguration } from './configuration.js';
 import { definitionsOf } from './local-engines.js';
+import { localPackagesOf } from './local-packages.js';
 import { refused } from './refused.js';
 
 /** The engines of every member, besides those that the program names. */
@@ -28,6 +30,8 @@ const ENGINES = [
 ];
 
 export interface MemberPlan extends PluginPlan {
+  /** Where the code of the supervised plugins is. */
+  readonly code: readonly ReturnType<typeof codeOf>[];
   /** Gives the module of a plugin's entry. */
   readonly importModule: (entry: string) => Promise<unknown>;
 }
@@ -64,23 +68,27 @@ export async function planOf({
   const imported = localEngines.length === 0 ? [] : await recordingImport(() => definitionsOf(localEngines));
   // Local definitions are validated as if they were packages in this folder. `unmask` then restores their own entries
   // and schemas.
-  const definitions = imported.map((each) => [`engine ${each.name}`, each] as const);
-  const local = definitions.map(([name, { manifest }]) => listed(name, manifest));
+  const definitions = localPackagesOf(imported, packages);
+  const local = definitions.map(({ packageName, manifest }) => listed(packageName, manifest));
   const plan = planPlugins([own, ...packages, ...local], sdk, packageFiles, choices);
   const errors = plan.problems.filter(({ severity }) => severity === 'error');
   if (errors.length > 0) throw refused(errors.map(({ message }) => message).join('\n'));
-  const defined = new Map<string, EngineDefinition>(definitions);
+  const defined = new Map(definitions.map((each) => [each.packageName, each]));
   const unmask = (found: PluginPackage): PluginPackage => {
     const definition = defined.get(found.packageName);
     return definition === undefined
       ? found
-      : { ...found, entry: found.packageName, schema: definition.schema };
+      : { ...found, entry: found.packageName, schema: definition.schema, unusedDependencies: undefined };
   };
   return {
     found: plan.found.map(unmask),
     order: plan.order.map(unmask),
     problems: plan.problems,
     choices,
+    code: plan.order.filter(isSupervised).map((found) => {
+      const definition = defined.get(found.packageName);
+      return definition ? { manifest: found.manifest, file: definition.file } : codeOf(found, packageFiles);
+    }),
     importModule: async (entry) => defined.get(entry) ?? (await importPlugin(entry, plan.order)),
   };
 }

@@ -319,8 +319,12 @@ export const catalogue: readonly Metric[] = [
     },
   ),
   ...engineCalls,
-  gauge('coterie_ready', [], '1: every replicated engine serves on this node', ({ engines }, give) =>
-    give(Number(engines.every(({ waiting }) => waiting === undefined))),
+  gauge(
+    'coterie_ready',
+    [],
+    '1: every replicated engine serves on this node, and no plugin makes it unready',
+    ({ engines, observations }, give) =>
+      give(Number(!observations.unready?.length && engines.every(({ waiting }) => waiting === undefined))),
   ),
   gauge('coterie_clients', ['service'], 'Connected clients', ({ engines }, give) => {
     for (const { name, clients } of engines) give(clients, name);

@@ -10,7 +10,8 @@ export function readiness(observations: Observations, needsQuorum: boolean): Htt
   // A rollout must not take a node for a copy of replicated state while it is alone.
   if (!quorate && (needsQuorum || waiting)) return notReady('this part of the cluster has no quorum');
   if (waiting !== undefined) return notReady(waiting);
-  return plain(200, 'ready');
+  const unready = observations.unready?.[0];
+  return unready === undefined ? plain(200, 'ready') : notReady(unready);
 }
 
 function notReady(missing: string): HttpAnswer {

@@ -30,14 +30,14 @@ export interface Reading {
   setting(key: string): string;
 }
 
-/** Counters of the executive have these names in the place of a plugin's. */
-const EXECUTIVE: ReadonlySet<string> = new Set(['srp', 'pg', 'transport', 'service']);
+/** The counters of the executive. `pg` is corosync's name for the send queue, and a likely name of a plugin too. */
+const EXECUTIVE = /^stats\.(srp\.|transport\.|service\.dropped\.|pg\.(msg_reserved|msg_queue_avail)$)/;
 
 export function pluginCounts(counts: Reading['counts']): PluginCount[] {
   const found: PluginCount[] = [];
   for (const [key, value] of counts) {
     const [, plugin, name] = /^stats\.([^.]+)\.(.+)$/s.exec(key) ?? [];
-    if (plugin !== undefined && name !== undefined && !EXECUTIVE.has(plugin))
+    if (plugin !== undefined && name !== undefined && !EXECUTIVE.test(key))
       found.push({ plugin, name, value });
   }
   return found;

@@ -26,6 +26,7 @@ export interface NodeState {
 export interface ObservationSources extends CountSources {
   readonly totem: Pick<Totem, 'counters' | 'state' | 'tokenTrail'>;
   readonly state: NodeState;
+  readonly owners?: { readonly unready: readonly string[] };
   readonly clientRouter: Pick<Observations, 'disconnected'> & { observed(): readonly ObservedEngine[] };
 }
 
@@ -61,6 +62,10 @@ export class NodeObservations implements Observations {
 
   get engines(): readonly ObservedEngine[] {
     return this.sources().clientRouter.observed();
+  }
+
+  get unready(): readonly string[] {
+    return this.sources().owners?.unready ?? [];
   }
 
   get disconnected(): Observations['disconnected'] {

@@ -17,6 +17,6 @@ export { FileStorage } from './storage/file-storage.js';
 export { ReservedRingIds } from './storage/reserved-ring-ids.js';
 export { StoredRingId } from './storage/ring-id-store.js';
 export { type Obstacle, obstacleToFile, obstacleToFolder } from './storage/writable.js';
-export { outsideOfEngines, SystemSupervisor } from './supervision/supervisor.js';
+export { importAsPlugin, outsideOfEngines, SystemSupervisor } from './supervision/supervisor.js';
 export { SystemTimers } from './timers.js';
 export { LONGEST_PATH, serve, UnixListener } from './unix-listener.js';

@@ -34,7 +34,9 @@ export function commitInWorker(commit: LargeCommit, changes: Changes, seal: () =
   worker.on('message', (message: WorkerMessage) => {
     if (message === 'next') sendNext();
     else if (message === 'committed') failure = undefined;
-    else failure = message.corruption ? new Corruption(message.error) : new Error(message.error);
+    // Under `node --watch`, a thread also reports its imports.
+    else if ('error' in message)
+      failure = message.corruption ? new Corruption(message.error) : new Error(message.error);
   });
   return new Promise((resolve, reject) => worker.once('exit', () => (failure ? reject(failure) : resolve())));
 }

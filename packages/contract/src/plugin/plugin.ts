@@ -1,3 +1,4 @@
+import { callingModules } from './calling-modules.js';
 import type { Engine } from './engine.js';
 import type { FrontEnd } from '../ports/front-end.js';
 import type { Owner } from '../ports/owner.js';
@@ -41,6 +42,8 @@ export interface Plugin {
   readonly transports: Readonly<Record<string, TransportClass>>;
   readonly frontEnds: readonly Injectable<FrontEnd>[];
   readonly provides: readonly Provision[];
+  /** What a member needs to run the plugin's services without a package. `module` is the URL of its definition. */
+  readonly local?: Pick<PluginDefinition, 'name' | 'schema'> & { readonly module: string | undefined };
 }
 
 export interface PluginDefinition {
@@ -48,15 +51,21 @@ export interface PluginDefinition {
   transports?: Readonly<Record<string, TransportClass>>;
   frontEnds?: readonly Injectable<FrontEnd>[];
   provides?: readonly Provision[];
+  /** Names the log, the counters and the settings of a member's plugin that has no package, and so no manifest. */
+  name?: string | undefined;
+  /** The JSON Schema of the settings of such a plugin. */
+  schema?: { readonly type: 'object'; readonly [keyword: string]: unknown } | undefined;
 }
 
 export function definePlugin(definition: PluginDefinition): Plugin {
+  const { name, schema, provides = [] } = definition;
   return {
     $type: '@coterie/plugin',
     version: 1,
     engines: definition.engines ?? [],
     transports: definition.transports ?? {},
     frontEnds: definition.frontEnds ?? [],
-    provides: definition.provides ?? [],
+    provides,
+    ...(provides.length > 0 && { local: { name, schema, module: callingModules(definePlugin)[0] } }),
   };
 }

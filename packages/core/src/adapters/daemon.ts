@@ -8,6 +8,7 @@ import {
   closeOnExec,
   FileStorage,
   IdleVisits,
+  importAsPlugin,
   lockCode,
   Logging,
   processName,
@@ -31,6 +32,7 @@ import { onDemand } from '../engines/state-keys.js';
 import { Executive } from '../executive.js';
 import type { Ending } from '../executive-ports.js';
 import { settleNetmtu } from '../assembly/netmtu.js';
+import { codeOf, isSupervised } from '../plugins/code.js';
 import { packageVersion } from '../plugins/installed.js';
 import { loadPlugins, type LoadResult } from '../plugins/load.js';
 import type { PluginPlan } from '../plugins/plan.js';
@@ -132,7 +134,7 @@ async function load(plan: PluginPlan): Promise<LoadResult> {
   const importModule = (path: string): Promise<unknown> => importPlugin(path, plan.order);
   const loaded = await loadPlugins(
     plan.order,
-    { importModule, timers, clock: systemClock },
+    { importModule, importAsPlugin, timers, clock: systemClock },
     plan.choices?.providers,
   );
   if (loaded.problems.length > 0) {
@@ -192,7 +194,10 @@ class Daemon {
       uid: process.getuid?.() ?? -1,
       processName,
       observer: this.trace ?? idleVisits,
-      supervisor: new SystemSupervisor(this.log, this.plan.order),
+      supervisor: new SystemSupervisor(
+        this.log,
+        this.plan.order.filter(isSupervised).map((each) => codeOf(each, packageFiles)),
+      ),
       recentLog: this.logging.recent,
     });
     for (const [key, entry] of reportKeys(reportPlugins(this.plan, warnings, importTimes, plugins)))

@@ -22,13 +22,12 @@ import {
   Storage,
   Timers,
   TransportContext,
-  type FrontEnd,
   type KeptLines,
   type Transport,
 } from '@coterie/contract';
 import { CallMonitor, engineIdentity } from '@coterie/contract/host';
 import { EngineTimers } from '../engines/engine-timers.js';
-import { Guard } from '../engines/guard.js';
+import type { Guard } from '../engines/guard.js';
 import type { RunningEngine } from '../engines/running-engine.js';
 import { PluginContainers, type PluginContainer, type Ports } from '../plugins/container.js';
 import type { LoadedPlugin } from '../plugins/plugin-package.js';
@@ -36,7 +35,7 @@ import type { HookedCalls } from '../routing/call-monitor.js';
 import { EngineHost } from './engine-host.js';
 import { LiveNodelist, LiveSection } from './live.js';
 import type { EngineOffer, PluginOffer } from './offer.js';
-import { monitorOf, type Part, partOf, superviseServices } from './services.js';
+import { guardOf, monitorOf, type Part, partOf, runAsWork } from './services.js';
 
 interface OpenPlugin extends LoadedPlugin {
   readonly container: PluginContainer;
@@ -50,7 +49,7 @@ export class Composition {
   readonly nodelist: LiveNodelist;
   readonly containers: PluginContainers;
   readonly transport: Transport;
-  readonly frontEnds: FrontEnd[] = [];
+  readonly frontEnds: Part[] = [];
   private readonly hosts = new Map<RunningEngine, EngineHost>();
   private readonly all: readonly OpenPlugin[];
   private monitor: HookedCalls | undefined;
@@ -83,8 +82,7 @@ export class Composition {
     this.all = plugins.map((plugin) => {
       const { name } = plugin.manifest;
       const section = new LiveSection(configuration, name, failed);
-      const counter = (what: string) => counters.at(`stats.${name}.${what}`);
-      const guard = new Guard(logs(name), counter('failures'), counter('slow_handlers'), () => undefined);
+      const guard = guardOf(plugin, offer);
       const timers = new EngineTimers(offer.timers, guard);
       const own = given(
         [Config, section],
@@ -93,7 +91,8 @@ export class Composition {
         [Refusals, offer.refusals.of(name)],
         [Timers, timers],
       );
-      return { ...plugin, container: this.containers.open(plugin, own), section, timers, guard };
+      const container = this.containers.open(plugin, own, () => offer.owners.open(name, guard));
+      return { ...plugin, container, section, timers, guard };
     });
     this.transport = this.constructTransport(configuration);
   }
@@ -111,31 +110,36 @@ export class Composition {
     };
     containers.add(given([ClientRouter, offer.clientRouter], [Observations, offer.observations]));
     containers.add(given([Links, links], [KeyChange, transport.keyChange]));
-    for (const open of this.all) superviseServices(open, open.guard, offer);
-    for (const { container, guard } of this.all)
-      guard.enclose('the constructor', () => container.constructServices(), false)();
+    for (const { container } of this.all) container.constructServices();
+    this.scheduleReadyHooks(offer);
     this.monitor = offer.clientRouter.monitor = monitorOf(containers.services, offer);
     containers.add(given([CallMonitor, this.monitor]));
     const engines: RunningEngine[] = [];
-    for (const { plugin, manifest, container } of this.all) {
+    for (const { plugin, manifest, container, guard } of this.all) {
       for (const type of plugin.engines) {
         const range = manifest.services.find(({ number }) => number === engineIdentity(type)?.service)?.wire;
-        const host = new EngineHost(type, container, offer, range);
+        const host = new EngineHost(type, { name: manifest.name, container, guard }, offer, range);
         const running = host.open();
         if (running === undefined) continue;
         this.hosts.set(running, host);
         engines.push(running);
       }
-      for (const type of plugin.frontEnds) this.frontEnds.push(container.construct(type, new Map()));
+      for (const type of plugin.frontEnds) {
+        const owner = offer.owners.open(manifest.name, guard);
+        const frontEnd = container.construct(type, new Map(), owner);
+        this.frontEnds.push({
+          start: () => owner.run('start', () => frontEnd.start?.()),
+          stop: () => owner.run('stop', () => frontEnd.stop()),
+          log: guard.log,
+        });
+      }
     }
     return engines;
   }
 
   /** The services with hooks, in the order of their start. */
   get serviceParts(): [what: string, part: Part][] {
-    return this.containers.services.flatMap((service) =>
-      partOf(service, this.all.find(({ plugin }) => plugin === service.plugin.plugin)!.guard),
-    );
+    return this.containers.services.flatMap(partOf);
   }
 
   /** See {@link EngineHost.load}. */
@@ -154,6 +158,16 @@ export class Composition {
     this.monitor?.flush();
     for (const { timers } of this.all) timers.end();
     for (const host of this.hosts.values()) host.end();
+  }
+
+  private scheduleReadyHooks({ stateKeys, timers, state }: EngineOffer): void {
+    const services = this.containers.services.filter(({ provision }) => provision.lifecycle?.ready);
+    if (services.length === 0) return;
+    // The node becomes ready in a delivery, where no hook may run.
+    const turn = timers.timer(() => {
+      if (!state.leaving) for (const service of services) runAsWork(service, 'ready');
+    });
+    stateKeys.firstReady = () => turn.start(0);
   }
 
   private constructTransport(configuration: Configuration): Transport {

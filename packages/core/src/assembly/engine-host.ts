@@ -16,6 +16,7 @@ import { engineIdentity } from '@coterie/contract/host';
 import { INVARIANT } from '@coterie/contract/internal';
 import { FIRST_FREE_SERVICE } from '../engines/service-numbers.js';
 import type { EngineOffer } from './offer.js';
+import type { PluginOwner } from '../owners/owner.js';
 import type { PluginContainer } from '../plugins/container.js';
 import { Callers } from '../engines/callers.js';
 import { EngineCluster } from '../engines/engine-cluster.js';
@@ -60,6 +61,8 @@ export class EngineHost {
   private readonly identity: EngineOptions;
   private readonly guard: Guard;
   private running: RunningEngine | undefined;
+  /** The owner of the last instance. */
+  private owner: PluginOwner | undefined;
   /** The ports of the last instance that follow the ring. */
   private followers: readonly RingFollower[] = [];
   /** The times of the recent restarts. */
@@ -69,7 +72,11 @@ export class EngineHost {
   /** @param range the wire versions that the engine supports */
   constructor(
     private readonly type: Injectable<Engine>,
-    private readonly container: PluginContainer,
+    private readonly plugin: {
+      readonly name: string;
+      readonly container: PluginContainer;
+      readonly guard: Guard;
+    },
     private readonly offer: EngineOffer,
     private readonly range: WireRange | undefined,
   ) {
@@ -87,10 +94,11 @@ export class EngineHost {
       (failure) => describeBug(offer.database, identity, 'failure', failure),
     );
     if (identity.service < FIRST_FREE_SERVICE || offer.supervisor === undefined) return;
-    this.guard.enclose = offer.supervisor.supervise({
+    this.guard.supervise(offer.supervisor, {
       name: identity.name,
+      plugin: plugin.name,
       handlerTimeout: identity.handlerTimeout ?? HANDLER_TIMEOUT_MS,
-      failed: (where, error) => this.guard.failedReplicated(where, error),
+      failed: (where, error, isProven) => this.uncaught(where, error, isProven),
       terminated: (error) => {
         this.guard.log.error(String(error.stack));
         // With the policy `stop` the failure gets another code, so that the node is not restarted.
@@ -136,6 +144,7 @@ export class EngineHost {
       return true;
     } catch (error) {
       if (!this.awaitFiles(running, error)) throw error;
+      void this.owner?.end('its files cannot be loaded');
       await closeFollowers(running);
       return false;
     }
@@ -145,6 +154,16 @@ export class EngineHost {
   end(): void {
     this.loadRetry?.stop();
     for (const follower of this.followers) follower.end?.();
+  }
+
+  /** What a service opens in a call of the engine inherits the engine's async context, so that alone is no proof. */
+  private uncaught(where: string, error: unknown, isProven: boolean): void {
+    const suspects = isProven
+      ? []
+      : [...(this.owner?.providers ?? [])].filter(({ guard }) => guard.isSupervised);
+    if (suspects.length === 0) return this.guard.failedReplicated(where, error, false);
+    const names = [...new Set(suspects.map(({ name }) => name))].join(' or ');
+    this.guard.failedLocally(`${where}, or a service of ${names} that it has called,`, error);
   }
 
   /**
@@ -240,7 +259,7 @@ export class EngineHost {
       this.retire(running, `it could not be started again: ${String(error)}`);
       offer.gather();
       // The new instance may have opened something before it failed.
-      if (running.engine !== old) await this.stop(running);
+      await (running.engine === old ? this.owner?.end('its constructor has failed') : this.stop(running));
       return;
     }
     if (offer.state.leaving) return this.stop(running);
@@ -250,10 +269,16 @@ export class EngineHost {
 
   private async stop(running: RunningEngine): Promise<void> {
     const { identity, engine, guard } = running;
-    const stopping = (async () => engine.stop?.())().finally(() => closeFollowers(running));
+    const owner = this.owner!;
+    const draining = owner.drain(running.participation.suspended ?? 'it is stopping');
+    const stopping = (async () => owner.run('stop', () => engine.stop?.()))().finally(() =>
+      closeFollowers(running),
+    );
     await within(STOP_TIMEOUT, this.offer.timers, `stopping engine ${identity.name}`, stopping).catch(
       (error: unknown) => guard.failedLocally('stop', error),
     );
+    if (draining !== undefined) await draining;
+    owner.release();
   }
 
   /**
@@ -273,7 +298,8 @@ export class EngineHost {
   private build(participation: Participation): Engine {
     const { identity, offer, guard } = this;
     const { state, engineRouter, shutdown } = offer;
-    const cluster = new EngineCluster(identity, participation, state, engineRouter, shutdown);
+    const owner = (this.owner = offer.owners.open(identity.name, this.plugin.guard, guard));
+    const cluster = new EngineCluster(identity, participation, state, engineRouter, shutdown, owner);
     const timers = new EngineTimers(offer.timers, guard);
     const incomplete = (is: boolean) => this.incomplete(is);
     const instance = {
@@ -295,8 +321,7 @@ export class EngineHost {
       [Timers, timers],
       ...ports,
     ]);
-    const construct = () => this.container.construct(this.type, own);
-    const engine = guard.enclose('the constructor', construct, false)() as Engine;
+    const engine = this.plugin.container.construct(this.type, own, owner);
     if (engine.active !== false) engine.sync?.connect?.(cluster);
     return engine;
   }

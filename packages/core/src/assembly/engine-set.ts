@@ -2,6 +2,7 @@ import { describeBug } from '@coterie/observe';
 import { value, type ConfigurationFault, type Logger, type NodeId, type ViewChange } from '@coterie/contract';
 import type { RunningEngine } from '../engines/running-engine.js';
 import { FIRST_FOREIGN_SERVICE } from '../engines/service-numbers.js';
+import type { Pending } from '../owners/owner.js';
 import { within } from '../plugins/load.js';
 import type { EngineOffer } from './offer.js';
 
@@ -59,11 +60,12 @@ export class EngineSet {
   }
 
   /**
-   * Lets the engines finish the work that needs the ring, and then hand over their state. Returns undefined if there is
-   * nothing to wait for.
+   * Lets the engines and then all owners finish the work that needs the ring, and hands over the state. Returns
+   * undefined if there is nothing to wait for.
    */
   quiesce(): Promise<unknown> | undefined {
-    return this.endWork()?.then(() => this.handOver()) ?? this.handOver();
+    const drain = (): Pending => this.offer.owners.drain()?.then(() => this.handOver()) ?? this.handOver();
+    return this.endWork()?.then(drain) ?? drain();
   }
 
   private handOver(): Promise<unknown> | undefined {
@@ -76,7 +78,7 @@ export class EngineSet {
     const busy = this.working.filter(({ engine }) => engine.quiesce !== undefined);
     if (busy.length === 0) return undefined;
     const quiet = busy.map(({ identity, engine, guard }) => {
-      const ending = (async () => engine.quiesce?.())();
+      const ending = (async () => guard.enclose('quiesce', () => engine.quiesce?.(), false)())();
       return within(QUIESCE_TIMEOUT_MS, this.offer.timers, `quiescing ${identity.name}`, ending).catch(
         (error: unknown) => guard.failedLocally('quiesce', error),
       );

@@ -43,6 +43,7 @@ import type { RunningEngine } from '../engines/running-engine.js';
 import { onDemand, StateKeys } from '../engines/state-keys.js';
 import type { ExecutivePorts, RingObserver } from '../executive-ports.js';
 import { StreamServer } from '../ipc/stream-server.js';
+import { Owners } from '../owners/owners.js';
 import type { LoadedPlugin } from '../plugins/plugin-package.js';
 import { LocalClientRouter } from '../routing/client-router.js';
 import { EngineRouter } from '../routing/engine-router.js';
@@ -66,6 +67,7 @@ export class NodeParts {
   readonly database: MemoryDatabase;
   readonly state: ClusterState;
   readonly observations: NodeObservations;
+  readonly owners: Owners;
   readonly plugins: Composition;
   readonly totem: Totem;
   readonly engineRouter: EngineRouter;
@@ -112,11 +114,25 @@ export class NodeParts {
     const state = (this.state = new ClusterState(nodeId, provider, threw('a listener of quorum')));
     state.nodes = configuration.nodes.map((node) => node.nodeId);
     const refusals = (this.refusals = new RefusalRegistry({ database, counters, clock, timers, logs }));
-    const offer: PluginOffer = { ...ports, configuration, database, state, counters, refusals };
+    const owners = (this.owners = new Owners(timers));
+    const offer: PluginOffer = {
+      ...ports,
+      ...events,
+      owners,
+      configuration,
+      database,
+      state,
+      counters,
+      refusals,
+    };
     this.plugins = new Composition(loaded, offer);
     const { transport, containers, nodelist, frontEnds } = this.plugins;
 
-    const observations = (this.observations = new NodeObservations(() => ({ ...observed, clientRouter })));
+    const observations = (this.observations = new NodeObservations(() => ({
+      ...observed,
+      clientRouter,
+      owners,
+    })));
     this.lengthened = new LengthenedToken(database, timers, log, () => {
       if (!state.leaving) this.reconfigureTransport();
     });
@@ -139,7 +155,7 @@ export class NodeParts {
     }));
 
     const inventory = new Inventory(nodeId, clock.wall() >>> 0, database, nodelist, ports.storage);
-    const stateKeys = (this.stateKeys = new StateKeys(database, state, inventory, timers, log));
+    const stateKeys = (this.stateKeys = new StateKeys(database, state, inventory, timers, log, owners));
     const engineOffer: EngineOffer = {
       ...{ ...offer, ...events, clientRouter, observations, stable, totem, nodelist, stateKeys, containers },
       engineRouter: router,

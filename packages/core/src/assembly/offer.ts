@@ -8,6 +8,7 @@ import type { Inventory } from '../engines/inventory.js';
 import type { RunningEngine } from '../engines/running-engine.js';
 import type { StateKeys } from '../engines/state-keys.js';
 import type { ExecutivePorts } from '../executive-ports.js';
+import type { Owners } from '../owners/owners.js';
 import type { PluginContainers } from '../plugins/container.js';
 import type { LocalClientRouter } from '../routing/client-router.js';
 import type { EngineRouter } from '../routing/engine-router.js';
@@ -17,6 +18,9 @@ import type { StableMessages } from '../sync/stable-messages.js';
 export interface PluginOffer extends ExecutivePorts {
   readonly configuration: Configuration;
   readonly database: Database;
+  readonly owners: Owners;
+  /** Stops the node, which cannot continue. */
+  fail(error: unknown): void;
   readonly state: ClusterState;
   readonly counters: CounterRegistry;
   readonly refusals: RefusalRegistry;
@@ -38,8 +42,6 @@ export interface EngineOffer extends PluginOffer {
   readonly inventory: Inventory;
   readonly containers: PluginContainers;
   readonly shutdown: Cluster['shutdown'];
-  /** Stops the node, which cannot continue. */
-  fail(error: unknown): void;
   /** Suspends a failed engine, disconnects its clients, and takes it out of synchronisation. */
   disable(running: RunningEngine, reason: string): void;
   participationChanged(running: RunningEngine): void;

@@ -2,14 +2,15 @@
  * What the executive does with the services of plugins: it supervises them, starts and stops them, and runs their call
  * hooks.
  */
-import { CallHooks, CoterieError, type CallHook } from '@coterie/contract';
+import { CallHooks, CoterieError, type CallHook, type Logger, reportProblem } from '@coterie/contract';
 import { describeToken } from '@coterie/contract/host';
 import { Guard } from '../engines/guard.js';
+import { isSupervised } from '../plugins/code.js';
 import type { Service } from '../plugins/container.js';
 import type { LoadedPlugin } from '../plugins/plugin-package.js';
 import { describeThrown } from '../plugins/thrown.js';
 import { HookedCalls, type GuardedHook } from '../routing/call-monitor.js';
-import type { EngineOffer } from './offer.js';
+import type { EngineOffer, PluginOffer } from './offer.js';
 
 const SERVICE_TIMEOUT_MS = 10_000;
 /** The shortest timeout that the watchdog can measure. */
@@ -17,36 +18,66 @@ const HOOK_TIMEOUT_MS = 500;
 
 /** A part of a node that the executive starts and stops. */
 export interface Part {
+  readonly startTimeout?: number | undefined;
+  /** The log of its plugin. */
+  readonly log?: Logger;
   start?(): unknown;
   stop(): unknown;
 }
 
-/** Keeps the uncaught errors of a plugin with services from stopping the node. Engines have their own supervision. */
-export function superviseServices({ manifest }: LoadedPlugin, guard: Guard, offer: EngineOffer): void {
-  if (manifest.kind !== 'service' || offer.supervisor === undefined) return;
-  guard.enclose = offer.supervisor.supervise({
-    name: manifest.name,
+/** Returns the guard for all code of a plugin outside its engines, which have their own. */
+export function guardOf(
+  plugin: LoadedPlugin,
+  { logs, counters, database, supervisor, fail }: PluginOffer,
+): Guard {
+  const { name, kind } = plugin.manifest;
+  const counter = (what: string) => counters.at(`stats.${name}.${what}`);
+  const show = (failure: string): void =>
+    reportProblem(database, name, 'failure', {
+      what: `The plugin ${name} has failed: ${failure}.`,
+      hint: 'The log has the stack trace, for the author of the plugin. This warning stays until the node restarts.',
+    });
+  const guard = new Guard(logs(name), counter('failures'), counter('slow_handlers'), () => undefined, show);
+  if (supervisor === undefined || !isSupervised(plugin)) return guard;
+  // A node can start again without an engine, but not without the services that others inject.
+  const mayRestart = kind === 'engine' && supervisor.banned?.(name) === undefined;
+  guard.supervise(supervisor, {
+    name,
     handlerTimeout: SERVICE_TIMEOUT_MS,
     failed: (where, error) => guard.failedLocally(where, error),
-    // Others have injected its services, so the node cannot start again without it.
-    terminated: ({ message }) =>
-      offer.fail(new CoterieError('COTERIE_E_ENGINE_FAILED', `${manifest.name}: ${message}`)),
+    terminated: (error) =>
+      fail(mayRestart ? error : new CoterieError('COTERIE_E_ENGINE_FAILED', `${name}: ${error.message}`)),
   });
+  return guard;
 }
 
 /** Returns a service's hooks as a part of the node, with a name for messages. The list is empty if it has none. */
-export function partOf({ plugin, provision, value }: Service, guard: Guard): [what: string, part: Part][] {
+export function partOf(service: Service): [what: string, part: Part][] {
+  const { plugin, provision, value, owner } = service;
   const { lifecycle, token } = provision;
-  if (lifecycle?.start === undefined && lifecycle?.stop === undefined) return [];
+  if (lifecycle === undefined || !(lifecycle.start ?? lifecycle.quiesce ?? lifecycle.stop)) return [];
   const what = `the service ${describeToken(token).name} of ${plugin.packageName}`;
-  const run = async (hook: 'start' | 'stop'): Promise<unknown> =>
-    guard.enclose(hook, () => lifecycle[hook]?.(value), false)();
-  const refuse = (cause: unknown): never => {
-    throw new CoterieError('COTERIE_E_PLUGIN_START', `${what} did not start: ${describeThrown(cause)}`, {
-      cause,
-    });
+  const start = async (): Promise<void> => {
+    try {
+      await owner.waitFor(Promise.resolve(owner.run('start', () => lifecycle.start?.(value))));
+    } catch (cause) {
+      throw new CoterieError('COTERIE_E_PLUGIN_START', `${what} did not start: ${describeThrown(cause)}`, {
+        cause,
+      });
+    }
+    owner.signal.addEventListener('abort', () => runAsWork(service, 'quiesce'));
   };
-  return [[what, { start: () => run('start').catch(refuse), stop: () => run('stop') }]];
+  const stop = (): unknown => owner.run('stop', () => lifecycle.stop?.(value));
+  return [[what, { start, stop, startTimeout: lifecycle.startTimeout, log: owner.guard.log }]];
+}
+
+/** Runs a hook for which the end of the service's owner waits. */
+export function runAsWork(
+  { provision: { lifecycle }, value, owner }: Service,
+  hook: 'ready' | 'quiesce',
+): void {
+  if (lifecycle?.[hook] !== undefined)
+    owner.bind(hook, () => owner.waitFor(Promise.resolve(lifecycle[hook]!(value))))();
 }
 
 /** Returns undefined if no plugin has a call hook. */
@@ -57,7 +88,10 @@ export function monitorOf(services: readonly Service[], offer: EngineOffer): Hoo
   return hooks.length === 0 ? undefined : new HookedCalls(hooks, offer.clock, offer.timers);
 }
 
-function guarded({ plugin, value }: Service, { logs, counters, supervisor, fail }: EngineOffer): GuardedHook {
+function guarded(
+  { plugin, value, owner }: Service,
+  { logs, counters, supervisor, fail }: EngineOffer,
+): GuardedHook {
   const { name } = plugin.manifest;
   const counter = (what: string) => counters.at(`stats.${name}.${what}`);
   const guard = new Guard(
@@ -65,6 +99,7 @@ function guarded({ plugin, value }: Service, { logs, counters, supervisor, fail 
     counter('failures'),
     counter('slow_handlers'),
     () => (own.hasLooped = true),
+    owner.guard.show,
   );
   const title = `the call hook of ${name}`;
   const own = {
@@ -73,8 +108,9 @@ function guarded({ plugin, value }: Service, { logs, counters, supervisor, fail 
     hasLooped: supervisor?.banned?.(title) !== undefined,
   };
   if (supervisor !== undefined)
-    guard.enclose = supervisor.supervise({
+    guard.supervise(supervisor, {
       name: title,
+      plugin: name,
       handlerTimeout: HOOK_TIMEOUT_MS,
       failed: (where, error) => guard.failedLocally(where, error),
       terminated: fail,

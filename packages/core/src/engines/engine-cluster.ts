@@ -1,4 +1,4 @@
-import type { Cluster, Codec, EngineIdentity } from '@coterie/contract';
+import type { Cluster, Codec, EngineIdentity, Owner } from '@coterie/contract';
 import type { Agreement } from '@coterie/contract/host';
 import type { ClusterState } from './cluster-state.js';
 import { MESSAGE_HEADER, messageId } from './message-header.js';
@@ -36,6 +36,7 @@ export class EngineCluster implements Cluster {
     private readonly state: ClusterState,
     private readonly sender: MessageSender,
     readonly shutdown: Cluster['shutdown'],
+    private readonly owner?: Pick<Owner, 'bind'>,
   ) {}
 
   /** Set before the engine synchronises. */
@@ -116,7 +117,8 @@ export class EngineCluster implements Cluster {
   }
 
   onQuorum(listener: (quorate: boolean) => void): () => void {
-    const end = this.state.onQuorum((quorate) => this.participation.verdict ?? listener(quorate));
+    const bound = this.owner?.bind('a listener of quorum', listener) ?? listener;
+    const end = this.state.onQuorum((quorate) => this.participation.verdict ?? bound(quorate));
     this.listening.get(listener)?.();
     this.listening.set(listener, end);
     return () => {

@@ -1,5 +1,12 @@
 import { CoterieError, type Counter, type Logger } from '@coterie/contract';
-import { INVARIANT, LOOP, type Enclose, attempt } from '@coterie/contract/internal';
+import {
+  INVARIANT,
+  LOOP,
+  type Enclose,
+  type Supervised,
+  type Supervisor,
+  attempt,
+} from '@coterie/contract/internal';
 
 /**
  * `violated`: replication has found one of its invariants violated. `outgrown`: the state does not fit into the memory.
@@ -7,10 +14,11 @@ import { INVARIANT, LOOP, type Enclose, attempt } from '@coterie/contract/intern
 export type Failure = 'threw' | 'looped' | 'violated' | 'outgrown';
 
 export const TOO_LARGE = 'COTERIE_E_STATE_TOO_LARGE';
+export const OWNER_ENDED = 'COTERIE_E_OWNER_ENDED';
 const UNUSABLE = 'COTERIE_E_STATE_UNUSABLE';
 
 /**
- * Calls the code of one engine and catches what it throws. The failure is logged under the engine's name and counted,
+ * Calls the code of one engine or plugin and catches what it throws. The failure is logged under its name and counted,
  * and the daemon continues.
  *
  * Local code concerns this node alone. Replicated code runs on the other members too, with the same input: if it fails
@@ -19,6 +27,9 @@ const UNUSABLE = 'COTERIE_E_STATE_UNUSABLE';
 export class Guard {
   /** Puts a function of the engine under its supervisor, if it has one. */
   enclose: Enclose = (_, handler) => handler;
+  isSupervised = false;
+  /** Reports an error to the other plugin that has raised it. Returns false if there is none. */
+  private passOn = (_where: string, _error: unknown): boolean => false;
 
   /**
    * @param reportFailure called after replicated code has failed, or any code has `looped`. It gets a `cause` if the
@@ -33,6 +44,16 @@ export class Guard {
     private readonly reportFailure: (where: string, failure: Failure, cause?: string) => void,
     readonly show: (failure: string) => void = () => undefined,
   ) {}
+
+  supervise(supervisor: Supervisor, supervised: Supervised): void {
+    this.isSupervised = true;
+    this.enclose = supervisor.supervise(supervised);
+    this.passOn = (where, error) => {
+      const raiser = isLoop(error) ? undefined : supervisor.raiserOf?.(error, supervised);
+      raiser?.failed(`its code in ${where} of ${supervised.name}`, error, true);
+      return raiser !== undefined;
+    };
+  }
 
   /** Runs local code and returns its result, or `fallback` if it throws. A promise that rejects later is caught too. */
   runLocal<T>(where: string, step: () => T, fallback: T): T {
@@ -50,24 +71,26 @@ export class Guard {
   runReplicated<T>(where: string, step: () => T, fallback: T, agreed = true): T {
     try {
       const result = this.enclose(where, step, agreed)() as T;
-      if (result instanceof Promise) result.catch((error: unknown) => this.failedReplicated(where, error));
+      if (result instanceof Promise)
+        result.catch((error: unknown) => this.failedReplicated(where, error, agreed));
       return result;
     } catch (error) {
-      this.failedReplicated(where, error);
+      this.failedReplicated(where, error, agreed);
       return fallback;
     }
   }
 
   /** Logs and counts a failure of local code. */
-  failedLocally(where: string, error: unknown): void {
-    this.failures.value++;
-    this.log.error(`${where} threw: ${(error instanceof Error && error.stack) || textOf(error)}`);
-    this.show(summary(where, error));
-    if (isLoop(error)) this.reportFailure(where, 'looped');
+  failedLocally(where: string, error: unknown, isShown = true): void {
+    if (!isAbortOfOwner(error) && !(isShown && this.passOn(where, error))) this.record(where, error, isShown);
   }
 
-  /** Logs and counts a failure of replicated code, and reports it to the executive. */
-  failedReplicated(where: string, error: unknown): void {
+  /**
+   * Logs and counts a failure of replicated code, and reports it to the executive.
+   * @param agreed as in {@link runReplicated}. Other members may have completed such code, so it does not matter whose
+   * error has interrupted it.
+   */
+  failedReplicated(where: string, error: unknown, agreed = true): void {
     if (hasCode(error, TOO_LARGE)) {
       this.log.error((error as CoterieError).message, { code: TOO_LARGE });
       return this.reportFailure(where, 'outgrown');
@@ -78,9 +101,24 @@ export class Guard {
       this.log.error(message, { code: UNUSABLE });
       return this.reportFailure(where, 'threw', `${message} (${UNUSABLE})`);
     }
-    this.failedLocally(where, error);
+    const isOwn = !isAbortOfOwner(error) && !this.passOn(where, error);
+    if (!isOwn && !agreed) return;
+    this.record(where, error, true);
     if (!isLoop(error)) this.reportFailure(where, hasCode(error, INVARIANT) ? 'violated' : 'threw');
   }
+
+  private record(where: string, error: unknown, isShown: boolean): void {
+    this.failures.value++;
+    this.log.error(`${where} threw: ${(error instanceof Error && error.stack) || textOf(error)}`);
+    if (isShown) this.show(summary(where, error));
+    if (isLoop(error)) this.reportFailure(where, 'looped');
+  }
+}
+
+/** Work that rejects because its owner ends has not failed. A lock and Node.js each wrap the reason of a signal. */
+export function isAbortOfOwner(error: unknown, depth = 2): boolean {
+  if (hasCode(error, OWNER_ENDED)) return true;
+  return depth > 0 && error instanceof Error && isAbortOfOwner(error.cause, depth - 1);
 }
 
 /** Describes a failure in one line. */

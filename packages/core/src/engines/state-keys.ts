@@ -1,4 +1,5 @@
 import { value, type Database, type Logger, type Timer, type Timers } from '@coterie/contract';
+import type { Owners } from '../owners/owners.js';
 import type { ClusterState } from './cluster-state.js';
 import { RETIRED, type Inventory } from './inventory.js';
 import type { Participation, Problem } from './participation.js';
@@ -24,6 +25,8 @@ export function onDemand(database: Database, key: string, act: () => void): void
 export class StateKeys {
   /** The engines that this node should run, and has no instance of. */
   absent: readonly Readiness[] = [];
+  /** Called once, when the ring and all engines are ready, whatever owners say. */
+  firstReady: (() => void) | undefined;
   private problems = new Map<string, string>();
   private readonly folderTimer: Timer;
   private readonly forced = new Set<() => void>();
@@ -35,6 +38,7 @@ export class StateKeys {
     private readonly inventory: Inventory,
     timers: Timers,
     private readonly log: Logger,
+    private readonly owners: Owners,
   ) {
     this.folderTimer = timers.timer(() => this.start());
   }
@@ -42,6 +46,7 @@ export class StateKeys {
   watch(engines: readonly RunningEngine[]): void {
     this.inventory.engines = engines;
     this.database.onChange([RETIRED], () => this.findAbsent());
+    this.owners.readinessChanged = () => this.update();
     this.state.onSet(() => this.update());
     onDemand(this.database, 'runtime.force_state', () => {
       for (const listener of [...this.forced]) listener();
@@ -95,6 +100,11 @@ export class StateKeys {
     const all = [...engines.map(readinessOf), ...this.absent];
     const ofRing = whyRingNotReady(state);
     const reasons = ofRing === undefined ? all.flatMap(({ waiting }) => waiting ?? []) : [ofRing];
+    if (reasons.length === 0) {
+      this.firstReady?.();
+      this.firstReady = undefined;
+    }
+    reasons.push(...this.owners.unready);
     const blocked = ofRing === undefined ? engines.filter(waitsForOperator) : [];
     const effects = blocked.map(
       ({ identity, participation }) =>

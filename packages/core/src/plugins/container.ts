@@ -1,5 +1,5 @@
 import 'reflect-metadata';
-import { CoterieError, type Injectable, type Token } from '@coterie/contract';
+import { CoterieError, type Injectable, Owner, type Token } from '@coterie/contract';
 import type { Provision } from '@coterie/contract/host';
 import { describeToken, injectedParameters, type InjectedParameter } from '@coterie/contract/host';
 import {
@@ -11,6 +11,8 @@ import {
 } from 'tsyringe';
 // @ts-expect-error The module has no declarations beside it.
 import { typeInfo } from 'tsyringe/dist/cjs/dependency-container.js';
+import type { PluginOwner } from '../owners/owner.js';
+import { portFor } from '../owners/port-views.js';
 import { parameterProblems } from './parameters.js';
 import type { LoadedPlugin } from './plugin-package.js';
 import { whyMissing } from './providers.js';
@@ -24,7 +26,11 @@ export interface Service {
   readonly plugin: LoadedPlugin;
   readonly provision: Provision;
   readonly value: unknown;
+  readonly owner: PluginOwner;
 }
+
+/** The owner for whom a scope resolves tokens. */
+const ownerOf = new WeakMap<DependencyContainer, PluginOwner>();
 
 /** What the containers of one executive share. */
 interface Shared {
@@ -58,16 +64,18 @@ export class PluginContainers {
   /** @param ports for every plugin */
   constructor(ports: Ports) {
     registerAll(this.root, ports);
+    this.root.register(Owner, { useFactory: (scope) => ownerOf.get(scope) });
   }
 
   /**
    * Makes a container with the objects that the plugin provides. Other plugins can use those with `scope: daemon`. An
    * object is constructed when it is first needed.
    * @param ports for everything that the plugin constructs
+   * @param openOwner returns the owner for one more object of the plugin. Without it, objects get no views.
    */
-  open(plugin: LoadedPlugin, ports: Ports): PluginContainer {
+  open(plugin: LoadedPlugin, ports: Ports, openOwner?: () => PluginOwner): PluginContainer {
     this.shared.plugins.push(plugin);
-    return new PluginContainer(plugin, ports, this.shared);
+    return new PluginContainer(plugin, ports, this.shared, openOwner);
   }
 
   /** The services constructed so far. Each follows those that it injects. */
@@ -96,6 +104,7 @@ export class PluginContainer {
     private readonly plugin: LoadedPlugin,
     ports: Ports,
     private readonly shared: Shared,
+    private readonly openOwner?: () => PluginOwner,
   ) {
     this.container = shared.root.createChildContainer();
     registerAll(this.container, ports);
@@ -106,7 +115,7 @@ export class PluginContainer {
       const target = provision.scope === 'daemon' ? shared.root : this.container;
       // The factory caches the service and not its value, which may be undefined.
       const service = instanceCachingFactory(() => this.make(provision));
-      target.register(token, { useFactory: (container) => service(container).value });
+      target.register(token, { useFactory: (scope) => serviceFor(ownerOf.get(scope), service(scope)) });
       if (provision.lifecycle !== undefined) this.eager.push(token);
     }
   }
@@ -125,7 +134,7 @@ export class PluginContainer {
    * @throws CoterieError COTERIE_E_INJECT_PARAMETER, _INHERITED, _TOKEN, _CYCLE, _CONSTRUCTOR. A CoterieError of the
    * constructor itself passes unchanged.
    */
-  construct<T>(type: Injectable<T>, ports: Ports): T {
+  construct<T>(type: Injectable<T>, ports: Ports, owner = this.openOwner?.()): T {
     const { shared } = this;
     const start = shared.stack.indexOf(type);
     shared.stack.push(type);
@@ -134,7 +143,12 @@ export class PluginContainer {
         const cycle = shared.stack.slice(start).map(nameOf).join(' -> ');
         throw new CoterieError('COTERIE_E_INJECT_CYCLE', `${this.who(type)} needs itself: ${cycle}.`);
       }
-      return this.scopeFor(type, ports).resolve(type as new () => T);
+      const scope = this.scopeFor(type, ports);
+      const resolve = (): T => scope.resolve(type as new () => T);
+      if (owner === undefined) return resolve();
+      ownerOf.set(scope, owner);
+      owner.resolve = (token, user) => this.resolveLater(scope, token, user);
+      return owner.run('the constructor', resolve);
     } catch (error) {
       shared.failure ??= error instanceof CoterieError ? error : this.thrownBy(type, error);
       throw shared.failure;
@@ -155,9 +169,10 @@ export class PluginContainer {
   }
 
   private make(provision: Provision): Service {
-    const instance = this.construct(provision.useClass, new Map());
+    const owner = this.openOwner?.();
+    const instance = this.construct(provision.useClass, new Map(), owner);
     const value = provision.lifecycle === undefined ? instance : provision.lifecycle.serviceOf(instance);
-    const service = { plugin: this.plugin, provision, value };
+    const service = { plugin: this.plugin, provision, value, owner: owner! };
     this.shared.services.push(service);
     return service;
   }
@@ -166,18 +181,14 @@ export class PluginContainer {
   private scopeFor(type: Injectable<unknown>, ports: Ports): DependencyContainer {
     const [problem] = parameterProblems(type, this.who(type));
     if (problem !== undefined) throw new CoterieError(problem.code, `${problem.message}.`);
-    const { root, extensions, plugins } = this.shared;
+    const { plugins } = this.shared;
     const scope = this.container.createChildContainer();
     registerAll(scope, ports);
     injectedParameters(type).forEach((parameter, index) => {
       const { token, optional, key } = parameter as InjectedParameter;
       inject(token)(type, undefined, index);
-      // Do not search recursively: above the root is tsyringe's global container.
-      if ([scope, this.container, root].some((each) => each.isRegistered(token))) return;
-      if (describeToken(token).isExtensionPoint) {
-        const all = (): unknown[] => (extensions.get(token) ?? []).map((own) => scope.resolve(own));
-        scope.register(token, { useFactory: all });
-      } else if (optional) scope.register(token, { useFactory: () => undefined });
+      if (this.offers(scope, token)) return;
+      if (optional) scope.register(token, { useFactory: () => undefined });
       else {
         const as = key === undefined ? `parameter ${index}` : `"${key}"`;
         const wanted = `${this.who(type)} injects ${describeToken(token).name} as ${as}`;
@@ -194,6 +205,32 @@ export class PluginContainer {
     return scope.register(type as new () => unknown, { useClass: type as new () => unknown });
   }
 
+  /** Returns whether the scope can resolve a token. An extension point is registered when it is first asked for. */
+  private offers(scope: DependencyContainer, token: symbol): boolean {
+    const { root, extensions } = this.shared;
+    // Do not search recursively: above the root is tsyringe's global container.
+    if ([scope, this.container, root].some((each) => each.isRegistered(token))) return true;
+    if (!describeToken(token).isExtensionPoint) return false;
+    scope.register(token, {
+      useFactory: (asker) => (extensions.get(token) ?? []).map((own) => asker.resolve(own)),
+    });
+    return true;
+  }
+
+  /** `Owner.get`, for the object that `scope` has constructed, or for a child of its owner. */
+  private resolveLater(scope: DependencyContainer, token: symbol, user: PluginOwner): unknown {
+    if (!this.offers(scope, token)) {
+      const why = whyMissing(token, this.plugin, this.shared.plugins);
+      throw new CoterieError(
+        'COTERIE_E_INJECT_TOKEN',
+        `${user.name} asks for ${describeToken(token).name}, ${why}.`,
+      );
+    }
+    const own = scope.createChildContainer();
+    ownerOf.set(own, user);
+    return own.resolve(token);
+  }
+
   private thrownBy(type: Injectable<unknown>, cause: unknown): CoterieError {
     const message = `${this.who(type)} threw an error in its constructor: ${describeThrown(cause)}`;
     return new CoterieError('COTERIE_E_INJECT_CONSTRUCTOR', message, { cause });
@@ -204,9 +241,22 @@ export class PluginContainer {
   }
 }
 
+function serviceFor(user: PluginOwner | undefined, service: Service): unknown {
+  const { provision, value, owner } = service;
+  const { lifecycle } = provision;
+  user?.uses(owner);
+  if (user === undefined || lifecycle?.forOwner === undefined) return value;
+  return user.viewOf(service, () => owner.run('forOwner', () => lifecycle.forOwner!(value, user)));
+}
+
 function registerAll(container: DependencyContainer, ports: Ports): void {
-  // registerInstance does not accept undefined.
-  for (const [token, value] of ports) container.register(token, { useFactory: () => value });
+  for (const [token, port] of ports) {
+    const useFactory = (scope: DependencyContainer): unknown => {
+      const user = ownerOf.get(scope);
+      return user === undefined ? port : portFor(user, token, port);
+    };
+    container.register(token, { useFactory });
+  }
 }
 
 function nameOf(type: Injectable<unknown>): string {

@@ -1,6 +1,7 @@
 import { CoterieError, type Clock, type Plugin, type Timers } from '@coterie/contract';
 import { engineIdentity } from '@coterie/contract/host';
 import type { PluginChoices } from './choices.js';
+import { isSupervised } from './code.js';
 import { parameterProblems } from './parameters.js';
 import type { LoadedPlugin, PluginPackage, PluginProblem } from './plugin-package.js';
 import { describeThrown } from './thrown.js';
@@ -15,6 +16,8 @@ export const STOP_TIMEOUT = 2000;
 export interface LoadPorts {
   /** Imports the module with this absolute path. */
   importModule(path: string): Promise<unknown>;
+  /** Runs the import of a supervised plugin, so that the errors of what its module starts are its own. */
+  readonly importAsPlugin?: ((name: string, load: () => Promise<unknown>) => Promise<unknown>) | undefined;
   readonly timers: Timers;
   readonly clock: Clock;
 }
@@ -46,7 +49,9 @@ export async function loadPlugins(
     const report: Report = (code, message) => problems.push(problemOf(packageName, code, message));
     const started = ports.clock.now();
     try {
-      const importing = ports.importModule(entry);
+      const load = (): Promise<unknown> => ports.importModule(entry);
+      const importing =
+        ports.importAsPlugin && isSupervised(found) ? ports.importAsPlugin(manifest.name, load) : load();
       const module = await within(START_TIMEOUT, ports.timers, `importing ${entry}`, importing);
       importTimes.set(packageName, ports.clock.now() - started);
       const plugin = checkPlugin(module, found, report);

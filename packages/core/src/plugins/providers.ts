@@ -66,7 +66,7 @@ export function whyMissing(token: symbol, asker: LoadedPlugin, plugins: readonly
     return `${none}. Its dependency ${unused.join(', ')} is a plugin that does not run: install it beside ${asker.packageName}, or name its capability in "requires"`;
   if (providedBy !== undefined && !plugins.some(({ packageName }) => packageName === providedBy))
     return `${none}. Add the plugin ${providedBy}`;
-  return `${none} for it. A plugin can: definePlugin({ provides: [provide(token, { useClass })] })`;
+  return `${none} for it. A plugin can: definePlugin({ provides: [provide(token, { useClass })] }). A member takes it in "engines" of join`;
 }
 
 /** The names of the tokens that a plugin provides for all, and of those that it injects from other plugins. */

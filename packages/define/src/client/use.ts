@@ -1,9 +1,19 @@
-import { CoterieError, CsError, empty } from '@coterie/contract';
+import {
+  ClientRouter,
+  Clock,
+  CoterieError,
+  CsError,
+  empty,
+  type Owner,
+  Random,
+  Timers,
+} from '@coterie/contract';
 import { connect, type Connection, type DaemonOptions, ServiceError } from '@coterie/contract/client';
 import { clientOn, type EngineClient, type UseOptions } from './client.js';
 import { serviceOf, versionsOf } from '../definition/identify.js';
 import type { EngineDescription } from '../definition/spec.js';
 import type { ClientHost, Link } from './host.js';
+import { Loopback } from './loopback.js';
 import { programReads } from './program-reads.js';
 import { SystemHost, systemTimers } from './system-host.js';
 import { JsonResponse, RequestId } from '../wire/index.js';
@@ -13,14 +23,16 @@ import { JsonResponse, RequestId } from '../wire/index.js';
  * when it is first used, and reconnects after a lost connection. Its commands take effect once, in the order
  * of the calls. It keeps the program running only while it waits for an answer, listens to events or watches
  * a query.
- * @param daemon where the daemon is, or a member. Default: the local daemon.
+ * @param daemon where the daemon is, or a member. Default: the local daemon. A plugin passes its `Owner`, to call the
+ * engine on its own node until that owner ends.
  * @throws RangeError unless `options.timeout` is positive
  */
 export function use<D extends EngineDescription>(
   engine: D,
-  daemon: DaemonOptions = {},
+  daemon: DaemonOptions | Owner = {},
   options?: UseOptions,
 ): EngineClient<D> {
+  if ('setUnready' in daemon) return clientFor(daemon, engine, options);
   const version = versionsOf(engine)?.at(-1);
   const reads =
     version?.tables && daemon.open && programReads(version, engine.service, daemon.open, systemTimers);
@@ -42,6 +54,27 @@ export async function describeEngine(
   } finally {
     await connection.close();
   }
+}
+
+function clientFor<D extends EngineDescription>(
+  owner: Owner,
+  engine: D,
+  options?: UseOptions,
+): EngineClient<D> {
+  const loopback = new Loopback({
+    ClientRouter: owner.get(ClientRouter),
+    Clock: owner.get(Clock),
+    Random: owner.get(Random),
+    Timers: owner.get(Timers),
+  });
+  let disown = (): void => undefined;
+  const client = clientOn(engine, { ...loopback.host(engine.service), end: () => disown() }, options);
+  disown = owner.onEnd(() => {
+    // The timers of an engine that has ended would not disconnect it.
+    loopback.close();
+    return client[Symbol.asyncDispose]();
+  });
+  return client;
 }
 
 /** Only the first connection waits for the daemon, and can be aborted by the signal. */

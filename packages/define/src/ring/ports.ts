@@ -57,11 +57,6 @@ export const OPTIONAL_PORTS = {
 };
 export type Ports = Injected<typeof PORTS> & Partial<Injected<typeof OPTIONAL_PORTS>>;
 
-/** 128 random bits in hexadecimal. */
-export function randomId({ Random }: Ports): string {
-  return Array.from({ length: 4 }, () => Random.below(0xffffffff).toString(16).padStart(8, '0')).join('');
-}
-
 export function timeLimitOf(ports: Ports, limitMs: number): TimeLimit {
   return ports.TimeLimits?.(limitMs) ?? new RealTimeLimit(limitMs);
 }

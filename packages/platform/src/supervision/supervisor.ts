@@ -1,6 +1,5 @@
 import type { AsyncLocalStorage } from 'node:async_hooks';
 import { readlinkSync } from 'node:fs';
-import { sep } from 'node:path';
 import { Worker, threadId } from 'node:worker_threads';
 import { CoterieError, type Logger } from '@coterie/contract';
 import { codeOrigin, type CodeOrigin, refuseExit } from '@coterie/contract/host';
@@ -9,12 +8,13 @@ import {
   type Enclose,
   type Handler,
   LOOP,
+  type PluginCode,
   type Supervised,
   type Supervisor,
 } from '@coterie/contract/internal';
-import type { Manifest } from '@coterie/contract/manifest';
 import '../errors.js';
-import { below, currentFrames, framesOf, isExecutiveAlone, originOf } from './frames.js';
+import { authorsOf, dependentsOf, isForUsers } from './attribution.js';
+import { currentFrames, framesOf, isExecutiveAlone, originOf } from './frames.js';
 import { BEAT, ENTRY, HOOK, LIMIT, type Interrupted, type WatchdogData } from './watchdog-protocol.js';
 
 /** The frames of an engine that an error shows. */
@@ -22,17 +22,25 @@ const MAX_FRAMES = 10;
 /** Milliseconds of the longest timeout that Node and an Int32Array hold. */
 const MAX_TIMEOUT_MS = 2 ** 31 - 1;
 
-/** A function of an engine. What it starts (promises, timers, sockets) inherits it as async context. */
+/** The errors of a plugin's module that are kept until its node exists. */
+const MAX_EARLY_ERRORS = 10;
+const MODULE = 'its module';
+
+/** A function of a plugin. What it starts (promises, timers, sockets) inherits it as async context. */
 interface Site extends CodeOrigin {
-  readonly engine: Supervised;
+  readonly supervised: Supervised;
   readonly where: string;
+  /** Undefined for a module, which outlives the nodes of its thread. */
+  readonly supervisor?: SystemSupervisor;
 }
 
 // The state of this thread, which all its nodes share.
 const context = codeOrigin as AsyncLocalStorage<Site>;
 const shared = new Int32Array(new SharedArrayBuffer(8));
-/** The engines by the folders of their packages, for code that runs without a context: that of a module's top level. */
-const folders = new Map<string, Supervised>();
+/** The supervisor of the node that has this thread to itself. */
+let sole: SystemSupervisor | undefined;
+const earlyErrors = new Map<string, Parameters<Supervised['failed']>[]>();
+let isIntercepting = false;
 /** The engines that were terminated, with the reasons. */
 const bans = new Map<string, string>();
 /** Calls of engines that are on the stack. */
@@ -46,30 +54,37 @@ let terminating = false;
 let heartbeat: NodeJS.Timeout | undefined;
 
 /**
- * Attributes uncaught exceptions and unhandled rejections to engines, and stops their endless loops. It starts with the
- * first third-party engine, so other daemons pay nothing.
+ * Attributes uncaught exceptions and unhandled rejections to plugins, and stops their endless loops. It starts with the
+ * first third-party plugin, so other daemons pay nothing.
  */
 export class SystemSupervisor implements Supervisor {
-  /** @param packages those whose folders contain no code of a host program */
+  private readonly plugins = new Map<string, Supervised>();
+
+  /** @param isShared whether a host program runs in this thread, and may call the code of plugins by itself */
   constructor(
     private readonly log: Logger,
-    private readonly packages: readonly { readonly directory: string; readonly manifest: Manifest }[] = [],
-  ) {}
+    private readonly code: readonly PluginCode[] = [],
+    isShared = false,
+  ) {
+    if (!isShared) setSole(this);
+  }
 
-  supervise(engine: Supervised): Enclose {
+  supervise(supervised: Supervised): Enclose {
     if (heartbeat === undefined) {
       interceptErrors();
       refuseExit();
       startWatchdog(this.log);
     }
-    const limit = Math.min(engine.handlerTimeout, shared[LIMIT] || MAX_TIMEOUT_MS);
+    const limit = Math.min(supervised.handlerTimeout, shared[LIMIT] || MAX_TIMEOUT_MS);
     shared[LIMIT] = limit;
     clearInterval(heartbeat);
     heartbeat = setInterval(() => shared[BEAT]!++, limit / 10).unref();
-    for (const { directory, manifest } of this.packages)
-      if (manifest.services.some(({ name }) => name === engine.name)) folders.set(directory + sep, engine);
+    if (supervised.plugin === undefined) {
+      this.plugins.set(supervised.name, supervised);
+      for (const failure of earlyErrors.get(supervised.name)?.splice(0) ?? []) supervised.failed(...failure);
+    }
     return (where, handler) => {
-      const site = { engine, where };
+      const site = { supervised, where, supervisor: this };
       return (value, about, stable) => {
         if (depth++ === 0) shared[BEAT]!++;
         try {
@@ -84,6 +99,45 @@ export class SystemSupervisor implements Supervisor {
   banned(name: string): string | undefined {
     return bans.get(name);
   }
+
+  raiserOf(error: unknown, caller: Supervised | undefined): Supervised | undefined {
+    const frames = framesOf(error);
+    const authors = authorsOf(frames, this.code);
+    const names = authors.length > 0 ? authors : dependentsOf(frames, this.code);
+    return caller && names.includes(caller.plugin ?? caller.name) ? undefined : this.pluginNamed(names[0]);
+  }
+
+  authorOf(frames: readonly string[]): Supervised | undefined {
+    return this.pluginNamed(authorsOf(frames, this.code)[0]);
+  }
+
+  pluginNamed(name: string | undefined): Supervised | undefined {
+    return name === undefined ? undefined : this.plugins.get(name);
+  }
+}
+
+function setSole(supervisor: SystemSupervisor): void {
+  sole = supervisor;
+}
+
+/** Imports a plugin so that the errors of what its module starts are its own. Not for the thread of a host program. */
+export function importAsPlugin(name: string, load: () => Promise<unknown>): Promise<unknown> {
+  interceptErrors();
+  const early: Parameters<Supervised['failed']>[] = [];
+  earlyErrors.set(name, early);
+  const placeholder: Supervised = {
+    name,
+    handlerTimeout: MAX_TIMEOUT_MS,
+    failed: (...failure) => void (early.length < MAX_EARLY_ERRORS && early.push(failure)),
+    terminated: () => undefined,
+  };
+  const site: Site = {
+    where: MODULE,
+    get supervised() {
+      return sole?.pluginNamed(name) ?? placeholder;
+    },
+  };
+  return context.run(site, load);
 }
 
 /** Runs code of a host program that an engine calls, such as its logger, so that its errors stay its own. */
@@ -98,13 +152,24 @@ function enterEngine(handler: Handler, value: unknown, about: unknown, stable: b
   throw error;
 }
 
-/** The engine to blame for code with these frames that the executive has not called. */
-function blame(frames: readonly string[]): Site | undefined {
+/** The site of running code with these frames that the executive has not called. */
+function siteOf(frames: readonly string[]): Site | undefined {
   if (isExecutiveAlone(frames)) return undefined;
-  const isIn = (folder: string) =>
-    frames.some((frame) => below(folder, frame)?.includes('node_modules') === false);
-  const engine = [...folders].find(([folder]) => isIn(folder))?.[1];
-  return context.getStore() ?? (engine && { engine, where: 'its module' });
+  const supervised = sole?.authorOf(frames);
+  return context.getStore() ?? (supervised && { supervised, where: MODULE });
+}
+
+/** Reports an uncaught error to its plugin. Returns false if it is one of the executive or of a host program. */
+function attribute(error: unknown, what: 'a callback' | 'a promise'): boolean {
+  const site = context.getStore();
+  const supervisor = site?.supervisor ?? sole;
+  const frames = framesOf(error);
+  const raiser = supervisor?.raiserOf(error, site?.supervised);
+  if (raiser !== undefined) raiser.failed(what, error, true);
+  else if (site?.claimant !== undefined) site.claimant(error);
+  else if (site === undefined || (isExecutiveAlone(frames) && !isForUsers(error))) return false;
+  else site.supervised.failed(`${what} of ${site.where}`, error, supervisor?.authorOf(frames) !== undefined);
+  return true;
 }
 
 /**
@@ -112,23 +177,13 @@ function blame(frames: readonly string[]): Site | undefined {
  * listeners.
  */
 function interceptErrors(): void {
+  if (isIntercepting) return;
+  isIntercepting = true;
   const emit = process.emit.bind(process) as (event: string, ...args: unknown[]) => boolean;
   process.emit = ((event: string, ...args: unknown[]): boolean => {
     if (event !== 'uncaughtException' && event !== 'unhandledRejection') return emit(event, ...args);
-    const [error] = args;
-    if (terminating) return true;
-    const claimant = context.getStore()?.claimant;
-    if (claimant !== undefined) {
-      claimant(error);
-      return true;
-    }
-    const site = blame(framesOf(error));
-    if (site === undefined) return emit(event, ...args);
-    site.engine.failed(
-      `${event === 'uncaughtException' ? 'a callback' : 'a promise'} of ${site.where}`,
-      error,
-    );
-    return true;
+    const what = event === 'uncaughtException' ? 'a callback' : 'a promise';
+    return terminating || attribute(args[0], what) || emit(event, ...args);
   }) as typeof process.emit;
 }
 
@@ -157,8 +212,8 @@ const interrupted: Interrupted = {
   isOverdue(milliseconds) {
     if (terminating) return true;
     const frames = interruptedFrames();
-    const site = depth > 0 ? context.getStore() : blame(frames);
-    if (site === undefined || milliseconds < site.engine.handlerTimeout) return false;
+    const site = depth > 0 ? context.getStore() : siteOf(frames);
+    if (site === undefined || milliseconds < site.supervised.handlerTimeout) return false;
     const where = depth > 0 ? site.where : `a callback of ${site.where}`;
     const seconds = (milliseconds / 1000).toFixed(1);
     const own = frames.filter((frame) => originOf(frame) === 'foreign');
@@ -168,7 +223,7 @@ const interrupted: Interrupted = {
       `the watchdog stopped ${where} after ${seconds} s of CPU time${handler}`,
     );
     error.stack = [`${error.message} [${LOOP}]`, ...own.slice(0, MAX_FRAMES)].join('\n');
-    overdue = { engine: site.engine, error };
+    overdue = { engine: site.supervised, error };
     return true;
   },
 

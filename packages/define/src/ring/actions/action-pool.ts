@@ -9,7 +9,7 @@ import { describe } from '../../handlers/invocation.js';
 import { LoadRetry } from '../../workers/load-retry.js';
 import { runHere, type Abort, type Ended } from '../../workers/actions/attempt.js';
 import { ActionContexts, type AttemptOrder } from '../../workers/actions/context.js';
-import type { Loopback } from './loopback.js';
+import type { Loopback } from '../../client/loopback.js';
 import { ActionProcess, type ProcessOwner } from './action-process.js';
 
 /** A further process starts only while all others compute or block. */

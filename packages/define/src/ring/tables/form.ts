@@ -1,7 +1,7 @@
 import type { Client, NodeId } from '@coterie/contract';
 import { ActionPool } from '../actions/action-pool.js';
 import { ActionRunner } from '../actions/action-runner.js';
-import { Loopback } from '../actions/loopback.js';
+import { Loopback } from '../../client/loopback.js';
 import { CallStatistics } from '../call-statistics.js';
 import { loadedCode } from '../../workers/launch.js';
 import type { EngineDescription, SettingValues } from '../../definition/spec.js';

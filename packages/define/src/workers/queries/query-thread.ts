@@ -177,6 +177,8 @@ export class QueryThread implements Lane {
 
   private heard(note: ThreadNote): void {
     if (Array.isArray(note)) this.finish(note);
+    // Under `node --watch`, a thread also reports its imports.
+    else if (!Object.hasOwn(note, 'kind')) return;
     else if (note.kind === 'unusable') return this.giveUp(note.reason);
     else if (note.kind !== 'ready') return this.owner.report(note);
     else this.loaded();

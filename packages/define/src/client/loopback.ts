@@ -1,9 +1,16 @@
-import type { Client } from '@coterie/contract';
+import type { Client, ClientRouter, Clock, Random, Timers } from '@coterie/contract';
 import { LocalLink, type Soon, soonOn } from '@coterie/contract/client';
-import type { ClientHost, LinkListener } from '../../client/host.js';
-import { randomId, type Ports } from '../ports.js';
+import type { ClientHost, LinkListener } from './host.js';
+import { randomId } from './random-id.js';
 
-/** Connects actions to the engines of their node. */
+interface Ports {
+  readonly ClientRouter: ClientRouter;
+  readonly Clock: Clock;
+  readonly Random: Random;
+  readonly Timers: Timers;
+}
+
+/** Connects actions and services to the engines of their node. */
 export class Loopback {
   private readonly own = new WeakSet<Client>();
   private readonly links = new Set<LocalLink>();

@@ -1,0 +1,167 @@
+import { CoterieError, type ChildOwner, type Timers, type Token } from '@coterie/contract';
+import { OWNER_ENDED, type Guard } from '../engines/guard.js';
+
+/** How long the work of an owner may take after its signal has aborted. */
+const DRAIN_TIMEOUT_MS = 5000;
+
+/** Undefined if there is nothing to wait for, so that an idle node stops within one turn of the event loop. */
+export type Pending = Promise<unknown> | undefined;
+
+export function allOf(pending: readonly Pending[]): Pending {
+  const promises = pending.filter((each) => each !== undefined);
+  return promises.length === 0 ? undefined : Promise.all(promises);
+}
+
+/** What the owners of one plugin share. */
+export interface OwnerPorts {
+  /** The guard of the plugin, which has no failure policy. */
+  readonly guard: Guard;
+  readonly timers: Timers;
+  setUnready(owner: PluginOwner, reason: string | undefined): void;
+}
+
+/** The SDK's `Owner`: see "Owners" in docs/internals/architecture.md. */
+export class PluginOwner implements ChildOwner {
+  /** Set by the container that constructs the owner's object. */
+  resolve!: (token: symbol, owner: PluginOwner) => unknown;
+  /** The owners of the services that this one and its children use. */
+  readonly providers = new Set<PluginOwner>();
+  private readonly users = new Set<PluginOwner>();
+  private readonly children = new Set<PluginOwner>();
+  private readonly releases = new Set<() => void>();
+  private readonly views = new Map<unknown, unknown>();
+  private readonly controller = new AbortController();
+  private state: 'active' | 'draining' | 'ended' = 'active';
+  private draining: Pending;
+  private unsettled = 0;
+  private drained: (() => void) | undefined;
+
+  constructor(
+    readonly name: string,
+    readonly guard: Guard,
+    private readonly ports: OwnerPorts,
+    private readonly parent?: PluginOwner,
+  ) {}
+
+  get signal(): AbortSignal {
+    return this.controller.signal;
+  }
+
+  bind<A extends unknown[]>(where: string, listener: (...args: A) => unknown): (...args: A) => void {
+    const enclosed = this.guard.enclose(where, (args) => listener(...(args as A)), false);
+    let failures = 0;
+    // Showing a failure changes the database, which may call this listener again.
+    const failed = (error: unknown): void => this.guard.failedLocally(where, error, ++failures === 1);
+    return (...args) => {
+      if (this.state === 'ended') return;
+      try {
+        const result = enclosed(args);
+        if (result instanceof Promise) result.catch(failed);
+      } catch (error) {
+        failed(error);
+      }
+    };
+  }
+
+  run<T>(where: string, work: () => T): T {
+    return this.guard.enclose(where, () => work(), false)() as T;
+  }
+
+  async waitFor<T>(work: Promise<T>): Promise<T> {
+    this.unsettled++;
+    try {
+      return await work;
+    } finally {
+      if (--this.unsettled === 0) this.drained?.();
+    }
+  }
+
+  onEnd(release: () => unknown): () => void {
+    const guarded = (): void => void this.ports.guard.runLocal('a release', () => release(), undefined);
+    if (this.state === 'ended') guarded();
+    else this.releases.add(guarded);
+    return () => void this.releases.delete(guarded);
+  }
+
+  setUnready(reason: string | undefined): void {
+    if (this.state !== 'ended') this.ports.setUnready(this, reason);
+  }
+
+  get<T>(token: Token<T>): T {
+    return this.resolve(token, this) as T;
+  }
+
+  child(): PluginOwner {
+    const child = new PluginOwner(this.name, this.ports.guard, this.ports, this);
+    child.resolve = this.resolve;
+    this.children.add(child);
+    if (this.signal.aborted) child.abort('its parent is ending');
+    if (this.state === 'ended') child.release();
+    return child;
+  }
+
+  async end(reason: string): Promise<void> {
+    const draining = this.drain(reason);
+    if (draining !== undefined) await draining;
+    this.release();
+  }
+
+  /** Returns this owner's view of a service or a port, which is made once. */
+  viewOf(source: unknown, make: () => unknown): unknown {
+    if (!this.views.has(source)) this.views.set(source, make());
+    return this.views.get(source);
+  }
+
+  /** Records that `provider` has to drain after this owner. */
+  uses(provider: PluginOwner): void {
+    if (this.parent !== undefined) return this.parent.uses(provider);
+    this.providers.add(provider);
+    provider.users.add(this);
+  }
+
+  /** Drains the users, aborts the signal, and waits for the work. */
+  drain(reason: string): Pending {
+    if (this.state !== 'active') return this.draining;
+    this.state = 'draining';
+    const own = (): Pending => {
+      this.abort(reason);
+      return allOf([...Array.from(this.children, (child) => child.drain(reason)), this.awaitWork(reason)]);
+    };
+    const users = allOf(Array.from(this.users, (user) => user.drain(reason)));
+    return (this.draining = users === undefined ? own() : users.then(own));
+  }
+
+  abort(reason: string): void {
+    if (this.signal.aborted) return;
+    for (const child of this.children) child.abort(reason);
+    const error = new CoterieError(OWNER_ENDED, `${this.name} has to end this work: ${reason}`);
+    // An engine's guard would apply its failure policy to the instance that follows.
+    this.ports.guard.runLocal('an abort', () => this.controller.abort(error), undefined);
+  }
+
+  release(): void {
+    this.setUnready(undefined);
+    this.state = 'ended';
+    this.drained?.();
+    for (const child of this.children) child.release();
+    for (const release of [...this.releases].reverse()) if (this.releases.delete(release)) release();
+    for (const provider of this.providers) provider.users.delete(this);
+    this.parent?.children.delete(this);
+  }
+
+  private awaitWork(reason: string): Pending {
+    if (this.unsettled === 0 || this.state === 'ended') return undefined;
+    return new Promise<void>((resolve) => {
+      const timer = this.ports.timers.timer(() => {
+        const message = `work of ${this.name} has ignored its abort signal for ${DRAIN_TIMEOUT_MS} ms, and loses its locks: ${reason}`;
+        this.guard.log.warn(message, { code: 'COTERIE_E_PLUGIN_TIMEOUT' });
+        resolve();
+      });
+      timer.start(DRAIN_TIMEOUT_MS);
+      this.drained = () => {
+        timer.stop();
+        resolve();
+      };
+    });
+  }
+}
