@@ -1,12 +1,27 @@
-import { type CallHook, CallHooks, definePlugin, extend } from '@coterie/sdk';
-import { SpanKind, SpanStatusCode, trace } from '@opentelemetry/api';
+import { type CallHook, CallHooks, definePlugin, extend, type TraceContext } from '@coterie/sdk';
+import { context, propagation, ROOT_CONTEXT, SpanKind, SpanStatusCode, trace } from '@opentelemetry/api';
+
+/** For programs: the calls of `client.withOptions({ trace: activeTrace })` continue the trace of the active span. */
+export function activeTrace(): TraceContext {
+  const carrier = {};
+  propagation.inject(context.active(), carrier);
+  return carrier;
+}
 
 const tracing: CallHook = {
-  observe({ engine, method, caller, user }) {
-    const span = trace.getTracer('@acme/tracing').startSpan(`${engine}/${method}`, {
-      kind: SpanKind.SERVER,
-      attributes: { 'coterie.caller.pid': caller.pid, ...(user && { 'enduser.id': user.id }) },
-    });
+  observe({ engine, method, caller, user, operator, trace: parent = {} }) {
+    const span = trace.getTracer('@acme/tracing').startSpan(
+      `${engine}/${method}`,
+      {
+        kind: SpanKind.SERVER,
+        attributes: {
+          'coterie.caller.pid': caller.pid,
+          'coterie.operator': operator,
+          'enduser.id': user?.id,
+        },
+      },
+      propagation.extract(ROOT_CONTEXT, parent),
+    );
     return ({ status, error }) => {
       span.setAttribute('coterie.outcome', status);
       if (error !== undefined) span.setStatus({ code: SpanStatusCode.ERROR, message: error });

@@ -1,12 +1,14 @@
 import assert from 'node:assert/strict';
 import { defineEngine, table } from '@coterie/sdk/define';
 import { cluster, pluginIn } from '@coterie/testkit';
-import { SpanStatusCode, trace } from '@opentelemetry/api';
+import { context, propagation, ROOT_CONTEXT, SpanStatusCode, trace } from '@opentelemetry/api';
+import { W3CTraceContextPropagator } from '@opentelemetry/core';
 import {
   BasicTracerProvider,
   InMemorySpanExporter,
   SimpleSpanProcessor,
 } from '@opentelemetry/sdk-trace-base';
+import { activeTrace } from '../dist/tracing.js';
 
 const seats = defineEngine({
   name: 'seats',
@@ -24,11 +26,44 @@ describe('tracing', () => {
   const exporter = new InMemorySpanExporter();
 
   before(() => {
+    propagation.setGlobalPropagator(new W3CTraceContextPropagator());
     trace.setGlobalTracerProvider(
       new BasicTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] }),
     );
   });
-  after(() => trace.disable());
+  afterEach(() => exporter.reset());
+  after(() => [trace, propagation, context].forEach((api) => api.disable()));
+
+  it("continues the trace of each call's active span", async () => {
+    let active = ROOT_CONTEXT;
+    context.setGlobalContextManager({
+      active: () => active,
+      with: (_, work, self, ...args) => work.apply(self, args),
+      bind: (_, target) => target,
+      enable() {
+        return this;
+      },
+      disable() {
+        return this;
+      },
+    });
+    const c = cluster({ nodes: 3, plugins: [seats, await pluginIn(new URL('..', import.meta.url))] });
+    c.start();
+    await c.settled();
+    const client = c.use(seats, 1).withOptions({ trace: activeTrace });
+    const parents = ['1A', '1B'].map((seat) => trace.getTracer('shop').startSpan(seat));
+    await Promise.all(
+      parents.map((span, at) => {
+        active = trace.setSpan(ROOT_CONTEXT, span);
+        return client.take(`${at}`);
+      }),
+    );
+    await c.run(10);
+    assert.deepEqual(
+      exporter.getFinishedSpans().map((span) => [span.spanContext().traceId, span.parentSpanContext?.spanId]),
+      parents.map((span) => [span.spanContext().traceId, span.spanContext().spanId]),
+    );
+  });
 
   it('makes one span for each call, with its user and outcome', async () => {
     const c = cluster({ nodes: 3, plugins: [seats, await pluginIn(new URL('..', import.meta.url))] });

@@ -23,7 +23,13 @@ export {
 export { type Dependencies, extend, provide, type Recipe, type Resolved } from './plugin/provide.js';
 
 // What plugins give to each other
-export { type CallHook, CallHooks, type CallOutcome, type EngineCall } from './ports/call-hooks.js';
+export {
+  type CallHook,
+  CallHooks,
+  type CallOutcome,
+  type EngineCall,
+  type TraceContext,
+} from './ports/call-hooks.js';
 export {
   ClusterMap,
   type GroupListener,

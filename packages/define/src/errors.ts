@@ -69,6 +69,11 @@ export const errors = declareErrors({
       'A command has taken effect once or not at all, and its answer is lost: the cluster has forgotten the caller, or had no room for the answer, or the nodes have different answers.',
     remedy: 'Read the state before you repeat the command.',
   },
+  COTERIE_E_CALL_UNAVAILABLE: {
+    meaning:
+      'A call hook that guards this node never returned, and was stopped. The node admits no calls without it.',
+    remedy: 'Call another node. "coterie status" names the plugin: fix or remove it, and restart this node.',
+  },
   COTERIE_E_CLOCK_SKEW: {
     meaning:
       'The wall clock of a node differs from the time of the cluster, and is ignored. Or the time of an engine differs from the clocks of most nodes, because they were wrong once.',

@@ -104,7 +104,7 @@ export class AdminEngine implements Engine {
     client.respond(AdminRequest.read, CsError.OK, LocalFile, this.replica.file);
   }
 
-  @Request(AdminRequest.apply, ApplyRequest, { flowControl: true })
+  @Request(AdminRequest.apply, ApplyRequest, { flowControl: true, confidential: true })
   apply({ text, ...options }: Infer<typeof ApplyRequest>, client: Client): void {
     if (!isAdministrator(client)) return client.respond(AdminRequest.apply, CsError.ACCESS);
     if (this.prepared !== undefined) return client.respond(AdminRequest.apply, CsError.TRY_AGAIN);

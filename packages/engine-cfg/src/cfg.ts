@@ -113,13 +113,13 @@ export class CfgEngine implements Engine {
   @Delivery(Message.reenable, raw)
   ignore(_message: Uint8Array, _from: NodeId): void {}
 
-  @Request(CfgRequest.localNode, empty, { readOnly: true })
+  @Request(CfgRequest.localNode, empty, { readOnly: true, essential: true })
   localNode(_: undefined, client: Client): void {
     client.respond(CfgResponse.localNode, CsError.OK, lib.LocalNode, { node: this.cluster.nodeId });
   }
 
   /** Node id 0 means this node. */
-  @Request(CfgRequest.addresses, lib.NodeQuery, { readOnly: true })
+  @Request(CfgRequest.addresses, lib.NodeQuery, { readOnly: true, essential: true })
   addresses({ node }: Infer<typeof lib.NodeQuery>, client: Client): void {
     const found = addressesTail(this.report.addresses(node || this.cluster.nodeId));
     if (found === undefined) {
@@ -129,14 +129,14 @@ export class CfgEngine implements Engine {
     client.respond(CfgResponse.addresses, CsError.OK, lib.Addresses, found, found.tail);
   }
 
-  @Request(CfgRequest.ringStatus, empty, { readOnly: true })
+  @Request(CfgRequest.ringStatus, empty, { readOnly: true, essential: true })
   ringStatus(_: undefined, client: Client): void {
     const rings = this.report.rings();
     const answer = { count: rings.length };
     client.respond(CfgResponse.ringStatus, CsError.OK, lib.RingStatus, answer, ringStatusTail(rings));
   }
 
-  @Request(CfgRequest.nodeStatus, lib.NodeStatusQuery, { readOnly: true })
+  @Request(CfgRequest.nodeStatus, lib.NodeStatusQuery, { readOnly: true, essential: true })
   nodeStatus({ node, version }: Infer<typeof lib.NodeStatusQuery>, client: Client): void {
     if (version !== STATUS_VERSION) return client.respond(CfgResponse.nodeStatus, CsError.NOT_SUPPORTED);
     const found = this.report.to(node);
@@ -154,7 +154,7 @@ export class CfgEngine implements Engine {
     client.respond(CfgResponse.kill, sent ? CsError.OK : CsError.TRY_AGAIN);
   }
 
-  @Request(CfgRequest.tryShutdown, lib.TryShutdown, { flowControl: true })
+  @Request(CfgRequest.tryShutdown, lib.TryShutdown, { flowControl: true, essential: true })
   tryShutdown({ how }: Infer<typeof lib.TryShutdown>, client: Client): void {
     if (how === Shutdown.immediate) {
       client.respond(CfgResponse.tryShutdown, CsError.OK);
@@ -162,7 +162,7 @@ export class CfgEngine implements Engine {
     } else this.poll.begin(client, how);
   }
 
-  @Request(CfgRequest.replyToShutdown, lib.ShutdownReply)
+  @Request(CfgRequest.replyToShutdown, lib.ShutdownReply, { essential: true })
   replyToShutdown({ reply }: Infer<typeof lib.ShutdownReply>, client: Client): void {
     client.respond(CfgResponse.replyToShutdown, this.poll.reply(client, reply === lib.Reply.yes));
   }

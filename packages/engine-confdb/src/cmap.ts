@@ -99,7 +99,7 @@ export class CmapEngine implements Engine {
     change(client, EXCHANGE_RESPONSE, key, valid ? { kind: 'exchange', key, expected, value } : undefined);
   }
 
-  @Request(MapRequest.get, lib.Get, { readOnly: true })
+  @Request(MapRequest.get, lib.Get, { readOnly: true, essential: true, unmonitoredIf: isReadiness })
   get({ key, length: room }: Infer<typeof lib.Get>, client: Client): void {
     const stored = sessionOf(client).map.get(key);
     if (!stored) return client.respond(MapRequest.get, CsError.NOT_EXIST);
@@ -115,14 +115,14 @@ export class CmapEngine implements Engine {
     change(client, MapRequest.adjust, key, { kind: 'adjust', key, step });
   }
 
-  @Request(MapRequest.iterate, lib.Key, { readOnly: true })
+  @Request(MapRequest.iterate, lib.Key, { readOnly: true, essential: true })
   iterate({ key: prefix }: Infer<typeof lib.Key>, client: Client): void {
     const handle = sessionOf(client).iterate(prefix);
     if (handle === undefined) return client.respond(MapRequest.iterate, CsError.NO_RESOURCES);
     client.respond(MapRequest.iterate, CsError.OK, lib.Handle, { handle });
   }
 
-  @Request(MapRequest.next, lib.Handle, { readOnly: true })
+  @Request(MapRequest.next, lib.Handle, { readOnly: true, essential: true })
   next({ handle }: Infer<typeof lib.Handle>, client: Client): void {
     const session = sessionOf(client);
     const key = session.next(handle);
@@ -133,14 +133,14 @@ export class CmapEngine implements Engine {
     client.respond(MapRequest.next, CsError.OK, lib.Item, item);
   }
 
-  @Request(MapRequest.endIteration, lib.Handle, { readOnly: true })
+  @Request(MapRequest.endIteration, lib.Handle, { readOnly: true, essential: true })
   endIteration({ handle }: Infer<typeof lib.Handle>, client: Client): void {
     const known = sessionOf(client).endIteration(handle);
     client.respond(MapRequest.endIteration, known ? CsError.OK : CsError.BAD_HANDLE);
   }
 
   /** An empty key stands for all keys. */
-  @Request(MapRequest.track, lib.Track, { readOnly: true })
+  @Request(MapRequest.track, lib.Track, { readOnly: true, essential: true, unmonitoredIf: isReadiness })
   track({ key, flags, handle: clientHandle }: Infer<typeof lib.Track>, client: Client): void {
     if ((flags & ~ALL_FLAGS) !== 0) return client.respond(MapRequest.track, CsError.INVALID_PARAM);
     const session = sessionOf(client);
@@ -153,7 +153,7 @@ export class CmapEngine implements Engine {
     client.respond(MapRequest.track, CsError.OK, lib.Handle, { handle });
   }
 
-  @Request(MapRequest.endTracking, lib.Handle, { readOnly: true })
+  @Request(MapRequest.endTracking, lib.Handle, { readOnly: true, essential: true })
   endTracking({ handle }: Infer<typeof lib.Handle>, client: Client): void {
     const clientHandle = sessionOf(client).endTracking(handle);
     if (clientHandle === undefined) return client.respond(MapRequest.endTracking, CsError.BAD_HANDLE);
@@ -161,7 +161,7 @@ export class CmapEngine implements Engine {
   }
 
   /** Selects a map. This fails while iterators or trackers of the current map are open. */
-  @Request(MapRequest.selectMap, lib.SelectMap, { readOnly: true })
+  @Request(MapRequest.selectMap, lib.SelectMap, { readOnly: true, essential: true })
   selectMap({ map }: Infer<typeof lib.SelectMap>, client: Client): void {
     const session = sessionOf(client);
     if (!session.idle) return client.respond(SELECT_MAP_RESPONSE, CsError.BUSY);
@@ -197,4 +197,9 @@ function notify(client: Client, handle: bigint, flags: number, change: DatabaseC
     newValue: valueToBytes(value),
     oldValue: valueToBytes(old),
   });
+}
+
+/** A member follows these keys for its program, which a call hook must not keep from becoming ready. */
+function isReadiness({ key }: Infer<typeof lib.Key>): boolean {
+  return key.startsWith('runtime.state.');
 }

@@ -1,6 +1,17 @@
 import { empty, type LinePage, type LinesWanted, type NodeId } from '@coterie/sdk';
 import { Channel, Connections, type DaemonOptions } from '@coterie/sdk/client';
-import { Direction, HistoryRequest, Kind, Lines, LinesQuery, NEWEST, Nodes, SERVICE, State } from './wire.js';
+import {
+  Direction,
+  HistoryRequest,
+  Kind,
+  Lines,
+  LinesQuery,
+  NEWEST,
+  Nodes,
+  PLUGINS_KIND,
+  SERVICE,
+  State,
+} from './wire.js';
 
 export type HistoryClientOptions = DaemonOptions;
 
@@ -67,6 +78,17 @@ export class HistoryClient implements AsyncDisposable {
     const { time, begin, end, text } = answer;
     const [head = '', ...lines] = new TextDecoder().decode(text).split('\n');
     return { time, begin, end, head, lines };
+  }
+
+  /**
+   * The packages of the plugins that a node runs, by the names of the plugins. Throws like {@link read}, and with
+   * INVALID_PARAM for a node of release 0.1.4 or earlier.
+   */
+  async plugins(node: NodeId): Promise<ReadonlyMap<string, string>> {
+    const query = { node, kind: PLUGINS_KIND, direction: Direction.from, position: 0 };
+    const { text } = await this.channel.ask(HistoryRequest.lines, LinesQuery, query, Lines);
+    const lines = new TextDecoder().decode(text).matchAll(/^(\S+) (.+)$/gm);
+    return new Map(Array.from(lines, ([, name, from]) => [name!, from!]));
   }
 
   /** The pages of a node, the newest first. End the loop when you have enough. */

@@ -21,6 +21,7 @@ import {
   type ViewChange,
 } from '@coterie/sdk';
 import { Answers } from './answers.js';
+import { pluginLines } from './plugin-lines.js';
 import { ProblemExchange } from './problem-exchange.js';
 import { Questions } from './questions.js';
 import { RollCall } from './roll-call.js';
@@ -59,7 +60,7 @@ export class HistoryEngine implements Engine {
     @inject(Database, { optional: true }) database?: Database,
   ) {
     this.roll = new RollCall(cluster, outbox, timers);
-    const shelf = new Shelf([history, recentLog], clock, log);
+    const shelf = new Shelf([history, recentLog, database && pluginLines(database)], clock, log);
     this.questions = new Questions(cluster, outbox, shelf, timers);
     this.answers = new Answers(outbox, shelf);
     this.problems = database && new ProblemExchange(cluster.nodeId, database, outbox, timers);
@@ -76,12 +77,12 @@ export class HistoryEngine implements Engine {
     this.questions.forget(client);
   }
 
-  @Request(HistoryRequest.nodes, empty, { readOnly: true })
+  @Request(HistoryRequest.nodes, empty, { readOnly: true, essential: true })
   nodes(_: undefined, client: Client): void {
     this.roll.ask(client);
   }
 
-  @Request(HistoryRequest.lines, LinesQuery, { readOnly: true })
+  @Request(HistoryRequest.lines, LinesQuery, { readOnly: true, essential: true })
   lines(query: LinesQuery, client: Client): void {
     this.questions.ask(client, query);
   }

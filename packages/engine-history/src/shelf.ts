@@ -8,7 +8,11 @@ const nothing: Lines = { time: 0, begin: 0, end: 0, text: new Uint8Array() };
 /** The lines that this node keeps. */
 export class Shelf {
   constructor(
-    private readonly kept: readonly [history: KeptLines | undefined, log: KeptLines | undefined],
+    private readonly kept: readonly [
+      history: KeptLines | undefined,
+      log: KeptLines | undefined,
+      plugins?: KeptLines | undefined,
+    ],
     private readonly clock: Clock,
     private readonly log: Logger,
   ) {}

@@ -97,13 +97,13 @@ export class QuorumEngine implements Engine {
     client.state = { model: 0, tracking: false } satisfies Tracker;
   }
 
-  @Request(QuorumRequest.quorate, empty, { readOnly: true })
+  @Request(QuorumRequest.quorate, empty, { readOnly: true, essential: true })
   quorate(_: undefined, client: Client): void {
     const quorate = this.primary.verdict.quorate ? 1 : 0;
     client.respond(QuorumResponse.quorate, CsError.OK, Quorate, { quorate });
   }
 
-  @Request(QuorumRequest.trackStart, TrackFlags, { readOnly: true })
+  @Request(QuorumRequest.trackStart, TrackFlags, { readOnly: true, essential: true })
   trackStart({ flags }: Infer<typeof TrackFlags>, client: Client): void {
     const tracker = trackerOf(client);
     if (flags & (Track.current | Track.changes)) {
@@ -116,18 +116,18 @@ export class QuorumEngine implements Engine {
   }
 
   /** Clients that do not track anything get OK too, as in corosync. */
-  @Request(QuorumRequest.trackStop, empty, { readOnly: true })
+  @Request(QuorumRequest.trackStop, empty, { readOnly: true, essential: true })
   trackStop(_: undefined, client: Client): void {
     trackerOf(client).tracking = false;
     client.respond(QuorumResponse.trackStop, CsError.OK);
   }
 
-  @Request(QuorumRequest.type, empty, { readOnly: true })
+  @Request(QuorumRequest.type, empty, { readOnly: true, essential: true })
   type(_: undefined, client: Client): void {
     client.respond(QuorumResponse.type, CsError.OK, ProviderType, { type: this.hasProvider ? 1 : 0 });
   }
 
-  @Request(QuorumRequest.modelType, Model, { readOnly: true })
+  @Request(QuorumRequest.modelType, Model, { readOnly: true, essential: true })
   modelType({ model }: Infer<typeof Model>, client: Client): void {
     const type = this.hasProvider ? 1 : 0;
     const known = model === 0 || model === 1;
@@ -136,7 +136,7 @@ export class QuorumEngine implements Engine {
     client.respond(QuorumResponse.modelType, error, ProviderType, { type });
   }
 
-  @Request(QuorumRequest.explain, empty, { readOnly: true })
+  @Request(QuorumRequest.explain, empty, { readOnly: true, essential: true })
   explain(_: undefined, client: Client): void {
     const { quorate } = this.primary.verdict;
     const reason = this.hasProvider

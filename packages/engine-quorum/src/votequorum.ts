@@ -204,7 +204,7 @@ export class VotequorumEngine implements Engine {
     this.device.renameDelivered(oldName, newName);
   }
 
-  @Request(VoteRequest.info, lib.InfoOf, { readOnly: true })
+  @Request(VoteRequest.info, lib.InfoOf, { readOnly: true, essential: true })
   info({ nodeId }: Infer<typeof lib.InfoOf>, client: Client): void {
     const node = nodeId === 0 ? this.votes.self : this.votes.nodes.get(nodeId);
     if (!node) return client.respond(VoteResponse.info, CsError.NOT_EXIST, lib.Info, noInfo);
@@ -231,7 +231,7 @@ export class VotequorumEngine implements Engine {
     status(client, sent ? CsError.OK : CsError.NO_RESOURCES);
   }
 
-  @Request(VoteRequest.trackStart, lib.TrackStart, { readOnly: true })
+  @Request(VoteRequest.trackStart, lib.TrackStart, { readOnly: true, essential: true })
   trackStart({ context, flags }: Infer<typeof lib.TrackStart>, client: Client): void {
     if (flags & (Track.current | Track.changes)) this.trackers.sendCurrent(client, context);
     if (this.trackers.isTracking(client)) return status(client, CsError.EXIST);
@@ -239,7 +239,7 @@ export class VotequorumEngine implements Engine {
     status(client, CsError.OK);
   }
 
-  @Request(VoteRequest.trackStop, empty, { readOnly: true })
+  @Request(VoteRequest.trackStop, empty, { readOnly: true, essential: true })
   trackStop(_: undefined, client: Client): void {
     const tracking = this.trackers.isTracking(client);
     this.trackers.stop(client);

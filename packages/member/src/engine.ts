@@ -62,7 +62,7 @@ export class MemberEngine {
   }
 
   /** Asks the metrics plugin, as over HTTP. */
-  @Request(ASK, Question, { readOnly: true })
+  @Request(ASK, Question, { readOnly: true, unmonitored: true })
   ask({ url }: Infer<typeof Question>, client: Client): void {
     this.monitoring.ask(url).then(
       ({ status, body }) =>

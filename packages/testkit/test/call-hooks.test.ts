@@ -181,6 +181,74 @@ describe('A call hook', () => {
     assert.deepEqual(echo.handled, ['ask']);
   });
 
+  it('gets a copy of the arguments, which a hook that logs the whole call leaves out', async () => {
+    const spoil = ({ args = [] }: EngineCall): void =>
+      void Object.assign(Object(args[0]), { error: CsError.EXIST });
+    await start({ observe: spoil, check: ({ args }) => (args?.[0] === 13 ? 'unlucky' : undefined) });
+    const client = c.use(tally, 1).withOptions({ auth: { id: 'ada' }, idempotencyKey: 'a' });
+    await assert.rejects(client.add(13), /unlucky/);
+    c.node(1).connect(2000).request(0, Result, { error: CsError.OK });
+    await c.run(100);
+    c.node(1).process.input(c.node(1).engine(Echo).due[0]!);
+    assert.deepEqual(await lines(), ['1 tally.add ada refused unlucky', '1 echo.ask ok']);
+    assert.deepEqual(seen[1]!.call.args, [{ error: CsError.EXIST }]);
+    assert.deepEqual(Object.keys(seen[0]!.call), ['engine', 'method', 'user', 'caller']);
+  });
+
+  const traceparent = (span: number): string => `00-${'a'.repeat(32)}-${String(span).padStart(16, '0')}-01`;
+
+  it('gets the operator and the trace of each call, also across batches and a new ring', async () => {
+    await start();
+    const client = c.use(tally, 1);
+    const contextOf = (n: number) =>
+      n % 3 === 0 ? {} : { operator: `op${n}`, trace: { traceparent: traceparent(n), tracestate: `n=${n}` } };
+    c.crash(3);
+    const first = client.add(0);
+    await c.run(10);
+    const query = client.withOptions({ ...contextOf(1), independent: true }).call('sum', 1);
+    const calls = Array.from({ length: 100 }, (_, n) =>
+      client.withOptions(contextOf(n)).call('add', n, 'x'.repeat(500)),
+    );
+    await Promise.all([first, query, ...calls]);
+    assert.equal((await lines()).length, 102);
+    for (const {
+      call: { args, operator, trace },
+    } of seen)
+      assert.deepEqual(
+        { operator, trace },
+        { operator: undefined, trace: undefined, ...contextOf(args![0] as number) },
+      );
+  });
+
+  it('gets no invalid trace context, and the call succeeds', async () => {
+    await start();
+    const valid = traceparent(1);
+    const invalid = [
+      traceparent(0),
+      valid.toUpperCase(),
+      `${valid}-x`,
+      `ff${valid.slice(2)}`,
+      `${valid}\nroot`,
+    ];
+    const traces = [
+      fail,
+      ...invalid.map((text) => ({ traceparent: text })),
+      { traceparent: valid, tracestate: 'a\nroot' },
+    ];
+    const client = c.use(tally, 1);
+    await Promise.all(traces.map((trace) => client.withOptions({ trace }).add(1)));
+    await lines();
+    assert.deepEqual(
+      seen.flatMap(({ call }) => call.operator ?? call.trace ?? []),
+      [{ traceparent: valid }],
+    );
+  });
+
+  it('is not needed for a call with a context', async () => {
+    c = await started({ nodes: 1, plugins: [tally] });
+    assert.equal(await c.use(tally).withOptions({ operator: 'ada' }).add(1), 1);
+  });
+
   for (const [where, hook] of Object.entries<CallHook>({
     'at the beginning': { observe: fail },
     'at the end': { observe: () => fail },

@@ -15,10 +15,10 @@ const mail = defineEngine({
 });
 
 describe('A secret setting of defineEngine', () => {
-  const settings = { mail: { api_key: 'hunter2', from: 'ada' } };
+  const config = { mail: { api_key: 'hunter2', from: 'ada' } };
 
   it('reaches only actions, and follows a reload', async () => {
-    const c = await started({ nodes: 3, plugins: [mail], settings });
+    const c = await started({ nodes: 3, plugins: [mail], config });
     const client = c.use(mail);
     for (const call of [client.shown, client.send, client.shown])
       assert.deepEqual(await call(), { api_key: 'none', from: 'ada' });
@@ -32,6 +32,6 @@ describe('A secret setting of defineEngine', () => {
   it("is not replicated if the package's schema is outdated", async () => {
     const schema = { type: 'object', additionalProperties: true };
     const plugins = [{ name: 'mail', plugin: mail.plugin, schema }];
-    await assert.rejects(started({ nodes: 1, plugins, settings }), /coterie generate manifest/);
+    await assert.rejects(started({ nodes: 1, plugins, config }), /coterie generate manifest/);
   });
 });

@@ -9,6 +9,7 @@ import { defaultStateDir } from '@coterie/sdk/internal';
 import { Flags } from '@oclif/core';
 import { withOwnAddresses } from '../doctor/addresses.js';
 import * as checks from '../doctor/checks.js';
+import { checkClusterPlugins } from '../doctor/cluster-plugins.js';
 import { configurationOf } from '../doctor/configuration-file.js';
 import { checkLinks } from '../doctor/links.js';
 import { thisMachine } from '../doctor/machine.js';
@@ -65,6 +66,7 @@ export default class Doctor extends DaemonCommand {
 
     const runDir = this.runDir(flags);
     const daemon = await readDaemon(runDir);
+    if (daemon.now !== undefined) daemon.found.push(...(await checkClusterPlugins(runDir, daemon.now)));
     // A member has the options of its program in place of a project's plugins and corosync.conf.
     if (daemon.now?.embedded && !flags.config && !flags.project) {
       examine('socket buffers', checks.checkBuffers(thisMachine));

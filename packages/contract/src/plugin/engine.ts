@@ -126,15 +126,30 @@ export interface RequestOptions<T = never> {
    * `CallMonitor`. Default false.
    */
   readonly unmonitored?: boolean;
+  /** Hides single requests from call hooks. */
+  readonly unmonitoredIf?: (request: T) => boolean;
+  /** Declares that the request may have secrets, so that call hooks do not get it as `args`. Default false. */
+  readonly confidential?: boolean;
+  /**
+   * Declares that an administrator needs the request to diagnose or stop the node. A call hook that has failed does not
+   * keep root and the node's user from it. Default false.
+   */
+  readonly essential?: boolean;
 }
 
 export interface RequestHandler extends Required<
-  Omit<RequestOptions, 'paced' | 'readOnly' | 'zeroCopy' | 'unmonitored'>
+  Omit<
+    RequestOptions,
+    'paced' | 'readOnly' | 'zeroCopy' | 'unmonitored' | 'unmonitoredIf' | 'confidential' | 'essential'
+  >
 > {
   readonly paced?: ((request: unknown) => boolean) | undefined;
   readonly readOnly?: boolean;
   readonly zeroCopy?: boolean;
   readonly unmonitored?: boolean;
+  readonly unmonitoredIf?: (request: never) => boolean;
+  readonly confidential?: boolean;
+  readonly essential?: boolean;
   readonly id: number;
   readonly codec: Codec<unknown>;
   readonly method: string | symbol;
@@ -208,6 +223,9 @@ export function Request<T>(id: number, codec: Codec<T>, options: RequestOptions<
       ...(options.readOnly === undefined ? {} : { readOnly: options.readOnly }),
       ...(options.zeroCopy === undefined ? {} : { zeroCopy: options.zeroCopy }),
       ...(options.unmonitored === undefined ? {} : { unmonitored: options.unmonitored }),
+      ...(options.unmonitoredIf && { unmonitoredIf: options.unmonitoredIf }),
+      ...(options.confidential && { confidential: true }),
+      ...(options.essential && { essential: true }),
       ...(options.paced === undefined ? {} : { paced: options.paced as RequestHandler['paced'] }),
     });
   };

@@ -2,6 +2,12 @@ import type { Client } from './clients.js';
 import type { Peer } from './front-end.js';
 import { extensionPoint, token } from './token.js';
 
+/** The headers of W3C Trace Context. OpenTelemetry's propagators take it as their carrier. */
+export interface TraceContext {
+  readonly traceparent?: string | undefined;
+  readonly tracestate?: string | undefined;
+}
+
 /** A call of an engine, on the node of its caller. */
 export interface EngineCall {
   readonly engine: string;
@@ -11,6 +17,18 @@ export interface EngineCall {
   readonly caller: Peer;
   /** The end user for whom the caller acts, as handlers get it in `auth`. */
   readonly user: { readonly id: string } | undefined;
+  /**
+   * A copy of the arguments as they were sent, before any schema. For another engine than a `defineEngine`, the decoded
+   * request is the only one. It is not enumerable, so a hook that logs the call does not log them. Absent for a
+   * `confidential` request, and if the engine's own SDK is of release 0.1.4 or earlier.
+   */
+  readonly args?: readonly unknown[];
+  /** The name of the operator's token that was used over HTTP. Like `user`, it is what `caller` states. */
+  readonly operator?: string;
+  /** The caller's trace context, if it has sent a valid one. */
+  readonly trace?: TraceContext;
+  /** Set if root or the node's user reads the state of the node, or stops it. An allow-list should admit that. */
+  readonly essential?: true;
 }
 
 export interface CallOutcome {
@@ -40,6 +58,8 @@ export const CallHooks = extensionPoint<CallHook>('@coterie/CallHooks');
 
 /** Runs the hooks for an engine whose requests carry calls of their own. A node without hooks does not offer it. */
 export interface CallMonitor {
+  /** Why this node admits no calls, if a hook with `check` was stopped. */
+  readonly outage?: string | undefined;
   /**
    * Call it in the handler of a request. Returns undefined for a client that hooks do not see: a plugin of this node.
    */
@@ -50,6 +70,8 @@ export const CallMonitor = token<CallMonitor>('@coterie/CallMonitor');
 export interface MonitoredCall {
   /** Why the engine must not run the call. */
   readonly refusal: string | undefined;
+  /** Whether the refusal is the node's `outage`, so that another node may admit the call. */
+  readonly isOutage?: boolean;
   /** May be called in a delivery: the hooks get the outcome later. */
   end(status: CallOutcome['status'], error?: string): void;
 }

@@ -5,6 +5,7 @@ import type { LocalClient } from './clients.js';
 
 const MAX_REASON_CHARS = 1000;
 const BROKEN = 'a call hook of this node has failed: see its log';
+const STOPPED = 'a call hook of this node has failed, and was stopped: see "coterie status"';
 
 export interface GuardedHook {
   readonly hook: CallHook;
@@ -27,18 +28,27 @@ export class HookedCalls implements CallMonitor {
     this.turn = timers.timer(() => this.flush());
   }
 
-  begin(client: Client, what: Omit<EngineCall, 'caller'>): MonitoredCall | undefined {
+  get outage(): string | undefined {
+    return this.hooks.some(({ hook, hasLooped }) => hasLooped && hook.check !== undefined)
+      ? STOPPED
+      : undefined;
+  }
+
+  begin(client: Client, { args, ...what }: Omit<EngineCall, 'caller'>): MonitoredCall | undefined {
     const { internal, pid, uid, gid } = client as LocalClient;
     if (internal) return undefined;
     const began = this.clock.now();
-    const call = { ...what, caller: { pid, uid, gid } };
+    const call = Object.defineProperty({ ...what, caller: { pid, uid, gid } }, 'args', { value: args });
+    // The call that makes a hook loop is refused for good: on the next node it would stop that hook too.
+    const outage = call.essential ? undefined : this.outage;
     const listeners = this.hooks.map(({ hook, guard, hasLooped }) =>
       hasLooped || hook.observe === undefined
         ? undefined
         : guard.runLocal('observe', () => hook.observe!(call), undefined),
     );
     return {
-      refusal: this.refusalOf(call),
+      refusal: outage ?? this.refusalOf(call),
+      isOutage: outage !== undefined,
       end: (status, error) => {
         const outcome: CallOutcome = { status, error, durationMs: this.clock.now() - began };
         this.hooks.forEach((each, index) => {
@@ -59,9 +69,12 @@ export class HookedCalls implements CallMonitor {
   }
 
   private refusalOf(call: EngineCall): string | undefined {
+    const ifBroken = call.essential ? undefined : BROKEN;
     for (const { hook, guard, hasLooped } of this.hooks) {
       if (hook.check === undefined) continue;
-      const reason = hasLooped ? BROKEN : guard.runLocal('check', () => verdictOf(hook.check!(call)), BROKEN);
+      const reason = hasLooped
+        ? ifBroken
+        : guard.runLocal('check', () => verdictOf(hook.check!(call)), ifBroken);
       if (reason !== undefined) return reason;
     }
     return undefined;

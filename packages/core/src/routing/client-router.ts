@@ -240,7 +240,8 @@ export class LocalClientRouter implements ClientRouter {
     if (!oneWay) client.expects();
     client.counts.requests++;
     client.asks();
-    if (this.monitor !== undefined && !this.passesHooks(this.monitor, found, route)) return 'taken';
+    if (this.monitor !== undefined && !this.passesHooks(this.monitor, found, route, bytes, offset, length))
+      return 'taken';
     const before = this.ports.sent();
     this.ports.watch.begin();
     try {
@@ -314,10 +315,32 @@ export class LocalClientRouter implements ClientRouter {
     for (const { client } of [...this.connected.values()]) client.close(reason);
   }
 
-  private passesHooks(monitor: CallMonitor, { client, service }: Connected, { handler }: Route): boolean {
-    if (handler.unmonitored) return true;
+  private passesHooks(
+    monitor: CallMonitor,
+    { client, service }: Connected,
+    { handler }: Route,
+    bytes: DataView,
+    offset: number,
+    length: number,
+  ): boolean {
+    if (handler.unmonitored || client.internal) return true;
+    // Hooks get a copy, which they may keep, and cannot change the request.
+    const copy = decode({ codec: handler.codec }, bytes, offset + HEADER_BYTES, length - HEADER_BYTES);
+    const request = copy.ok ? copy.value : undefined;
+    const { unmonitoredIf } = handler;
+    if (
+      unmonitoredIf &&
+      service.running.guard.runLocal('unmonitoredIf', () => unmonitoredIf(request as never), false)
+    )
+      return true;
     const method = String(handler.method);
-    const call = monitor.begin(client, { engine: service.running.identity.name, method, user: undefined });
+    const call = monitor.begin(client, {
+      engine: service.running.identity.name,
+      method,
+      user: undefined,
+      ...(!handler.confidential && { args: [request] }),
+      ...(handler.essential && this.isAdministrator(client.uid) && { essential: true }),
+    });
     if (call === undefined) return true;
     if (call.refusal === undefined) {
       if (handler.oneWay) call.end('sent');
@@ -404,8 +427,7 @@ export class LocalClientRouter implements ClientRouter {
     // One user must not take the connections of all others. There is no limit for root, who has daemons that need
     // many.
     const ofUser = peer.uid > 0 ? (this.ofUser.get(peer.uid) ?? 0) : 0;
-    const isAdministrator = peer.uid <= 0 || peer.uid === this.ports.uid;
-    const reserved = diagnostic === true && isAdministrator ? RESERVED_CONNECTIONS : 0;
+    const reserved = diagnostic === true && this.isAdministrator(peer.uid) ? RESERVED_CONNECTIONS : 0;
     const isFull = this.connected.size >= MAX_CONNECTIONS + reserved;
     if (isFull || ofUser >= MAX_CONNECTIONS_OF_A_USER + reserved) {
       this.refused.limit++;
@@ -413,6 +435,10 @@ export class LocalClientRouter implements ClientRouter {
       return this.refuse(peer.uid, CsError.NO_RESOURCES, 'too many connections');
     }
     return undefined;
+  }
+
+  private isAdministrator(uid: number): boolean {
+    return uid <= 0 || uid === this.ports.uid;
   }
 
   private reportLimit({ engine, identity }: RunningEngine, id: number, error: CsError): void {
@@ -471,7 +497,7 @@ export class LocalClientRouter implements ClientRouter {
 
 /** Front-ends overwrite their memory, but an engine may keep the views in a request. */
 function decode(
-  { codec, zeroCopy }: RequestHandler,
+  { codec, zeroCopy }: Pick<RequestHandler, 'codec' | 'zeroCopy'>,
   bytes: DataView,
   offset: number,
   length: number,

@@ -8,9 +8,10 @@ import {
   ServiceError,
   withEffect,
 } from '@coterie/contract/client';
-import { Calls, type Call, type ClientOptions } from './calls.js';
+import { Calls, contextOf, type Call, type ClientOptions } from './calls.js';
+import { ContextLink } from './context-link.js';
 import type { EngineDescription } from '../definition/spec.js';
-import type { ClientHost, Link } from './host.js';
+import type { ClientHost } from './host.js';
 import { NO_VALUE } from '../handlers/query-job.js';
 import {
   Again,
@@ -76,7 +77,7 @@ export class Caller {
   private id: string;
   /** Whether an attach with {@link id} has succeeded, so that the members should know it. */
   private known = false;
-  private link: Link | undefined;
+  private link: ContextLink | undefined;
   private phase: 'idle' | 'connecting' | 'open' | 'attaching' | 'attached' | 'closed' = 'idle';
   private connected = false;
   private flushing = false;
@@ -121,6 +122,7 @@ export class Caller {
       const call = {
         name,
         line,
+        context: contextOf(options),
         linearizable,
         inline,
         timeout,
@@ -153,8 +155,11 @@ export class Caller {
     options: ClientOptions,
   ): AsyncIterableIterator<unknown, undefined> {
     const { signal } = options;
-    return this.subscriptions.live.watch(this.admit(name, args, options), signal, () =>
-      this.aborted(name, signal!),
+    return this.subscriptions.live.watch(
+      this.admit(name, args, options),
+      signal,
+      () => this.aborted(name, signal!),
+      contextOf(options),
     );
   }
 
@@ -258,16 +263,17 @@ export class Caller {
     }
   }
 
-  private askIndependent(link: Link): void {
+  private askIndependent(link: ContextLink): void {
     for (const number of this.independent) {
       if (this.asked.size >= QUERY_WINDOW) return;
       if (!this.asked.has(number)) this.ask(link, number, this.queries.get(number)!);
     }
   }
 
-  private ask(link: Link, query: number, { line, linearizable, inline }: Call): void {
+  private ask(link: ContextLink, query: number, { line, context, linearizable, inline }: Call): void {
     const { reads } = this.host;
-    const send = (): void => link.send(RequestId.query, QueryRequest, { query, call: line, linearizable });
+    const send = (): void =>
+      link.send(RequestId.query, QueryRequest, { query, call: line, linearizable }, [context]);
     this.asked.add(query);
     if (reads === undefined || linearizable) return send();
     let isInFlush = true;
@@ -290,25 +296,32 @@ export class Caller {
     this.flushSoon();
   }
 
-  private sendCommands(link: Link): void {
+  private sendCommands(link: ContextLink): void {
     const { commands } = this;
     const { floor } = commands;
     const end = Math.min(commands.last + 1, floor + WINDOW);
     const first = commands.unsent;
     const lines: string[] = [];
+    const contexts: string[] = [];
     while (commands.unsent < end && commands.sentChars < MAX_SENT_CHARS) {
       const call = commands.get(commands.unsent++);
       lines.push(call?.line ?? NO_OP_CALL);
+      contexts.push(call?.context ?? '');
       if (call === undefined) continue;
       call.unresolvedSends++;
       commands.sentChars += call.line.length;
     }
-    inBatches(lines, (text, from) =>
-      link.send(RequestId.calls, CallBatch, { firstCall: first + from, oldestPending: floor, lines: text }),
+    inBatches(lines, (text, from, to) =>
+      link.send(
+        RequestId.calls,
+        CallBatch,
+        { firstCall: first + from, oldestPending: floor, lines: text },
+        contexts.slice(from, to),
+      ),
     );
   }
 
-  private attach(link: Link): void {
+  private attach(link: ContextLink): void {
     this.phase = 'attaching';
     link.ask(RequestId.attach, Attach, { callerId: this.id, mustBeKnown: this.known }, (error) => {
       if (this.link !== link) return;
@@ -346,10 +359,13 @@ export class Caller {
 
   private connect(): void {
     this.phase = 'connecting';
-    this.host.connect({ opened: (link) => this.opened(link), ended: (reason) => this.ended(reason) });
+    this.host.connect({
+      opened: (link) => this.opened(new ContextLink(link)),
+      ended: (reason) => this.ended(reason),
+    });
   }
 
-  private opened(link: Link): void {
+  private opened(link: ContextLink): void {
     if (this.phase === 'closed') return void link.close();
     const { commands, queries, subscriptions, connected } = this;
     this.link = link;

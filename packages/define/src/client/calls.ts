@@ -1,8 +1,8 @@
-import { CoterieError } from '@coterie/contract';
+import { attempt, CoterieError, type TraceContext } from '@coterie/contract';
 import { withEffect } from '@coterie/contract/client';
 import type { Identity } from '../definition/identity.js';
 import { readValue } from '../wire/values.js';
-import { decodeAnswer, type Failure } from '../wire/index.js';
+import { decodeAnswer, encodeContext, type Failure } from '../wire/index.js';
 
 /** The argument of a client's `withOptions`. */
 export interface CallOptions<U = Identity> {
@@ -45,6 +45,13 @@ export interface CallOptions<U = Identity> {
    * server need it. It still sees every command that has been answered. Default false.
    */
   readonly independent?: boolean | undefined;
+  /**
+   * The W3C trace context for call hooks, or a function that returns the current one at each call. An invalid one is
+   * ignored.
+   */
+  readonly trace?: TraceContext | (() => TraceContext | undefined) | undefined;
+  /** For call hooks, the operator for whom a gateway calls: 1 to 100 printable ASCII characters, without blanks. */
+  readonly operator?: string | undefined;
 }
 
 /** The options of a client, with `auth` serialised once. */
@@ -52,9 +59,16 @@ export interface ClientOptions extends CallOptions {
   readonly identity?: string;
 }
 
+/** Tracing never fails a call. */
+export function contextOf({ operator, trace }: CallOptions): string {
+  return encodeContext(operator, typeof trace === 'function' ? attempt(trace) : trace);
+}
+
 export interface Call {
   readonly name: string;
   readonly line: string;
+  /** For call hooks. Empty if there is none. */
+  readonly context: string;
   /** Applies only to a query. */
   readonly linearizable: boolean;
   readonly inline: boolean;

@@ -9,6 +9,7 @@ import type { ClientHost } from './host.js';
 import { Subscriptions } from './subscriptions.js';
 import { filterOf } from '../definition/exposure.js';
 import { checkIdentity, type Identity } from '../definition/identity.js';
+import { isOperatorName } from '../wire/index.js';
 import { readValue } from '../wire/values.js';
 
 export type { CallOptions };
@@ -23,6 +24,8 @@ const CALL_OPTIONS = [
   'linearizable',
   'inline',
   'independent',
+  'trace',
+  'operator',
 ];
 
 /** The options of `use`, which apply to all calls of the client. */
@@ -146,6 +149,8 @@ function checked(engine: string, options: CallOptions): ClientOptions {
     throw invalidArgument(`${engine}: "${unknown}" is not one of ${CALL_OPTIONS.join(', ')}`);
   if (!((options.timeout ?? 1) > 0))
     throw argumentOutOfRange(`${engine}: a timeout of ${options.timeout} ms`);
+  if (options.operator !== undefined && !isOperatorName(options.operator))
+    throw invalidArgument(`${engine}: an operator has 1 to 100 printable ASCII characters, and no blanks`);
   // `auth: undefined` is refused: a missing user must not become a program with all rights.
   if (!('auth' in options)) return options;
   const identity = checkIdentity(options.auth);

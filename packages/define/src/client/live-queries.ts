@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { LatestValue } from '@coterie/contract/portable';
 import { errorOf } from './calls.js';
-import type { Link } from './host.js';
+import type { ContextLink } from './context-link.js';
 import { readValue } from '../wire/values.js';
 import { EventId, RequestId, WatchRequest, WatchResult, decodeAnswer } from '../wire/index.js';
 
@@ -12,6 +12,7 @@ const MAX_REMEMBERED_CHARS = 256;
 class Results extends LatestValue<unknown> {
   constructor(
     readonly line: string,
+    readonly context: string,
     onEnd: () => void,
   ) {
     super(onEnd);
@@ -29,7 +30,7 @@ class Results extends LatestValue<unknown> {
 export class LiveQueries {
   private readonly all = new Map<number, Results>();
   private last = 0;
-  private link: Link | undefined;
+  private link: ContextLink | undefined;
 
   /** @param changed called when the first live query begins, and when the last one ends */
   constructor(private readonly changed: () => void) {}
@@ -43,10 +44,11 @@ export class LiveQueries {
     line: string,
     signal: AbortSignal | undefined,
     aborted: () => Error,
+    context = '',
   ): AsyncIterableIterator<unknown, undefined> {
     const number = ++this.last;
     const abort = (): void => results.end(aborted());
-    const results: Results = new Results(line, () => {
+    const results: Results = new Results(line, context, () => {
       signal?.removeEventListener('abort', abort);
       this.all.delete(number);
       this.send({ kind: 'end', watch: number });
@@ -54,23 +56,24 @@ export class LiveQueries {
     });
     signal?.addEventListener('abort', abort);
     this.all.set(number, results);
-    this.send({ kind: 'begin', watch: number, call: line });
+    this.send({ kind: 'begin', watch: number, call: line }, context);
     if (this.all.size === 1) this.changed();
     return results;
   }
 
   /** @param link undefined if the connection has ended */
-  connected(link: Link | undefined): void {
+  connected(link: ContextLink | undefined): void {
     this.link = link;
     link?.on(EventId.watched, WatchResult, ({ watch, answer }) => this.all.get(watch)?.put(answer));
-    for (const [number, { line }] of this.all) this.send({ kind: 'begin', watch: number, call: line });
+    for (const [number, { line, context }] of this.all)
+      this.send({ kind: 'begin', watch: number, call: line }, context);
   }
 
   end(reason: Error | undefined): void {
     for (const results of this.all.values()) results.end(reason);
   }
 
-  private send(request: WatchRequest): void {
-    this.link?.send(RequestId.watch, WatchRequest, request);
+  private send(request: WatchRequest, context = ''): void {
+    this.link?.send(RequestId.watch, WatchRequest, request, [context]);
   }
 }

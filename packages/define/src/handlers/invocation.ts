@@ -89,7 +89,17 @@ export function authOf(line: string): Identity | undefined {
 
 /** The name of the command or query in a line, which may have an identity and an idempotency key. */
 export function nameOf(line: string): string {
-  return attempt(() => String((readValue(withoutIdentity(decodeCommand(line).call)) as unknown[])[0])) ?? '?';
+  return readCall(line).method;
+}
+
+/** The name and the unvalidated arguments in such a line. The name of an unreadable call is `?`. */
+export function readCall(line: string): { method: string; args: unknown[] } {
+  const call = attempt(() => {
+    // As in `resolve`, so that call hooks see exactly the call that would run.
+    const [name, ...args] = readValue(withoutIdentity(decodeCommand(line).call)) as unknown[];
+    return { method: String(name), args };
+  });
+  return call ?? { method: '?', args: [] };
 }
 
 /** @throws what the handler throws */

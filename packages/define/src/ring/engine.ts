@@ -42,6 +42,7 @@ import type { Version } from '../definition/version.js';
 import {
   Attach,
   CallBatch,
+  CallContexts,
   EventId,
   InspectRequest,
   JsonResponse,
@@ -198,7 +199,7 @@ export class DefinedEngine implements Engine {
 
   onConnect(client: Client): void {
     const { CallMonitor } = this.ports;
-    client.state = CallMonitor && new MonitoredCalls(CallMonitor, this.description.name, client);
+    client.state = CallMonitor && new MonitoredCalls(CallMonitor, this.description, client);
     this.tablesForm?.loopback.connected(client);
   }
 
@@ -267,9 +268,20 @@ export class DefinedEngine implements Engine {
       if (outcome.kind === 'answered') monitored?.queryAnswered(query, outcome.answer);
       client.dispatch(EventId.result, QueryResult, { query, outcome });
     };
-    const refusal = mayAsk(client, line) ? monitored?.query(query, line) : NO_DELEGATION;
+    const refusal = mayAsk(client, line) ? monitored?.query(query, line) : refuseDelegation(client);
     if (refusal !== undefined) return answer({ kind: 'answered', answer: refusal });
     this.queries.add({ line, linearizable, watcher: undefined, answer }, this.replica.usesTables);
+  }
+
+  @Request(RequestId.hasHooks, empty, { readOnly: true, unmonitored: true })
+  hasHooks(_: undefined, client: Client): void {
+    client.respond(RequestId.hasHooks, this.ports.CallMonitor ? CsError.OK : CsError.NOT_SUPPORTED);
+  }
+
+  @Request(RequestId.contexts, CallContexts, { oneWay: true, readOnly: true, unmonitored: true })
+  contexts(contexts: readonly string[], client: Client): void {
+    const monitored = MonitoredCalls.of(client);
+    if (monitored !== undefined) monitored.contexts = [...contexts];
   }
 
   /** Reads from shared memory would get past the call hooks. */
@@ -285,7 +297,7 @@ export class DefinedEngine implements Engine {
     if (request.kind === 'end') return this.watches.set(client, request);
     const answer = mayAsk(client, request.call)
       ? MonitoredCalls.of(client)?.watch(request.call)
-      : NO_DELEGATION;
+      : refuseDelegation(client);
     if (answer === undefined) this.watches.set(client, request);
     else client.dispatch(EventId.watched, WatchResult, { watch: request.watch, answer });
   }
@@ -318,7 +330,7 @@ export class DefinedEngine implements Engine {
     this.listeners.set(client, events);
   }
 
-  @Request(RequestId.describe, empty, { readOnly: true })
+  @Request(RequestId.describe, empty, { readOnly: true, unmonitored: true })
   describe(_: undefined, client: Client): void {
     const schemas = jsonSchemasOf(this.versions.at(-1)!.spec);
     client.respond(RequestId.describe, CsError.OK, JsonResponse, { ...this.description, ...schemas });
@@ -454,6 +466,11 @@ export class DefinedEngine implements Engine {
 /** An executive of an earlier release does not report which clients are read-only. */
 function mayAsk(client: Client, line: string): boolean {
   return !hasIdentity(line) || client.readOnly === false;
+}
+
+function refuseDelegation(client: Client): string {
+  MonitoredCalls.of(client)?.skip();
+  return NO_DELEGATION;
 }
 
 function refuseStep(client: Client, step: Step): void {

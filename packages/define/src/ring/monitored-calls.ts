@@ -1,11 +1,16 @@
 import type { Client } from '@coterie/contract';
 import type { CallMonitor, MonitoredCall } from '@coterie/contract/host';
-import { authOf, forbidden, nameOf } from '../handlers/invocation.js';
+import type { EngineDescription } from '../definition/spec.js';
+import { authOf, forbidden, readCall } from '../handlers/invocation.js';
 import {
   ANSWER_UNDER_KEY,
   callsIn,
   decodeAnswer,
+  decodeContext,
+  failure,
   NO_OP_CALL,
+  PING,
+  SUSPECT,
   WINDOW,
   type CallBatch,
 } from '../wire/index.js';
@@ -20,12 +25,14 @@ type Pending = Map<number, { readonly line: string; readonly call: MonitoredCall
  * Shows the commands and queries of one client to the call hooks of its node. A node without hooks has none of these.
  */
 export class MonitoredCalls {
+  /** The contexts of the calls in the next request. */
+  contexts: string[] = [];
   private readonly commands: Pending = new Map();
   private readonly queries: Pending = new Map();
 
   constructor(
     private readonly monitor: CallMonitor,
-    private readonly engine: string,
+    private readonly engine: EngineDescription,
     private readonly client: Client,
   ) {}
 
@@ -43,8 +50,10 @@ export class MonitoredCalls {
       this.commands.delete(number);
       call.end('unknown');
     }
+    const contexts = this.contexts.splice(0);
     const lines = callsIn(batch.lines).map((line, at) =>
-      line === NO_OP_CALL || this.begin(this.commands, batch.firstCall + at, line)?.refusal === undefined
+      line === NO_OP_CALL ||
+      this.begin(this.commands, batch.firstCall + at, line, contexts[at])?.refusal === undefined
         ? line
         : NO_OP_CALL,
     );
@@ -58,7 +67,12 @@ export class MonitoredCalls {
 
   /** Returns the answer if the query is refused. */
   query(number: number, line: string): string | undefined {
-    const call = this.begin(this.queries, number, line);
+    const [context] = this.contexts.splice(0);
+    const read = readCall(line);
+    // These belong to the protocol, and run no handler.
+    if ((read.method === PING || read.method === SUSPECT) && !this.engine.queries.includes(read.method))
+      return this.monitor.outage && unavailable(this.monitor.outage);
+    const call = this.begin(this.queries, number, line, context, read);
     if (call?.refusal === undefined) return undefined;
     this.queries.delete(number);
     return refuse(call);
@@ -68,9 +82,14 @@ export class MonitoredCalls {
     end(this.queries, number, answer);
   }
 
+  /** Called for a request that is refused before the hooks see it. */
+  skip(): void {
+    this.contexts = [];
+  }
+
   /** Returns the answer if the live query is refused. */
   watch(line: string): string | undefined {
-    const call = this.show(line);
+    const call = this.show(line, this.contexts.splice(0)[0]);
     if (call?.refusal !== undefined) return refuse(call);
     call?.end('sent');
     return undefined;
@@ -83,7 +102,13 @@ export class MonitoredCalls {
     }
   }
 
-  private begin(pending: Pending, number: number, line: string): MonitoredCall | undefined {
+  private begin(
+    pending: Pending,
+    number: number,
+    line: string,
+    context: string | undefined,
+    read?: ReturnType<typeof readCall>,
+  ): MonitoredCall | undefined {
     const known = pending.get(number);
     if (known?.line === line) return known.call;
     // Another line under a number that was admitted must not get past the hooks.
@@ -91,13 +116,21 @@ export class MonitoredCalls {
       known === undefined && pending.size >= MAX_PENDING ? pending.keys().next().value! : number;
     pending.get(displaced)?.call.end('unknown');
     pending.delete(displaced);
-    const call = this.show(line);
+    const call = this.show(line, context, read);
     if (call !== undefined) pending.set(number, { line, call });
     return call;
   }
 
-  private show(line: string): MonitoredCall | undefined {
-    return this.monitor.begin(this.client, { engine: this.engine, method: nameOf(line), user: authOf(line) });
+  private show(line: string, context = '', read = readCall(line)): MonitoredCall | undefined {
+    const { operator, trace } = decodeContext(context);
+    return this.monitor.begin(this.client, {
+      engine: this.engine.name,
+      ...read,
+      user: authOf(line),
+      // A program that may only read speaks for nobody else.
+      ...(operator !== undefined && this.client.readOnly === false && { operator }),
+      ...(trace && { trace }),
+    });
   }
 }
 
@@ -119,5 +152,9 @@ function end(pending: Pending, number: number, answer: string): string {
 
 function refuse(call: MonitoredCall): string {
   call.end('refused', call.refusal);
-  return forbidden(call.refusal!);
+  return call.isOutage ? unavailable(call.refusal!) : forbidden(call.refusal!);
+}
+
+function unavailable(message: string): string {
+  return failure({ kind: 'UNAVAILABLE', message, rolledBack: true });
 }

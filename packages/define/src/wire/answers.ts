@@ -19,7 +19,7 @@ function isLimit(kind: unknown): kind is Limit {
 }
 
 export interface Failure {
-  readonly kind: 'FAILED' | 'INVALID' | 'FORBIDDEN' | 'UNANSWERED' | 'FATAL' | Limit;
+  readonly kind: 'FAILED' | 'INVALID' | 'FORBIDDEN' | 'UNANSWERED' | 'UNAVAILABLE' | 'FATAL' | Limit;
   readonly message: string;
   /** The name of the error that was thrown. */
   readonly name?: string;

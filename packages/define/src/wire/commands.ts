@@ -16,6 +16,8 @@ export const DROP_ACTION = '$drop';
 export const END_STREAMS = '$endStreams';
 /** A query that every engine with tables has. Its arguments are a call that may have killed another node. */
 export const SUSPECT = '$suspect';
+/** A query that no engine has. Its refusal tells an HTTP server that the node is current. */
+export const PING = '';
 
 /** Marks a call with an idempotency key. The key or `[key, expiry]` follows in JSON, then a tab and the call. */
 const KEYED = '@';

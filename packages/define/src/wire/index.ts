@@ -5,6 +5,7 @@
  */
 
 export * from './answers.js';
+export * from './call-context.js';
 export * from './commands.js';
 export * from './events.js';
 export * from './identities.js';

@@ -9,10 +9,13 @@ export function callsIn(lines: string): string[] {
 }
 
 /** Joins lines to texts of about {@link BATCH_CHARS} characters. A longer line has a text of its own. */
-export function inBatches(lines: readonly string[], send: (text: string, from: number) => void): void {
+export function inBatches(
+  lines: readonly string[],
+  send: (text: string, from: number, to: number) => void,
+): void {
   for (let from = 0, to = 1; from < lines.length; from = to++) {
     let text = lines[from]!;
     while (to < lines.length && text.length + lines[to]!.length < BATCH_CHARS) text += `\n${lines[to++]}`;
-    send(text, from);
+    send(text, from, to);
   }
 }

@@ -18,6 +18,8 @@ export const RequestId = {
   sizes: 9,
   inspect: 10,
   share: 11,
+  hasHooks: 12,
+  contexts: 13,
   describe: 0x64657363,
 } as const;
 

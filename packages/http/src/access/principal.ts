@@ -1,6 +1,7 @@
 import { hash } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import type { EngineDescription, Identity } from '@coterie/sdk/define';
+import type { TraceContext } from '@coterie/sdk';
+import type { CallOptions, EngineDescription, Identity } from '@coterie/sdk/define';
 import { USER_CHANGED, USER_HEADER } from '../client/protocol.js';
 import { Refusal, invalidCall } from '../problem.js';
 
@@ -10,6 +11,10 @@ export interface Principal {
   /** All that a token may use: `shop.order`, `shop.events.settled`. Absent if it is not limited by names. */
   readonly only?: ReadonlySet<string>;
   readonly auth?: Identity;
+  /** The name of the token, also if it calls for a user. */
+  readonly operator?: string | undefined;
+  /** The trace context of its request. */
+  readonly trace?: TraceContext;
   /** Milliseconds since 1970. */
   readonly expires?: number;
 }
@@ -47,8 +52,19 @@ export function permit(...request: Parameters<typeof refusalFor>): void {
 /** The user whom a request names, or else its sender. @throws Refusal */
 export function onBehalfOf(sender: Principal, auth: Identity | undefined): Principal {
   if (auth === undefined) return sender;
-  if (sender.access === 'full' && sender.only === undefined) return { access: 'user', auth };
+  if (sender.access === 'full' && sender.only === undefined)
+    return { access: 'user', auth, operator: sender.operator };
   throw new Refusal(403, 'only a full token may call for a user', {}, 'COTERIE_E_CALL_FORBIDDEN');
+}
+
+export function withTrace(principal: Principal, { headers }: IncomingMessage): Principal {
+  const { traceparent, tracestate } = headers as TraceContext;
+  return traceparent === undefined ? principal : { ...principal, trace: { traceparent, tracestate } };
+}
+
+/** What the engine and the call hooks learn about the principal. */
+export function callOptionsOf({ auth, operator, trace }: Principal): CallOptions {
+  return { ...(auth && { auth }), operator, trace };
 }
 
 /** Names the sender's user in the response. @throws Refusal if the request continues the work of another user */

@@ -2,14 +2,27 @@ import { hash } from 'node:crypto';
 import { invalidArgument } from '@coterie/sdk/portable';
 import type { Principal } from './principal.js';
 
-/** A bearer token, optionally restricted to the names in `only`, such as `shop.order` or `shop.events.settled`. */
-export type Token = string | { readonly token: string; readonly only: readonly string[] };
+/**
+ * A bearer token, optionally restricted to the names in `only`, such as `shop.order` or `shop.events.settled`. Call
+ * hooks get `operator`, which by default is `sha256:` and the first 12 hexadecimal digits of the token's digest.
+ */
+export type Token =
+  | string
+  | { readonly token: string; readonly only: readonly string[]; readonly operator?: string };
+
+/** A token that has the name of its operator, and is not restricted. */
+export interface NamedToken {
+  readonly token: string;
+  readonly operator: string;
+}
+
+export type TokenEntry = Token | NamedToken;
 
 export interface TokenLists {
   /** Tokens that may call commands and queries. */
-  readonly full?: Token | readonly Token[] | undefined;
+  readonly full?: TokenEntry | readonly TokenEntry[] | undefined;
   /** Tokens that may only call queries and listen to events. */
-  readonly read?: Token | readonly Token[] | undefined;
+  readonly read?: TokenEntry | readonly TokenEntry[] | undefined;
 }
 
 /** The bearer tokens of operators. Only their digests are compared, so the time of a lookup says nothing about them. */
@@ -27,8 +40,10 @@ export class Tokens {
           throw invalidArgument('a token is both read-only and full');
         if (earlier !== undefined && (earlier.only !== undefined || typeof entry !== 'string'))
           throw invalidArgument('a token with names is listed twice');
-        const limit = typeof entry !== 'string' && { only: new Set(entry.only) };
-        this.principals.set(digestOf(textOf(entry)), { access, ...limit });
+        const named = typeof entry === 'string' ? earlier?.operator : entry.operator;
+        const operator = named ?? `sha256:${hash('sha256', textOf(entry)).slice(0, 12)}`;
+        const limit = typeof entry !== 'string' && 'only' in entry && { only: new Set(entry.only) };
+        this.principals.set(digestOf(textOf(entry)), { access, operator, ...limit });
       }
   }
 
@@ -41,17 +56,22 @@ export class Tokens {
   }
 }
 
-function textOf(entry: Token): string {
+function textOf(entry: TokenEntry): string {
   return typeof entry === 'string' ? entry : entry?.token;
 }
 
 /** Returns what is wrong with the entry, or undefined if it is valid. */
-export function faultOf(entry: Token): string | undefined {
+export function faultOf(entry: TokenEntry): string | undefined {
   if (!/^[!-~]{16,}$/.test(textOf(entry) ?? ''))
     return 'a token has at least 16 printable ASCII characters, and no blanks';
   if (typeof entry === 'string') return undefined;
+  const { operator } = entry;
+  if (operator !== undefined && !(typeof operator === 'string' && /^[!-~]{1,100}$/.test(operator)))
+    return 'an operator has 1 to 100 printable ASCII characters, and no blanks';
+  // A misspelt "only" must not give all rights.
+  if (operator !== undefined && Object.keys(entry).length === 2) return undefined;
   const isName = (name: string): boolean => /^[a-z][a-z0-9-]+\.\S+$/.test(name);
-  return Array.isArray(entry.only) && entry.only.every(isName)
+  return 'only' in entry && Array.isArray(entry.only) && entry.only.every(isName)
     ? undefined
     : 'the names of a token are ENGINE.METHOD or ENGINE.events.EVENT';
 }

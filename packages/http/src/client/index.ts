@@ -26,6 +26,7 @@ const CALL_OPTIONS = [
   'idempotencyExpires',
   'linearizable',
   'inline',
+  'trace',
 ];
 /** How long calls wait for a new listener to be in place, so that it gets their events. */
 const MAX_LISTEN_WAIT_MS = 2000;

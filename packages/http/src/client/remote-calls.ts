@@ -23,6 +23,7 @@ interface Call {
   readonly body: string;
   /** Undefined if the client generates the key. */
   readonly ownKey: Record<string, string> | undefined;
+  readonly traceHeaders: Record<string, string>;
   readonly timeout: number;
   readonly binding: UserBinding;
   /** Aborts when nobody waits for the call any more. */
@@ -64,6 +65,7 @@ export class RemoteCalls {
     const call: Call = {
       name,
       ...requestOf(name, args, options),
+      traceHeaders: traceHeadersOf(options),
       timeout,
       binding: new UserBinding(),
       signal,
@@ -148,7 +150,7 @@ export class RemoteCalls {
           url,
           path,
           call.body,
-          headers,
+          { ...headers, ...call.traceHeaders },
           call.binding,
           controller.signal,
         );
@@ -191,4 +193,16 @@ function requestOf(
     ...(expires !== undefined && { [EXPIRES_HEADER]: `${expires}` }),
   };
   return { body, ownKey };
+}
+
+/** Tracing never fails a call, so this leaves out what `fetch` or a server would refuse. */
+function traceHeadersOf({ trace }: CallOptions): Record<string, string> {
+  try {
+    const { traceparent = '', tracestate = '' } = (typeof trace === 'function' ? trace() : trace) ?? {};
+    return Object.fromEntries(
+      Object.entries({ traceparent, tracestate }).filter(([, text]) => /^[ -~]{1,512}$/.test(text)),
+    );
+  } catch {
+    return {};
+  }
 }

@@ -1,16 +1,18 @@
-import { faultOf, type Token } from '../access/tokens.js';
+import { faultOf, type TokenEntry } from '../access/tokens.js';
+
+const OPERATOR = 'operator=';
 
 /**
- * Reads lines of the form `TOKEN [NAME...] [# comment]`.
+ * Reads lines of the form `TOKEN [operator=WHO] [NAME...] [# comment]`.
  * @param seen the tokens of the lines so far. A later line cannot widen their rights.
  * @param skipped gets each line that is left out, without its text, which may be a secret
  */
-export function tokensIn(text: string, seen: Set<string>, skipped: (fault: string) => void): Token[] {
-  const tokens = new Set<Token>();
+export function tokensIn(text: string, seen: Set<string>, skipped: (fault: string) => void): TokenEntry[] {
+  const tokens = new Set<TokenEntry>();
   text.split(/\r\n?|\n/).forEach((line, at) => {
-    const [token, ...only] = line.replace(/(^|\s)#.*/s, '').match(/\S+/g) ?? [];
+    const [token, ...words] = line.replace(/(^|\s)#.*/s, '').match(/\S+/g) ?? [];
     if (token === undefined) return;
-    const entry = only.length === 0 ? token : { token, only };
+    const entry = entryOf(token, words);
     // A token twice in one file has always been accepted.
     if (tokens.has(entry)) return;
     const fault =
@@ -20,4 +22,11 @@ export function tokensIn(text: string, seen: Set<string>, skipped: (fault: strin
     tokens.add(entry);
   });
   return [...tokens];
+}
+
+function entryOf(token: string, words: readonly string[]): TokenEntry {
+  const [first, ...only] = words;
+  if (first === undefined) return token;
+  if (!first.startsWith(OPERATOR)) return { token, only: words };
+  return { token, operator: first.slice(OPERATOR.length), ...(only.length > 0 && { only }) };
 }

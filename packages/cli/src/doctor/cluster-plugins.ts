@@ -1,0 +1,64 @@
+import type { Finding } from '@coterie/cli-kit';
+import { HistoryClient } from '@coterie/engine-history/client';
+import { CsError, type NodeId } from '@coterie/sdk';
+import { ServiceError } from '@coterie/sdk/client';
+import type { Snapshot } from '../status/snapshot.js';
+
+/** The packages of a node's plugins, by the names of the plugins. */
+type Plugins = ReadonlyMap<string, string>;
+
+/** Asks the nodes of the ring for their plugins, and compares them. */
+export async function checkClusterPlugins(
+  runDir: string,
+  { nodes, corosync = [] }: Snapshot,
+): Promise<Finding[]> {
+  const ring = nodes.flatMap(({ member, nodeId }) => (member && !corosync.includes(nodeId) ? nodeId : []));
+  if (ring.length < 2) return [];
+  const known = new Map<NodeId, Plugins>();
+  let why = 'it needs a later release than 0.1.4';
+  try {
+    await using history = await HistoryClient.connect({ runDir, wait: 0 });
+    for (const node of ring)
+      await history.plugins(node).then(
+        (plugins) => known.set(node, plugins),
+        (error: unknown) => {
+          // Any other error may have taken a timeout, as would each further node.
+          if (!(error instanceof ServiceError && error.csError === CsError.INVALID_PARAM)) throw error;
+        },
+      );
+  } catch (error) {
+    why = (error as Error).message;
+  }
+  const unknown = ring.filter((node) => !known.has(node));
+  const incomplete: Finding = {
+    severity: 'warning',
+    what: `The comparison of plugins leaves out ${named(unknown)}: ${why}.`,
+    hint: 'Run "coterie plugins" there. A node answers only if it runs @coterie/engine-history.',
+  };
+  return [...missingPlugins(known), ...(unknown.length > 0 ? [incomplete] : [])];
+}
+
+export function missingPlugins(nodes: ReadonlyMap<NodeId, Plugins>): Finding[] {
+  const ids = [...nodes.keys()];
+  const isMember = (node: NodeId): boolean => nodes.get(node)!.has('member');
+  const all = new Map([...nodes.values()].flatMap((plugins) => [...plugins]));
+  return [...all].flatMap(([name, packageName]): Finding[] => {
+    const having = ids.filter((node) => nodes.get(node)!.has(name));
+    // Daemons and members come with different plugins of ours.
+    const isExpected = (node: NodeId): boolean =>
+      !packageName.startsWith('@coterie/') || having.some((other) => isMember(other) === isMember(node));
+    const lacking = ids.filter((node) => !having.includes(node) && isExpected(node));
+    if (lacking.length === 0) return [];
+    return [
+      {
+        severity: 'warning',
+        what: `The plugin ${name} (${packageName}) is missing on ${named(lacking)}, but runs on ${named(having)}.`,
+        hint: 'Unless that is intended, install it there and restart. A call hook guards only the nodes that run it.',
+      },
+    ];
+  });
+}
+
+function named(nodes: readonly NodeId[]): string {
+  return `${nodes.length === 1 ? 'node' : 'nodes'} ${nodes.join(', ')}`;
+}
