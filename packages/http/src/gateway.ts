@@ -5,7 +5,15 @@ import { oneLine } from '@coterie/sdk/portable';
 import { Authenticator, type Credentials } from './access/authenticator.js';
 import { Grants } from './access/grants.js';
 import { Origins } from './access/origins.js';
-import { confirmUser, onBehalfOf, permit, refusalFor, type Principal } from './access/principal.js';
+import {
+  callOptionsOf,
+  confirmUser,
+  onBehalfOf,
+  permit,
+  refusalFor,
+  withTrace,
+  type Principal,
+} from './access/principal.js';
 import { onKeyOutage } from './access/remote-keys.js';
 import {
   argumentsInUrl,
@@ -202,7 +210,7 @@ export class Gateway {
     if (isLive && !isQuery) throw new Refusal(406, `${method} is a command: only a query can be watched`);
     const live = await this.withText(exchange, async (text) => {
       const { args, auth: named, idempotencyKey } = callOf(text, request);
-      const principal = onBehalfOf(sender, named);
+      const principal = withTrace(onBehalfOf(sender, named), request);
       if (isLive) return { principal, args };
       const { auth } = principal;
       const idempotency = isQuery ? undefined : idempotencyOf(request, idempotencyKey);
@@ -212,7 +220,7 @@ export class Gateway {
       const client = isQuery ? engine.queries : engine.commands;
       return this.output.value(
         response,
-        await client.call(method, args, auth ? { ...idempotency, auth } : idempotency),
+        await client.call(method, args, { ...idempotency, ...callOptionsOf(principal) }),
       );
     });
     if (live) await streams.openSingle(response, sender, live.principal, { query: method, args: live.args });
@@ -255,7 +263,7 @@ export class Gateway {
     allow(request, ['DELETE']);
     // It needs the same right as a call for that user.
     onBehalfOf(sender, { id: user });
-    this.output.value(response, await engine.endStreams(user));
+    this.output.value(response, await engine.endStreams(user, callOptionsOf(withTrace(sender, request))));
   }
 
   /** Reads the arguments and runs `work`, within the limits for calls. */

@@ -64,6 +64,7 @@ function fullProblemOf(error: unknown): Problem {
     const data: Record<string, unknown> = { ...(cause as object | undefined) };
     return { status: code === 'COTERIE_E_CALL_INVALID' ? 400 : statusOf(data), code, ...problem, data };
   }
+  if (code === 'COTERIE_E_CALL_UNAVAILABLE') return { status: 503, code: UNAVAILABLE, ...problem };
   return { status: effect ? 504 : 503, code: UNAVAILABLE, ...problem, suspect: true };
 }
 

@@ -1,10 +1,12 @@
 import type { DaemonOptions } from '@coterie/sdk/client';
 import {
+  type CallOptions,
   describeEngine,
   type EngineClient,
   type EngineDescription,
   type Identity,
 } from '@coterie/sdk/define';
+import { callOptionsOf, type Principal } from './access/principal.js';
 import { USER_WINDOWS } from './limits.js';
 import { Refusal } from './problem.js';
 import { SharedClient } from './shared-client.js';
@@ -89,8 +91,8 @@ export class ServedEngine {
   }
 
   /** The client for live queries and events. */
-  subscriber(auth: Identity | undefined): EngineClient {
-    return auth === undefined ? this.queries.prompt : this.queries.prompt.withOptions({ auth });
+  subscriber(principal: Principal): EngineClient {
+    return this.queries.prompt.withOptions(callOptionsOf(principal));
   }
 
   /** @throws Refusal */
@@ -107,8 +109,8 @@ export class ServedEngine {
    * Resolves when all nodes have been told to end the streams of this user. Only an engine that exposes something has
    * any.
    */
-  async endStreams(user: string): Promise<void> {
-    if (this.description.exposed !== undefined) await this.commands.call(END_STREAMS, [user]);
+  async endStreams(user: string, options?: CallOptions): Promise<void> {
+    if (this.description.exposed !== undefined) await this.commands.call(END_STREAMS, [user], options);
   }
 
   /** Returns the function that stops listening. */

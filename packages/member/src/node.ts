@@ -5,6 +5,8 @@ import {
   SESSIONS_ENDED_CODE,
   loadPlugins,
   publishVersion,
+  reportKeys,
+  reportPlugins,
   type Ending,
   type ExecutivePorts,
   type StreamListener,
@@ -143,6 +145,8 @@ export class MemberNode {
       recentLog,
     };
     const executive = checkedExecutive(configuration, plugins, ports);
+    const running = reportPlugins({ ...plan, found: plan.order, problems: [] }, [], undefined, plugins);
+    for (const [key, entry] of reportKeys(running)) executive.database.set(key, entry);
     const stopWatching = watchSharedNames(options.nodes, logs('main'));
     return new MemberNode(configuration.local.nodeId, executive, configuration, read, stopWatching);
   }

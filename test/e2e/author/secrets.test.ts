@@ -106,7 +106,7 @@ describe('A secret setting of a daemon', function () {
   it('reaches an action, and is not in its stored error', async () => {
     await coterie('call', 'mail', 'send');
     await until(() => cluster.nodes.some((node) => /HUNTER4/.test(node.log())), 'the attempt', PATIENCE);
-    assertRedacted(await coterie('inspect', 'mail', '--json'), /HUNTER4 is \(redacted\)/);
+    assertRedacted(await coterie('inspect', 'mail', '--failing', '--json'), /HUNTER4 is \(redacted\)/);
   });
 
   it('is in no key of the database, which status and the dashboard show', async () => {
@@ -137,7 +137,8 @@ describe('A secret setting of a daemon', function () {
     rotate('hunter8');
     await until(() => !cluster.node(2).running, 'the end of node 2', PATIENCE);
     writeFileSync(file('password'), 'hunter9');
-    await assert.rejects(cluster.node(2).start());
+    await cluster.node(2).start();
+    await logged(2, /no start with/);
     const written = readdirSync(cluster.folder, { recursive: true, withFileTypes: true })
       .filter((entry) => entry.isFile() && !entry.name.endsWith('.conf'))
       .map(({ parentPath, name }) => readFileSync(join(parentPath, name), 'latin1'))

@@ -32,10 +32,11 @@ import type { RunningEngine } from '../engines/running-engine.js';
 import { PluginContainers, type PluginContainer, type Ports } from '../plugins/container.js';
 import type { LoadedPlugin } from '../plugins/plugin-package.js';
 import type { HookedCalls } from '../routing/call-monitor.js';
+import { monitorOf } from './call-hooks.js';
 import { EngineHost } from './engine-host.js';
 import { LiveNodelist, LiveSection } from './live.js';
 import type { EngineOffer, PluginOffer } from './offer.js';
-import { guardOf, monitorOf, type Part, partOf, runAsWork } from './services.js';
+import { guardOf, type Part, partOf, runAsWork } from './services.js';
 
 interface OpenPlugin extends LoadedPlugin {
   readonly container: PluginContainer;

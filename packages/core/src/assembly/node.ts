@@ -114,7 +114,7 @@ export class NodeParts {
     const state = (this.state = new ClusterState(nodeId, provider, threw('a listener of quorum')));
     state.nodes = configuration.nodes.map((node) => node.nodeId);
     const refusals = (this.refusals = new RefusalRegistry({ database, counters, clock, timers, logs }));
-    const owners = (this.owners = new Owners(timers));
+    const owners = (this.owners = new Owners(timers, database.redact));
     const offer: PluginOffer = {
       ...ports,
       ...events,

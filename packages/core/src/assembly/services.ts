@@ -1,20 +1,16 @@
 /*
- * What the executive does with the services of plugins: it supervises them, starts and stops them, and runs their call
- * hooks.
+ * What the executive does with the services of plugins: it supervises them, and starts and stops them.
  */
-import { CallHooks, CoterieError, type CallHook, type Logger, reportProblem } from '@coterie/contract';
+import { CoterieError, type Logger, reportProblem } from '@coterie/contract';
 import { describeToken } from '@coterie/contract/host';
 import { Guard } from '../engines/guard.js';
 import { isSupervised } from '../plugins/code.js';
 import type { Service } from '../plugins/container.js';
 import type { LoadedPlugin } from '../plugins/plugin-package.js';
 import { describeThrown } from '../plugins/thrown.js';
-import { HookedCalls, type GuardedHook } from '../routing/call-monitor.js';
-import type { EngineOffer, PluginOffer } from './offer.js';
+import type { PluginOffer } from './offer.js';
 
 const SERVICE_TIMEOUT_MS = 10_000;
-/** The shortest timeout that the watchdog can measure. */
-const HOOK_TIMEOUT_MS = 500;
 
 /** A part of a node that the executive starts and stops. */
 export interface Part {
@@ -78,42 +74,4 @@ export function runAsWork(
 ): void {
   if (lifecycle?.[hook] !== undefined)
     owner.bind(hook, () => owner.waitFor(Promise.resolve(lifecycle[hook]!(value))))();
-}
-
-/** Returns undefined if no plugin has a call hook. */
-export function monitorOf(services: readonly Service[], offer: EngineOffer): HookedCalls | undefined {
-  const hooks = services
-    .filter(({ provision }) => provision.token === CallHooks)
-    .map((each) => guarded(each, offer));
-  return hooks.length === 0 ? undefined : new HookedCalls(hooks, offer.clock, offer.timers);
-}
-
-function guarded(
-  { plugin, value, owner }: Service,
-  { logs, counters, supervisor, fail }: EngineOffer,
-): GuardedHook {
-  const { name } = plugin.manifest;
-  const counter = (what: string) => counters.at(`stats.${name}.${what}`);
-  const guard = new Guard(
-    logs(name),
-    counter('failures'),
-    counter('slow_handlers'),
-    () => (own.hasLooped = true),
-    owner.guard.show,
-  );
-  const title = `the call hook of ${name}`;
-  const own = {
-    hook: Object(value) as CallHook,
-    guard,
-    hasLooped: supervisor?.banned?.(title) !== undefined,
-  };
-  if (supervisor !== undefined)
-    guard.supervise(supervisor, {
-      name: title,
-      plugin: name,
-      handlerTimeout: HOOK_TIMEOUT_MS,
-      failed: (where, error) => guard.failedLocally(where, error),
-      terminated: fail,
-    });
-  return own;
 }

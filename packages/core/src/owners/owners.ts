@@ -12,7 +12,11 @@ export class Owners {
   private readonly all = new Set<PluginOwner>();
   private readonly reasons = new Map<PluginOwner, string>();
 
-  constructor(private readonly timers: Timers) {}
+  /** @param redact removes the secrets from a reason, which health checks show to anybody */
+  constructor(
+    private readonly timers: Timers,
+    private readonly redact: (text: string) => string,
+  ) {}
 
   /** The reasons for which owners keep the node from being ready. */
   get unready(): readonly string[] {
@@ -42,7 +46,10 @@ export class Owners {
   }
 
   private readonly setUnready = (owner: PluginOwner, reason: string | undefined): void => {
-    const text = reason === undefined ? undefined : `${owner.name}: ${reason}`.slice(0, MAX_REASON_CHARS);
+    const text =
+      reason === undefined
+        ? undefined
+        : `${owner.name}: ${this.redact(String(reason))}`.slice(0, MAX_REASON_CHARS);
     if (text === this.reasons.get(owner)) return;
     if (text === undefined) this.reasons.delete(owner);
     else this.reasons.set(owner, text);

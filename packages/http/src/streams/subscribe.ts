@@ -1,4 +1,4 @@
-import type { Identity, Watchable } from '@coterie/sdk/define';
+import type { Watchable } from '@coterie/sdk/define';
 import { toTypedJson } from '@coterie/sdk/portable';
 import { permit, type Principal } from '../access/principal.js';
 import type { Topic } from '../client/protocol.js';
@@ -42,8 +42,8 @@ export function subscribe(
     if ('query' in topic && isSuspect) await engine.suspect(topic.query, topic.args, auth);
     if ('event' in topic && auth !== undefined) await engine.learnFilters();
     if (releases.length === 0) return;
-    if ('query' in topic) return watch(engine, auth, topic, sink, releases);
-    const client = engine.subscriber(auth);
+    if ('query' in topic) return watch(engine, principal, topic, sink, releases);
+    const client = engine.subscriber(principal);
     releases.push(
       client.on(topic.event, (payload) => sink.event(payload), failed),
       // A user has to subscribe again, because the filter may have changed with the node's code.
@@ -73,12 +73,12 @@ export function subscribe(
 
 async function watch(
   engine: ServedEngine,
-  auth: Identity | undefined,
+  principal: Principal,
   { query, args }: Extract<Topic, { query: string }>,
   sink: Sink,
   releases: (() => void)[],
 ): Promise<void> {
-  const results = (Reflect.get(engine.subscriber(auth), query) as Watchable).watch(...args);
+  const results = (Reflect.get(engine.subscriber(principal), query) as Watchable).watch(...args);
   releases.push(() => void results.return!());
   // Each result goes to the output at once, where it counts. A variable of the loop would keep it until the next one.
   const forward = ({ done, value }: IteratorResult<unknown>): boolean => {

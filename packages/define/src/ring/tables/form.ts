@@ -4,7 +4,8 @@ import { ActionRunner } from '../actions/action-runner.js';
 import { Loopback } from '../../client/loopback.js';
 import { CallStatistics } from '../call-statistics.js';
 import { loadedCode } from '../../workers/launch.js';
-import type { EngineDescription, SettingValues } from '../../definition/spec.js';
+import type { EngineDescription } from '../../definition/spec.js';
+import { sharedSettings } from '../node-settings.js';
 import type { Applied, Form, StepSender } from '../form.js';
 import { unusable, type HandlerEnvironment } from '../../handlers/invocation.js';
 import type { Quarantine } from '../isolation/quarantine.js';
@@ -59,7 +60,7 @@ export class TablesForm implements Form {
       version,
       environment,
       (limitMs) => timeLimitOf(ports, limitMs),
-      () => (replica.tables.started ? replica.tables.settings : (ports.Config.section as SettingValues)),
+      () => (replica.tables.started ? replica.tables.settings : sharedSettings(ports.Config)),
       replica.limits,
     );
     const code = ports.ImportableEngines && loadedCode(version.source, ports.LoadedModules);
