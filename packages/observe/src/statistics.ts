@@ -41,11 +41,11 @@ const GAUGES = new Set([
 const CLEAR = 'stats.clear.';
 /** The counters that start from zero when a key below `stats.clear.` is set (stats_map_set in stats.c). */
 const clearable: ReadonlyMap<string, readonly string[]> = new Map([
-  ['totem', ['stats.pg.', 'stats.srp.']],
+  ['totem', ['stats.srp.']],
   ['knet', ['stats.transport.']],
   ['ipc', ['stats.ipcs.']],
   ['schedmiss', []],
-  ['all', ['stats.pg.', 'stats.srp.', 'stats.transport.', 'stats.ipcs.']],
+  ['all', ['stats.srp.', 'stats.transport.', 'stats.ipcs.']],
 ]);
 
 export interface StatisticsSources extends CountSources {

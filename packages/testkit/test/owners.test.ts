@@ -110,6 +110,20 @@ describe('Owners', () => {
         assert.deepEqual(on(1).get(Observations).unready, []);
       });
 
+    it('may join the group of the instance before them at once', async () => {
+      const old = on(1);
+      void old.get(ProcessGroups).join('g', {});
+      await c.run(500);
+      fail(old);
+      assert.ok(await c.runUntil(() => on(1) !== old));
+      void on(1)
+        .get(ProcessGroups)
+        .join('g', {})
+        .then(() => events.push('joined'));
+      await c.run(2000);
+      assert.deepEqual(events, ['joined']);
+    });
+
     it('acquire nothing after their end', async () => {
       const child = on(1).child();
       await child.end('it is over');

@@ -92,6 +92,7 @@ const WAYS: Readonly<Record<string, readonly [code: string, faults?: Fault[]]>> 
   otherPlugin: [started(`s.News.on('order', fail)`), ['throws', 'rejects', 'throwsLater']],
 };
 const WAYS_OF_A_STOP: typeof WAYS = {
+  connection: ['service({ ready: (s) => s.ClientRouter.accept(2, { peer: { uid: 0 }, close: fail }) })'],
   quiesce: ['service({ quiesce: fail })'],
   signal: [
     started(
@@ -118,7 +119,7 @@ const FAULTY = `
 import { setTimeout as sleep } from 'node:timers/promises';
 import * as sdk from '@coterie/sdk';
 
-const ports = 'ClusterMap Config Database Locks Observations Processes ProcessGroups QuorumControl Timers'.split(' ');
+const ports = 'ClientRouter ClusterMap Config Database Locks Observations Processes ProcessGroups QuorumControl Timers'.split(' ');
 const inject = { ...Object.fromEntries(ports.map((name) => [name, sdk[name]])), News: sdk.token('News') };
 const [provides, frontEnds] = [[], []];
 const service = (recipe) =>

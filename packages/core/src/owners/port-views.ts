@@ -1,7 +1,9 @@
 /* What `forOwner` is to a service, for the executive's own ports. */
 import {
+  ClientRouter,
   Config,
   ConfigurationEditor,
+  type Connection,
   Database,
   type HttpHandler,
   HttpListener,
@@ -29,6 +31,8 @@ const SUBSCRIBING = new Map<symbol, readonly string[]>([
 /** Returns the port in a form whose listeners run as the owner's code, and end with it. */
 export function portFor(owner: PluginOwner, token: symbol, port: unknown): unknown {
   if (token === HttpListener) return owner.viewOf(token, () => httpListenerFor(owner, port as HttpListener));
+  if (token === ClientRouter && owner.guard.isSupervised)
+    return owner.viewOf(token, () => routerFor(owner, port as ClientRouter));
   const subscribing = SUBSCRIBING.get(token);
   if (subscribing === undefined) return port;
   return owner.viewOf(token, () =>
@@ -70,6 +74,22 @@ function httpListenerFor(owner: PluginOwner, listener: HttpListener): object {
     };
   return mapMethods(listener, (method, key) =>
     key === 'listen' ? (address, answer) => method(address, reporting(answer as HttpHandler)) : method,
+  );
+}
+
+/** Engines write to a front-end's connections in their deliveries. The router closes one whose `reserve` has failed. */
+function routerFor({ guard }: PluginOwner, router: ClientRouter): object {
+  const guarded = (connection: Connection): object =>
+    connection.internal
+      ? connection
+      : mapMethods(
+          connection,
+          (method) =>
+            (...args) =>
+              guard.runLocal('a connection', () => method(...args), undefined),
+        );
+  return mapMethods(router, (method, key) =>
+    key === 'accept' ? (service, connection) => method(service, guarded(connection as Connection)) : method,
   );
 }
 

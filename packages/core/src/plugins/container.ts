@@ -244,7 +244,8 @@ export class PluginContainer {
 function serviceFor(user: PluginOwner | undefined, service: Service): unknown {
   const { provision, value, owner } = service;
   const { lifecycle } = provision;
-  user?.uses(owner);
+  // A private class without hooks is a part of its user, and no service.
+  if (lifecycle !== undefined || provision.scope === 'daemon') user?.uses(owner);
   if (user === undefined || lifecycle?.forOwner === undefined) return value;
   return user.viewOf(service, () => owner.run('forOwner', () => lifecycle.forOwner!(value, user)));
 }

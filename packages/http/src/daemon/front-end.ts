@@ -85,7 +85,8 @@ export class HttpFrontEnd implements FrontEnd {
       if (note.kind === 'listening') this.listening(section);
       else if (note.kind === 'warning') this.log.warn(note.text);
       else if (note.kind === 'refused') this.refusals?.report(note.limit, note.count);
-      else if (this.thread === thread) reportProblem(this.database, 'http', 'keys', note.problem);
+      else if ('problem' in note && this.thread === thread)
+        reportProblem(this.database, 'http', 'keys', note.problem);
     });
   }
 
