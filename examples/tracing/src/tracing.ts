@@ -9,7 +9,9 @@ export function activeTrace(): TraceContext {
 }
 
 const tracing: CallHook = {
-  observe({ engine, method, caller, user, operator, trace: parent = {} }) {
+  observe({ engine, method, caller, user, operator, essential, trace: parent = {} }) {
+    // One "coterie status" would make hundreds of spans.
+    if (essential) return undefined;
     const span = trace.getTracer('@acme/tracing').startSpan(
       `${engine}/${method}`,
       {

@@ -160,6 +160,8 @@ export interface SettingSources {
 
 export interface LoadInput extends Source {
   readonly sources?: SettingSources;
+  /** Whether a section that no running plugin has may have secrets. The database then gets none of it. */
+  readonly withholds?: ((section: string) => boolean) | undefined;
   /** The files of `uidgid.d` beside the configuration. */
   readonly uidgidFiles?: readonly SourceFile[];
   /** Which node of the nodelist this daemon is, by id or name, where the host does not tell (`--node`). */

@@ -20,6 +20,7 @@ export { reviewReload, type ReviewedReload } from './reload-report.js';
 export { compileSchema } from './schema-compiler.js';
 export { coreSchemas } from './schema-sections.js';
 export { totemSchemaFor } from './schema-totem.js';
+export { secretSections } from './secrets/secrets.js';
 export { sameKey, SharedKey } from './shared-key.js';
 export { withTransportToken } from './runtime-keys.js';
 export { members, sealedContext, transportContext } from './transport-context.js';

@@ -21,7 +21,7 @@ import { coreSchemas } from './schema-sections.js';
 import { totemSchemaFor } from './schema-totem.js';
 import { resolveSettings } from './secrets/resolve.js';
 import { hasSecrets } from './secrets/schema-cursor.js';
-import { Secrets } from './secrets/secrets.js';
+import { Secrets, secretSections } from './secrets/secrets.js';
 import { shown } from './text.js';
 import { runtimeKeys, totemSettings } from './runtime-keys.js';
 import { checkTiming, deriveTiming, type TotemTiming } from './totem-timing.js';
@@ -50,10 +50,6 @@ export function loadConfiguration(input: LoadInput): Loaded {
     return { problems: all };
   for (const { keys } of grants) for (const [key, granted] of keys) configuration.keys.set(key, granted);
   return { configuration, problems: all };
-}
-
-function secretSections({ pluginSchemas }: LoadInput): string[] {
-  return [...pluginSchemas].flatMap(([name, schema]) => (hasSecrets(schema) ? name : []));
 }
 
 /** Whether corosync has the section too. */
@@ -105,7 +101,10 @@ function check(root: Section, input: LoadInput, problems: Problems): MutableConf
   // Plugins can ask for sections.
   delete totem.value['key'];
   const access = accessKeys(root, input.host, problems);
-  const keys = problems.failed ? undefined : databaseKeys(visible, schemas, problems);
+  const items = visible.items.filter(
+    (item) => item.kind === 'entry' || schemas.has(item.name) || !input.withholds?.(item.name),
+  );
+  const keys = problems.failed ? undefined : databaseKeys({ ...visible, items }, schemas, problems);
   if (problems.failed || keys === undefined || local === undefined || settings === undefined) {
     key?.wipe();
     return undefined;

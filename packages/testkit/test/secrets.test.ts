@@ -18,8 +18,10 @@ describe('A secret setting of defineEngine', () => {
 
   it('reaches only actions, and follows a reload', async () => {
     const c = await started({ nodes: 3, plugins: [mail], config });
-    const used: string[] = [];
-    c.actions.fake(mail, { deliver: ({ settings }) => Promise.resolve(void used.push(settings.api_key)) });
+    const used: unknown[] = [];
+    c.actions.fake(mail, {
+      deliver: ({ settings }) => Promise.resolve(void used.push((settings as typeof config.mail).api_key)),
+    });
     const client = c.use(mail);
     for (const call of [client.shown, client.send, client.shown])
       assert.deepEqual(await call(), { api_key: 'none', from: 'ada' });

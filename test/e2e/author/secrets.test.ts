@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { appendFileSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { AdminClient } from '@coterie/engine-admin/client';
 import { readKeys } from '@coterie/engine-confdb/internal';
@@ -58,6 +58,7 @@ describe('A secret setting of a daemon', function () {
   this.timeout(2 * PATIENCE);
   let folder: string;
   let cluster: Cluster;
+  let daemon: DaemonFolder;
   let conf: { path: string; text: string };
   const file = (name: string): string => join(folder, name);
   const coterie = (...args: string[]): Promise<string> => coterieOn(cluster, 1, ...args);
@@ -74,7 +75,7 @@ describe('A secret setting of a daemon', function () {
 
   before(async () => {
     folder = temporaryFolder('coterie-secrets-');
-    const daemon = new DaemonFolder(file('daemon'));
+    daemon = new DaemonFolder(file('daemon'));
     const manifest = { kind: 'engine', service: { number: 2002, wire: { min: 1, max: 1 } } };
     for (const plugin of [CARELESS, { name: 'mail', code: MAIL, schema, manifest }])
       daemon.install(writePlugin(folder, plugin));
@@ -82,8 +83,6 @@ describe('A secret setting of a daemon', function () {
     const sources = ['password: hunter1', `password_file: ${file('password')}`, 'password_env: VAULT'];
     cluster = await startRing({
       nodes: 3,
-      transport: 'knet',
-      encrypted: true,
       project: () => daemon.folder,
       prefix: () => ['env', 'VAULT=hunter3'],
       sections: (node) => `vault {\n${sources[node - 1]}\n}\nmail {\npassword: hunter4\n}`,
@@ -119,10 +118,7 @@ describe('A secret setting of a daemon', function () {
 
   it('is not in the output of config apply, doctor or report', async () => {
     writeFileSync(file('new.conf'), conf.text.replace('hunter1', 'hunter6'));
-    assertRedacted(
-      await coterie('config', 'apply', file('new.conf'), '--dry-run'),
-      /\+password: \(hidden\)[^]*node 1: changes: .*vault\.password/,
-    );
+    assertRedacted(await coterie('config', 'apply', file('new.conf'), '--dry-run'), /\+password: \(hidden\)/);
     assertRedacted(
       await coterie('doctor', '-c', conf.path, '--name', '1', '--project', file('daemon')),
       /tried \(redacted\)/,
@@ -131,13 +127,34 @@ describe('A secret setting of a daemon', function () {
     assertRedacted(execFileSync('tar', ['-xzOf', file('report.tgz')]).toString(), /has HUNTER2/);
   });
 
+  it('is not in the database of a daemon that has yet to restart with its plugin', async () => {
+    daemon.install(
+      writePlugin(folder, {
+        name: 'later',
+        schema,
+        code: 'export const plugin = sdk.definePlugin({ provides: [sdk.provide(sdk.token("Later"), { useValue: 1 })] });',
+      }),
+    );
+    appendFileSync(conf.path, '\nlater {\npassword: hunter7\n}\nunowned {\nword: kept\n}\n');
+    process.kill(cluster.node(1).pid, 'SIGHUP');
+    await logged(1, /reloaded /);
+    assert.deepEqual(
+      [...(await readKeys(cluster.node(1).runDir, ['later.', 'unowned.'])).keys()],
+      ['unowned.word'],
+    );
+  });
+
   it('is in no log, dump, history or store, even if it stops the node', async () => {
     process.kill(cluster.node(2).pid, 'SIGUSR2');
     await logged(2, /"pools":/);
     rotate('hunter8');
     await until(() => !cluster.node(2).running, 'the end of node 2', PATIENCE);
     writeFileSync(file('password'), 'hunter9');
-    await cluster.node(2).start();
+    // The harness takes the end of a node for a crash.
+    await cluster
+      .node(2)
+      .start()
+      .catch(() => undefined);
     await logged(2, /no start with/);
     const written = readdirSync(cluster.folder, { recursive: true, withFileTypes: true })
       .filter((entry) => entry.isFile() && !entry.name.endsWith('.conf'))

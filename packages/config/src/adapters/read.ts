@@ -3,7 +3,7 @@ import { readFileSync, readdirSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { CoterieError } from '@coterie/contract';
 import { SPECIAL_FILE } from '@coterie/contract/internal';
-import type { Loaded, SourceFile } from '../configuration.js';
+import type { Loaded, LoadInput, SourceFile } from '../configuration.js';
 import { declarationsOf, type Installed } from '../installed.js';
 import { keyFileOf } from '../key.js';
 import { loadConfiguration } from '../load.js';
@@ -33,7 +33,12 @@ export async function readConfiguration(
   place: Place,
   plan: Installed,
   strict = false,
-  { running, text, ...options }: HostOptions & { readonly running?: number; readonly text?: string } = {},
+  {
+    running,
+    text,
+    withholds,
+    ...options
+  }: HostOptions & Pick<LoadInput, 'withholds'> & { readonly running?: number; readonly text?: string } = {},
 ): Promise<Loaded> {
   const sources = {
     ...readSource(place.config),
@@ -47,6 +52,7 @@ export async function readConfiguration(
   return loadConfiguration({
     ...sources,
     strict,
+    withholds,
     // Only the daemon states a purpose.
     sources: settingSources(dirname(place.config), options.purpose !== undefined),
     host: await readHost(namesToResolve(sources), options),

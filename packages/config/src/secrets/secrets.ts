@@ -1,11 +1,18 @@
+import type { LoadInput } from '../configuration.js';
 import { Redactor } from './redactor.js';
 import type { HiddenSetting } from './resolve.js';
+import { hasSecrets } from './schema-cursor.js';
+
+/** The sections whose schemas have a secret setting, whether it is set or not. */
+export function secretSections({ pluginSchemas }: Pick<LoadInput, 'pluginSchemas'>): string[] {
+  return [...pluginSchemas].flatMap(([name, schema]) => (hasSecrets(schema) ? name : []));
+}
 
 /** What a configuration knows about its hidden settings. Their values are not properties of it. */
 export class Secrets {
   readonly #hidden: readonly HiddenSetting[];
 
-  /** @param sections those whose schemas have a secret setting, whether it is set or not */
+  /** @param sections see {@link secretSections} */
   constructor(
     readonly sections: readonly string[],
     hidden: readonly HiddenSetting[],

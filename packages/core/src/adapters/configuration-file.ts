@@ -1,17 +1,20 @@
 import {
+  declarationsOf,
   FileEditor,
   formatProblem,
   protectionOf,
   readConfiguration,
   reviewReload,
+  secretSections,
   type Configuration,
   type ReviewedReload,
 } from '@coterie/config';
-import { value, type ConfigurationFile, type Logger, type ReloadReport } from '@coterie/contract';
+import { attempt, value, type ConfigurationFile, type Logger, type ReloadReport } from '@coterie/contract';
 import type { Logging } from '@coterie/platform';
 import type { Executive } from '../executive.js';
 import type { PluginPlan } from '../plugins/plan.js';
 import type { CommandLine } from './command-line.js';
+import { readPlugins } from './installation.js';
 import { KEY_FINGERPRINT, keyFingerprint } from './key-fingerprint.js';
 import { logFileProblems } from './places.js';
 
@@ -102,9 +105,21 @@ export class DaemonConfigurationFile implements ConfigurationFile {
     else this.executive?.database.set(KEY_FINGERPRINT, value.string(fingerprint));
   }
 
+  /** A plugin is installed and configured before the restart that runs it. Only a new section is worth the search. */
+  private pendingSecrets(): (section: string) => boolean {
+    const known = new Set(Array.from(this.configuration.keys.keys(), (key) => key.split('.', 1)[0]));
+    let pending: readonly string[] | undefined;
+    return (section) => {
+      if (known.has(section)) return false;
+      pending ??= attempt(() => secretSections(declarationsOf(readPlugins(this.line)))) ?? [];
+      return pending.includes(section);
+    };
+  }
+
   private async load(text?: string): Promise<ReviewedReload> {
     const loaded = await readConfiguration(this.line, this.plan, false, {
       purpose: 'reload',
+      withholds: this.pendingSecrets(),
       running: this.configuration.local.nodeId,
       ...(text === undefined ? {} : { text }),
     });

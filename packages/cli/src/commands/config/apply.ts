@@ -2,6 +2,7 @@ import { readFile } from 'node:fs/promises';
 import { Args, DaemonCommand, Flags, paint, printable } from '@coterie/cli-kit';
 import type { ApplyResult } from '@coterie/engine-admin/client';
 import { CoterieError } from '@coterie/sdk';
+import { planOf, pluginProject } from '../../plugins/project.js';
 
 export default class ConfigApply extends DaemonCommand {
   static override summary = 'Check a corosync.conf on all nodes, and install it on all of them or on none';
@@ -29,7 +30,10 @@ export default class ConfigApply extends DaemonCommand {
     const { text } = textOf(bytes);
     await using admin = await AdminClient.connect({ runDir: this.runDir(flags) });
     const { path, text: base, secretSections = [] } = await admin.read();
-    const diff = configDiff(comparable(base), comparable(text), secretSections);
+    const diff = configDiff(comparable(base), comparable(text), [
+      ...secretSections,
+      ...(await installedSecretSections()),
+    ]);
     if (diff.length > 0) this.log(`--- ${printable(path)}\n+++ ${printable(args.file)}`);
     for (const line of diff.map((each) => printable(each.replaceAll('\t', '    ').trimEnd())))
       this.log(line.startsWith('+') ? paint.good(line) : line.startsWith('-') ? paint.bad(line) : line);
@@ -48,5 +52,16 @@ export default class ConfigApply extends DaemonCommand {
     if (applied) this.log(`Installed version ${version} on all running nodes.`);
     else if (dryRun) this.log('All running nodes accept the file. Nothing has changed.');
     else this.log('All running nodes have this file already.');
+  }
+}
+
+/** The daemon does not know a plugin that was installed after its start. */
+async function installedSecretSections(): Promise<string[]> {
+  const { declarationsOf, secretSections } = await import('@coterie/config');
+  try {
+    return secretSections(declarationsOf(await planOf(pluginProject())));
+  } catch {
+    // The command needs no project.
+    return [];
   }
 }
