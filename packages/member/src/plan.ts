@@ -61,7 +61,8 @@ export async function planOf({
     name: 'member',
     service: { number: 85 },
   });
-  const imported = localEngines.length === 0 ? [] : await recordingImport(() => definitionsOf(localEngines));
+  const urls = localEngines.flatMap((engine) => ('url' in engine ? engine.url : []));
+  const imported = await recordingImport(urls, () => definitionsOf(localEngines));
   // Local definitions are validated as if they were packages in this folder. `unmask` then restores their own entries
   // and schemas.
   const definitions = imported.map((each) => [`engine ${each.name}`, each] as const);

@@ -128,6 +128,18 @@ describe("a member's program", function () {
     assert.deepEqual(await run(engine, ''), ['old', 'true apart']);
   });
 
+  it('keeps a module that is replaced while a thread imports the engine', async () => {
+    writeFileSync(join(app.folder, 'helper.mjs'), "export default 'old';");
+    const engine = `import { existsSync, renameSync } from 'node:fs';
+      import { isMainThread } from 'node:worker_threads';
+      if (!isMainThread && existsSync('next.mjs')) renameSync('next.mjs', 'helper.mjs');
+      const { default: version } = await import('./helper.mjs');${SOURCE.replace("'old'", 'version')}`;
+    assert.deepEqual(await run(engine, `writeFileSync('next.mjs', "export default 'new';");`), [
+      'old',
+      'old apart',
+    ]);
+  });
+
   it('takes no file that a string names for code', async () => {
     const data = join(app.folder, 'x.csv');
     writeFileSync(data, '1');

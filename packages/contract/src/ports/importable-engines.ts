@@ -8,7 +8,11 @@ export const ImportableEngines = token<true>('ImportableEngines');
 
 /** The modules that the host has loaded, for threads and processes that must run the same code after an installation. */
 export interface LoadedModules {
-  /** The `data:` URL of a module. After its `await replay(logs)`, a fresh thread or process loads these modules. */
+  /**
+   * The `data:` URL of a module. After its `await replay(logs)`, a fresh thread or process loads these modules.
+   * `replay(logs, true)` may leave unchanged files to Node.js. It then returns a function to call after the last import,
+   * which says whether a file has changed meanwhile.
+   */
   readonly loader: string;
   /** They grow with each module. A process takes a copy of each, as a `Uint8Array`. */
   readonly logs: readonly SharedArrayBuffer[];

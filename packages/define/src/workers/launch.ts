@@ -15,11 +15,17 @@ export interface Launch extends Pick<LoadedCode, 'source' | 'modules'> {
   readonly main: string;
 }
 
-/** The function with which a thread or process begins. It is text, because an installation may have replaced any file. */
+/**
+ * The function with which a thread or process begins. It is text, because an installation may have replaced any file.
+ * A thread that has read files during an installation ends before its first query, and its owner starts another.
+ */
 export const LAUNCHER = `async ({ main, source, modules }) => {
+  const { isMainThread } = process.getBuiltinModule('node:worker_threads');
+  const exit = process.exit.bind(process);
   process.argv[1] = process.getBuiltinModule('node:url').fileURLToPath(main);
-  if (modules) await (await import(modules.loader)).replay(modules.logs);
+  const hasChanged = modules && (await (await import(modules.loader)).replay(modules.logs, !isMainThread));
   await (await import(main)).main(source);
+  if (hasChanged?.()) exit();
 }`;
 
 /** Call it when the node starts: it imports the first modules, so that the host keeps those too. */
@@ -29,7 +35,11 @@ export function loadedCode(source: EngineSource, modules?: LoadedModules): Loade
     actions: new URL('actions/action-main.js', import.meta.url).href,
     trials: new URL('trials/trial-main.js', import.meta.url).href,
   };
-  // The thread or process that needs the module reports a failure.
-  for (const url of Object.values(mains)) import(url).catch(() => undefined);
+  // Not every host sees a computed import. The thread or process that needs a module reports its failure.
+  void Promise.allSettled([
+    import('./queries/query-main.js'),
+    import('./actions/action-main.js'),
+    import('./trials/trial-main.js'),
+  ]);
   return { source, modules, mains };
 }

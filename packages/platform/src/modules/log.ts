@@ -1,7 +1,7 @@
 import type { EntryKind } from './replay.js';
 
-/** Only address space is reserved. Modules beyond this size are loaded from their files. */
-const MAX_BYTES = 512 * 1024 * 1024;
+/** Only address space is reserved, which `ulimit -v` counts. Modules beyond this size are loaded from their files. */
+const MAX_BYTES = 128 * 1024 * 1024;
 const LENGTH_BYTES = 4;
 
 interface Growable extends SharedArrayBuffer {

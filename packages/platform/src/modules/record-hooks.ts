@@ -1,12 +1,12 @@
 /** The module hooks that record. The asynchronous ones run in a thread of Node.js, which has a log of its own. */
-import type { LoadFnOutput, LoadHook, ResolveFnOutput, ResolveHook, ResolveHookContext } from 'node:module';
+import type { LoadFnOutput, LoadHook, ResolveFnOutput, ResolveHook } from 'node:module';
 import { ModuleLog } from './log.js';
-import { importKey, isRequire } from './replay.js';
+import { importKey, isRequire, type Importer } from './replay.js';
 
 export function recordResolved(
   log: ModuleLog,
   specifier: string,
-  context: ResolveHookContext,
+  context: Importer,
   found: ResolveFnOutput,
 ): ResolveFnOutput {
   const { url } = found;

@@ -5,11 +5,14 @@
 import type { LoadedModules } from '@coterie/contract/host';
 import { ModuleLog, logMemory } from './log.js';
 import { recordLoaded, recordResolved } from './record-hooks.js';
-import { HAS_SYNC_HOOKS, Module, ModuleIndex, isRequire, linkOnly, moduleUrl, requireKey } from './replay.js';
+import { HAS_SYNC_HOOKS, Module, ModuleIndex, isRequire, moduleUrl, requireKey } from './replay.js';
 
 const { openSync, readFileSync } = process.getBuiltinModule('node:fs');
 const { fileURLToPath, pathToFileURL } = process.getBuiltinModule('node:url');
 const { isModuleNamespaceObject } = process.getBuiltinModule('node:util/types');
+
+const FLAGS = [...process.execArgv, process.env['NODE_OPTIONS']].join(' ');
+const LOADER_FLAG = /(^|[\s"])(-r|--(require|import|(experimental.)?loader))\b/;
 
 let recorder: Recorder | undefined;
 
@@ -21,11 +24,12 @@ export function recordModules(bundles: ReadonlyMap<string, string>): void {
   recorder = new Recorder(bundles);
 }
 
-/** Runs the import of code that may define an engine, and completes the record of its modules. */
-export async function recordingImport<T>(load: () => Promise<T>): Promise<T> {
+/** Runs the import of these modules, which may define engines, and completes their record. */
+export async function recordingImport<T>(urls: readonly string[], load: () => Promise<T>): Promise<T> {
+  if (urls.length === 0) return load();
   if (recorder?.prepare() === false) recorder = undefined;
   const loaded = await load();
-  await recorder?.complete();
+  await recorder?.complete(urls);
   return loaded;
 }
 
@@ -34,11 +38,11 @@ export function importPlugin(
   path: string,
   packages: readonly { readonly packageName: string; readonly entry: string }[],
 ): Promise<unknown> {
-  const load = (): Promise<unknown> => import(pathToFileURL(path).href);
+  const url = pathToFileURL(path).href;
   const isOwn = packages.some(
     ({ packageName, entry }) => entry === path && packageName.startsWith('@coterie/'),
   );
-  return isOwn ? load() : recordingImport(load);
+  return recordingImport(isOwn ? [] : [url], () => import(url));
 }
 
 /** Undefined if this thread does not record. */
@@ -74,21 +78,22 @@ class Recorder {
       });
   }
 
-  /** Asynchronous hooks take a thread, so they wait until there is a use. Returns false if threads are forbidden. */
+  /** Only hooks see what a loader makes of a module. Returns false if their thread is forbidden, which a replay needs too. */
   prepare(): boolean {
     if (HAS_SYNC_HOOKS || this.logs.length > 1) return true;
     if (process.permission?.has('worker') === false) return false;
+    if (!LOADER_FLAG.test(FLAGS)) return true;
     const data = logMemory();
     Module.register(new URL('record-hooks.js', import.meta.url), { data });
     this.logs.push(data);
     return true;
   }
 
-  async complete(): Promise<void> {
+  async complete(urls: readonly string[]): Promise<void> {
     const { log } = this;
     const index = new ModuleIndex(this.logs);
     for (const [url, bundle] of this.bundles) log.add('bundle', url, bundle);
-    if (!HAS_SYNC_HOOKS) recordMissed(index);
+    if (!HAS_SYNC_HOOKS) new (await import('./scan.js')).ModuleScan(log, index, FLAGS).run(urls);
     for (const url of index.keys('imported')) {
       const path = fileURLToPath(url);
       const isCommonJs =
@@ -99,18 +104,6 @@ class Recorder {
       if (namespace !== undefined) log.add('names', url, JSON.stringify(Object.keys(namespace)));
     }
   }
-}
-
-/** Asynchronous hooks miss the ES modules that were loaded before them, or by `require`. So their thread links these. */
-function recordMissed(index: ModuleIndex): void {
-  const imported = index.keys('imported').filter((url) => !index.get('script', fileURLToPath(url)));
-  const missed = [...imported, ...index.keys('required')].filter((url) => !index.get('source', url));
-  for (const url of missed)
-    try {
-      if (!index.get('source', url)) Module.register(linkOnly(url));
-    } catch {
-      // It always throws.
-    }
 }
 
 /** Hooks do not see CommonJS in all versions, nor what a loader in `require.extensions` makes of a file. */

@@ -26,6 +26,8 @@ export type EntryKind =
   | 'names'
   /** A lasting path for that of a native addon. */
   | 'addon'
+  /** The {@link stampOf} a path that decides what an import gets. Only a scan records these. */
+  | 'stamp'
   /** The URL of a module that was imported, and that of an ES module that was required. */
   | 'imported'
   | 'required';
@@ -59,15 +61,28 @@ const { existsSync, statSync } = process.getBuiltinModule('node:fs');
 const { dirname, isAbsolute } = process.getBuiltinModule('node:path');
 const { pathToFileURL } = process.getBuiltinModule('node:url');
 
-const [major = 0, minor = 0] = process.versions.node.split('.').map(Number);
+const [major = 0, minor = 0, patch = 0] = process.versions.node.split('.').map(Number);
 /** In earlier versions, a synchronous `load` hook breaks imported CommonJS, and asynchronous loaders. */
-export const HAS_SYNC_HOOKS = major > 25 || (major === 25 && minor >= 2) || (major === 24 && minor >= 12);
+export const HAS_SYNC_HOOKS =
+  major > 25 || 100 * minor + patch >= ({ 22: 22_03, 24: 12_00, 25: 2_00 }[major] ?? Infinity);
 
 export function isRequire({ conditions = [] }: { readonly conditions?: Iterable<string> }): boolean {
   return [...conditions].includes('require');
 }
 
-export function importKey(specifier: string, context: ResolveHookContext): string {
+/** Changes with each write, and when the path leads to another file. */
+export function stampOf(path: string): string {
+  try {
+    const stats = statSync(path, { throwIfNoEntry: false });
+    return stats === undefined ? '' : `${stats.ino} ${stats.size} ${stats.ctimeMs}`;
+  } catch {
+    return '';
+  }
+}
+
+export type Importer = Pick<ResolveHookContext, 'conditions' | 'parentURL'>;
+
+export function importKey(specifier: string, context: Importer): string {
   return `${isRequire(context) ? 'require' : 'import'} ${context.parentURL} ${specifier}`;
 }
 
@@ -86,7 +101,7 @@ export function moduleUrl(source: string): string {
 }
 
 /** Returns a module that loads and links this one with its imports, and throws before any of them runs. */
-export function linkOnly(url: string): string {
+function linkOnly(url: string): string {
   return moduleUrl(
     `import '${moduleUrl(`throw new Error(${JSON.stringify(url)})`)}'; import ${JSON.stringify(url)};`,
   );
@@ -142,20 +157,32 @@ function committed(log: Log): Buffer {
 
 let index: ModuleIndex;
 
-/** From now on, only modules that the logs lack come from their files. */
-export async function replay(logs: readonly Log[]): Promise<void> {
+/**
+ * From now on, only modules that the logs lack come from their files.
+ * @param mayUseFiles whether to spare the thread of asynchronous hooks while no file has changed
+ * @returns if it has spared that, a function that says whether a file has changed since
+ */
+export async function replay(
+  logs: readonly Log[],
+  mayUseFiles = false,
+): Promise<(() => boolean) | undefined> {
   initialize(logs);
   replayCommonJs();
   Module.registerHooks?.({
     resolve: (specifier, context, next) => resolved(specifier, context) ?? bundled(next(specifier, context)),
   });
   if (HAS_SYNC_HOOKS)
-    return Module.registerHooks!({
+    return void Module.registerHooks!({
       load: (url, context, next) => loaded(url, context) ?? next(url, context),
     });
+  const hasChanged = (): boolean =>
+    index.keys('stamp').some((path) => index.get('stamp', path)!.value !== stampOf(path));
+  // A second log is that of asynchronous hooks, and has no stamps.
+  if (mayUseFiles && logs.length === 1 && !hasChanged()) return hasChanged;
   Module.register(import.meta.url, { data: logs });
   // `require` bypasses asynchronous hooks, but takes an ES module that is linked already.
   for (const url of index.keys('required')) await import(linkOnly(url)).catch(() => undefined);
+  return undefined;
 }
 
 export function initialize(logs: readonly Log[]): void {

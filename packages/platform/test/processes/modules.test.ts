@@ -23,9 +23,9 @@ function project(version: string): Record<string, string> {
       import linked from 'linked';
       import { version as reexported } from 'legacy';
       import required from './required.cjs';
-      const computed = (await import('./com' + 'puted.js')).default;
+      const dynamic = (await import('./dynamic.js')).default;
       export const later = async () => (await import('./later.js')).default;
-      export default { esm, mapped, json, dual, linked, reexported, computed, ...required };`,
+      export default { esm, mapped, json, dual, linked, reexported, dynamic, ...required };`,
     'required.cjs': `module.exports = {
       requiredDual: require('dual').version,
       requiredJson: require('./limits'),
@@ -39,7 +39,7 @@ function project(version: string): Record<string, string> {
     'version.txt': version,
     'é.js': esm,
     [`${version}.js`]: esm,
-    'computed.js': esm,
+    'dynamic.js': esm,
     'later.js': esm,
     'outer.js': `export { default } from './inner.js';`,
     'inner.js': esm,
@@ -64,7 +64,8 @@ import { serialize } from 'node:v8';
 import { loadedModules, recordModules, recordingImport } from '${import.meta.resolve('../../dist/modules/record.js')}';
 recordModules(new Map());
 const [file, installation] = process.argv.slice(2);
-await (await recordingImport(() => import('./old/' + file))).later?.();
+const url = import.meta.resolve('./old/' + file);
+await (await recordingImport([url], () => import(url))).later?.();
 execSync(installation);
 const { loader, logs } = loadedModules();
 const input = serialize({ file, loader, logs: logs.map((log) => Buffer.from(log, 0, log.byteLength)) });
@@ -73,13 +74,14 @@ const CHILD = `
 import { readFileSync } from 'node:fs';
 import { deserialize } from 'node:v8';
 const { file, loader, logs } = deserialize(readFileSync(0));
-await (await import(loader)).replay(logs);
+await (await import(loader)).replay(logs, true);
 const module = await import('./old/' + file);
 console.log(JSON.stringify({ ...module.default, later: await module.later?.() }));`;
 
 for (const [fate, installation] of Object.entries({
   replaced: 'rm -r old; mv new old',
   deleted: 'rm -r old',
+  relinked: 'ln -sfn ../../new/store/new old/node_modules/linked',
 }))
   describe(`recorded modules whose files were ${fate}`, function () {
     this.timeout(120_000);
