@@ -108,6 +108,19 @@ describe('the released messages of defineEngine', () => {
     { query: 1, outcome: { kind: 'answered', answer: '=j6' } },
     '010000000000000000000000000000003d6a36',
   );
+  pin(
+    'QueryRequest',
+    { query: 1, call: 'j', linearizable: false, onUnsafe: 'defer' },
+    '010000000000000001000000000000006a',
+  );
+  pin(
+    'QueryRequest',
+    { query: 1, call: 'j', linearizable: false, onUnsafe: 'ignore' },
+    '010000000000000002000000000000006a',
+  );
+  pin('Deferred', { query: 3 }, '03000000000000000000000000000000');
+  pin('Fence', { fence: 2, linearizable: true }, '02000000000000000100000000000000');
+  pin('FenceResult', { fence: 2, hasPassed: true }, '02000000000000000100000000000000');
   pin('QueryResult', { query: 3, outcome: { kind: 'unavailable' } }, '03000000000000000000000000000000');
   pin('QueryResult', { query: 7, outcome: { kind: 'waitsForIndex' } }, '07000000000000000100000000000000');
   pin(

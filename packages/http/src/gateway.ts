@@ -199,10 +199,10 @@ export class Gateway {
       if (idempotency !== undefined && tables === undefined)
         throw new Refusal(400, `${name} has a "state": only an engine with tables takes idempotency keys`);
       if (SUSPECT_HEADER in request.headers) await engine.suspect(method, args, auth);
-      const client = isQuery ? engine.queries : engine.commands;
+      if (isQuery) return this.output.value(response, await engine.query(method, args, auth));
       return this.output.value(
         response,
-        await client.call(method, args, auth ? { ...idempotency, auth } : idempotency),
+        await engine.commands.call(method, args, auth ? { ...idempotency, auth } : idempotency),
       );
     });
     if (live) await streams.openSingle(response, sender, live.principal, { query: method, args: live.args });

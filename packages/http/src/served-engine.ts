@@ -88,6 +88,21 @@ export class ServedEngine {
     ));
   }
 
+  /**
+   * Runs a linearizable query. One that has to wait for its user's turn passes its barrier meanwhile. Otherwise each few
+   * queries of a user would wait for the disks again.
+   */
+  async query(name: string, args: readonly unknown[], auth: Identity | undefined): Promise<unknown> {
+    const { queries } = this;
+    if (auth === undefined || this.description.tables === undefined || !queries.turns.isFull(auth.id))
+      return queries.call(name, args, auth && { auth });
+    const hasPassed = await this.ping().then(
+      () => true,
+      () => false,
+    );
+    return queries.call(name, args, { auth, linearizable: !hasPassed, stale: hasPassed });
+  }
+
   /** The client for live queries and events. */
   subscriber(auth: Identity | undefined): EngineClient {
     return auth === undefined ? this.queries.prompt : this.queries.prompt.withOptions({ auth });

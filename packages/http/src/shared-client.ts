@@ -9,7 +9,7 @@ import { UserTurns } from './user-turns.js';
 export class SharedClient {
   readonly prompt: EngineClient;
   private readonly patient: EngineClient;
-  private readonly turns: UserTurns;
+  readonly turns: UserTurns;
 
   constructor(
     engine: EngineDescription,

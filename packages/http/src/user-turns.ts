@@ -15,6 +15,11 @@ export class UserTurns {
 
   constructor(private readonly window: number) {}
 
+  /** Whether a further call of this user would have to wait for its turn. */
+  isFull(id: string): boolean {
+    return this.users.get(id)?.running === this.window;
+  }
+
   /** @throws Refusal if the call's turn does not come in time */
   async run<T>(id: string, call: () => Promise<T>): Promise<T> {
     const user = this.users.get(id) ?? { running: 0, waiting: new Set() };

@@ -18,9 +18,12 @@ import {
   AnswerBatch,
   Attach,
   CallBatch,
+  Deferred,
   encodeKeyedCommand,
   EventBatch,
   EventId,
+  Fence,
+  FenceResult,
   inBatches,
   isIdempotencyKey,
   Leave,
@@ -35,6 +38,7 @@ import {
   WINDOW,
   withIdentity,
 } from '../wire/index.js';
+import { ParkedQueries } from './parked-queries.js';
 import type { Subscriptions } from './subscriptions.js';
 import { writeValue } from '../wire/values.js';
 
@@ -43,6 +47,8 @@ const RESEND_DELAY_MS = 50;
 const MAX_PENDING_CALLS = 100_000;
 /** The maximum number of queries in flight: their answers have to fit into the daemon's queue. */
 const QUERY_WINDOW = 32;
+/** How many of them may wait on the node, which saves a round trip. Further ones are parked if they have to wait. */
+const WAITING_WINDOW = 24;
 /** Limits the commands in flight, because a refusal makes the client resend them all. */
 const MAX_SENT_CHARS = 2 * 1024 * 1024;
 
@@ -65,7 +71,11 @@ export class Caller {
     this.countSignal(signal, -1);
     this.asked.delete(number);
     this.independent.delete(number);
+    this.parked.delete(number);
   });
+  private readonly parked: ParkedQueries;
+  /** Whether the node on this link has deferred a query, and so knows fences. */
+  private hasFences = false;
   /** The queries in flight on this link. */
   private readonly asked = new Set<number>();
   /** The pending queries that may overtake those which wait for a command. */
@@ -96,6 +106,7 @@ export class Caller {
     this.queryNames = new Set(engine.queries);
     this.id = host.id();
     this.pause = host.timer(() => this.flush());
+    this.parked = new ParkedQueries(host, WAITING_WINDOW, () => this.flush());
     this.expiry = host.timer(() => this.expire());
   }
 
@@ -115,6 +126,7 @@ export class Caller {
         linearizable = false,
         inline = false,
         independent = false,
+        stale = false,
       } = options;
       const line = this.admit(name, args, options);
       const deadline = this.host.now() + timeout;
@@ -123,6 +135,7 @@ export class Caller {
         line,
         linearizable,
         inline,
+        stale,
         timeout,
         deadline,
         signal,
@@ -249,9 +262,22 @@ export class Caller {
     }
     if (phase === 'attached') this.sendCommands(link);
     else if (phase === 'open' && commands.size > 0) this.attach(link);
+    this.sendQueries(link);
+    const fence = this.parked.takeFence();
+    if (fence !== undefined) link.send(RequestId.fence, Fence, fence);
+  }
+
+  private sendQueries(link: Link): void {
+    const { commands, queries, parked } = this;
+    for (const [number, isFenced] of parked.ready) {
+      if (this.asked.size >= QUERY_WINDOW) return;
+      parked.ready.delete(number);
+      const query = queries.get(number)!;
+      this.ask(link, number, isFenced ? { ...query, linearizable: false, stale: true } : query);
+    }
     for (; queries.unsent <= queries.last && this.asked.size < QUERY_WINDOW; queries.unsent++) {
       const query = queries.get(queries.unsent);
-      if (query === undefined || this.asked.has(queries.unsent)) continue;
+      if (query === undefined || this.asked.has(queries.unsent) || parked.has(queries.unsent)) continue;
       // A query sees the commands that the program has made before it.
       if (query.after >= commands.floor) return this.askIndependent(link);
       this.ask(link, queries.unsent, query);
@@ -265,9 +291,13 @@ export class Caller {
     }
   }
 
-  private ask(link: Link, query: number, { line, linearizable, inline }: Call): void {
+  private ask(link: Link, query: number, { line, linearizable, inline, stale }: Call): void {
     const { reads } = this.host;
-    const send = (): void => link.send(RequestId.query, QueryRequest, { query, call: line, linearizable });
+    const mayWait = this.asked.size < WAITING_WINDOW;
+    if (linearizable && !mayWait && this.hasFences) return this.defer(query);
+    const onUnsafe = stale && !linearizable ? 'ignore' : mayWait ? undefined : 'defer';
+    const send = (): void =>
+      link.send(RequestId.query, QueryRequest, { query, call: line, linearizable, onUnsafe });
     this.asked.add(query);
     if (reads === undefined || linearizable) return send();
     let isInFlush = true;
@@ -279,13 +309,25 @@ export class Caller {
     isInFlush = false;
   }
 
+  private defer(number: number): void {
+    const query = this.queries.get(number);
+    this.asked.delete(number);
+    this.independent.delete(number);
+    if (query !== undefined) this.parked.defer(number, query.linearizable);
+  }
+
   private queried({ query, outcome }: QueryResult): void {
-    const { queries } = this;
+    const { queries, parked } = this;
     this.asked.delete(query);
     if (outcome.kind === 'answered') queries.answer(query, outcome.answer);
-    else if (outcome.kind !== 'waitsForIndex' || !this.evict(queries, query, NO_INDEX)) {
+    else if (outcome.kind === 'unavailable') {
+      if (parked.has(query)) parked.ready.set(query, false);
       queries.rewind();
-      this.wait(outcome.kind === 'waitsForIndex' ? NO_INDEX : NO_QUORUM);
+      this.wait(NO_QUORUM);
+    } else if (queries.get(query) !== undefined && !this.evict(queries, query, NO_INDEX)) {
+      this.waitReason = NO_INDEX;
+      this.independent.delete(query);
+      parked.block(query);
     }
     this.flushSoon();
   }
@@ -376,10 +418,22 @@ export class Caller {
       else this.flushSoon();
     });
     link.on(EventId.result, QueryResult, (result) => this.queried(result));
+    link.on(EventId.deferred, Deferred, ({ query }) => {
+      this.hasFences = true;
+      this.defer(query);
+      this.flushSoon();
+    });
+    link.on(EventId.fenced, FenceResult, ({ fence, hasPassed }) => {
+      this.parked.fenceEnded(fence, hasPassed);
+      if (hasPassed) this.flushSoon();
+      else this.wait(NO_QUORUM);
+    });
     link.on(EventId.emitted, EventBatch, ({ lines }) => subscriptions.receive(lines));
     link.on(EventId.missed, Missed, () => subscriptions.resync());
     subscriptions.live.connected(link);
     this.asked.clear();
+    this.parked.reset();
+    this.hasFences = false;
     queries.rewind();
     if (subscriptions.any) this.subscribe();
     this.flush();

@@ -45,6 +45,11 @@ export interface CallOptions<U = Identity> {
    * server need it. It still sees every command that has been answered. Default false.
    */
   readonly independent?: boolean | undefined;
+  /**
+   * Whether a query of tables does not wait for writes in flight. It may miss a command that another node has just
+   * answered, but is never older than an earlier query on this node. Has no effect with `linearizable`. Default false.
+   */
+  readonly stale?: boolean | undefined;
 }
 
 /** The options of a client, with `auth` serialised once. */
@@ -58,6 +63,7 @@ export interface Call {
   /** Applies only to a query. */
   readonly linearizable: boolean;
   readonly inline: boolean;
+  readonly stale: boolean;
   readonly timeout: number;
   readonly deadline: number;
   readonly signal: AbortSignal | undefined;

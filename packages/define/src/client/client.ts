@@ -23,6 +23,7 @@ const CALL_OPTIONS = [
   'linearizable',
   'inline',
   'independent',
+  'stale',
 ];
 
 /** The options of `use`, which apply to all calls of the client. */

@@ -42,12 +42,16 @@ import type { Version } from '../definition/version.js';
 import {
   Attach,
   CallBatch,
+  Deferred,
   EventId,
+  Fence,
+  FenceResult,
   InspectRequest,
   JsonResponse,
   Leave,
   Listen,
   MessageId,
+  NO_OP_CALL,
   QueryRequest,
   QueryResult,
   RequestId,
@@ -256,7 +260,7 @@ export class DefinedEngine implements Engine {
   }
 
   @Request(RequestId.query, QueryRequest, { oneWay: true, readOnly: true, unmonitored: true })
-  query({ query, call: line, linearizable }: QueryRequest, client: Client): void {
+  query({ query, call: line, linearizable, onUnsafe }: QueryRequest, client: Client): void {
     const monitored = MonitoredCalls.of(client);
     const answer: Query['answer'] = (outcome) => {
       if (outcome.kind === 'answered') monitored?.queryAnswered(query, outcome.answer);
@@ -264,7 +268,20 @@ export class DefinedEngine implements Engine {
     };
     const refusal = mayAsk(client, line) ? monitored?.query(query, line) : NO_DELEGATION;
     if (refusal !== undefined) return answer({ kind: 'answered', answer: refusal });
-    this.queries.add({ line, linearizable, watcher: undefined, answer }, this.replica.usesTables);
+    const { usesTables } = this.replica;
+    const mode = onUnsafe === 'ignore' ? 'stale' : undefined;
+    const defer =
+      usesTables && onUnsafe === 'defer'
+        ? (): void => void client.dispatch(EventId.deferred, Deferred, { query })
+        : undefined;
+    this.queries.add({ line, linearizable, watcher: undefined, mode, defer, answer }, usesTables);
+  }
+
+  @Request(RequestId.fence, Fence, { oneWay: true, readOnly: true, unmonitored: true })
+  fence({ fence, linearizable }: Fence, client: Client): void {
+    const answer: Query['answer'] = ({ kind }) =>
+      client.dispatch(EventId.fenced, FenceResult, { fence, hasPassed: kind === 'answered' });
+    this.queries.add({ line: NO_OP_CALL, linearizable, watcher: undefined, mode: 'fence', answer }, true);
   }
 
   /** Reads from shared memory would get past the call hooks. */

@@ -12,6 +12,10 @@ export interface Query {
   readonly line: string;
   readonly linearizable: boolean;
   readonly watcher: Watcher | undefined;
+  /** A `stale` query waits for no unsafe write. A `fence` waits for all, and has no handler. */
+  readonly mode?: 'stale' | 'fence' | undefined;
+  /** If set, it is called in place of {@link answer} when the query would have to wait. */
+  readonly defer?: (() => void) | undefined;
   /** Must be called once. */
   readonly answer: (outcome: QueryOutcome) => void;
 }
@@ -52,7 +56,8 @@ export class Queries {
   constructor(private readonly source: QuerySource) {}
 
   /** @param batched whether the query may wait for other queries of this turn of the event loop */
-  add({ line, linearizable, watcher, answer }: Query, batched: boolean): void {
+  add({ line, linearizable, watcher, mode, defer, answer }: Query, batched: boolean): void {
+    if (linearizable && defer !== undefined) return defer();
     const chars = line.length + QUERY_OVERHEAD_CHARS;
     if (this.chars + chars > MAX_QUEUED_CHARS) {
       this.source.refusals?.report(QUEUED_CALLS);
@@ -63,6 +68,8 @@ export class Queries {
       line,
       linearizable,
       watcher,
+      mode,
+      defer: defer && (() => ((this.chars -= chars), defer())),
       answer: (outcome) => {
         this.chars -= chars;
         if (outcome.kind === 'answered') reportLimitOf(outcome.answer, this.source.refusals);

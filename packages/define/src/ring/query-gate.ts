@@ -47,13 +47,21 @@ export class QueryGate {
       return this.whenSafe(queries, () => queries.forEach((query, at) => query.answer(outcomes[at]!)));
     }
     const { reads } = this.tablesForm!;
-    const waiting = reads.hasVersion ? queries.filter(({ linearizable }) => linearizable) : queries;
-    if (waiting.length < queries.length)
-      reads.run(
-        queries.filter(({ linearizable }) => !linearizable),
-        (query) => this.runWhenSafe([query]),
-      );
+    const waiting: Query[] = [];
+    const stale: Query[] = [];
+    const guarded: Query[] = [];
+    for (const query of queries)
+      if (!reads.hasVersion || query.linearizable || query.mode === 'fence') waiting.push(query);
+      else (query.mode === 'stale' ? stale : guarded).push(query);
+    if (stale.length > 0) reads.run(stale);
+    if (guarded.length > 0) reads.run(guarded, (query) => this.stopped(query));
     if (waiting.length > 0) this.runWhenSafe(waiting);
+  }
+
+  /** Called for a query that has stopped at an unsafe write. That may have become safe since. */
+  private stopped(query: Query): void {
+    if (query.defer !== undefined && this.lastStep.safe === undefined) query.defer();
+    else this.runWhenSafe([query]);
   }
 
   private runWhenSafe(queries: readonly Query[]): void {

@@ -2,7 +2,16 @@ import { Signal, Slots, named, slots } from './layout.js';
 
 /* From a node to its client. */
 
-export const EventId = { answers: 0, again: 1, result: 2, emitted: 3, missed: 4, watched: 5 } as const;
+export const EventId = {
+  answers: 0,
+  again: 1,
+  result: 2,
+  emitted: 3,
+  missed: 4,
+  watched: 5,
+  deferred: 6,
+  fenced: 7,
+} as const;
 
 /** The answers to commands with consecutive numbers. */
 export interface AnswerBatch {
@@ -54,6 +63,27 @@ export const QueryResult = named<Slots, QueryResult>(
         ? { kind: second === 1 ? 'waitsForIndex' : 'unavailable' }
         : { kind: 'answered', answer: text },
   }),
+);
+
+/** The query would have to wait. The client sends it again after a `Fence`. */
+export interface Deferred {
+  readonly query: number;
+}
+export const Deferred = named<Slots, Deferred>(
+  Slots,
+  ({ query }) => slots(query),
+  ({ first }) => ({ query: first }),
+);
+
+export interface FenceResult {
+  readonly fence: number;
+  /** False if the node has no quorum, or its ring changes. */
+  readonly hasPassed: boolean;
+}
+export const FenceResult = named<Slots, FenceResult>(
+  Slots,
+  ({ fence, hasPassed }) => slots(fence, Number(hasPassed)),
+  ({ first, second }) => ({ fence: first, hasPassed: second === 1 }),
 );
 
 export interface EventBatch {

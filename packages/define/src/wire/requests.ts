@@ -18,6 +18,7 @@ export const RequestId = {
   sizes: 9,
   inspect: 10,
   share: 11,
+  fence: 12,
   describe: 0x64657363,
 } as const;
 
@@ -52,18 +53,43 @@ export const CallBatch = named<Slots, CallBatch>(
 
 export const Leave = Signal;
 
+const ON_UNSAFE = [undefined, 'defer', 'ignore'] as const;
+
 export interface QueryRequest {
   readonly query: number;
   readonly call: string;
   readonly linearizable: boolean;
+  /**
+   * What the node does instead of waiting for a barrier or an unsafe write: it answers with `Deferred`, or reads the last
+   * safe version. An engine with a `state`, and any up to 0.1.4, waits all the same.
+   */
+  readonly onUnsafe?: (typeof ON_UNSAFE)[number];
 }
 export const QueryRequest = named<Slots, QueryRequest>(
   Slots,
-  ({ query, call, linearizable }) => slots(query, 0, linearizable ? LINEARIZABLE + call : call),
-  ({ first, text }) => {
+  ({ query, call, linearizable, onUnsafe }) =>
+    slots(query, ON_UNSAFE.indexOf(onUnsafe), linearizable ? LINEARIZABLE + call : call),
+  ({ first, second, text }) => {
+    const onUnsafe = ON_UNSAFE[second];
     const linearizable = text[0] === LINEARIZABLE;
-    return { query: first, call: linearizable ? text.slice(1) : text, linearizable };
+    return {
+      query: first,
+      call: linearizable ? text.slice(1) : text,
+      linearizable,
+      ...(onUnsafe && { onUnsafe }),
+    };
   },
+);
+
+/** Waits in place of deferred queries, until the writes that the node has now, or after a barrier, are safe. */
+export interface Fence {
+  readonly fence: number;
+  readonly linearizable: boolean;
+}
+export const Fence = named<Slots, Fence>(
+  Slots,
+  ({ fence, linearizable }) => slots(fence, Number(linearizable)),
+  ({ first, second }) => ({ fence: first, linearizable: second === 1 }),
 );
 
 /** Begins or ends the live query with this number. */

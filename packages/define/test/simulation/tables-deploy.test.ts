@@ -99,6 +99,24 @@ describe('a deployment of an engine with tables', function () {
     assert.deepEqual(await c.use(indexed, 3).find('name', 'five'), [5]);
   });
 
+  it('answers other queries of a client while many wait for a new index', async () => {
+    const indexed = shopOf({ indexes: ['name'] });
+    const { c, code } = await deployed(plain);
+    await c.use(plain).fill(9000);
+    code.set(3, indexed);
+    c.restart(3);
+    const client = c.use(indexed, 3).withOptions({ timeout: 60_000 });
+    const found: unknown[] = [];
+    const finds = Array.from({ length: 40 }, async () => found.push(await client.find('name', 'item 7')));
+    await client.get(7);
+    assert.equal(found.length, 0);
+    await Promise.all(finds);
+    assert.deepEqual(
+      found,
+      finds.map(() => [7]),
+    );
+  });
+
   it('changes the shape only when asked and all nodes have the code, and resumes after a power loss', async () => {
     const next = shopOf({ migrations: [toCents], indexes: ['name', 'cents'] });
     const { c, install } = await deployed(plain);
