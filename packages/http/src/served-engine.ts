@@ -90,6 +90,22 @@ export class ServedEngine {
     ));
   }
 
+  /**
+   * Runs a linearizable query. One that has to wait for its user's turn passes its barrier meanwhile. Otherwise each few
+   * queries of a user would wait for the disks again.
+   */
+  async query(name: string, args: readonly unknown[], options: CallOptions): Promise<unknown> {
+    const { auth } = options;
+    const { queries } = this;
+    if (auth === undefined || this.description.tables === undefined || !queries.turns.isFull(auth.id))
+      return queries.call(name, args, options);
+    const hasPassed = await this.ping().then(
+      () => true,
+      () => false,
+    );
+    return queries.call(name, args, { ...options, linearizable: !hasPassed, stale: hasPassed });
+  }
+
   /** The client for live queries and events. */
   subscriber(principal: Principal): EngineClient {
     return this.queries.prompt.withOptions(callOptionsOf(principal));

@@ -24,6 +24,7 @@ const CALL_OPTIONS = [
   'linearizable',
   'inline',
   'independent',
+  'stale',
   'trace',
   'operator',
 ];
