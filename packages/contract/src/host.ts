@@ -24,12 +24,13 @@ export type { TokenOutbox } from './ports/token-hook.js';
 
 // Ports that a host may offer
 export { CallMonitor, type MonitoredCall } from './ports/call-hooks.js';
-export { ImportableEngines } from './ports/importable-engines.js';
+export { ImportableEngines, LoadedModules } from './ports/importable-engines.js';
 export { type MemoryLimits, type MemoryUser, NodeMemory } from './ports/node-memory.js';
 export { systemMemory } from './system/system-memory.js';
 
 // For handlers that run in other threads and processes
 export { claimingStrayErrors, type CodeOrigin, codeOrigin, refuseExit } from './diagnostics/stray-errors.js';
+export { callingModules } from './plugin/calling-modules.js';
 export { loggerOf } from './ports/runtime.js';
 
 // The parts of `AgreedTime` and of synchronisers

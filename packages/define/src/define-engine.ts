@@ -1,4 +1,5 @@
 import { definePlugin, inject, type Injectable, ServiceEngine } from '@coterie/contract';
+import { callingModules } from '@coterie/contract/host';
 import { invalidArgument } from '@coterie/contract/portable';
 import type {
   CallsOf,
@@ -20,7 +21,7 @@ import type {
 } from './definition/spec.js';
 import { VERSIONS, serviceOf, versionsOf } from './definition/identify.js';
 import { DefinedEngine } from './ring/engine.js';
-import { callingModules, noteDefinition } from './definition/source.js';
+import { noteDefinition } from './definition/source.js';
 import { OPTIONAL_PORTS, PORTS, type Ports } from './ring/ports.js';
 import type { MapsOf, TableTypes } from './definition/table.js';
 import type { Identity } from './definition/identity.js';
@@ -102,6 +103,7 @@ export function defineEngine(given: object): EngineDefinition {
   const engine = classOf(description, versions);
   const wire = { min: versions[0]!.number, max: latest.number };
   const settings = versions.flatMap((each) => Object.entries(each.spec.settings ?? {}));
+  const secrets = versions.flatMap((each) => each.spec.secrets ?? []);
   const plugin = definePlugin({ engines: [engine] });
   return Object.assign(plugin, description, {
     [VERSIONS]: versions,
@@ -109,7 +111,7 @@ export function defineEngine(given: object): EngineDefinition {
     plugin,
     wire,
     durable,
-    ...(settings.length > 0 && { schema: schemaOf(settings) }),
+    ...(settings.length > 0 && { schema: schemaOf(settings, secrets) }),
     manifest: { manifest: 1, kind: 'engine', name, service: { number: service, wire } } as const,
     module: modules[0],
   });
@@ -163,8 +165,14 @@ function classOf(description: EngineDescription, versions: readonly Version[]): 
 /** The schema has no defaults: those of the version in force apply, not those of the node that started last. */
 function schemaOf(
   settings: readonly (readonly [string, unknown])[],
+  secrets: readonly string[],
 ): NonNullable<EngineDefinition['schema']> {
-  const properties = Object.fromEntries(settings.map(([key, value]) => [key, { type: typeof value }]));
+  const properties = Object.fromEntries(
+    settings.map(([key, value]) => [
+      key,
+      { type: typeof value, ...(secrets.includes(key) && { 'x-secret': true }) },
+    ]),
+  );
   const schema = { type: 'object', properties, additionalProperties: false } as const;
   return schema;
 }
