@@ -150,7 +150,7 @@ describe('The call hooks of daemons, of which node 3 lacks the allow-list,', fun
     assert.equal(await till.call('pay', 3), 3);
     assert.match(await coterieOn(cluster, 1, 'status'), /guard.*call hook/);
     assert.match(await coterieOn(cluster, 1, 'logs'), /COTERIE_E_ENGINE_LOOP/);
-    assert.match(await coterieOn(cluster, 1, 'db', 'set', 'some.key', 'value'), /call hook/);
+    assert.match(await coterieOn(cluster, 1, 'db', 'set', 'some.key', 'value'), /COTERIE_E_DB_REFUSED/);
     assert.match(await coterieOn(cluster, 1, 'shutdown'), /is leaving/);
     await until(() => !cluster.node(1).running, 'the end of node 1', PATIENCE);
   });
