@@ -9,6 +9,7 @@ import {
   type NodeId,
   Outbox,
   Random,
+  Refusals,
   Sessions,
   Stability,
   Timers,
@@ -18,6 +19,7 @@ import {
   type Audit,
   CallMonitor,
   ImportableEngines,
+  LoadedModules,
   NodeMemory,
   type TokenOutbox,
 } from '@coterie/contract/host';
@@ -48,7 +50,9 @@ export const OPTIONAL_PORTS = {
   ActionFakes,
   CallMonitor,
   ImportableEngines,
+  LoadedModules,
   NodeMemory,
+  Refusals,
   TimeLimits,
 };
 export type Ports = Injected<typeof PORTS> & Partial<Injected<typeof OPTIONAL_PORTS>>;
