@@ -12,7 +12,7 @@ export {
   requestHandlers,
 } from './plugin/engine.js';
 export { type InjectedParameter, injectedParameters } from './plugin/inject.js';
-export { type Provision } from './plugin/plugin.js';
+export { type Provision, type ProvisionSource } from './plugin/plugin.js';
 export { describeToken, type TokenDescription } from './ports/token.js';
 
 // The port of replication, and the parts of `Outbox` that ordinary engines do not need
@@ -31,6 +31,12 @@ export { systemMemory } from './system/system-memory.js';
 // For handlers that run in other threads and processes
 export { claimingStrayErrors, type CodeOrigin, codeOrigin, refuseExit } from './diagnostics/stray-errors.js';
 export { callingModules } from './plugin/calling-modules.js';
+export {
+  importProvision,
+  type PerProcessService,
+  PerProcessServices,
+  TestHost,
+} from './plugin/per-process.js';
 export { loggerOf } from './ports/runtime.js';
 
 // The parts of `AgreedTime` and of synchronisers

@@ -20,7 +20,14 @@ export {
   type Plugin,
   type PluginDefinition,
 } from './plugin/plugin.js';
-export { type Dependencies, extend, provide, type Recipe, type Resolved } from './plugin/provide.js';
+export {
+  type Dependencies,
+  extend,
+  provide,
+  type Placement,
+  type Recipe,
+  type Resolved,
+} from './plugin/provide.js';
 
 // What plugins give to each other
 export {

@@ -80,6 +80,16 @@ export const errors = declareErrors({
     remedy:
       'Set the clock of that node, and run NTP on all. "coterie clock ENGINE" shows the clocks, and with --reset sets the time of the engine to them.',
   },
+  COTERIE_E_SERVICE_START: {
+    meaning:
+      'A service with "perProcess" could not be made or started in a process of actions. The attempt fails, and the next one makes a new instance.',
+    remedy: 'See the message. The server to which the service connects may be down.',
+  },
+  COTERIE_E_SERVICE_VALUE: {
+    meaning:
+      'An action uses a service that stays in its node, with a value that cannot pass between their processes, such as a cursor or the method of an instance.',
+    remedy: 'Provide the service with "perProcess: true", or pass plain data.',
+  },
   COTERIE_E_STATE_UNUSABLE: {
     meaning:
       'An engine cannot serialise, read or migrate its state: it is of a version that this code lacks, or contains something other than plain data.',
@@ -91,6 +101,12 @@ export const errors = declareErrors({
       'An end user has got a field that the schema in "returns" would strip. That schema only checks a result, and never changes it.',
     remedy:
       'Return only the fields that users may see. With a strict schema, such as z.strictObject, any other field fails the call.',
+  },
+  COTERIE_W_SERVICE_VALUE: {
+    meaning:
+      'An action has passed a value that a service in its node gets only in part, such as an instance without its class. In a test it means that the call would differ or fail in production.',
+    remedy:
+      'Provide the service with "perProcess: true", or pass plain data and callbacks whose results the service awaits.',
   },
 });
 

@@ -60,6 +60,8 @@ export interface MemberConfiguration {
   readonly handover: number | undefined;
   /** The settings name an address for the metrics. */
   readonly listens: boolean;
+  /** Set by `join.local`. */
+  readonly isTest?: boolean;
 }
 
 /** @throws CoterieError COTERIE_E_MEMBER_OPTIONS */

@@ -22,7 +22,11 @@ import type { ThreadData } from './thread.js';
  * @example const member = await join({ cluster: 'shop', members: { 1: 'shop-1', 2: 'shop-2', 3: 'shop-3' }, key });
  * @throws CoterieError COTERIE_E_MEMBER_OPTIONS with all problems, COTERIE_E_MEMBER_ENDED
  */
-export async function join(options: JoinOptions | DiscoverOptions): Promise<Member> {
+export function join(options: JoinOptions | DiscoverOptions): Promise<Member> {
+  return joinAs('program', options);
+}
+
+async function joinAs(role: 'program' | 'test', options: JoinOptions | DiscoverOptions): Promise<Member> {
   const { thread = 'worker', signal, log = attention } = options;
   signal?.throwIfAborted();
   if (process.platform === 'win32')
@@ -33,7 +37,7 @@ export async function join(options: JoinOptions | DiscoverOptions): Promise<Memb
   refuseBundle();
   if ((workerData as Partial<ThreadData> | null)?.isCoterieMember)
     throw needsOwnModule('the module of an engine');
-  const configuration = configurationOf(options, thisHost(), process.cwd());
+  const configuration = { ...configurationOf(options, thisHost(), process.cwd()), isTest: role === 'test' };
   for (const warning of optionWarnings(options)) log('warn', warning);
   // A program with a thread for its member does not load the executive a second time.
   const start = thread === 'worker' ? startInWorker : await importStartInProgram();
@@ -73,7 +77,7 @@ join.local = async (count: number, options: Partial<JoinOptions> = {}): Promise<
   return Promise.all(
     places.map(([node]) => {
       const own = history === undefined ? {} : { history: path(history, `${node}`) };
-      return join({
+      return joinAs('test', {
         cluster: 'local',
         thread: 'program',
         key: false,

@@ -36,7 +36,7 @@ import {
   reportProblem,
   type Storage,
 } from '@coterie/sdk';
-import { ImportableEngines, LoadedModules, NodeMemory, systemMemory } from '@coterie/sdk/host';
+import { ImportableEngines, LoadedModules, NodeMemory, systemMemory, TestHost } from '@coterie/sdk/host';
 import type { MemberConfiguration } from './configuration.js';
 import { configure } from './configure.js';
 import { MemberEngine } from './engine.js';
@@ -140,6 +140,7 @@ export class MemberNode {
         [HistoryStore, history],
         [LoadedModules, loadedModules()],
         [NodeMemory, systemMemory()],
+        ...(options.isTest ? [[TestHost, true] as const] : []),
         ...(hasOwnThread ? [[ImportableEngines, true] as const] : []),
       ]),
       recentLog,

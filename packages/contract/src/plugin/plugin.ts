@@ -31,6 +31,16 @@ export interface Lifecycle {
   quiesce?(service: unknown): unknown;
   stop?(service: unknown): unknown;
   forOwner?(service: unknown, owner: Owner): unknown;
+  readonly perProcess?: ProvisionSource;
+}
+
+/** Says to another process where a provision is made. */
+export interface ProvisionSource {
+  /** The URLs of the modules that have called `provide`, the innermost first. */
+  readonly modules: readonly string[];
+  readonly site: string;
+  /** Counts the provisions of the same site. */
+  readonly index: number;
 }
 
 /** The export `plugin` of the module that a manifest names as its `entry`. */

@@ -1,7 +1,9 @@
 import { argumentOutOfRange, invalidArgument } from '../portable/invalid-argument.js';
 import type { Owner } from '../ports/owner.js';
 import { describeToken, type ExtensionPoint, type Token } from '../ports/token.js';
+import { callingModules } from './calling-modules.js';
 import { inject } from './inject.js';
+import { withSource } from './per-process.js';
 import type { Injectable, Lifecycle, Provision } from './plugin.js';
 
 /** The longest delay of a timer of Node.js. */
@@ -38,14 +40,24 @@ export type Recipe<T, D extends Dependencies> = (
   stop?(service: T): unknown;
 };
 
+/** Who gets a service, and where it is made. */
+export interface Placement {
+  readonly scope?: Provision['scope'];
+  /**
+   * Whether each process of actions makes its own instance, as a pool of connections needs. It runs `start`, `forOwner`
+   * and `stop` there too. By default, actions get a proxy of the node's instance.
+   */
+  readonly perProcess?: boolean;
+}
+
 /** Provides a service of which each user gets its own view. */
 export function provide<T, S, D extends Dependencies = Dependencies>(
   token: Token<T>,
-  recipe: Recipe<S, D> & {
-    readonly scope?: Provision['scope'];
-    /** Returns what `owner` gets in place of the service. Called once for each owner. */
-    forOwner(service: S, owner: Owner): NoInfer<T>;
-  },
+  recipe: Recipe<S, D> &
+    Placement & {
+      /** Returns what `owner` gets in place of the service. Called once for each owner. */
+      forOwner(service: S, owner: Owner): NoInfer<T>;
+    },
 ): Provision;
 /**
  * Makes an entry for `provides` of `definePlugin`. Each node has one instance of the service.
@@ -55,15 +67,13 @@ export function provide<T, S, D extends Dependencies = Dependencies>(
  */
 export function provide<T, S extends T = T, D extends Dependencies = Dependencies>(
   token: Token<T>,
-  recipe: Recipe<S, D> & { readonly scope?: Provision['scope'] },
+  recipe: Recipe<S, D> & Placement,
 ): Provision;
-export function provide(
-  token: Token<unknown>,
-  recipe: Recipe<unknown, Dependencies> & { readonly scope?: Provision['scope'] },
-): Provision {
+export function provide(token: Token<unknown>, recipe: Recipe<unknown, Dependencies> & Placement): Provision {
   const { name, isExtensionPoint } = describeToken(token);
   if (isExtensionPoint) throw invalidArgument(`${name} is an extension point: add to it with extend`);
-  return provisionOf(token, recipe, recipe.scope ?? 'daemon');
+  const provision = provisionOf(token, recipe, recipe.scope ?? 'daemon');
+  return recipe.perProcess === true ? withSource(provision, callingModules(provide)) : provision;
 }
 
 /** As {@link provide}, but adds one more object to an extension point. */
@@ -73,6 +83,7 @@ export function extend<T, S extends T = T, D extends Dependencies = Dependencies
 ): Provision {
   const { name, isExtensionPoint } = describeToken(point);
   if (!isExtensionPoint) throw invalidArgument(`${name} is no extension point: use provide`);
+  if ('perProcess' in recipe) throw invalidArgument(`an extension of ${name} cannot have perProcess`);
   return provisionOf(point, recipe, 'daemon');
 }
 
@@ -80,7 +91,7 @@ function provisionOf<T, D extends Dependencies>(
   token: Token<unknown>,
   recipe: Recipe<T, D> & Pick<Lifecycle, 'forOwner'>,
   scope: Provision['scope'],
-): Provision {
+): Required<Provision> {
   const { name } = describeToken(token);
   if (['useValue', 'useClass', 'useFactory'].filter((way) => way in recipe).length !== 1)
     throw invalidArgument(`the provider of ${name} needs one of useValue, useClass and useFactory`);

@@ -25,7 +25,7 @@ import {
   type KeptLines,
   type Transport,
 } from '@coterie/contract';
-import { CallMonitor, engineIdentity } from '@coterie/contract/host';
+import { CallMonitor, engineIdentity, PerProcessServices } from '@coterie/contract/host';
 import { EngineTimers } from '../engines/engine-timers.js';
 import type { Guard } from '../engines/guard.js';
 import type { RunningEngine } from '../engines/running-engine.js';
@@ -36,7 +36,7 @@ import { monitorOf } from './call-hooks.js';
 import { EngineHost } from './engine-host.js';
 import { LiveNodelist, LiveSection } from './live.js';
 import type { EngineOffer, PluginOffer } from './offer.js';
-import { guardOf, type Part, partOf, runAsWork } from './services.js';
+import { guardOf, type Part, partOf, perProcessServices, runAsWork } from './services.js';
 
 interface OpenPlugin extends LoadedPlugin {
   readonly container: PluginContainer;
@@ -114,7 +114,9 @@ export class Composition {
     for (const { container } of this.all) container.constructServices();
     this.scheduleReadyHooks(offer);
     this.monitor = offer.clientRouter.monitor = monitorOf(containers.services, offer);
-    containers.add(given([CallMonitor, this.monitor]));
+    containers.add(
+      given([CallMonitor, this.monitor], [PerProcessServices, perProcessServices(containers.services)]),
+    );
     const engines: RunningEngine[] = [];
     for (const { plugin, manifest, container, guard } of this.all) {
       for (const type of plugin.engines) {

@@ -2,8 +2,9 @@
  * What the executive does with the services of plugins: it supervises them, and starts and stops them.
  */
 import { CoterieError, type Logger, reportProblem } from '@coterie/contract';
-import { describeToken } from '@coterie/contract/host';
+import { describeToken, type PerProcessServices } from '@coterie/contract/host';
 import { Guard } from '../engines/guard.js';
+import type { PluginOwner } from '../owners/owner.js';
 import { isSupervised } from '../plugins/code.js';
 import type { Service } from '../plugins/container.js';
 import type { LoadedPlugin } from '../plugins/plugin-package.js';
@@ -65,6 +66,18 @@ export function partOf(service: Service): [what: string, part: Part][] {
   };
   const stop = (): unknown => owner.run('stop', () => lifecycle.stop?.(value));
   return [[what, { start, stop, startTimeout: lifecycle.startTimeout, log: owner.guard.log }]];
+}
+
+export function perProcessServices(services: readonly Service[]): PerProcessServices {
+  return {
+    usedBy: (user: PluginOwner) =>
+      services.flatMap(({ provision: { token, lifecycle }, owner }) =>
+        lifecycle?.perProcess && user.providers.has(owner)
+          ? { token, owner, source: lifecycle.perProcess }
+          : [],
+      ),
+    passOn: (user: PluginOwner, where, error) => void user.guard.passOn(where, error),
+  };
 }
 
 /** Runs a hook for which the end of the service's owner waits. */

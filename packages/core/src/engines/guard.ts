@@ -29,7 +29,7 @@ export class Guard {
   enclose: Enclose = (_, handler) => handler;
   isSupervised = false;
   /** Reports an error to the other plugin that has raised it. Returns false if there is none. */
-  private passOn = (_where: string, _error: unknown): boolean => false;
+  passOn = (_where: string, _error: unknown): boolean => false;
 
   /**
    * @param reportFailure called after replicated code has failed, or any code has `looped`. It gets a `cause` if the

@@ -1,6 +1,9 @@
 import type { Codec, Timers } from '@coterie/contract';
 import type { QueryOutcome } from '../wire/index.js';
 
+/** An owner in a process of actions has this method, which returns the host for the number of a service. */
+export const CLIENT_HOSTS = Symbol.for('@coterie/sdk/clientHosts@1');
+
 /** One connection to an engine. */
 export interface Link {
   send<T>(id: number, codec: Codec<T>, value: T): void;

@@ -12,7 +12,7 @@ import { connect, type Connection, type DaemonOptions, ServiceError } from '@cot
 import { clientOn, type EngineClient, type UseOptions } from './client.js';
 import { serviceOf, versionsOf } from '../definition/identify.js';
 import type { EngineDescription } from '../definition/spec.js';
-import type { ClientHost, Link } from './host.js';
+import { CLIENT_HOSTS, type ClientHost, type Link } from './host.js';
 import { Loopback } from './loopback.js';
 import { programReads } from './program-reads.js';
 import { SystemHost, systemTimers } from './system-host.js';
@@ -57,10 +57,16 @@ export async function describeEngine(
 }
 
 function clientFor<D extends EngineDescription>(
-  owner: Owner,
+  owner: Owner & { [CLIENT_HOSTS]?(service: number): ClientHost },
   engine: D,
   options?: UseOptions,
 ): EngineClient<D> {
+  const carried = owner[CLIENT_HOSTS]?.(engine.service);
+  if (carried !== undefined) {
+    const remote = clientOn(engine, carried, options);
+    owner.onEnd(() => remote[Symbol.asyncDispose]());
+    return remote;
+  }
   const loopback = new Loopback({
     ClientRouter: owner.get(ClientRouter),
     Clock: owner.get(Clock),

@@ -8,6 +8,7 @@ import {
   Logger,
   type NodeId,
   Outbox,
+  Owner,
   Random,
   Refusals,
   Sessions,
@@ -21,6 +22,8 @@ import {
   ImportableEngines,
   LoadedModules,
   NodeMemory,
+  PerProcessServices,
+  TestHost,
   type TokenOutbox,
 } from '@coterie/contract/host';
 import { TimeLimits, type TimeLimit } from '../handlers/time-limit/port.js';
@@ -52,7 +55,10 @@ export const OPTIONAL_PORTS = {
   ImportableEngines,
   LoadedModules,
   NodeMemory,
+  Owner,
+  PerProcessServices,
   Refusals,
+  TestHost,
   TimeLimits,
 };
 export type Ports = Injected<typeof PORTS> & Partial<Injected<typeof OPTIONAL_PORTS>>;

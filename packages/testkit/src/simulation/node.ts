@@ -21,7 +21,7 @@ import {
   type StoreRecord,
   type View,
 } from '@coterie/sdk';
-import { loggerOf, type MemoryLimits, NodeMemory } from '@coterie/sdk/host';
+import { loggerOf, type MemoryLimits, NodeMemory, TestHost } from '@coterie/sdk/host';
 import type { RingIdStore, RingState } from '@coterie/totem';
 import type { Coverage } from '../trace/coverage.js';
 import type { Happening } from '../trace/event.js';
@@ -127,6 +127,7 @@ export class SimulatedNode {
       hostPorts: new Map<symbol, unknown>([
         [HistoryStore, historyOn(disk)],
         [ActionFakes, parts.actions],
+        [TestHost, true],
         ...(parts.memory === undefined ? [] : [[NodeMemory, { ...parts.memory, users: new Map() }] as const]),
         [TimeLimits, (limitMs: number) => new SimulatedTimeLimit(limitMs, random)],
       ]),

@@ -1,17 +1,23 @@
 import type { ChildProcess } from 'node:child_process';
 import type { Socket } from 'node:net';
-import { attempt, type Timer, type Timers } from '@coterie/contract';
+import type { Timer, Timers } from '@coterie/contract';
 import type { EngineDescription } from '../../definition/spec.js';
 import type { ClientHost } from '../../client/host.js';
 import { killGroup, spawnChild } from '../../workers/child.js';
 import type { LoadedCode } from '../../workers/launch.js';
 import { explain } from '../../handlers/explain.js';
-import type { Abort, Ended } from '../../workers/actions/attempt.js';
+import { type Abort, type AttemptFailure, type Ended, failureOf } from '../../workers/actions/attempt.js';
 import type { AttemptOrder } from '../../workers/actions/context.js';
 import { FrameParser, MAX_FRAME_BYTES, frameOf } from '../../workers/actions/frames.js';
 import { NodeLinks } from '../../workers/actions/links.js';
-import { MESSAGES_FD, OPERATIONS_FD, type FromChild, type ToChild } from '../../workers/actions/protocol.js';
-import { RemoteObjects, type Operation, type Outcome } from '../../workers/actions/remote-objects.js';
+import {
+  MESSAGES_FD,
+  OPERATIONS_FD,
+  type AttemptOperation,
+  type FromChild,
+  type ToChild,
+} from '../../workers/actions/protocol.js';
+import { type BridgePorts, ServiceBridge } from './service-bridge.js';
 
 const PING_INTERVAL_MS = 500;
 /** After more than this many missed pings, the process counts as busy: it computes or blocks. */
@@ -23,14 +29,14 @@ const BUSY_PINGS = 2;
 const STUCK_PINGS = 10;
 const LOAD_PINGS = 30_000 / PING_INTERVAL_MS;
 const IDLE_PINGS = (5 * 60_000) / PING_INTERVAL_MS;
+/** For the `stop` of all services of a process. */
+const STOP_TIMEOUT_MS = 2000;
 
-export interface ProcessOwner {
+export interface ProcessOwner extends BridgePorts {
   readonly engine: EngineDescription;
   readonly code: LoadedCode;
   readonly timers: Timers;
-  injected(): object;
   hostOf(service: number): ClientHost;
-  strayError(error: string): void;
   loaded(): void;
   /** Called if the process cannot load the code of this node. It has not begun these attempts. */
   unusable(reason: string, attempts: readonly RunningAttempt[]): void;
@@ -48,17 +54,24 @@ export class ActionProcess {
   isReady = false;
   private readonly child: ChildProcess;
   private readonly running = new Map<number, RunningAttempt>();
-  private readonly objects = new RemoteObjects((message) => this.send(message));
+  private readonly services: ServiceBridge;
   private readonly links: NodeLinks;
   private readonly pinger: Timer;
   private lastAttempt = 0;
   private hasAborted = false;
   private unansweredPings = 0;
   private idlePings = 0;
+  private stopping: Promise<void> | undefined;
+  private stopped: (() => void) | undefined;
 
   /** @throws Error if the system refuses a process at once */
   constructor(private readonly owner: ProcessOwner) {
     this.child = spawnChild('actions', owner.code, ['inherit', 'inherit', 'pipe', 'pipe']);
+    this.services = new ServiceBridge(
+      owner,
+      (message) => this.send(message),
+      () => this.stop('its node is stopping'),
+    );
     this.links = new NodeLinks(
       (service) => owner.hostOf(service),
       (event) => this.send(event),
@@ -70,12 +83,15 @@ export class ActionProcess {
       setImmediate(() => this.end(`its process has ended with ${signal ?? `exit code ${code}`}`)),
     );
     this.read<FromChild>(MESSAGES_FD, (message) => this.receive(message));
-    this.read<Operation>(OPERATIONS_FD, (operation) => this.answer(this.objects.perform(operation)));
-    const injected = Object.entries(owner.injected()).map(
-      ([key, value]) => [key, this.objects.share(value)] as const,
+    this.read<AttemptOperation>(OPERATIONS_FD, (operation) =>
+      this.services.perform(operation, (outcome) => this.stream(OPERATIONS_FD)!.write(frameOf(outcome))),
     );
-    this.send({ kind: 'begin', engine: owner.engine, injected });
+    this.send({ kind: 'begin', engine: owner.engine, dependent: this.services.packDependent() });
     this.ping();
+  }
+
+  get acceptsAttempts(): boolean {
+    return !this.hasEnded && this.stopping === undefined;
   }
 
   get isBusy(): boolean {
@@ -90,16 +106,46 @@ export class ActionProcess {
     const attempt = ++this.lastAttempt;
     this.running.set(attempt, { order, ended });
     this.idlePings = 0;
-    if (this.isReady) this.send({ kind: 'start', attempt, order });
+    if (this.isReady) this.begin(attempt, order);
     return (reason) => {
       if (!this.running.delete(attempt)) return;
       this.hasAborted = true;
       this.send({ kind: 'abort', attempt, reason });
+      this.services.end(attempt, undefined);
     };
   }
 
-  /** @param keepsPrograms whether the programs that its actions have started may live on */
-  end(error: string, keepsPrograms = false): void {
+  /**
+   * Lets the services of the process stop, and ends it.
+   * @param keepsPrograms whether the programs that its actions have started may live on
+   */
+  async stop(reason: string, keepsPrograms = false): Promise<void> {
+    if (this.isReady && !this.hasEnded && this.services.hasPerProcess)
+      await (this.stopping ??= new Promise((resolve) => {
+        // The timers of an engine end with it.
+        const timer = setTimeout(resolve, STOP_TIMEOUT_MS);
+        this.stopped = () => resolve(clearTimeout(timer));
+        this.send({ kind: 'stop' });
+      }));
+    this.end(reason, keepsPrograms);
+  }
+
+  private begin(attempt: number, order: AttemptOrder): void {
+    try {
+      this.send({ kind: 'start', attempt, order, ...this.services.begin(attempt) });
+    } catch (error) {
+      // The runner expects no result during the start.
+      queueMicrotask(() => this.finish(attempt, failureOf(error)));
+    }
+  }
+
+  private finish(attempt: number, failure: AttemptFailure | undefined): void {
+    const { ended } = this.running.get(attempt) ?? {};
+    this.running.delete(attempt);
+    ended?.(this.services.end(attempt, failure));
+  }
+
+  private end(error: string, keepsPrograms = false): void {
     if (this.hasEnded) return;
     this.hasEnded = true;
     if (keepsPrograms) this.child.kill('SIGKILL');
@@ -107,7 +153,8 @@ export class ActionProcess {
     for (const stream of this.child.stdio ?? []) stream?.destroy();
     this.pinger.stop();
     this.links.close();
-    this.objects.close();
+    this.services.close();
+    this.stopped?.();
     if (!this.isReady) return this.owner.unusable(error, this.takeRunning());
     for (const { ended } of this.takeRunning()) ended({ error, terminal: false });
   }
@@ -142,32 +189,23 @@ export class ActionProcess {
       case 'pong':
         this.unansweredPings = 0;
         return this.isReady ? undefined : this.loaded();
-      case 'ended': {
-        const { ended } = this.running.get(message.attempt) ?? {};
-        this.running.delete(message.attempt);
-        return ended?.(message.failure);
-      }
+      case 'ended':
+        return this.finish(message.attempt, message.failure);
+      case 'stopped':
+        return this.stopped?.();
       case 'strayError':
         return this.owner.strayError(message.error);
       case 'unusable':
         return this.end(message.reason);
       default:
-        return 'link' in message ? this.links.receive(message) : this.objects.receive(message);
+        return 'link' in message ? this.links.receive(message) : this.services.receive(message);
     }
   }
 
   private loaded(): void {
     this.isReady = true;
     this.owner.loaded();
-    for (const [attempt, { order }] of this.running) this.send({ kind: 'start', attempt, order });
-  }
-
-  private answer(outcome: Outcome): void {
-    const refusal: Outcome = {
-      threw: true,
-      value: { as: 'copy', value: new TypeError('the result cannot be copied') },
-    };
-    this.stream(OPERATIONS_FD)!.write(attempt(() => frameOf(outcome)) ?? frameOf(refusal));
+    for (const [attempt, { order }] of this.running) this.begin(attempt, order);
   }
 
   private send(message: ToChild): void {
@@ -184,6 +222,6 @@ export class ActionProcess {
     if (this.unansweredPings > (this.isReady ? STUCK_PINGS : LOAD_PINGS))
       this.end('its process does not answer');
     // An action that has succeeded may have left a program running on purpose.
-    else if (++this.idlePings > IDLE_PINGS) this.end('it is not needed', !this.hasAborted);
+    else if (++this.idlePings > IDLE_PINGS) void this.stop('it is not needed', !this.hasAborted);
   }
 }

@@ -1,28 +1,64 @@
 /** A process that runs the actions of one engine for its node. */
+import { AsyncLocalStorage } from 'node:async_hooks';
 import { readSync, writeSync } from 'node:fs';
 import { Socket } from 'node:net';
+import type { ChildOwner } from '@coterie/contract';
 import { codeOrigin, refuseExit } from '@coterie/contract/host';
 import { endWithParent, killGroup } from '../child.js';
 import { importVersion } from '../../definition/source.js';
 import { SystemHost } from '../../client/system-host.js';
 import type { EngineSource, Version } from '../../definition/version.js';
 import { explain } from '../../handlers/explain.js';
+import { describe } from '../../handlers/invocation.js';
+import type { ActionFunction } from '../../definition/action.js';
 import { runHere, type Abort } from './attempt.js';
 import { ActionContexts } from './context.js';
 import { FrameParser, frameOf } from './frames.js';
 import { ChildLinks } from './links.js';
-import { MESSAGES_FD, OPERATIONS_FD, type FromChild, type ToChild } from './protocol.js';
-import { RemoteObjects, type Operation, type Outcome } from './remote-objects.js';
+import {
+  MESSAGES_FD,
+  OPERATIONS_FD,
+  type AttemptOperation,
+  type FromChild,
+  type ToChild,
+} from './protocol.js';
+import { cannotPass } from '../services/packed.js';
+import { type Dependent, ProcessServices } from '../services/process-services.js';
+import { RemoteObjects, type Operation, type Outcome, type ServiceUser } from '../services/remote-objects.js';
+import { isClaimedByOwner } from '../services/remote-owner.js';
+
+interface User extends ServiceUser {
+  readonly attempt: number | undefined;
+}
 
 let socket: Socket;
+let dependent: Dependent | undefined;
 const exit = (): void => killGroup(process);
 const send = (message: FromChild): void => void socket.write(frameOf(message));
 const late = (error: unknown): void => send({ kind: 'strayError', error: explain(error) });
 
 const outcomes = new FrameParser<Outcome>();
+const users = new AsyncLocalStorage<User>();
+
+function userOf(attempt: number | undefined, enter: User['run'] = (work) => work()): User {
+  const user: User = {
+    attempt,
+    run: (work) => users.run(user, () => enter(work)),
+    warn: (loss) => send({ kind: 'loss', attempt, loss }),
+  };
+  return user;
+}
+
+function frameOfOperation(operation: Operation): Buffer {
+  try {
+    return frameOf({ ...operation, attempt: users.getStore()?.attempt } satisfies AttemptOperation);
+  } catch (error) {
+    throw cannotPass(`an argument (${explain(error)})`);
+  }
+}
 
 function block(operation: Operation): Outcome {
-  const frame = frameOf(operation);
+  const frame = frameOfOperation(operation);
   for (let at = 0; at < frame.length;) at += writeSync(OPERATIONS_FD, frame, at);
   for (;;) {
     const chunk = Buffer.allocUnsafe(4000);
@@ -33,30 +69,68 @@ function block(operation: Operation): Outcome {
   }
 }
 
-function serve({ actions }: Version): void {
-  const objects = new RemoteObjects(send, block);
+function uncaught(error: unknown): void {
+  if (dependent?.providers.size && error instanceof Error && !isClaimedByOwner()) {
+    const { name = 'Error', message } = describe(error);
+    send({ kind: 'uncaught', name, message, stack: String(error.stack) });
+  }
+  (codeOrigin.getStore()?.claimant ?? late)(error);
+}
+
+function serve({ actions, spec }: Version): void {
+  const user = (): User => users.getStore() ?? userOf(undefined);
+  const objects = new RemoteObjects({ send, block, user, strayError: late });
   const links = new ChildLinks(send);
+  const hostOf = (service: number): SystemHost =>
+    new SystemHost((listener) => links.connect(service, listener));
+  const services = new ProcessServices(hostOf, (owner, where, work) =>
+    userOf(undefined, (code) => owner.run(where, code)).run(work),
+  );
   const running = new Map<number, Abort>();
   let contexts: ActionContexts;
+
+  const actionOf = ({
+    attempt,
+    order,
+    injected,
+    owner: packed,
+  }: Extract<ToChild, { kind: 'start' }>): ActionFunction => {
+    const { run } = actions.get(order.name)!;
+    if (spec.inject === undefined) return run;
+    const owner = dependent && services.ownerFor(dependent, objects.unpack(packed) as ChildOwner);
+    const ofNode = new Map(
+      Array.from(injected, ([key, value]) => [
+        key,
+        Array.isArray(value) ? value.map((each) => objects.unpack(each)) : objects.unpack(value),
+      ]),
+    );
+    const tokens = Object.entries(spec.inject);
+    return async (context: { signal: AbortSignal }, ...args) => {
+      if (dependent !== undefined) await services.startFor(dependent);
+      context.signal.throwIfAborted();
+      const all = tokens.map(
+        ([key, token]) => [key, ofNode.has(key) ? ofNode.get(key) : owner!.get(token)] as const,
+      );
+      return userOf(attempt).run(() => run({ ...Object.fromEntries(all), ...context } as never, ...args));
+    };
+  };
+
   const receive = (message: ToChild): void => {
     switch (message.kind) {
-      case 'begin': {
-        const injected = Object.fromEntries(
-          message.injected.map(([key, value]) => [key, objects.unpack(value)]),
-        );
-        const hostOf = (service: number): SystemHost =>
-          new SystemHost((listener) => links.connect(service, listener));
-        contexts = new ActionContexts(message.engine, hostOf, () => injected);
+      case 'begin':
+        dependent = objects.unpack(message.dependent) as Dependent | undefined;
+        contexts = new ActionContexts(message.engine, hostOf);
         return;
-      }
       case 'start': {
         const { attempt, order } = message;
         const ended: Parameters<typeof runHere>[3] = (failure) => {
           running.delete(attempt);
           send({ kind: 'ended', attempt, failure });
         };
-        return void running.set(attempt, runHere(contexts, actions.get(order.name)!.run, order, ended, late));
+        return void running.set(attempt, runHere(contexts, actionOf(message), order, ended, late));
       }
+      case 'stop':
+        return void services.stop().finally(() => send({ kind: 'stopped' }));
       case 'abort':
         running.get(message.attempt)?.(message.reason);
         return void running.delete(message.attempt);
@@ -80,8 +154,7 @@ export async function main(source: EngineSource): Promise<void> {
   socket.on('error', () => exit()).on('close', () => exit());
   // A supervisor may signal every process of the service, and the node then lets running attempts finish.
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => undefined);
-  for (const event of ['uncaughtException', 'unhandledRejection'])
-    process.on(event, (error: unknown) => (codeOrigin.getStore()?.claimant ?? late)(error));
+  for (const event of ['uncaughtException', 'unhandledRejection']) process.on(event, uncaught);
 
   const found = await importVersion(source).catch(
     (error: unknown) => `importing its module failed: ${explain(error)}`,

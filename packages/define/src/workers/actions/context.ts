@@ -23,7 +23,6 @@ export class ActionContexts {
   constructor(
     private readonly engine: EngineDescription,
     private readonly hostOf: (service: number) => ClientHost,
-    private readonly injected: () => object,
   ) {}
 
   async run(run: ActionFunction, order: AttemptOrder, signal: AbortSignal): Promise<void> {
@@ -36,7 +35,7 @@ export class ActionContexts {
     };
     const call = (name: string, ...args: unknown[]): Promise<unknown> => use(this.engine).call(name, ...args);
     const [, ...args] = readValue(line) as never[];
-    await run({ ...this.injected(), settings, id, attempt, signal, use, call } as never, ...args);
+    await run({ settings, id, attempt, signal, use, call } as never, ...args);
   }
 
   close(): void {

@@ -1,7 +1,8 @@
 import type { EngineDescription } from '../../definition/spec.js';
 import type { AttemptFailure } from './attempt.js';
 import type { AttemptOrder } from './context.js';
-import type { ObjectMessage, Packed } from './remote-objects.js';
+import type { Packed } from '../services/packed.js';
+import type { ObjectMessage, Operation } from '../services/remote-objects.js';
 
 /* Between a node and a process that runs its actions. */
 
@@ -9,6 +10,10 @@ import type { ObjectMessage, Packed } from './remote-objects.js';
 export const MESSAGES_FD = 3;
 /** Carries each `Operation` of the child on an injected object, and its `Outcome`, for which the child blocks. */
 export const OPERATIONS_FD = 4;
+
+export interface AttemptOperation extends Operation {
+  readonly attempt: number | undefined;
+}
 
 /** A message about one connection of an action's client. Its requests and events stay encoded. */
 export type LinkRequest = { readonly link: number } & (
@@ -34,11 +39,20 @@ export type ToChild =
   | {
       readonly kind: 'begin';
       readonly engine: EngineDescription;
-      readonly injected: readonly (readonly [string, Packed])[];
+      /** The engine as a `Dependent`, or undefined if its host has no owners. */
+      readonly dependent: Packed;
     }
-  | { readonly kind: 'start'; readonly attempt: number; readonly order: AttemptOrder }
+  | {
+      readonly kind: 'start';
+      readonly attempt: number;
+      readonly order: AttemptOrder;
+      readonly owner: Packed;
+      /** The objects that stay in the node, by their keys. An extension point has several. */
+      readonly injected: ReadonlyMap<string, Packed | Packed[]>;
+    }
   | { readonly kind: 'abort'; readonly attempt: number; readonly reason: string }
   | { readonly kind: 'ping' }
+  | { readonly kind: 'stop' }
   | LinkEvent
   | ObjectMessage;
 
@@ -48,5 +62,9 @@ export type FromChild =
   | { readonly kind: 'unusable'; readonly reason: string }
   | { readonly kind: 'ended'; readonly attempt: number; readonly failure: AttemptFailure | undefined }
   | { readonly kind: 'strayError'; readonly error: string }
+  /** Any uncaught error of a process that has services, one of which may have raised it. */
+  | { readonly kind: 'uncaught'; readonly name: string; readonly message: string; readonly stack: string }
+  | { readonly kind: 'loss'; readonly attempt: number | undefined; readonly loss: string }
+  | { readonly kind: 'stopped' }
   | LinkRequest
   | ObjectMessage;
