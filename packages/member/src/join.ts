@@ -74,10 +74,12 @@ join.local = async (count: number, options: Partial<JoinOptions> = {}): Promise<
   const places = ports.map((port, i) => [i + 1, { ring0_addr: LOCALHOST, ring0_port: port }] as const);
   const members = Object.fromEntries(places);
   const { history } = options;
+  // Whoever chooses that thread has actions in the node in production too.
+  const role = options.thread === 'program' ? 'program' : 'test';
   return Promise.all(
     places.map(([node]) => {
       const own = history === undefined ? {} : { history: path(history, `${node}`) };
-      return joinAs('test', {
+      return joinAs(role, {
         cluster: 'local',
         thread: 'program',
         key: false,

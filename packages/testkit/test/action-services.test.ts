@@ -74,7 +74,7 @@ describe('The services of an action, in a simulated cluster', () => {
     let changes = 0;
     let held!: AbortSignal;
     await attempt(async ({ locks, groups, database }) => {
-      database.onChange(({ key }) => void (key === 'test.key' && changes++));
+      database.onChange(['test.'], () => changes++);
       database.set('test.key', value.string('first'));
       await groups.join('team', {});
       await locks.request('job', ({ signal }) => new Promise(() => (held = signal)));

@@ -6,7 +6,7 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { LocksClient } from '@coterie/engine-locks/client';
 import { describeEngine, type EngineClient, serviceOf, use } from '@coterie/sdk/define';
-import { describeWith, program, ROOT, temporaryFolder, until } from '@coterie/test-support';
+import { describeWith, program, temporaryFolder, until } from '@coterie/test-support';
 import type { Cluster } from '@coterie/test-support/cluster/cluster';
 import { freePorts } from '@coterie/test-support/cluster/loopback';
 import { startRing } from '@coterie/test-support/cluster/with-ring';
@@ -110,7 +110,7 @@ describeWith([program('setpriv')], 'The services of an action, in a daemon', fun
 
   before(async () => {
     folder = temporaryFolder('coterie-action-services-');
-    const daemon = new DaemonFolder(join(folder, 'daemon'), process.env['SCENARIO_PROJECT'] ?? ROOT);
+    const daemon = new DaemonFolder(join(folder, 'daemon'));
     const schema = { type: 'object', properties: { size: { type: 'integer' }, outage: { type: 'string' } } };
     daemon.install(writePlugin(folder, { name: 'db', code: DB, schema }));
     const manifest = { kind: 'engine', service: { number: serviceOf('jobs') } };

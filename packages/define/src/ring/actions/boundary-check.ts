@@ -20,6 +20,10 @@ export class BoundaryCheck {
   private readonly callbacks = new WeakMap<object, object>();
   private readonly targets = new WeakMap<object, object>();
   private readonly ofNode = new WeakSet<object>();
+  /** What actions have passed comes back as it is. */
+  private readonly ofAction = new WeakSet<object>();
+  /** The last path to each function, which several objects may share. */
+  private readonly paths = new WeakMap<object, string>();
   /** The call in progress. */
   private call: { readonly args: readonly unknown[]; hasCalledBack: boolean } | undefined;
 
@@ -27,14 +31,15 @@ export class BoundaryCheck {
 
   /** @param path names the value in warnings */
   watch(value: unknown, path: string): unknown {
-    if (!isObject(value)) return value;
-    if (this.targets.has(value)) return this.targets.get(value);
+    if (!isObject(value) || this.ofAction.has(value)) return value;
+    if (this.targets.has(value)) return this.watch(this.targets.get(value), path);
     if (types.isPromise(value) && value.constructor === Promise && Object.keys(value).length === 0)
       return cached(this.proxies, value, () => value.then((result) => this.watch(result, path)));
     if (!this.noteReferences(value, path)) return value;
     // Native code refuses a proxy of a built-in object.
     if (typeof value === 'object' && Object.prototype.toString.call(value) !== '[object Object]')
       return value;
+    this.paths.set(value, path);
     return this.proxyOf(this.proxies, value, {
       get: (_, key) => {
         const member: unknown = Reflect.get(value, key);
@@ -43,7 +48,7 @@ export class BoundaryCheck {
       },
       set: (_, key, field) => Reflect.set(value, key, this.argument(field, `${path}.${String(key)}`)),
       apply: (_, self: object, args) =>
-        this.apply(value as Callable, this.targets.get(self) ?? self, args, path),
+        this.apply(value as Callable, this.targets.get(self) ?? self, args, this.paths.get(value)!),
     });
   }
 
@@ -66,11 +71,12 @@ export class BoundaryCheck {
   private argument(value: unknown, path: string): unknown {
     const isReference = (part: object, { depth }: Position): boolean => {
       if (this.targets.has(part) || this.ofNode.has(part)) return true;
+      this.ofAction.add(part);
       if (typeof part === 'function' && depth > MAX_LISTENER_DEPTH)
         this.warnOfLoss(path, SYNCHRONOUS_CALLBACK);
       return typeof part === 'function' || part instanceof Promise || part instanceof AbortSignal;
     };
-    this.tryPacking(value, path, isReference, (loss) => this.warnOfLoss(path, loss));
+    this.tryPacking(value, path, isReference, { packsArguments: true });
     if (typeof value !== 'function' || this.targets.has(value))
       return this.targets.get(value as object) ?? value;
     // A class is a key or a type, and no callback.
@@ -100,12 +106,13 @@ export class BoundaryCheck {
     value: unknown,
     path: string,
     isReference: (part: object, position: Position) => boolean,
-    warn?: (loss: string) => void,
+    { packsArguments = false } = {},
   ): void {
     const referenceTo = (part: object, position: Position): Packed | undefined =>
       isReference(part, position) ? PLACEHOLDER : undefined;
     try {
-      new Packer({ referenceTo, originOf: () => undefined, warn }).pack(value);
+      const warn = (loss: string): void => this.warnOfLoss(path, loss);
+      new Packer({ referenceTo, originOf: () => undefined, warn, packsArguments }).pack(value);
     } catch (error) {
       this.warn(`${path}: in production, ${explain(error)}`);
     }

@@ -33,8 +33,10 @@ export interface PackerPorts {
   referenceTo(value: object, position: Position): Packed | undefined;
   /** @param isExact whether the copy lacks nothing, and so needs no origin unless the value has one */
   originOf(value: object, isExact: boolean): Packed | undefined;
-  /** Given for the arguments of a service: gets each loss that cannot be made an error, because it is often harmless. */
-  readonly warn?: ((loss: string) => void) | undefined;
+  /** Gets each loss that cannot be made an error, because it is often harmless. */
+  warn(loss: string): void;
+  /** A service will use its arguments, but often only hands the result of a callback back. */
+  readonly packsArguments: boolean;
 }
 
 /** Packs the values of one message. */
@@ -62,9 +64,9 @@ export class Packer {
     const className = classNameOf(value) ?? base.name;
     const isError = value instanceof Error;
     const inner = { ...position, depth: position.depth + 1, ...(isError && { inError: true }) };
-    const warn = inner.inError ? undefined : this.ports.warn;
+    const isArgument = this.ports.packsArguments && !inner.inError;
     // A driver that has accepted a cursor is left in an undefined state when one of its methods throws.
-    if (warn !== undefined && isStream(value)) throw cannotPass(`an instance of ${className}`);
+    if (isArgument && isStream(value)) throw cannotPass(`an instance of ${className}`);
 
     const copy: Copy = {
       as: 'copy',
@@ -85,14 +87,16 @@ export class Packer {
       const packedKey = packKey(key);
       const enumerable = Object.prototype.propertyIsEnumerable.call(value, key);
       if (packedKey === undefined) {
-        if (enumerable && className === 'Object') warn?.(`an object arrives without its key ${String(key)}`);
+        if (enumerable && (className === 'Object' || className === 'null') && !inner.inError)
+          this.ports.warn(`an object arrives without its key ${String(key)}`);
         continue;
       }
       const field = this.packField(value, key, enumerable, inner);
       if (field === undefined) members.push([packedKey, isMethod(value, key)]);
       else copy.fields.push([packedKey, field, enumerable]);
     }
-    if (className !== base.name) warn?.(`an instance of ${className} arrives without its class and methods`);
+    if (isArgument && className !== base.name)
+      this.ports.warn(`an instance of ${className} arrives without its class and methods`);
     if (className !== base.name || members.length > 0) copy.omitted = omittedOf(value, className, members);
     const origin = this.ports.originOf(value, !isError && copy.omitted === undefined);
     if (origin !== undefined) copy.origin = origin;

@@ -140,9 +140,10 @@ export class RemoteObjects {
     this.references.close();
   }
 
-  private packer(warn?: (loss: string) => void): Packer {
+  private packer({ packsArguments = false } = {}): Packer {
     return new Packer({
-      warn,
+      packsArguments,
+      warn: (loss) => this.channel.user().warn(loss),
       referenceTo: (value, position) => this.referenceTo(value, position),
       originOf: (value, isExact) =>
         isExact && !this.origins.has(value) ? undefined : this.export(this.origins.get(value) ?? value),
@@ -233,7 +234,7 @@ export class RemoteObjects {
   }
 
   private ask(id: number, trap: Trap, args: readonly unknown[]): unknown {
-    const packer = this.packer((loss) => this.channel.user().warn(loss));
+    const packer = this.packer({ packsArguments: true });
     // The `this` of a call is often just the object in which an action keeps the function.
     const packSelf = (self: unknown): Packed => attempt(() => this.pack(self)) ?? packer.pack(undefined);
     const packed = args.map((arg, at) => (trap === 'apply' && at === 0 ? packSelf(arg) : packer.pack(arg)));
