@@ -1,0 +1,43 @@
+import { Postgres } from '@acme/postgres';
+import { defineEngine, table } from '@coterie/sdk/define';
+
+/** Accepts orders also while the database is down, and stores each of them there once. */
+export const orders = defineEngine({
+  name: 'orders',
+  durable: true,
+  inject: { postgres: Postgres },
+  tables: { unstored: table<{ item: string; quantity: number }>() },
+  schemas: {
+    place: [
+      { type: 'string', pattern: '^[\\w-]{1,64}$' },
+      { type: 'string', pattern: '^[\\w -]{1,64}$' },
+      { type: 'integer', minimum: 1, maximum: 1000 },
+    ],
+  },
+  internal: { stored: ({ unstored }, id: string) => void unstored.delete(id) },
+  actions: {
+    // An action runs at least once. The primary key makes a further attempt change nothing.
+    async store({ postgres, call }, id: string, item: string, quantity: number) {
+      await postgres.transaction(async (client) => {
+        const { rowCount } = await client.query(
+          'insert into orders values ($1, $2, $3) on conflict do nothing',
+          [id, item, quantity],
+        );
+        if (rowCount === 0) return;
+        await client.query(
+          'insert into sales values ($1, $2) on conflict (item) do update set quantity = sales.quantity + $2',
+          [item, quantity],
+        );
+      });
+      await call('stored', id);
+    },
+  },
+  commands: {
+    place({ unstored, after }, id: string, item: string, quantity: number) {
+      if (unstored.has(id)) return;
+      unstored.set(id, { item, quantity });
+      after(0, 'store', id, item, quantity);
+    },
+  },
+  queries: { backlog: ({ unstored }) => unstored.size },
+});
