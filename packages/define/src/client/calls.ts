@@ -46,6 +46,11 @@ export interface CallOptions<U = Identity> {
    */
   readonly independent?: boolean | undefined;
   /**
+   * Whether a query of tables does not wait for writes in flight. It may miss a command that another node has just
+   * answered, but is never older than an earlier query on this node. Has no effect with `linearizable`. Default false.
+   */
+  readonly stale?: boolean | undefined;
+  /**
    * The W3C trace context for call hooks, or a function that returns the current one at each call. An invalid one is
    * ignored.
    */
@@ -72,6 +77,7 @@ export interface Call {
   /** Applies only to a query. */
   readonly linearizable: boolean;
   readonly inline: boolean;
+  readonly stale: boolean;
   readonly timeout: number;
   readonly deadline: number;
   readonly signal: AbortSignal | undefined;
