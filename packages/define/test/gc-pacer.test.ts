@@ -5,11 +5,15 @@ import { GcPacer } from '../dist/storage/memory/gc-pacer.js';
 const MIB = 1024 * 1024;
 
 /** Writes 1,000 MiB, of which a tenth becomes garbage on a heap with 40 MiB of live data. */
-function written(storeMib: (writtenMib: number) => number): { collections: number; peakMib: number } {
+function written(
+  storeMib: (writtenMib: number) => number,
+  nodeMib = 4096,
+): { collections: number; peakMib: number } {
   let [heapMib, peakMib, collections] = [40, 0, 0];
   const pacer = new GcPacer(
     () => heapMib * MIB,
     () => void ((heapMib = 40), collections++),
+    () => nodeMib * MIB,
   );
   for (let mib = 1; mib <= 1000; mib++) {
     peakMib = Math.max(peakMib, (heapMib += 0.1));
@@ -20,6 +24,8 @@ function written(storeMib: (writtenMib: number) => number): { collections: numbe
 
 describe('the pacer of garbage collections', () => {
   it('leaves a small store to V8', () => assert.equal(written(() => 20).collections, 0));
+
+  it('paces the same store in a small node', () => assert.ok(written(() => 20, 256).peakMib < 80));
 
   it('keeps the heap below twice its live size', () => {
     const { collections, peakMib } = written(() => 150);

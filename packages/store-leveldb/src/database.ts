@@ -12,6 +12,8 @@ export type Change = readonly [key: Uint8Array, value: Uint8Array | undefined];
 /** What is copied to or from LevelDB in one turn of the event loop, and what a record costs besides its own bytes. */
 export const SLICE_BYTES = 1024 * 1024;
 export const RECORD_BYTES = 512;
+/** The default of LevelDB. */
+export const MEMTABLE_BYTES = 4 * 1024 * 1024;
 const SLICE_RECORDS = SLICE_BYTES / RECORD_BYTES;
 const COMPACTION_DELAY_MS = 5000;
 const TOLERATED_GARBAGE_BYTES = 1024 * 1024;
@@ -33,14 +35,18 @@ export class Database {
     });
   }
 
-  static async open(path: string, createIfMissing: boolean): Promise<Database> {
+  static async open(
+    path: string,
+    createIfMissing: boolean,
+    writeBufferSize = MEMTABLE_BYTES,
+  ): Promise<Database> {
     const { ClassicLevel } = await import('classic-level').catch((cause: unknown) => {
       throw new CoterieError('COTERIE_E_STATE_READ', `cannot load LevelDB: ${reason(cause)}`, { cause });
     });
     const options = { keyEncoding: 'view', valueEncoding: 'view', compression: false, createIfMissing };
     // LevelDB maps its open tables, which are read only once. With these minimums, some 64 MB of them stay resident.
     const mapped = { maxOpenFiles: 74, maxFileSize: 1024 * 1024 };
-    const level = new ClassicLevel<Uint8Array, Uint8Array>(path, { ...options, ...mapped });
+    const level = new ClassicLevel<Uint8Array, Uint8Array>(path, { ...options, ...mapped, writeBufferSize });
     try {
       await level.open();
       return new Database(level);
@@ -113,8 +119,21 @@ export class Database {
       }
     }
     batch.put(SEAL_KEY, encode(Seal, seal()));
+    await this.checked(() => batch.write({ sync: true }));
+  }
+
+  /** Frees its batch at once. That of {@link write} stays until V8, which does not know its size, collects it. */
+  writeSlice(slice: readonly Change[], seal: Seal): Promise<void> {
+    const changes: Change[] = [...slice, [SEAL_KEY, encode(Seal, seal)]];
+    const operations = changes.map(([key, value]) =>
+      value === undefined ? ({ type: 'del', key } as const) : ({ type: 'put', key, value } as const),
+    );
+    return this.checked(() => this.level.batch(operations, { sync: true }));
+  }
+
+  private async checked(write: () => Promise<void>): Promise<void> {
     if (!this.files.beforeWrite()) throw new Corruption(LOST);
-    await batch.write({ sync: true });
+    await write();
     if (!this.files.afterWrite()) throw new Corruption(LOST);
   }
 

@@ -30,8 +30,11 @@ import { Tally } from './tally.js';
 /** How long to wait for a process that still has the store, such as the one that this one replaces. */
 const LOCK_WAIT_MS = 30_000;
 const REOPEN_BYTES = 32 * 1024 * 1024;
-/** A commit above this size, and above this share of the store, is worth copying the rest of the store. */
-const STAGED_BYTES = 24 * 1024 * 1024;
+/**
+ * A commit above this size, and above this share of the store, is worth copying the rest of the store. As one batch it
+ * would be in memory three times, for which a small node has no room.
+ */
+const STAGED_BYTES = Math.min(24 * 1024 * 1024, systemMemory().processBytes / 48);
 const STAGED_SHARE = 1 / 4;
 
 export interface LevelStoreOptions {
@@ -226,7 +229,7 @@ export class LevelStore implements DurableStore {
     if (!whole && this.state === 'lost') throw new Error(LOST);
     if (!whole && this.needsWhole) throw new Error('only a whole batch can follow one that has failed');
     if (this.state === 'damaged' || (whole && this.lost())) await this.moveAside();
-    const database = await (this.state === 'absent' && changes.isLarge
+    const database = await (this.state === 'absent' && (changes.isLarge || this.isMost(changes))
       ? this.writeFirst(changes)
       : this.writeNext(changes, whole));
     const commit = this.attempted;
@@ -254,17 +257,20 @@ export class LevelStore implements DurableStore {
     if (this.state === 'absent') await this.create();
     const database = this.database ?? (await this.reopen());
     this.attempted++;
-    if (changes.isLarge) return this.writeLarge(database, changes, whole);
+    if (changes.isLarge || this.isMost(changes)) return this.writeLarge(database, changes, whole);
     await database.write(changes.slices(), this.seal, whole);
     return database;
+  }
+
+  private isMost({ bytes }: Changes): boolean {
+    return bytes > Math.max(STAGED_BYTES, STAGED_SHARE * this.tally.bytes);
   }
 
   /** Returns the database, opened again: only one thread can have it at a time. */
   private async writeLarge(database: Database, changes: Changes, whole: boolean): Promise<Database> {
     if (!database.intact()) throw new Corruption(LOST);
     const { path, tally } = this;
-    const isMost = changes.bytes > Math.max(STAGED_BYTES, STAGED_SHARE * tally.bytes);
-    if (isMost && (await freeBytes(path)) > changes.bytes + tally.bytes) {
+    if (this.isMost(changes) && (await freeBytes(path)) > changes.bytes + tally.bytes) {
       await replaceWith(path, database, changes, this.seal, whole);
       await this.release();
     } else {

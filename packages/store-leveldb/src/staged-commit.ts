@@ -5,8 +5,9 @@
 import { existsSync, renameSync } from 'node:fs';
 import { mkdir, rename, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
+import { systemMemory } from '@coterie/sdk/host';
 import type { Changes } from './changes.js';
-import { Database, LOST, type Change } from './database.js';
+import { Database, LOST, MEMTABLE_BYTES, type Change } from './database.js';
 import { syncFolder } from './folders.js';
 import { keyText, type Seal } from './format.js';
 import { Corruption } from './level-errors.js';
@@ -68,9 +69,14 @@ async function staged(
   await discard(staging);
   await mkdir(staging, 0o700);
   try {
-    const database = await Database.open(staging, true);
+    // Two memtables are full at a time, while a node that has received a state is at its peak.
+    const database = await Database.open(
+      staging,
+      true,
+      Math.min(MEMTABLE_BYTES, Math.floor(systemMemory().processBytes / 256)),
+    );
     try {
-      for await (const slice of slices) await database.write([slice], seal, false);
+      for await (const slice of slices) await database.writeSlice(slice, seal());
     } finally {
       await database.close();
     }
