@@ -22,7 +22,7 @@ export function followPolicy(name, architecture, folder) {
   }
 
   const binaries = readdirSync(folder, { recursive: true, withFileTypes: true })
-    .filter((entry) => entry.isFile() && /(^|\.)node$|^coterie-goodbye$/.test(entry.name))
+    .filter((entry) => entry.isFile() && /(^|\.)node$|^coterie-(goodbye|keeper)$/.test(entry.name))
     .map((entry) => join(entry.parentPath, entry.name));
   for (const addon of binaries.filter((file) => file.endsWith('.node'))) chmodSync(addon, 0o644);
   if (binaries.length === 0) return;

@@ -29,7 +29,10 @@ describeWith([root, program('setpriv')], 'a program that the daemon starts as an
       assert.equal((await coterie(node, 'sam', 'stop', 'guest')).code, 0);
       const before = childrenOf(node.pid);
       assert.equal((await coterie(node, 'sam', 'start', 'guest')).code, 0);
-      const started = () => childrenOf(node.pid).filter((pid) => !before.includes(pid));
+      const started = () =>
+        childrenOf(node.pid)
+          .filter((pid) => !before.includes(pid))
+          .flatMap((keeper) => childrenOf(keeper));
       await untilNone(
         () => {
           const [guest] = started();

@@ -105,10 +105,12 @@ export { Outbox } from './ports/outbox.js';
 export {
   CHANNEL_FD,
   CHANNEL_LIMIT,
+  type KeeperOptions,
   type ProcessEnd,
   Processes,
   type ProcessGroup,
   type ProcessIdentity,
+  type ProcessLease,
   type ProcessListener,
   type ProgramToStart,
 } from './ports/processes.js';

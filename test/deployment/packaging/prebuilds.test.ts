@@ -14,33 +14,44 @@ const packages = readdirSync(join(ROOT, 'packages')).filter((name) =>
 
 describeWith([program('readelf')], 'The prebuilt native part', () => {
   it('is there for some packages', () => {
-    assert.deepEqual(packages, ['ipc-qb', 'platform', 'transport-ib', 'transport-knet', 'udp-sockets']);
+    assert.deepEqual(packages, [
+      'contract',
+      'ipc-qb',
+      'platform',
+      'transport-ib',
+      'transport-knet',
+      'udp-sockets',
+    ]);
   });
 
   for (const [architecture, machine] of Object.entries(machines)) {
-    it(`of udp-sockets for ${architecture} has an executable companion that needs only an old glibc`, () => {
-      const file = join(
-        ROOT,
-        'packages/udp-sockets/native/prebuilds',
-        `linux-${architecture}`,
-        'coterie-goodbye',
-      );
-      accessSync(file, constants.X_OK);
-      const told = execFileSync('readelf', ['--wide', '--file-header', '--version-info', file], {
-        encoding: 'utf8',
+    for (const [name, executable] of [
+      ['udp-sockets', 'coterie-goodbye'],
+      ['contract', 'coterie-keeper'],
+    ] as const)
+      it(`of ${name} for ${architecture} has an executable ${executable} that needs only an old glibc`, () => {
+        const file = join(ROOT, 'packages', name, 'native/prebuilds', `linux-${architecture}`, executable);
+        accessSync(file, constants.X_OK);
+        const told = execFileSync('readelf', ['--wide', '--file-header', '--version-info', file], {
+          encoding: 'utf8',
+        });
+        assert.match(told, new RegExp(`Machine: .*${machine}$`, 'm'));
+        const versions = Array.from(told.matchAll(/\b(GLIBC|GLIBCXX)_([\d.]+)/g));
+        assert.notEqual(versions.length, 0);
+        for (const [whole, library, version] of versions)
+          assert(library === 'GLIBC' && !isNewer(version!, newest[library]!), whole);
       });
-      assert.match(told, new RegExp(`Machine: .*${machine}$`, 'm'));
-      const versions = Array.from(told.matchAll(/\b(GLIBC|GLIBCXX)_([\d.]+)/g));
-      assert.notEqual(versions.length, 0);
-      for (const [whole, library, version] of versions)
-        assert(library === 'GLIBC' && !isNewer(version!, newest[library]!), whole);
-    });
   }
 
   for (const name of packages) {
     const native = join(ROOT, 'packages', name, 'native');
     for (const [architecture, machine] of Object.entries(machines)) {
-      const file = join(native, 'prebuilds', `linux-${architecture}`, `${name}.glibc.node`);
+      const file = join(
+        native,
+        'prebuilds',
+        `linux-${architecture}`,
+        name === 'contract' ? 'coterie-keeper' : `${name}.glibc.node`,
+      );
 
       it(`of ${name} for ${architecture} needs no newer libraries than Node.js`, () => {
         const told = execFileSync('readelf', ['--wide', '--file-header', '--version-info', file], {

@@ -29,7 +29,7 @@ export {
 } from './frames.js';
 export { leavable } from './leavable.js';
 export { LocalLink, type Soon, soonOn } from './local-link.js';
-export { SystemProcesses, type SystemProcessesOptions } from './processes.js';
+export { SystemProcesses, type SystemProcessesOptions } from './processes/system-processes.js';
 export { ReconnectPolicy } from './reconnect-policy.js';
 export { type RequestNames } from './request-name.js';
 export { isBusy, isLost, RECONNECT_DELAY_MS, retry, type RetryOptions } from './retry.js';

@@ -13,9 +13,41 @@ export interface ProgramToStart {
   readonly environment: Readonly<Record<string, string>>;
   /**
    * Whether the program gets a channel: a stream socket at file descriptor {@link CHANNEL_FD}, for lines of text in
-   * both directions. The program's standard input is always empty, and its output goes where the daemon's goes.
+   * both directions. The program's standard input is always empty.
    */
   readonly channel: boolean;
+  /** The working directory. Default: that of the daemon. */
+  readonly directory?: string | undefined;
+  /** Whether the program gets its user's HOME, USER and LOGNAME, and under a keeper the supplementary groups. */
+  readonly login?: boolean | undefined;
+  /**
+   * Runs the program under a keeper: a small parent process from which no descendant escapes. Where there is a
+   * {@link Processes.keeperProblem}, only `lease` and `descriptor` apply, and only to the process group.
+   */
+  readonly keeper?: KeeperOptions | undefined;
+}
+
+export interface KeeperOptions {
+  /** Whether a process in another session becomes the leader if the leader exits with 0, as with a forking daemon. */
+  readonly followsDaemon?: boolean;
+  /** Whether the output goes to {@link ProcessListener.output}. By default it goes where the daemon's goes. */
+  readonly capturesOutput?: boolean;
+  /** The first lease. Without one, the program outlives this process. */
+  readonly lease?: ProcessLease | undefined;
+  /** A file descriptor of this process that stays open until the program has ended, such as that of a lock. */
+  readonly descriptor?: number | undefined;
+}
+
+/** A program with a lease is ended when the lease expires, or when the process that has granted it dies. */
+export interface ProcessLease {
+  /** Milliseconds from now, or Infinity. */
+  readonly duration: number;
+  /** The signal that asks the program to end. */
+  readonly signal: string;
+  /** Milliseconds from that signal to SIGKILL. */
+  readonly grace: number;
+  /** Omits the signal after the death of this process, because the program ends itself when its channel closes. */
+  readonly watchesChannel?: boolean;
 }
 
 /** Descriptor of the channel in the started program. */
@@ -40,6 +72,8 @@ export interface ProcessIdentity {
   readonly pid: number;
   /** The start time, as the operating system reports it. Empty if it does not. */
   readonly birth: string;
+  /** Identifies the keeper, if there is one. Store it for {@link Processes.adopt}. */
+  readonly keeper?: string | undefined;
 }
 
 export interface ProcessListener {
@@ -50,9 +84,18 @@ export interface ProcessListener {
   ended(end: ProcessEnd): void;
   /** Called for each line that the program sends through the channel. `text` has no line break. */
   line?(text: string): void;
+  /** Under a keeper: called when the group's `pid`, which is 0 at first, is known or has changed. */
+  identified?(): void;
+  /** Under a keeper: called when the last of the processes that have outlived the leader has ended. */
+  emptied?(): void;
+  /**
+   * Called with the captured lines of standard output and standard error, within a rate limit.
+   * @param dropped the number of bytes before these lines that have exceeded the limit
+   */
+  output?(lines: readonly string[], dropped: number): void;
 }
 
-/** A process group. It exists until its last process has ended. */
+/** A process group, or under a keeper all processes of a program. It exists until its last process has ended. */
 export interface ProcessGroup extends ProcessIdentity {
   /**
    * Sends a signal such as `SIGTERM` to every process of the group. `undefined` sends none and only checks. Returns
@@ -62,15 +105,21 @@ export interface ProcessGroup extends ProcessIdentity {
   signal(name: string | undefined): boolean;
   /** Sends a line through the channel. Does nothing if there is no channel. */
   say(line: string): void;
+  /** Replaces the lease, unless it has expired. `undefined` lets the program run without one. */
+  lease?(lease: ProcessLease | undefined): void;
+  /** Ends the keeper and the lease after the leader's end. The remaining processes continue. */
+  release?(): void;
 }
 
 /** Starts programs for engines. The programs outlive the daemon, unless the engine ends them. */
 export interface Processes {
+  /** Says why keepers do not work on this system. Undefined if they do. */
+  keeperProblem?(): string | undefined;
   /** Starts a program. Returns undefined if that fails, and `listener.ended` gets the reason. */
   start(program: ProgramToStart, listener: ProcessListener): ProcessGroup | undefined;
   /**
    * Finds the group of a leader that an earlier run of the daemon started. Returns undefined if that process has ended.
    */
-  adopt(identity: ProcessIdentity, listener: Pick<ProcessListener, 'ended'>): ProcessGroup | undefined;
+  adopt(identity: ProcessIdentity, listener: Omit<ProcessListener, 'line'>): ProcessGroup | undefined;
 }
 export const Processes = token<Processes>('Processes');

@@ -17,13 +17,13 @@ export function processName(pid: number): string {
   return /^(node-)?MainThread$/.test(name) ? 'node' : name;
 }
 
-type Account = { readonly uid: number; readonly gid: number };
+type Account = { readonly uid: number; readonly gid: number; readonly name: string; readonly home: string };
 
 /** Accounts that were found before: a program that is started again need not wait for a directory service. */
 const accounts = new Map<string, Account>();
 
 /**
- * Number and primary group of a user, by name or number. Returns undefined if there is no such user, or no answer in
+ * The account of a user, by name or number. Returns undefined if there is no such user, or no answer in
  * time.
  */
 export function accountOf(user: string): Account | undefined {
@@ -34,9 +34,9 @@ export function accountOf(user: string): Account | undefined {
     timeout: LOOKUP_TIMEOUT_MS,
     killSignal: 'SIGKILL',
   });
-  const [, , uid = '', gid = ''] = status === 0 ? stdout.split(':') : [];
+  const [name = '', , uid = '', gid = '', , home = ''] = status === 0 ? stdout.split(':') : [];
   if (uid === '' || gid === '') return undefined;
-  const account = { uid: Number(uid), gid: Number(gid) };
+  const account = { uid: Number(uid), gid: Number(gid), name, home };
   accounts.set(user, account);
   return account;
 }

@@ -4,7 +4,6 @@ import { Args, DaemonCommand, Flags, divideAtDashes, launchCode, paint } from '@
 import { CoterieError, type ProcessEnd, type ProcessGroup } from '@coterie/sdk';
 import { SystemProcesses } from '@coterie/sdk/client';
 import { LocksClient, type Lock as HeldLock } from '../../client/index.js';
-import { Guard } from '../guard.js';
 
 /** The exit code if the program did not get the lock: EX_TEMPFAIL of sysexits.h. */
 const NOT_LOCKED = 75;
@@ -45,8 +44,7 @@ export default class Lock extends DaemonCommand {
     const runDir = this.runDir(flags);
     await using locks = await LocksClient.connect({ runDir });
     const lock = await this.acquire(locks, args.name, flags);
-    using guard = await Guard.start(locks.descriptor);
-    const end = await runWith(lock, guard, [file, ...rest], runDir);
+    const end = await runWith(lock, locks.descriptor, [file, ...rest], runDir);
     if (end.kind === 'not-started') {
       process.exitCode = launchCode(end.reason);
       throw new CoterieError('COTERIE_E_USAGE', `cannot run ${file}: ${end.reason}`);
@@ -74,10 +72,14 @@ export default class Lock extends DaemonCommand {
   }
 }
 
-/** Runs a program, and ends it with all its processes if the lock is lost. */
+/**
+ * Runs a program, and ends it with all its processes if the lock is lost.
+ * @param descriptor the connection to the daemon. The keeper shares it, so if this process dies, the daemon releases the
+ * lock only after the program's end.
+ */
 async function runWith(
   lock: HeldLock,
-  guard: Guard,
+  descriptor: number | undefined,
   command: [string, ...string[]],
   runDir: string,
 ): Promise<ProcessEnd> {
@@ -89,9 +91,9 @@ async function runWith(
   let group: ProcessGroup | undefined;
   const ended = new Promise<ProcessEnd>((resolve) => {
     const processes = new SystemProcesses({ input: 'shared' });
-    group = processes.start({ command, environment, channel: false }, { ended: resolve });
+    const keeper = { descriptor, lease: { duration: Infinity, signal: 'SIGKILL', grace: 0 } };
+    group = processes.start({ command, environment, channel: false, keeper }, { ended: resolve });
   });
-  if (group !== undefined) guard.watch(group.pid);
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT'] as const)
     process.on(signal, () => group?.signal(signal));
   let cleared: Promise<void> | undefined;
@@ -103,6 +105,7 @@ async function runWith(
   else lock.signal.addEventListener('abort', lost, { once: true });
   const end = await ended;
   lock.signal.removeEventListener('abort', lost);
+  if (cleared === undefined) group?.release?.();
   await cleared;
   return end;
 }

@@ -1,0 +1,119 @@
+#include "tree.h"
+
+#include <dirent.h>
+#include <unistd.h>
+
+#include <csignal>
+#include <cstdio>
+#include <cstdlib>
+#include <cstring>
+
+namespace coterie {
+namespace {
+
+struct Process {
+  pid_t pid;
+  pid_t parent;
+  pid_t group;
+};
+
+/** std::vector would load libstdc++ into each keeper. */
+struct List {
+  Process* items = nullptr;
+  size_t size = 0;
+  size_t capacity = 0;
+
+  ~List() { free(items); }
+  const Process* begin() const { return items; }
+  const Process* end() const { return items + size; }
+
+  void Add(Process process) {
+    if (size == capacity) {
+      const size_t larger = 2 * capacity + 16;
+      void* grown = realloc(items, larger * sizeof process);
+      if (grown == nullptr) return;
+      items = static_cast<Process*>(grown);
+      capacity = larger;
+    }
+    items[size++] = process;
+  }
+};
+
+/** Calls `read` with the file `name` of each process or thread in a folder of /proc. */
+template <typename Read>
+void ReadEach(const char* folder, const char* name, Read read) {
+  DIR* entries = opendir(folder);
+  if (entries == nullptr) return;
+  while (const dirent* entry = readdir(entries)) {
+    const pid_t id = atoi(entry->d_name);
+    char path[96];
+    snprintf(path, sizeof path, "%s/%d/%s", folder, id, name);
+    if (FILE* file = id > 0 ? fopen(path, "re") : nullptr) {
+      read(id, file);
+      fclose(file);
+    }
+  }
+  closedir(entries);
+}
+
+void AddChildren(pid_t parent, List& list) {
+  char threads[32];
+  snprintf(threads, sizeof threads, "/proc/%d/task", parent);
+  ReadEach(threads, "children", [&](pid_t, FILE* file) {
+    for (pid_t pid; fscanf(file, "%d", &pid) == 1;) list.Add({pid, parent, getpgid(pid)});
+  });
+}
+
+void AddAll(List& list) {
+  ReadEach("/proc", "stat", [&](pid_t pid, FILE* file) {
+    char stat[256];
+    stat[fread(stat, 1, sizeof stat - 1, file)] = '\0';
+    // The name is in parentheses, and may contain some.
+    const char* fields = strrchr(stat, ')');
+    pid_t parent, group;
+    if (fields != nullptr && sscanf(fields, ") %*c %d %d", &parent, &group) == 2) list.Add({pid, parent, group});
+  });
+}
+
+/** Returns false if /proc is missing, or has the process ids of another namespace. */
+bool AddDescendants(List& list) {
+  char self[16] = {};
+  if (readlink("/proc/self", self, sizeof self - 1) < 0 || atoi(self) != getpid()) return false;
+  // Only kernels with CONFIG_PROC_CHILDREN have this file.
+  const bool indexed = access("/proc/thread-self/children", R_OK) == 0;
+  List all;
+  if (!indexed) AddAll(all);
+  for (size_t i = 0; i <= list.size; i++) {
+    const pid_t parent = i == 0 ? getpid() : list.items[i - 1].pid;
+    if (indexed) AddChildren(parent, list);
+    for (const Process& each : all) {
+      if (each.parent == parent) list.Add(each);
+    }
+  }
+  return true;
+}
+
+}  // namespace
+
+void SignalDescendants(int signal, pid_t group) {
+  List descendants;
+  // The id of an empty group may have been reused.
+  bool populated = !AddDescendants(descendants);
+  for (const Process& each : descendants) populated |= each.group == group;
+  // Unlike the list, a signal to a group misses no concurrent fork.
+  if (populated) kill(-group, signal);
+  for (const Process& each : descendants) {
+    if (each.group != group) kill(each.pid, signal);
+  }
+}
+
+pid_t ChildOutside(pid_t session) {
+  List descendants;
+  AddDescendants(descendants);
+  for (const Process& each : descendants) {
+    if (each.parent == getpid() && getsid(each.pid) != session) return each.pid;
+  }
+  return 0;
+}
+
+}  // namespace coterie

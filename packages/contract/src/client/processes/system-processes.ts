@@ -1,0 +1,96 @@
+import { spawn, type ChildProcess } from 'node:child_process';
+import type {
+  ProcessGroup,
+  ProcessIdentity,
+  ProcessListener,
+  Processes,
+  ProgramToStart,
+} from '../../ports/processes.js';
+import { KeptGroup } from './kept-group.js';
+import { findKeeper, keeperEnvironment, newAddress } from './keeper.js';
+import { OutputPacer } from './output-pacer.js';
+import { PlainGroup } from './plain-group.js';
+
+export interface SystemProcessesOptions {
+  /** The standard input of the programs: empty, or that of this process. */
+  readonly input: 'empty' | 'shared';
+  /**
+   * Looks up a user's uid and primary group, and for `login` the name and home. Returns undefined if there is no such
+   * user.
+   */
+  account?(
+    user: string,
+  ):
+    | { readonly uid: number; readonly gid: number; readonly name?: string; readonly home?: string }
+    | undefined;
+}
+
+/** Starts and finds processes of this machine. */
+export class SystemProcesses implements Processes {
+  private readonly pacer = new OutputPacer();
+
+  constructor(private readonly options: SystemProcessesOptions) {}
+
+  keeperProblem(): string | undefined {
+    return findKeeper().problem;
+  }
+
+  start(program: ProgramToStart, listener: ProcessListener): ProcessGroup | undefined {
+    const refuse = ({ message }: Error): void => listener.ended({ kind: 'not-started', reason: message });
+    const path = program.keeper && findKeeper().path;
+    const keeper = path === undefined ? undefined : { path, address: newAddress() };
+    let child: ChildProcess;
+    try {
+      child = this.spawn(program, keeper);
+    } catch (error) {
+      setImmediate(refuse, error as Error);
+      return undefined;
+    }
+    if (child.pid === undefined) {
+      child.once('error', refuse);
+      return undefined;
+    }
+    child.on('error', () => undefined);
+    return keeper === undefined
+      ? PlainGroup.of(child, program, listener)
+      : KeptGroup.of(child, keeper.address, program, listener, this.pacer);
+  }
+
+  adopt(identity: ProcessIdentity, listener: Omit<ProcessListener, 'line'>): ProcessGroup | undefined {
+    return KeptGroup.adopt(identity, listener, this.pacer) ?? PlainGroup.adopt(identity, listener);
+  }
+
+  private spawn(
+    program: ProgramToStart,
+    keeper: { path: string; address: string } | undefined,
+  ): ChildProcess {
+    const { command, channel, directory, login } = program;
+    const user = program.user ?? (login ? `${process.geteuid?.()}` : undefined);
+    const account = user === undefined ? undefined : this.options.account?.(user);
+    if (user !== undefined && account === undefined) throw new Error(`there is no user ${user}`);
+    const env = {
+      ...(login && { HOME: account?.home, USER: account?.name, LOGNAME: account?.name }),
+      ...program.environment,
+    };
+    const input = this.options.input === 'shared' ? 'inherit' : 'ignore';
+    const stdio = [input, 'inherit', 'inherit', channel ? 'pipe' : 'ignore'] as const;
+    // `detached` gives the child a session, and so a process group, of its own.
+    if (keeper === undefined) {
+      const [file, ...args] = command;
+      return spawn(file, args, {
+        detached: true,
+        env,
+        cwd: directory,
+        uid: account?.uid,
+        gid: account?.gid,
+        stdio: [...stdio],
+      });
+    }
+    return spawn(keeper.path, {
+      argv0: 'coterie-keeper',
+      detached: true,
+      env: keeperEnvironment(program, env, account, keeper.address),
+      stdio: [...stdio, 'pipe', program.keeper?.descriptor ?? 'ignore'],
+    });
+  }
+}
