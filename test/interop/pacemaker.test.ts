@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { describeWith, file, program, root } from '@coterie/test-support';
 import { Cluster } from '@coterie/test-support/cluster/cluster';
 import { Hosts } from '@coterie/test-support/cluster/hosts';
-import { fencingFolders, Pacemaker } from './pacemaker.js';
+import { fencingFolders, Pacemaker } from '@coterie/test-support/cluster/pacemaker';
 
 const PATIENCE = 60_000;
 const NODES = [1, 2, 3] as const;

@@ -4,7 +4,7 @@ import { describeWith, file, program, root, untilNone } from '@coterie/test-supp
 import { Background } from '@coterie/test-support/cluster/background';
 import { Cluster } from '@coterie/test-support/cluster/cluster';
 import { Hosts } from '@coterie/test-support/cluster/hosts';
-import { Pacemaker, pacemakerFolders } from './pacemaker.js';
+import { Pacemaker, pacemakerFolders } from '@coterie/test-support/cluster/pacemaker';
 
 const PATIENCE = 60_000;
 const QNETD = 5;

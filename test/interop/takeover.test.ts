@@ -5,7 +5,7 @@ import { describeWith, file, isAlive, program, root, ROOT, untilNone } from '@co
 import { Cluster, type Kind } from '@coterie/test-support/cluster/cluster';
 import { Hosts } from '@coterie/test-support/cluster/hosts';
 import { newKey, writeKey } from '@coterie/test-support/cluster/keys';
-import { Pacemaker, pacemakerFolders } from './pacemaker.js';
+import { Pacemaker, pacemakerFolders } from '@coterie/test-support/cluster/pacemaker';
 import { stockFiles } from './stock-files.js';
 
 const PATIENCE = 60_000;

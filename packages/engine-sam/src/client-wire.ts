@@ -4,12 +4,25 @@ import { boundedString, list, message, slot, struct, u16, u32, u64, u8 } from '@
 export const SERVICE = 65;
 
 /** Each response has the id of its request. */
-export const SamRequest = { register: 0, report: 1, list: 2, stop: 3, start: 4 } as const;
+export const SamRequest = {
+  register: 0,
+  report: 1,
+  list: 2,
+  stop: 3,
+  start: 4,
+  restart: 5,
+  move: 6,
+  lease: 7,
+  details: 8,
+} as const;
 export const SamEvent = { quorum: 0, stop: 1 } as const;
 
 /** The maximum sizes of the texts in messages. */
 export const NAME_ROOM = 64;
 export const REASON_ROOM = 200;
+/** The lines of output that are shown with a failure, and their maximum size. */
+export const OUTPUT_LINES = 5;
+export const OUTPUT_ROOM = OUTPUT_LINES * (REASON_ROOM + 1);
 
 const Id = boundedString(slot(u16), 255);
 const Name = boundedString(slot(u16), NAME_ROOM);
@@ -44,6 +57,17 @@ export const Report = message({
 
 export const Quorum = message({ quorate: u8 });
 export const Program = message({ id: Id });
+
+/** `to` is a node id, or 0 for the next standby. */
+export const MoveProgram = message({ to: u32, id: Id });
+/** For how many milliseconds from the request the verdict on quorum is valid. */
+export const LeaseGrant = message({ duration: u32 });
+
+/** What {@link Programs} has no fields for. 0 and '' stand for no value. */
+export const Details = message({
+  count: slot(u32),
+  programs: list(struct({ id: Id, node: u32, lastOutput: boundedString(slot(u16), OUTPUT_ROOM) }), 'count'),
+});
 
 export const Programs = message({
   count: slot(u32),

@@ -6,7 +6,10 @@ import {
   CoterieError,
   CsError,
   Database,
+  Delivery,
+  Locks,
   Logger,
+  Outbox,
   Processes,
   Request,
   ServiceEngine,
@@ -18,24 +21,32 @@ import {
   type ConfigurationFault,
   type Engine,
   type Infer,
+  type NodeId,
+  type ViewChange,
 } from '@coterie/sdk';
 import * as lib from './client-wire.js';
-import { NAME_ROOM, REASON_ROOM, SERVICE, SamRequest, clip } from './client-wire.js';
-import { conflictsIn, type SamSection } from './configured.js';
-import { DaemonPrograms } from './daemon-programs.js';
+import { NAME_ROOM, OUTPUT_ROOM, REASON_ROOM, SERVICE, SamRequest, clip } from './client-wire.js';
+import { faultsIn, type SamSection } from './daemon/configured.js';
+import { DaemonPrograms } from './daemon/daemon-programs.js';
+import { SpawnQueue } from './daemon/spawn-queue.js';
+import { Survivors } from './daemon/survivors.js';
 import { Ledger } from './ledger.js';
+import { QuorumLease } from './quorum-lease.js';
 import { Registrations } from './registrations.js';
-import { Survivors } from './survivors.js';
+import { Announcement, Ended, Heartbeat, Move, RingMessage } from './singleton/ring-messages.js';
+import { Singletons } from './singleton/singletons.js';
 
 /**
  * The simple availability manager. It supervises the programs of its section of the configuration, and keeps the record
- * of those that others supervise. It is local to its node and does not send messages to other members.
+ * of those that others supervise. It sends messages to other nodes only about singletons.
  */
 @ServiceEngine({ name: 'sam', service: SERVICE })
 export class SamEngine implements Engine {
   private readonly ledger: Ledger;
   private readonly programs: DaemonPrograms;
   private readonly registrations: Registrations;
+  private readonly singletons: Singletons;
+  private readonly quorum: QuorumLease;
 
   constructor(
     @inject(Cluster) private readonly cluster: Cluster,
@@ -47,21 +58,31 @@ export class SamEngine implements Engine {
     @inject(Clock) clock: Clock,
     @inject(Storage) storage: Storage,
     @inject(Logger) private readonly log: Logger,
+    @inject(Outbox) outbox: Outbox,
+    @inject(Locks, { optional: true }) locks?: Locks,
   ) {
     this.ledger = new Ledger(database, clock, timers);
-    const ports = { processes, timers, clock, log, quorate: () => cluster.quorate, awaitsProgram: true };
-    this.programs = new DaemonPrograms(ports, this.ledger, new Survivors(storage, log), log);
+    this.singletons = new Singletons({ cluster, outbox, timers, clock, processes, locks });
+    this.quorum = new QuorumLease(cluster, timers, clock, {
+      renewed: () => this.programs.extendLeases(),
+      recovered: () => this.programs.resume(),
+    });
+    const { ledger, singletons, quorum } = this;
+    const spawns = new SpawnQueue(timers, clock);
+    const ports = { cluster, processes, timers, clock, log, ledger, singletons, quorum, spawns };
+    this.programs = new DaemonPrograms(ports, new Survivors(storage, log));
     this.registrations = new Registrations(clients, this.ledger, clock, log);
   }
 
   check(): readonly ConfigurationFault[] {
-    return conflictsIn(this.config.section);
+    return faultsIn(this.config.section, this.singletons);
   }
 
   start(): void {
     this.cluster.onQuorum((quorate) => {
       this.programs.quorumChanged();
       this.registrations.quorum(quorate);
+      if (!quorate) this.singletons.onQuorumLost();
     });
     this.config.onReload((section) => this.reload(section));
     this.ledger.onLibsamFailure((id) =>
@@ -70,8 +91,9 @@ export class SamEngine implements Engine {
     this.programs.begin(this.config.section);
   }
 
-  quiesce(): Promise<void> {
-    return this.programs.quiesce();
+  async quiesce(): Promise<void> {
+    await this.programs.quiesce();
+    await this.singletons.handedOver();
   }
 
   stop(): Promise<void> {
@@ -80,6 +102,14 @@ export class SamEngine implements Engine {
 
   dump(): unknown {
     return this.programs.dump();
+  }
+
+  onView(view: ViewChange): void {
+    this.singletons.onView(view);
+  }
+
+  onSynchronised(): void {
+    this.singletons.onSynchronised();
   }
 
   onDisconnect(client: Client): void {
@@ -112,6 +142,21 @@ export class SamEngine implements Engine {
     client.respond(SamRequest.list, CsError.OK, lib.Programs, { programs });
   }
 
+  @Request(SamRequest.details, empty, { readOnly: true })
+  details(_: undefined, client: Client): void {
+    const programs = this.ledger
+      .list()
+      .filter(({ node, lastOutput }) => node !== 0 || lastOutput !== '')
+      .map(({ id, node, lastOutput }) => ({ id, node, lastOutput: clip(lastOutput, OUTPUT_ROOM) }));
+    client.respond(SamRequest.details, CsError.OK, lib.Details, { programs });
+  }
+
+  @Request(SamRequest.lease, empty, { readOnly: true, unmonitored: true })
+  lease(_: undefined, client: Client): void {
+    const duration = this.quorum.isCurrent() ? this.quorum.duration : 0;
+    client.respond(SamRequest.lease, CsError.OK, lib.LeaseGrant, { duration });
+  }
+
   /**
    * Stops a program, and responds when it has exited. For a program that has failed, this deletes the record. The
    * answer is NOT_EXIST for an unknown id, and NOT_SUPPORTED for a program of libsam, whose supervisor accepts no
@@ -131,8 +176,46 @@ export class SamEngine implements Engine {
   @Request(SamRequest.start, lib.Program)
   startProgram({ id }: Infer<typeof lib.Program>, client: Client): void {
     const own = this.programs.find(id);
-    own?.start();
-    client.respond(SamRequest.start, own === undefined ? CsError.NOT_EXIST : CsError.OK);
+    if (own === undefined) return client.respond(SamRequest.start, CsError.NOT_EXIST);
+    own.start();
+    const respond = (): void => client.respond(SamRequest.start, CsError.OK);
+    if (own.supervision.starting) own.supervision.whenSteady(respond);
+    else respond();
+  }
+
+  /** Responds when the old process has ended. The answer is BAD_OPERATION for a singleton that is not on this node. */
+  @Request(SamRequest.restart, lib.Program)
+  restartProgram({ id }: Infer<typeof lib.Program>, client: Client): void {
+    const own = this.programs.find(id);
+    const respond = (result: CsError): void => client.respond(SamRequest.restart, result);
+    if (own === undefined) respond(CsError.NOT_EXIST);
+    else if (own.restart('it is told to restart')) own.supervision.whenSteady(() => respond(CsError.OK));
+    else respond(CsError.BAD_OPERATION);
+  }
+
+  @Request(SamRequest.move, lib.MoveProgram, { flowControl: true })
+  moveProgram({ id, to }: Infer<typeof lib.MoveProgram>, client: Client): void {
+    this.singletons.move(id, to, (result) => client.respond(SamRequest.move, result));
+  }
+
+  @Delivery(RingMessage.announcement, Announcement)
+  announced(message: Infer<typeof Announcement>, from: NodeId): void {
+    this.singletons.onAnnouncement(message, from);
+  }
+
+  @Delivery(RingMessage.ended, Ended)
+  ended(message: Infer<typeof Ended>, from: NodeId): void {
+    this.singletons.onEnded(message, from);
+  }
+
+  @Delivery(RingMessage.move, Move)
+  moved(message: Infer<typeof Move>): void {
+    this.singletons.onMove(message);
+  }
+
+  @Delivery(RingMessage.heartbeat, Heartbeat)
+  heartbeat(message: Infer<typeof Heartbeat>, from: NodeId): void {
+    this.singletons.onHeartbeat(message, from);
   }
 
   private reload(section: SamSection): void {

@@ -11,11 +11,11 @@ export interface Entry {
   /** The process id of the program's supervisor, or the program's name if the daemon supervises it. */
   readonly id: string;
   /**
-   * `running`, `stopped`, `restarting`, `waiting for quorum` or `failed`. The database has `stopped` for `restarting`
-   * too.
+   * `running`, `stopped`, `restarting`, `waiting for quorum`, `standby` or `failed`. The database has `stopped` for
+   * `restarting` too.
    */
   readonly state: string;
-  /** `quit` or `restart`. */
+  /** `quit`, `restart` or `always`. */
   readonly recovery: string;
   /** The heartbeat timeout in milliseconds; 0 for no limit. */
   readonly pollPeriod: bigint;
@@ -33,6 +33,10 @@ export interface Entry {
   readonly restarts: number;
   /** The reason for the state, if any. */
   readonly reason: string;
+  /** For a singleton, the node that has it, if any. */
+  readonly node?: number;
+  /** While a program of the daemon keeps failing, the last lines that it has printed before its last failure. */
+  readonly lastOutput?: string;
 }
 
 /**
@@ -59,7 +63,7 @@ export class Ledger {
    * be restarted
    */
   write(entry: Omit<Entry, 'lastUpdated'> & { readonly pause?: number }): void {
-    const { pause = 0 } = entry;
+    const { pause = 0, node, lastOutput = '' } = entry;
     const { id, state, recovery, pollPeriod, supervisor, name, pid, instance, restarts, reason } = entry;
     this.countFailures(entry);
     this.put(id, 'recovery', value.string(recovery));
@@ -71,6 +75,9 @@ export class Ledger {
     this.put(id, 'restarts', value.u32(restarts));
     this.put(id, 'reason', reason === '' ? undefined : value.string(reason));
     this.put(id, 'pause', pause === 0 ? undefined : value.u32(pause));
+    this.put(id, 'node', node === undefined ? undefined : value.u32(node));
+    if (pause > 0 || state === 'failed')
+      this.put(id, 'last_output', lastOutput === '' ? undefined : value.string(lastOutput));
     // The state is written last. So clients that wait for a state find the other keys up to date.
     this.put(id, 'state', value.string(state));
   }
@@ -100,12 +107,12 @@ export class Ledger {
   }
 
   /** Lists all programs with a state, by id. */
-  list(): Entry[] {
+  list(): Required<Entry>[] {
     const ids = this.database.keys(PREFIX).flatMap((key) => STATE_KEY.exec(key)?.[1] ?? []);
     return ids.slice(0, MAX_LISTED).map((id) => this.read(id));
   }
 
-  read(id: string): Entry {
+  read(id: string): Required<Entry> {
     const held = (key: string) => this.database.get(`${PREFIX}${id}.${key}`);
     const state = text(held('state'));
     // A client's program is in the record as long as it is supervised. So if it has no process, it will get one.
@@ -122,6 +129,8 @@ export class Ledger {
       instance: number(held('instance')),
       restarts: number(held('restarts')),
       reason: text(held('reason')),
+      node: number(held('node')),
+      lastOutput: text(held('last_output')),
     };
   }
 
@@ -143,6 +152,7 @@ export class Ledger {
     this.streaks.ended(id);
     this.put(id, 'failures', undefined);
     this.put(id, 'last_failure', undefined);
+    this.put(id, 'last_output', undefined);
   }
 
   private put(id: string, key: string, held: DatabaseValue | undefined): void {

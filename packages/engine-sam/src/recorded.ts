@@ -3,9 +3,9 @@ import type { Supervision } from './supervision/supervision.js';
 /** The names of a program's state in libsam (SAM_CMAP_S_* in lib/sam.c). */
 export type RecordedState = 'stopped' | 'running' | 'waiting for quorum' | 'failed';
 
-export function recordedState({ phase, checking, startAsked }: Supervision): RecordedState {
+export function recordedState({ phase, checking, startAsked, starting }: Supervision): RecordedState {
   if (phase === 'failed') return 'failed';
-  if (phase === 'pausing' || phase === 'ended') return 'stopped';
+  if (phase === 'pausing' || phase === 'ended' || phase === 'queued' || starting) return 'stopped';
   if (phase === 'waiting' || startAsked) return 'waiting for quorum';
   return checking ? 'running' : 'stopped';
 }

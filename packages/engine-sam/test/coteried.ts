@@ -5,7 +5,8 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { freeUdpPort, until } from '@coterie/test-support';
 
-const ROOT = resolve(import.meta.dirname, '../../..');
+/** Another built checkout shows that a test fails without a fix. */
+export const ROOT = process.env['SCENARIO_PROJECT'] ?? resolve(import.meta.dirname, '../../..');
 const PROGRAM = join(ROOT, 'packages/core/bin/coteried.js');
 
 /** A cluster of one node on this machine, with the plugins of this repository. */
@@ -18,14 +19,15 @@ export class Coteried implements AsyncDisposable {
   private constructor(
     private readonly folder: string,
     private readonly port: number,
+    private readonly env: NodeJS.ProcessEnv,
   ) {
     this.runDir = join(folder, 'run');
     mkdirSync(this.runDir);
   }
 
   /** @param sections further sections of corosync.conf */
-  static async start(sections = ''): Promise<Coteried> {
-    const daemon = new Coteried(mkdtempSync(join(tmpdir(), 'coterie-sam-')), await freeUdpPort());
+  static async start(sections = '', env = process.env): Promise<Coteried> {
+    const daemon = new Coteried(mkdtempSync(join(tmpdir(), 'coterie-sam-')), await freeUdpPort(), env);
     daemon.configure(sections);
     await daemon.start();
     return daemon;
@@ -46,7 +48,7 @@ export class Coteried implements AsyncDisposable {
   async start(): Promise<void> {
     const places = ['--run-dir', this.runDir, '--state-dir', join(this.folder, 'state'), '--project', ROOT];
     const args = [PROGRAM, '-f', '-c', join(this.folder, 'corosync.conf'), ...places];
-    const child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'pipe'] });
+    const child = spawn(process.execPath, args, { env: this.env, stdio: ['ignore', 'pipe', 'pipe'] });
     this.child = child;
     this.gone = once(child, 'exit');
     this.output = '';

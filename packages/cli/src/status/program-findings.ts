@@ -4,11 +4,12 @@ import type { FailingProgram } from './snapshot.js';
 /** Names the supervised programs that do not stay up. */
 export function programFindings(failing: readonly FailingProgram[]): Finding[] {
   return failing.map((program) => {
-    const { name, reason, failures = 0 } = program;
+    const { name, reason, failures = 0, output } = program;
+    const lines = output === undefined ? '' : ` Its last output: ${output.join(' | ')}`;
     const count = failures > 1 ? ` (${failures} consecutive failures)` : '';
     return {
       severity: 'warning',
-      what: `The program ${name} keeps failing: ${reason}${count}.`,
+      what: `The program ${name} keeps failing: ${reason}${count}.${lines}`,
       hint: hint(program),
     };
   });

@@ -129,6 +129,8 @@ export interface FailingProgram {
   readonly pause: number | undefined;
   /** Its failures in a row, while its supervisor restarts it. */
   readonly failures?: number | undefined;
+  /** The last lines that it has printed before its last failure. */
+  readonly output?: readonly string[];
   /** The process id of its supervisor, if that is not the daemon. */
   readonly supervisor?: string | undefined;
 }
@@ -472,11 +474,19 @@ function failingPrograms(keys: Keys): FailingProgram[] {
     const again = (failures ?? 0) > (keys.has(`${prefix}.pid`) ? 1 : 0);
     if (pause === undefined && !again && text(keys, `${prefix}.state`) !== 'failed') return [];
     const reason = text(keys, `${prefix}.last_failure`) ?? text(keys, `${prefix}.reason`) ?? 'it has failed';
+    const output = text(keys, `${prefix}.last_output`)?.split('\n');
     // libsam does not name itself, and its ids are process ids too.
     const own =
       (text(keys, `${prefix}.supervisor`) ?? (/^\d+$/.test(id) ? 'libsam' : 'coteried')) === 'coteried';
     return [
-      { name: text(keys, `${prefix}.name`) ?? id, reason, pause, failures, supervisor: own ? undefined : id },
+      {
+        name: text(keys, `${prefix}.name`) ?? id,
+        reason,
+        pause,
+        failures,
+        supervisor: own ? undefined : id,
+        ...(output && { output }),
+      },
     ];
   });
 }

@@ -1,6 +1,7 @@
 import { empty, type Infer } from '@coterie/sdk';
 import { Connections, type Connection } from '@coterie/sdk/client';
 import { Quorum, Register, Report, SERVICE, SamEvent, SamRequest } from '../client-wire.js';
+import type { DaemonLease } from './daemon-lease.js';
 import type { SamClientOptions } from './sam-client.js';
 
 const SAM = { service: SERVICE, requests: SamRequest, plugin: '@coterie/engine-sam' };
@@ -29,6 +30,7 @@ export class Registration {
     daemon: SamClientOptions,
     private readonly about: Infer<typeof Register>,
     private readonly orders: Orders,
+    private readonly lease: DaemonLease | undefined,
   ) {
     this.connections = new Connections(daemon);
   }
@@ -71,6 +73,7 @@ export class Registration {
     const connection = await this.connections.connect(SAM);
     connection.on(SamEvent.quorum, Quorum, ({ quorate }) => this.judge(quorate !== 0));
     connection.on(SamEvent.stop, empty, () => this.orders.stop());
+    await this.lease?.renew(connection);
     const { quorate } = await connection
       .call(SamRequest.register, Register, this.about, Quorum)
       .catch(async (error: unknown) => {

@@ -1,6 +1,6 @@
 import { empty } from '@coterie/sdk';
-import { Channel, Connections, type DaemonOptions } from '@coterie/sdk/client';
-import { Program, Programs, SERVICE, SamRequest } from '../client-wire.js';
+import { Channel, Connections, ServiceError, type DaemonOptions } from '@coterie/sdk/client';
+import { Details, MoveProgram, Program, Programs, SERVICE, SamRequest } from '../client-wire.js';
 import type { Entry } from '../ledger.js';
 
 export type SamClientOptions = DaemonOptions;
@@ -31,7 +31,18 @@ export class SamClient implements AsyncDisposable {
   /** Lists the programs of the daemon, those that use this package, and those that use libsam; at most 1000. */
   async list(): Promise<readonly ProgramEntry[]> {
     const { programs } = await this.channel.ask(SamRequest.list, empty, undefined, Programs);
-    return programs;
+    const details = await this.channel
+      .ask(SamRequest.details, empty, undefined, Details)
+      .catch((error: unknown) => {
+        // A daemon of an earlier release refuses the request.
+        if (error instanceof ServiceError) return undefined;
+        throw error;
+      });
+    const byId = new Map(details?.programs.map((each) => [each.id, each]));
+    return programs.map((program) => {
+      const { node = 0, lastOutput = '' } = byId.get(program.id) ?? {};
+      return { ...program, ...(node !== 0 && { node }), ...(lastOutput !== '' && { lastOutput }) };
+    });
   }
 
   /**
@@ -49,6 +60,23 @@ export class SamClient implements AsyncDisposable {
    */
   async start(id: string): Promise<void> {
     await this.channel.call(SamRequest.start, Program, { id }, empty);
+  }
+
+  /**
+   * Ends a program of the daemon's configuration if it runs, and starts it. Throws ServiceError with NOT_EXIST for an
+   * unknown id, and BAD_OPERATION for a singleton that is not on this node.
+   */
+  async restart(id: string): Promise<void> {
+    await this.channel.call(SamRequest.restart, Program, { id }, empty);
+  }
+
+  /**
+   * Moves a singleton to a node, by default to the next standby, and resolves when it runs there. Throws ServiceError
+   * with NOT_EXIST if no node has it, BAD_OPERATION if there is no such standby, EXIST during another move, and
+   * FAILED_OPERATION if it has not started there.
+   */
+  async move(id: string, to = 0): Promise<void> {
+    await this.channel.call(SamRequest.move, MoveProgram, { id, to }, empty);
   }
 
   close(): Promise<void> {

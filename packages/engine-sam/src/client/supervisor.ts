@@ -5,6 +5,7 @@ import { NAME_ROOM, REASON_ROOM, clip, recoveries, states } from '../client-wire
 import { recordedState, type RecordedState } from '../recorded.js';
 import { Supervision } from '../supervision/supervision.js';
 import { defaultTerms, type Terms } from '../supervision/terms.js';
+import { DaemonLease } from './daemon-lease.js';
 import { Registration } from './registration.js';
 import type { SamClientOptions } from './sam-client.js';
 import { ownTime } from './time.js';
@@ -65,6 +66,10 @@ export class Supervisor implements AsyncDisposable {
   private readonly supervision: Supervision;
   private registration: Registration | undefined;
   private readonly signOfLife = ownTime.timer(() => this.registration?.report(this.report(false)));
+  private readonly lease = new DaemonLease(() => {
+    this.supervision.extendLease();
+    this.supervision.quorumChanged();
+  });
   private over = false;
   private begun = false;
   private aliveSinceReport = false;
@@ -84,7 +89,8 @@ export class Supervisor implements AsyncDisposable {
       timers: ownTime,
       clock: ownTime,
       log: { error: say, warn: say, info: say },
-      quorate: () => this.registration?.quorate ?? false,
+      quorate: () => this.registration?.quorate === true && ownTime.now() < this.lease.until,
+      leaseUntil: () => this.lease.until,
       awaitsProgram: false,
       changed: () => this.changed(),
       messageReceived: () => this.lives(),
@@ -115,7 +121,7 @@ export class Supervisor implements AsyncDisposable {
         this.options,
         {
           pid: process.pid,
-          recovery: recoveries.indexOf(policy),
+          recovery: recoveries.indexOf(policy === 'always' ? 'restart' : policy),
           interval,
           name: clip(name ?? basename(command[0]), NAME_ROOM),
         },
@@ -123,6 +129,7 @@ export class Supervisor implements AsyncDisposable {
           quorumChanged: () => this.supervision.quorumChanged(),
           stop: this.endProgram,
         },
+        requiresQuorum ? this.lease : undefined,
       );
       await registration.connect();
       this.registration = registration;
@@ -132,6 +139,7 @@ export class Supervisor implements AsyncDisposable {
     process.once('exit', this.kill);
     for (const signal of this.options.stopOn ?? []) process.on(signal, this.endProgram);
     this.supervision.start();
+    await new Promise<void>((resolve) => this.supervision.whenSteady(resolve));
   }
 
   private readonly kill = () => this.supervision.kill();

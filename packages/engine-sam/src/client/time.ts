@@ -1,6 +1,9 @@
 import { performance } from 'node:perf_hooks';
 import type { Clock, Timer, Timers } from '@coterie/sdk';
 
+/** Node.js takes a longer timeout for 1 ms. */
+const MAX_TIMEOUT_MS = 2 ** 31 - 1;
+
 /** The clock and the timers of this process. */
 export const ownTime: Clock & Timers = {
   now: () => performance.now(),
@@ -19,10 +22,13 @@ class OwnTimer implements Timer {
 
   start(milliseconds: number): void {
     clearTimeout(this.timeout);
-    this.timeout = setTimeout(() => {
-      this.timeout = undefined;
-      this.expire();
-    }, milliseconds);
+    this.timeout = setTimeout(
+      () => {
+        this.timeout = undefined;
+        this.expire();
+      },
+      Math.min(milliseconds, MAX_TIMEOUT_MS),
+    );
   }
 
   stop(): void {

@@ -6,24 +6,28 @@ import {
   type ProcessEnd,
   type ProcessGroup,
   type ProcessIdentity,
+  type ProcessLease,
+  type ProcessListener,
   type Processes,
   type Timer,
   type Timers,
 } from '@coterie/sdk';
 import { DATA_LIMIT, Variable } from './channel.js';
-import type { Terms } from './terms.js';
+import { describeEnd } from './describe-end.js';
+import type { SupervisionTerms } from './terms.js';
 
 /**
  * In `ending`, the program was asked to stop, or its group leader has exited before the rest of the group. In
- * `pausing`, it waits for its restart.
+ * `pausing`, it waits for its restart, in `waiting` for quorum, and in `queued` for its turn or for another program.
  */
-export type Phase = 'waiting' | 'running' | 'ending' | 'pausing' | 'ended' | 'failed';
+export type Phase = 'waiting' | 'queued' | 'running' | 'ending' | 'pausing' | 'ended' | 'failed';
 
 /** The reason why a running program was asked to end. */
-type EndReason = 'stop' | 'quorum' | 'silence' | 'failed' | 'renewal';
+type EndReason = 'stop' | 'quorum' | 'unhealthy' | 'failed' | 'renewal';
 
 /** The interval at which a process group is polled after its leader has exited. */
 const CHECK_INTERVAL_MS = 50;
+const COMPLETED = 'it has ended by itself';
 /** The system's errors for a program that does not exist or cannot be executed. */
 const NO_PROGRAM = /\b(ENOENT|ENOTDIR|EACCES|ENOEXEC|EISDIR|ELOOP|ENAMETOOLONG)\b/;
 
@@ -33,12 +37,23 @@ export interface SupervisionPorts {
   readonly clock: Clock;
   readonly log: Pick<Logger, 'error' | 'warn' | 'info'>;
   readonly quorate: () => boolean;
+  /** The time until which a program that requires quorum may run without {@link Supervision.extendLease}. */
+  readonly leaseUntil: () => number;
   /** Whether to try again if the program does not exist. It may be installed later. */
   readonly awaitsProgram: boolean;
   /** Called when a public property of {@link Supervision} has changed. */
   readonly changed: () => void;
   /** Called when the program has sent a message. */
   readonly messageReceived: () => void;
+  /** The name of a program that has to be ready before this one starts. */
+  readonly dependency?: () => string | undefined;
+  /** Calls `spawn` when there is time for it. By default that is at once. */
+  readonly schedule?: (spawn: () => void) => void;
+  /** Further variables for the next process. */
+  readonly variables?: () => Readonly<Record<string, string>> | undefined;
+  readonly output?: (lines: readonly string[], dropped: number) => void;
+  /** Called when all processes of a run have ended. */
+  readonly runEnded?: () => void;
 }
 
 /** Keeps one program running on its terms, as SAM's parent process does (sam_parent_handler in lib/sam.c). */
@@ -67,13 +82,26 @@ export class Supervision {
   private wanted = false;
   private killAt = 0;
   private startedAt = 0;
+  /** When the heartbeat timeout ends. Undefined once it was extended for a pause of the supervisor. */
+  private silentAt: number | undefined;
+  private leasedUntil: number | undefined;
   private failuresInARow = 0;
   private warnSignal: string;
   private stored: Uint8Array | undefined;
   private finished: (() => void)[] = [];
+  private readonly steady: (() => void)[] = [];
+  private readonly listener: ProcessListener = {
+    identified: () => this.enter(this.phase, this.reason),
+    line: (text) => this.line(text),
+    output: (lines, dropped) => this.ports.output?.(lines, dropped),
+    ended: (end) => this.ended(end),
+    emptied: () => {
+      if (this.phase === 'ending' && !this.leaderLives) this.checkGroup();
+    },
+  };
 
   constructor(
-    private terms: Terms,
+    private terms: SupervisionTerms,
     private readonly ports: SupervisionPorts,
   ) {
     this.warnSignal = terms.warnSignal;
@@ -85,14 +113,24 @@ export class Supervision {
     return this.phase === 'ended' || this.phase === 'failed';
   }
 
+  /** True if the program has ended with success, and was not asked to. */
+  get completed(): boolean {
+    return this.phase === 'ended' && this.reason === COMPLETED;
+  }
+
+  /** True until the keeper has reported the id of a new process. */
+  get starting(): boolean {
+    return this.group?.pid === 0;
+  }
+
   /** The leader of the group; undefined if there is none. */
   get process(): ProcessIdentity | undefined {
-    return this.group;
+    return this.starting ? undefined : this.group;
   }
 
   start(): void {
     // The program is about to end. It is started again after that.
-    if (this.phase === 'ending' && !this.wanted) return this.renew(this.terms);
+    if (this.phase === 'ending' && !this.wanted) return this.restart(this.reason);
     if (!this.idle) return;
     this.wanted = true;
     this.failuresInARow = 0;
@@ -101,7 +139,7 @@ export class Supervision {
 
   /** Continues with a process that an earlier supervisor has started. Returns false if it has ended. */
   adopt(identity: ProcessIdentity, instance: number): boolean {
-    this.group = this.ports.processes.adopt(identity, { ended: (end) => this.ended(end) });
+    this.group = this.ports.processes.adopt(identity, this.listener);
     if (this.group === undefined) return false;
     this.instance = instance;
     this.wanted = this.leaderLives = this.checking = true;
@@ -110,13 +148,21 @@ export class Supervision {
     return true;
   }
 
-  /** Ends the program and its whole group. Resolves when they are gone. */
-  stop(): Promise<void> {
+  /**
+   * Ends the program and its whole group. Resolves when they are gone.
+   * @param grace shortens the time until SIGKILL
+   */
+  stop(grace = Infinity): Promise<void> {
     if (this.idle) return Promise.resolve();
     this.wanted = false;
     const done = new Promise<void>((resolve) => this.finished.push(resolve));
     if (this.phase === 'running') this.warn('stop', 'it is told to stop');
-    else if (this.phase !== 'ending') this.finish('ended', 'stopped');
+    const killAt = this.ports.clock.now() + grace;
+    if (this.phase !== 'ending') this.finish('ended', 'stopped');
+    else if (killAt < this.killAt) {
+      this.killAt = killAt;
+      this.timer.start(grace);
+    }
     return done;
   }
 
@@ -127,21 +173,56 @@ export class Supervision {
     this.group?.signal('SIGKILL');
   }
 
-  /** Applies new terms: ends the program if it runs, and starts it again. */
-  renew(terms: Terms): void {
-    this.terms = terms;
+  /** Ends the program if it runs, and starts it again. */
+  restart(why: string): void {
     this.wanted = true;
     this.failuresInARow = 0;
-    if (this.phase === 'running') this.warn('renewal', 'its configuration has changed');
+    if (this.phase === 'running') this.warn('renewal', why);
     else if (this.phase === 'ending') this.endReason = 'renewal';
     else this.launch();
+  }
+
+  /** Applies new terms. Those that shape the process take effect with its next start. */
+  update(terms: SupervisionTerms): void {
+    const before = this.terms;
+    this.terms = terms;
+    // A signal that the program has chosen stays.
+    if (this.warnSignal === before.warnSignal) this.warnSignal = terms.warnSignal;
+    if (terms.requiresQuorum && !before.requiresQuorum) this.quorumChanged();
+    this.extendLease();
+  }
+
+  /** Ends a running program as failed, because of a health check. */
+  fail(why: string): void {
+    if (this.phase === 'running') this.warn('unhealthy', why);
+  }
+
+  /** Starts the program if nothing holds it back any more. */
+  resume(): void {
+    if (this.phase === 'waiting' || this.phase === 'queued') this.launch();
+  }
+
+  /** Calls `listener` as soon as no process is being started or ended. */
+  whenSteady(listener: () => void): void {
+    if (this.starting || this.phase === 'ending') this.steady.push(listener);
+    else listener();
+  }
+
+  /** Passes the present lease on to the keeper. */
+  extendLease(): void {
+    const before = this.leasedUntil;
+    if (this.group === undefined || (before === undefined && !this.needsQuorum)) return;
+    const lease = this.nextLease();
+    this.group.lease?.(lease);
+    // Checked after the renewal, so that no expiry which the keeper has seen is taken for the program's fault.
+    if (this.phase === 'running' && this.hasPassed(before)) this.warn('quorum', 'its lease has expired');
   }
 
   /** Quorum was gained or lost. */
   quorumChanged(): void {
     if (!this.terms.requiresQuorum) return;
     if (!this.ports.quorate()) {
-      if (this.phase === 'running' && this.checking) this.warn('quorum', 'quorum is lost');
+      if (this.phase === 'running' && this.needsQuorum) this.warn('quorum', 'quorum is lost');
     } else if (this.phase === 'waiting') this.launch();
     else if (this.startAsked) this.beginChecking();
   }
@@ -150,46 +231,104 @@ export class Supervision {
     return this.terms.requiresQuorum && !this.ports.quorate();
   }
 
+  /** As with libsam, a registered program needs no quorum before `start` and after `stop`. */
+  private get needsQuorum(): boolean {
+    return this.terms.requiresQuorum && (this.checking || this.terms.health !== 'library');
+  }
+
+  private hasPassed(deadline: number | undefined): boolean {
+    return deadline !== undefined && this.ports.clock.now() >= deadline;
+  }
+
+  private nextLease(): ProcessLease | undefined {
+    const { killTimeout, lockGrace = Infinity, health } = this.terms;
+    this.leasedUntil = this.needsQuorum ? this.ports.leaseUntil() : undefined;
+    if (this.leasedUntil === undefined) return undefined;
+    return {
+      duration: Math.max(0, this.leasedUntil - this.ports.clock.now()),
+      signal: this.warnSignal,
+      grace: Math.min(killTimeout, lockGrace),
+      watchesChannel: health === 'library',
+    };
+  }
+
   private launch(): void {
-    const { command, user, environment, health, interval, warnSignal } = this.terms;
+    const restarts = this.phase === 'pausing';
     this.timer.stop();
     this.endReason = this.end = undefined;
+    this.phase = 'queued';
+    this.reason = 'it is about to start';
+    if (this.ports.schedule === undefined) this.spawn();
+    else this.ports.schedule(this.spawn);
+    // Until a restart has its turn, the record shows the failure.
+    if (this.phase === 'queued' && !restarts) this.enter('queued', this.reason);
+  }
+
+  private readonly spawn = (): void => {
+    if (this.phase !== 'queued' || !this.wanted) return;
+    const { command, user, environment, directory, login, health, interval, warnSignal } = this.terms;
     if (health !== 'library' && this.blocked) return this.enter('waiting', 'it waits for quorum');
+    const dependency = this.ports.dependency?.();
+    if (dependency !== undefined) return this.enter('queued', `it waits for ${dependency}`);
     this.instance = (this.instance + 1) >>> 0;
     this.warnSignal = warnSignal;
     this.startedAt = this.ports.clock.now();
     this.checking = health !== 'library';
     const channel = health !== 'exit';
     const variables = {
+      ...this.ports.variables?.(),
       [Variable.instance]: `${this.instance}`,
       ...(channel ? { [Variable.descriptor]: `${CHANNEL_FD}`, [Variable.interval]: `${interval}` } : {}),
     };
     this.leaderLives = true;
+    const keeper = {
+      followsDaemon: health !== 'library',
+      capturesOutput: this.terms.capturesOutput ?? false,
+      lease: this.nextLease(),
+    };
     this.group = this.ports.processes.start(
-      { command, user, environment: { ...environment, ...variables }, channel },
-      { ended: (end) => this.ended(end), line: (text) => this.line(text) },
+      { command, user, environment: { ...environment, ...variables }, directory, login, channel, keeper },
+      this.listener,
     );
     this.watch();
     this.enter('running', '');
-  }
+  };
 
   private enter(phase: Phase, reason: string): void {
     this.phase = phase;
     this.reason = reason;
+    if (this.starting) return;
     this.ports.changed();
+    for (const listener of this.steady.splice(0)) this.whenSteady(listener);
   }
 
   /** Restarts the heartbeat timeout. */
   private watch(): void {
     const { health, interval } = this.terms;
-    if (this.checking && health !== 'exit' && interval > 0) this.timer.start(interval);
+    if (!this.checking || health === 'exit' || !(interval > 0)) return;
+    this.silentAt = this.ports.clock.now() + interval;
+    this.timer.start(interval);
+  }
+
+  /** If the supervisor itself was paused, heartbeats may wait unread. So the timeout is extended once, by that delay. */
+  private silent(): void {
+    const { silentAt } = this;
+    const { interval } = this.terms;
+    this.silentAt = undefined;
+    if (silentAt === undefined) this.fail(`no heartbeat for ${interval} ms`);
+    else this.timer.start(Math.max(0, Math.min(interval, this.ports.clock.now() - silentAt)));
+  }
+
+  private note(event: string): void {
+    const { process } = this;
+    this.ports.log.info(process === undefined ? event : `process ${process.pid}: ${event}`);
   }
 
   private warn(endReason: EndReason, why: string): void {
     this.endReason = endReason;
     this.startAsked = false;
     this.killAt = this.ports.clock.now() + this.terms.killTimeout;
-    this.ports.log.info(`process ${this.group?.pid}: ${why}`);
+    this.note(why);
     this.group?.signal(this.warnSignal);
     this.timer.start(this.terms.killTimeout);
     this.enter('ending', why);
@@ -197,9 +336,8 @@ export class Supervision {
 
   private expired(): void {
     if (this.phase === 'pausing') this.launch();
-    else if (this.phase === 'running') {
-      this.warn('silence', `no heartbeat for ${this.terms.interval} ms`);
-    } else if (this.phase === 'ending') this.checkGroup();
+    else if (this.phase === 'running') this.silent();
+    else if (this.phase === 'ending') this.checkGroup();
   }
 
   /** Checks whether the whole group has ended. Kills the rest of it when its time is over. */
@@ -207,8 +345,8 @@ export class Supervision {
     if (!this.leaderLives && !this.group?.signal(undefined)) return this.settle();
     if (this.ports.clock.now() >= this.killAt) {
       this.group?.signal('SIGKILL');
-      // After SIGKILL, the rest of the group does not run again.
-      if (!this.leaderLives) return this.settle();
+      // After SIGKILL, the rest of the group does not run again. Without a keeper, its zombies may never be reaped.
+      if (!this.leaderLives && this.group?.keeper === undefined) return this.settle();
     }
     this.timer.start(CHECK_INTERVAL_MS);
   }
@@ -216,6 +354,11 @@ export class Supervision {
   private ended(end: ProcessEnd): void {
     this.leaderLives = false;
     this.end = end;
+    if (this.phase === 'running' && this.hasPassed(this.leasedUntil)) {
+      this.endReason = 'quorum';
+      this.note('its lease has expired');
+    }
+    if (end.kind !== 'not-started') this.note(`it ${describeEnd(end)}`);
     this.timer.stop();
     if (!this.group?.signal(undefined)) return this.settle();
     if (this.phase !== 'ending') {
@@ -232,15 +375,16 @@ export class Supervision {
     const { endReason } = this;
     this.group = undefined;
     this.startAsked = this.checking = false;
-    const { policy } = this.terms;
+    this.ports.runEnded?.();
+    const { policy, lockGrace } = this.terms;
     if (!this.wanted) this.finish('ended', 'stopped');
     else if (endReason === 'renewal') {
       this.notifyFinished();
       this.launch();
     } else if (endReason === 'quorum') {
-      if (policy === 'restart') this.launch();
+      if (policy !== 'quit' || lockGrace !== undefined) this.launch();
       else this.finish('failed', 'quorum was lost');
-    } else if (failure === undefined) this.finish('ended', 'it has ended by itself');
+    } else if (failure === undefined) this.finish('ended', COMPLETED);
     else if (policy === 'quit' || endReason === 'failed' || this.missing) this.finish('failed', failure);
     else this.retry(failure);
   }
@@ -255,13 +399,11 @@ export class Supervision {
   /** Returns why the end was a failure; undefined if it was not. */
   private failure(): string | undefined {
     const { end, endReason } = this;
-    if (endReason === 'silence') return `no heartbeat for ${this.terms.interval} ms`;
-    if (endReason === 'failed') return 'it reported a failure';
-    if (end?.kind === 'not-started') return `it could not be started: ${end.reason}`;
-    if (!this.checking) return undefined;
-    if (end?.kind === 'exit' && end.code === 0 && this.terms.health !== 'library') return undefined;
-    if (end?.kind === 'exit') return `it exited with code ${end.code}`;
-    return end?.kind === 'signal' ? `it was killed by ${end.signal}` : 'it has ended';
+    const { policy, health } = this.terms;
+    if (endReason === 'unhealthy' || endReason === 'failed') return this.reason;
+    const succeeded = end?.kind === 'exit' && end.code === 0 && health !== 'library';
+    const expected = end?.kind !== 'not-started' && (succeeded || !this.checking);
+    return expected && policy !== 'always' ? undefined : `it ${describeEnd(end)}`;
   }
 
   private retry(failure: string): void {
@@ -304,6 +446,7 @@ export class Supervision {
       case 'stop':
         if (this.phase === 'running') this.timer.stop();
         this.checking = this.startAsked = false;
+        this.extendLease();
         this.ports.changed();
         return say('ok');
       case 'failed':
@@ -312,6 +455,7 @@ export class Supervision {
       case 'warn':
         if (!Object.hasOwn(constants.signals, argument)) return say('refused no such signal');
         this.warnSignal = argument;
+        this.extendLease();
         return say('ok');
       case 'store':
         if (argument.length > Math.ceil(DATA_LIMIT / 3) * 4) return say('refused too much data');
@@ -331,6 +475,7 @@ export class Supervision {
     if (!this.startAsked) {
       this.checking = true;
       this.watch();
+      this.extendLease();
       this.group?.say('ok');
     }
     this.ports.changed();

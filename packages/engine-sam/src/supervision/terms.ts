@@ -12,8 +12,10 @@ export interface Terms {
   /** The user of the program; undefined for that of the supervisor. */
   readonly user?: string | undefined;
   readonly environment: Readonly<Record<string, string>>;
-  /** What to do after a failure: `restart` the program, or `quit`. */
-  readonly policy: 'quit' | 'restart';
+  /** The working directory; undefined for that of the supervisor. */
+  readonly directory?: string | undefined;
+  /** What to do after a failure: `restart` the program, or `quit`. `always` also restarts it after a success. */
+  readonly policy: 'quit' | 'restart' | 'always';
   /** Whether the program may only run while this partition is quorate. */
   readonly requiresQuorum: boolean;
   readonly health: Health;
@@ -29,6 +31,14 @@ export interface Terms {
   readonly backoffMax: number;
   /** The maximum number of consecutive restarts; Infinity for no limit. */
   readonly maxRestarts: number;
+}
+
+/** With the terms that only the daemon's programs have. */
+export interface SupervisionTerms extends Terms {
+  readonly login?: boolean;
+  readonly capturesOutput?: boolean;
+  /** For a program whose lease is that of a lock: the limit of `killTimeout` once the lease has expired. */
+  readonly lockGrace?: number | undefined;
 }
 
 /** The defaults for terms that are not given. */

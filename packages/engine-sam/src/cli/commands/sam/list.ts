@@ -23,6 +23,11 @@ export default class SamList extends DaemonCommand {
       const head = ['id', 'name', 'state', 'pid', 'restarts', 'policy', 'supervisor', ''];
       for (const line of columns([head, ...entries.map(row)], '')) this.log(line);
     }
+    for (const { id, lastOutput } of entries) {
+      if (lastOutput === undefined) continue;
+      this.log(`\nThe output of ${printable(id)} before its last failure:`);
+      for (const line of lastOutput.split('\n')) this.log(`  ${printable(line)}`);
+    }
     const programs = entries.map(({ pollPeriod, lastUpdated, ...entry }) => ({
       ...entry,
       pollPeriod: Number(pollPeriod),
@@ -32,8 +37,9 @@ export default class SamList extends DaemonCommand {
   }
 }
 
-function row({ id, name, state, pid, restarts, recovery, supervisor, reason }: ProgramEntry): string[] {
+function row({ id, name, state, pid, restarts, recovery, supervisor, reason, node }: ProgramEntry): string[] {
   const ours = supervisor !== 'libsam';
   const cells = [id, name, state, pid === 0 ? '' : `${pid}`, ours ? `${restarts}` : '', recovery, supervisor];
-  return [...cells.map(printable), paint.quiet(printable(reason))];
+  const place = node === undefined || reason.includes(`node ${node}`) ? '' : `(on node ${node})`;
+  return [...cells.map(printable), paint.quiet(printable(`${reason} ${place}`.trim()))];
 }

@@ -15,8 +15,8 @@ export default class SamRun extends DaemonCommand {
   static override strict = false;
   static override flags = {
     name: Flags.string({ summary: 'Name of the program in "coterie sam list"; default: that of its file' }),
-    policy: Flags.option({ options: ['restart', 'quit'] as const, default: 'restart' as const })({
-      summary: 'What to do after a failure',
+    policy: Flags.option({ options: ['restart', 'quit', 'always'] as const, default: 'restart' as const })({
+      summary: 'What to do after a failure; always also restarts after the exit code 0',
     }),
     'requires-quorum': Flags.boolean({ summary: 'Run the program only while this node is quorate' }),
     health: Flags.option({ options: ['exit', 'pipe'] as const, default: 'exit' as const })({

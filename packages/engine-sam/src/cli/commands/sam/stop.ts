@@ -8,7 +8,7 @@ export default class SamStop extends DaemonCommand {
   static override summary =
     'Stop a supervised program and all processes that it has started, and wait until they have exited';
   static override description =
-    'A program of the configuration starts again with the daemon. A program that has already failed is only removed from the list. This command cannot stop programs that use libsam.';
+    'A program of the configuration starts again with the daemon. A singleton moves to a node on which it is not stopped. A program that has already failed is only removed from the list. This command cannot stop programs that use libsam.';
   static override args = {
     id: Args.string({ description: 'Id of the program in "coterie sam list"', required: true }),
   };

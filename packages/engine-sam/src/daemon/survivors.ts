@@ -46,12 +46,13 @@ export class Survivors {
 
 function isSurvivor(value: unknown): value is Survivor {
   if (typeof value !== 'object' || value === null) return false;
-  const { pid, birth, name, instance, section } = value as Record<string, unknown>;
+  const { pid, birth, name, instance, section, keeper } = value as Record<string, unknown>;
   return (
     // Process 1 must not get a signal, and negative numbers stand for groups.
     Number.isSafeInteger(pid) &&
     (pid as number) > 1 &&
     typeof birth === 'string' &&
+    (keeper === undefined || typeof keeper === 'string') &&
     typeof name === 'string' &&
     Number.isSafeInteger(instance) &&
     typeof section === 'string'

@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { untilNone } from '@coterie/test-support';
-import { Background } from '@coterie/test-support/cluster/background';
-import type { Cluster } from '@coterie/test-support/cluster/cluster';
+import { untilNone } from '../until.js';
+import { Background } from './background.js';
+import type { Cluster } from './cluster.js';
 
 const PATIENCE = 60_000;
 

@@ -1,0 +1,33 @@
+import { Args, DaemonCommand, Flags, checkLength, explainErrors } from '@coterie/cli-kit';
+import { CsError } from '@coterie/sdk';
+import { NAME_ROOM } from '../../../client-wire.js';
+import { SamClient } from '../../../client/index.js';
+
+export default class SamMove extends DaemonCommand {
+  static override summary = 'Move a singleton to another node, and wait until it runs there';
+  static override examples = ['<%= config.bin %> sam move web --to 2'];
+  static override args = {
+    id: Args.string({ description: 'Id of the program in "coterie sam list"', required: true }),
+  };
+  static override flags = {
+    to: Flags.integer({
+      summary: 'Id of the target node; default: the next standby',
+      min: 1,
+      max: 2 ** 32 - 1,
+      helpValue: 'NODE',
+    }),
+  };
+
+  async run(): Promise<void> {
+    const { args, flags } = await this.parse(SamMove);
+    checkLength('the id', args.id, NAME_ROOM);
+    await using client = await SamClient.connect({ runDir: this.runDir(flags) });
+    const refusal = flags.to === undefined ? 'no other node is' : `node ${flags.to} is not`;
+    await explainErrors(client.move(args.id, flags.to), {
+      [CsError.NOT_EXIST]: `no node runs a singleton ${args.id}: see "coterie sam list"`,
+      [CsError.EXIST]: `${args.id} is already being moved`,
+      [CsError.BAD_OPERATION]: `${refusal} a standby for ${args.id}: see "coterie sam list" there`,
+      [CsError.FAILED_OPERATION]: `${args.id} has not started on the target: see "coterie sam list"`,
+    });
+  }
+}

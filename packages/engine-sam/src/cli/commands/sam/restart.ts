@@ -1,0 +1,22 @@
+import { Args, DaemonCommand, checkLength, explainErrors } from '@coterie/cli-kit';
+import { CsError } from '@coterie/sdk';
+import { SamClient } from '../../../client/index.js';
+
+const MAX_ID = 255;
+
+export default class SamRestart extends DaemonCommand {
+  static override summary = "Stop a program of the daemon's configuration, and start it again";
+  static override args = {
+    id: Args.string({ description: 'Id of the program in "coterie sam list"', required: true }),
+  };
+
+  async run(): Promise<void> {
+    const { args, flags } = await this.parse(SamRestart);
+    checkLength('the id', args.id, MAX_ID);
+    await using client = await SamClient.connect({ runDir: this.runDir(flags) });
+    await explainErrors(client.restart(args.id), {
+      [CsError.NOT_EXIST]: `the configuration of this node has no supervised program ${args.id}`,
+      [CsError.BAD_OPERATION]: `the singleton ${args.id} does not run on this node: see "coterie sam list"`,
+    });
+  }
+}

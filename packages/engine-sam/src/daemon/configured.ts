@@ -1,0 +1,158 @@
+import { isDeepStrictEqual } from 'node:util';
+import { CoterieError, type ConfigurationFault } from '@coterie/sdk';
+import '../errors.js';
+import { GRACE_MS } from '../singleton/timing.js';
+import { defaultTerms, type SupervisionTerms, type Terms } from '../supervision/terms.js';
+import { StartOrder } from './start-order.js';
+
+/** A section `process` of the section `sam`, see config.schema.json. */
+export interface ProcessSection {
+  readonly name: string;
+  readonly command: string;
+  readonly user?: string;
+  readonly environment?: readonly string[];
+  readonly policy: Terms['policy'];
+  readonly requires_quorum: boolean;
+  readonly health_check: 'exit' | 'pipe';
+  readonly health_interval: number;
+  readonly warn_signal: string;
+  readonly kill_timeout: number;
+  readonly backoff: number;
+  readonly backoff_max: number;
+  readonly max_restarts?: number;
+  readonly on_daemon_stop: 'stop' | 'keep';
+  readonly directory?: string;
+  readonly login?: boolean;
+  readonly output?: 'log' | 'inherit';
+  readonly health_command?: string;
+  readonly after?: readonly string[];
+  readonly singleton?: boolean;
+}
+
+export interface SamSection {
+  readonly process?: readonly ProcessSection[];
+}
+
+/** The folders in which programs are searched, unless their environment has a PATH. */
+const PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
+
+export function termsOf(section: ProcessSection): SupervisionTerms {
+  const environment = (section.environment ?? []).map((setting): [string, string] => {
+    const equals = setting.indexOf('=');
+    return [setting.slice(0, equals), setting.slice(equals + 1)];
+  });
+  return {
+    command: ['/bin/sh', '-c', section.command],
+    user: section.user,
+    environment: { PATH, ...Object.fromEntries(environment) },
+    directory: section.directory,
+    login: section.login ?? false,
+    capturesOutput: section.output !== 'inherit',
+    policy: section.policy,
+    requiresQuorum: section.requires_quorum || section.singleton === true,
+    lockGrace: section.singleton ? GRACE_MS : undefined,
+    health: section.health_check,
+    interval: section.health_check === 'pipe' ? section.health_interval : 0,
+    warnSignal: section.warn_signal,
+    killTimeout: section.kill_timeout,
+    backoff: section.backoff,
+    backoffMax: section.backoff_max,
+    maxRestarts: section.max_restarts ?? defaultTerms.maxRestarts,
+  };
+}
+
+/** Stands in for the section of a process that only has to be ended. */
+export function unknownSection(name: string): ProcessSection {
+  return {
+    name,
+    command: '',
+    policy: 'quit',
+    requires_quorum: false,
+    health_check: 'exit',
+    health_interval: 0,
+    warn_signal: defaultTerms.warnSignal,
+    kill_timeout: defaultTerms.killTimeout,
+    backoff: defaultTerms.backoff,
+    backoff_max: defaultTerms.backoffMax,
+    on_daemon_stop: 'stop',
+  };
+}
+
+/** Whether two sections start the same process. All other settings concern only its supervisor. */
+export function sameProcess(a: ProcessSection, b: ProcessSection): boolean {
+  const processOf = (section: ProcessSection): unknown => {
+    const { command, user, environment, directory, login, capturesOutput, health, interval } =
+      termsOf(section);
+    return [command, user, environment, directory, login, capturesOutput, health, interval];
+  };
+  return isDeepStrictEqual(processOf(a), processOf(b));
+}
+
+/** Whether a process that an earlier daemon has started with the `stored` section keeps running. */
+export function continues(stored: string, section: ProcessSection): boolean {
+  try {
+    const before = JSON.parse(stored) as ProcessSection;
+    const kept = before.on_daemon_stop === 'keep' || section.on_daemon_stop === 'keep';
+    const leased = termsOf(before).requiresQuorum || section.requires_quorum;
+    return kept && !leased && sameProcess(before, section);
+  } catch {
+    // The program was dismissed, or the file is damaged.
+    return false;
+  }
+}
+
+/** Says why this node cannot run singletons. */
+type SingletonSupport = { problem(): string | undefined };
+
+/** Finds faults that the schema cannot express. */
+export function faultsIn(
+  { process = [] }: SamSection,
+  singletons: SingletonSupport,
+): readonly ConfigurationFault[] {
+  const first = new Map(process.map(({ name }, i) => [name, i] as const).reverse());
+  const ordered = new Set(new StartOrder(process).names);
+  return process.flatMap((section, i) => {
+    const { name, singleton, after = [] } = section;
+    const faults: ConfigurationFault[] = [];
+    const fault = (code: ConfigurationFault['code'], setting: string, message: string): void =>
+      void faults.push({ code, message, setting: `sam.process.${i}.${setting}` });
+    const conflict = (setting: string, what: string): void =>
+      fault('COTERIE_E_SAM_CONFLICT', setting, `${what}, which are mutually exclusive`);
+    const disorder = (what: string): void =>
+      fault('COTERIE_E_SAM_ORDER', 'after', `${name} comes after ${what}`);
+    const pipe = section.health_check === 'pipe';
+    if (first.get(name) !== i) conflict('name', `two sections sam.process have the name ${name}`);
+    if (section.on_daemon_stop === 'keep') {
+      // Quorum, locks and the channel to a program all end with the daemon.
+      const kept = `${name} has on_daemon_stop: keep and`;
+      if (section.requires_quorum) conflict('requires_quorum', `${kept} requires_quorum: yes`);
+      if (singleton) conflict('singleton', `${kept} singleton: yes`);
+      if (pipe) conflict('health_check', `${kept} health_check: pipe`);
+    }
+    if (pipe && section.health_command !== undefined)
+      conflict('health_command', `${name} has health_command and health_check: pipe`);
+    for (const other of after) {
+      if (!first.has(other)) disorder(`${other}, which is not configured`);
+      else if (process[first.get(other)!]!.singleton)
+        disorder(`the singleton ${other}, which may run on another node`);
+    }
+    if (!ordered.has(name)) disorder('a cycle of programs that wait for each other');
+    const problem = singleton ? singletons.problem() : undefined;
+    if (problem !== undefined)
+      fault('COTERIE_E_SAM_SINGLETON', 'singleton', `${name} has singleton: yes, but ${problem}`);
+    return faults;
+  });
+}
+
+/**
+ * Returns the sections by name.
+ * @throws CoterieError with the first fault
+ */
+export function byName(
+  section: SamSection,
+  singletons: SingletonSupport,
+): ReadonlyMap<string, ProcessSection> {
+  const [fault] = faultsIn(section, singletons);
+  if (fault !== undefined) throw new CoterieError(fault.code, fault.message);
+  return new Map((section.process ?? []).map((each) => [each.name, each]));
+}

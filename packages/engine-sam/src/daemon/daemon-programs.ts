@@ -1,0 +1,180 @@
+import type { Timer } from '@coterie/sdk';
+import { byName, continues, unknownSection, type ProcessSection, type SamSection } from './configured.js';
+import { Program, type Ports, type Siblings } from './program.js';
+import { StartOrder } from './start-order.js';
+import type { Survivor, Survivors } from './survivors.js';
+
+/** The programs of the section `sam`, which the daemon supervises itself. */
+export class DaemonPrograms implements Siblings {
+  private readonly programs = new Map<string, Program>();
+  /** Programs that are no longer in the configuration, until they have ended. */
+  private readonly dismissed = new Set<Program>();
+  /** The end of the last dismissed program of each name. */
+  private readonly endings = new Map<string, Promise<void>>();
+  private readonly saver: Timer;
+  private order = new StartOrder([]);
+  private stopping = false;
+  /** The state that was last written to {@link survivors}. */
+  private remembered = '';
+
+  constructor(
+    private readonly ports: Ports,
+    private readonly survivors: Survivors,
+  ) {
+    this.saver = ports.timers.timer(() => this.remember());
+  }
+
+  /** Continues or ends the programs that an earlier daemon has left running, and starts the others. */
+  begin(configured: SamSection): void {
+    const sections = this.sectionsOf(configured);
+    for (const survivor of this.survivors.read()) this.inherit(survivor, sections.get(survivor.name));
+    this.apply(sections);
+  }
+
+  /** Applies a changed configuration. */
+  reload(configured: SamSection): void {
+    if (!this.stopping) this.apply(this.sectionsOf(configured));
+  }
+
+  find(name: string): Program | undefined {
+    return this.programs.get(name);
+  }
+
+  quorumChanged(): void {
+    for (const { supervision } of this.all()) supervision.quorumChanged();
+  }
+
+  extendLeases(): void {
+    for (const { supervision, section } of this.all()) if (!section.singleton) supervision.extendLease();
+  }
+
+  resume(): void {
+    for (const program of this.programs.values()) program.resume();
+  }
+
+  isReady(name: string): boolean {
+    return this.programs.get(name)?.ready ?? false;
+  }
+
+  readinessChanged(name: string): void {
+    for (const dependent of this.order.dependentsOf(name)) this.programs.get(dependent)?.resume();
+  }
+
+  processChanged(): void {
+    // A millisecond for each program keeps the share of time that writing their list takes constant.
+    if (!this.saver.running) this.saver.start(this.programs.size + this.dismissed.size);
+  }
+
+  /** Ends all programs but those that outlive the daemon. Resolves when they are gone. */
+  async quiesce(): Promise<void> {
+    this.stopping = true;
+    for (const program of this.programs.values()) program.retire();
+    const stops = this.order.inReverse(async (name) => {
+      const program = this.programs.get(name)!;
+      if (program.section.on_daemon_stop === 'stop') await program.stop();
+      // The next daemon can only find a process whose id is known.
+      else await new Promise<void>((resolve) => program.supervision.whenSteady(resolve));
+    });
+    await Promise.all([...stops.values(), ...this.endings.values()]);
+  }
+
+  /** Kills the programs that may not outlive the daemon. Resolves when a later daemon can find the others. */
+  end(): Promise<void> {
+    for (const program of this.all()) {
+      program.retire();
+      if (program.section.on_daemon_stop === 'stop' || this.dismissed.has(program))
+        program.supervision.kill();
+    }
+    if (this.remembered !== '' || this.all().length > 0) this.remember();
+    return this.survivors.written;
+  }
+
+  dump(): unknown {
+    return [...this.programs].map(([name, { supervision }]) => {
+      const { phase, reason, instance, restarts, process } = supervision;
+      return { name, phase, reason, instance, restarts, pid: process?.pid };
+    });
+  }
+
+  private all(): Program[] {
+    return [...this.programs.values(), ...this.dismissed];
+  }
+
+  private sectionsOf(configured: SamSection): ReadonlyMap<string, ProcessSection> {
+    const { singletons, processes, log } = this.ports;
+    const sections = byName(configured, singletons);
+    const problem = sections.size > 0 && this.programs.size === 0 ? processes.keeperProblem?.() : undefined;
+    if (problem !== undefined) {
+      const loss =
+        'supervised programs get no supplementary groups, can leave processes behind, and their output is not logged';
+      log.warn(`COTERIE_W_NATIVE_PART: ${loss}, because ${problem}`);
+    }
+    return sections;
+  }
+
+  private apply(sections: ReadonlyMap<string, ProcessSection>): void {
+    const removed = new Map(
+      [...this.programs].filter(
+        ([name, { section }]) => !sections.has(name) || !sections.get(name)!.singleton !== !section.singleton,
+      ),
+    );
+    const stopped = new Set([...removed.keys()].filter((name) => removed.get(name)!.stopped));
+    for (const program of removed.values()) program.retire();
+    const stops = this.order.inReverse(async (name) => await removed.get(name)?.close());
+    for (const [name, program] of removed) this.dismiss(program, stops.get(name)!);
+    this.order = new StartOrder([...sections.values()]);
+    for (const name of this.order.names) {
+      const section = sections.get(name)!;
+      const program =
+        this.programs.get(name) ?? new Program(section, this.ports, this, this.endings.get(name));
+      this.programs.set(name, program);
+      program.stopped ||= stopped.has(name);
+      program.update(section);
+      program.begin();
+    }
+  }
+
+  private inherit(survivor: Survivor, section: ProcessSection | undefined): void {
+    const { name, instance, pid } = survivor;
+    const { log } = this.ports;
+    // Without its lock, a singleton is an ordinary process that has to end.
+    const usable = section?.singleton ? undefined : section;
+    const program = new Program(usable ?? unknownSection(name), this.ports, this);
+    if (!program.supervision.adopt(survivor, instance)) return;
+    if (usable === undefined) {
+      if (section === undefined)
+        log.warn(`process ${pid} (${name}) of an earlier daemon is no longer configured, so it is ended`);
+      return this.dismiss(program, program.close());
+    }
+    this.programs.set(name, program);
+    if (continues(survivor.section, usable))
+      log.info(`process ${pid} (${name}) of an earlier daemon still runs, and is supervised again`);
+    else program.supervision.restart('an earlier daemon has started it');
+  }
+
+  private dismiss(program: Program, closed: Promise<void>): void {
+    const { name } = program.section;
+    this.programs.delete(name);
+    this.dismissed.add(program);
+    const ending: Promise<void> = closed.then(() => {
+      this.dismissed.delete(program);
+      if (this.endings.get(name) === ending) this.endings.delete(name);
+      if (!this.programs.has(name)) this.ports.ledger.forget(name);
+    });
+    this.endings.set(name, ending);
+  }
+
+  private remember(): void {
+    const running = this.all().flatMap((program): Survivor[] => {
+      const { process, instance } = program.supervision;
+      if (process === undefined) return [];
+      const { pid, birth, keeper } = process;
+      // With an empty section, a later daemon finds no match and ends the process.
+      const section = this.dismissed.has(program) ? '' : JSON.stringify(program.section);
+      return [{ name: program.section.name, pid, birth, instance, section, keeper }];
+    });
+    const text = JSON.stringify(running);
+    if (text !== this.remembered) this.survivors.write(running);
+    this.remembered = text;
+  }
+}

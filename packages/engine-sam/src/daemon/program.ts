@@ -1,0 +1,228 @@
+import type { Clock, Cluster, Logger, Processes, Timers } from '@coterie/sdk';
+import type { Ledger } from '../ledger.js';
+import type { QuorumLease } from '../quorum-lease.js';
+import { recordedState } from '../recorded.js';
+import type { Singleton } from '../singleton/singleton.js';
+import type { Singletons } from '../singleton/singletons.js';
+import { Supervision, type SupervisionPorts } from '../supervision/supervision.js';
+import { sameProcess, termsOf, type ProcessSection } from './configured.js';
+import { HealthProbe } from './health-probe.js';
+import { OutputLog } from './output-log.js';
+import type { SpawnQueue } from './spawn-queue.js';
+
+/** What all programs of a daemon share. */
+export interface Ports {
+  readonly cluster: Cluster;
+  readonly processes: Processes;
+  readonly timers: Timers;
+  readonly clock: Clock;
+  readonly log: Logger;
+  readonly ledger: Ledger;
+  readonly quorum: QuorumLease;
+  readonly spawns: SpawnQueue;
+  readonly singletons: Singletons;
+}
+
+/** The other programs, as one of them sees them. */
+export interface Siblings {
+  isReady(name: string): boolean;
+  readinessChanged(name: string): void;
+  processChanged(): void;
+}
+
+/** A program of the configuration, with its output, its health check and its record. */
+export class Program {
+  readonly supervision: Supervision;
+  /** Whether programs that come after this one may start. */
+  ready = false;
+  /** Whether an operator has stopped it. No reload starts it then. */
+  stopped = false;
+  /** It is `pending` until {@link begin}, and `retired` if it must not start again. */
+  private stage: 'pending' | 'active' | 'retired' = 'pending';
+  private readonly log: SupervisionPorts['log'];
+  private readonly output: OutputLog;
+  private singleton: Singleton | undefined;
+  private probe: HealthProbe | undefined;
+  private healthy = false;
+  private lastOutput = '';
+
+  /** @param predecessor the end of an earlier program with this name */
+  constructor(
+    public section: ProcessSection,
+    private readonly ports: Ports,
+    private readonly siblings: Siblings,
+    private readonly predecessor?: Promise<void>,
+  ) {
+    const { cluster, quorum, spawns, clock } = ports;
+    this.log = about(ports.log, section.name);
+    this.output = new OutputLog(this.log, clock);
+    this.supervision = new Supervision(termsOf(section), {
+      ...ports,
+      log: this.log,
+      awaitsProgram: true,
+      quorate: () => this.singleton?.mayRun ?? (quorum.isCurrent() && cluster.quorate),
+      leaseUntil: () => this.singleton?.leaseUntil ?? quorum.until,
+      variables: () => this.singleton?.variables,
+      // The holder of a lock must not wait: it runs the program, or fails and lets it move.
+      dependency: () => (this.singleton === undefined ? this.dependency() : undefined),
+      schedule: (spawn) => spawns.add(spawn),
+      output: (lines, dropped) => this.output.write(lines, dropped),
+      runEnded: () => {
+        this.lastOutput = this.output.close();
+        this.resetHealth();
+      },
+      changed: () => this.changed(),
+      messageReceived: () => this.alive(),
+    });
+  }
+
+  /** Starts it for the first time, after its predecessor has ended. */
+  begin(): void {
+    if (this.predecessor === undefined) this.activate();
+    else void this.predecessor.then(() => this.activate());
+  }
+
+  start(): void {
+    this.stopped = false;
+    if (this.stage === 'active') (this.singleton ?? this.supervision).start();
+  }
+
+  async stop(): Promise<void> {
+    this.stopped = true;
+    await Promise.all([(this.singleton ?? this.supervision).stop(), this.predecessor]);
+  }
+
+  /** Returns false for a singleton that is not on this node. */
+  restart(why: string): boolean {
+    if (this.singleton?.mayRun === false) return false;
+    this.stopped = false;
+    if (this.stage === 'active') this.supervision.restart(why);
+    return true;
+  }
+
+  /** Applies a section, and restarts the program only if its process would differ. */
+  update(section: ProcessSection): void {
+    const before = this.section;
+    if (JSON.stringify(before) === JSON.stringify(section)) return;
+    this.section = section;
+    if (
+      before.health_command !== section.health_command ||
+      before.health_interval !== section.health_interval
+    )
+      this.resetHealth();
+    this.supervision.update(termsOf(section));
+    if (!this.stopped && !sameProcess(before, section) && !this.restart('its configuration has changed'))
+      this.start();
+    this.resume();
+    if (this.stage === 'active') this.changed();
+  }
+
+  /** Something that it may wait for has changed. */
+  resume(): void {
+    this.singleton?.reconsider();
+    this.supervision.resume();
+  }
+
+  /** Prevents later starts by a reload, an operator or a grant. */
+  retire(): void {
+    this.stage = 'retired';
+    this.singleton?.retire();
+  }
+
+  /** Ends it for good. */
+  async close(): Promise<void> {
+    await this.stop();
+    if (this.singleton !== undefined) this.ports.singletons.remove(this.singleton);
+  }
+
+  private activate(): void {
+    if (this.stage !== 'pending') return;
+    this.stage = 'active';
+    if (this.section.singleton) {
+      this.singleton = this.ports.singletons.add({
+        name: this.section.name,
+        supervision: this.supervision,
+        log: this.log,
+        dependency: () => this.dependency(),
+        changed: () => this.record(),
+      });
+    }
+    if (!this.stopped) this.start();
+    this.record();
+  }
+
+  private dependency(): string | undefined {
+    return this.section.after?.find((name) => !this.siblings.isReady(name));
+  }
+
+  private changed(): void {
+    const { supervision, section } = this;
+    if (supervision.phase !== 'running') this.resetHealth();
+    else if (section.health_command !== undefined) {
+      this.probe ??= new HealthProbe(section, this.ports, {
+        passed: () => this.alive(),
+        failed: (reason, output) => {
+          this.output.write(output, 0);
+          supervision.fail(reason);
+        },
+      });
+    }
+    this.record();
+    this.singleton?.reconsider();
+    this.siblings.processChanged();
+    this.updateReadiness();
+  }
+
+  private resetHealth(): void {
+    this.probe?.stop();
+    this.probe = undefined;
+    this.healthy = false;
+  }
+
+  private alive(): void {
+    this.ports.ledger.alive(this.section.name);
+    this.healthy = true;
+    this.updateReadiness();
+  }
+
+  private updateReadiness(): void {
+    const { phase, process, completed } = this.supervision;
+    const { name, health_check: check, health_command: command } = this.section;
+    const healthy = this.healthy || (check === 'exit' && command === undefined);
+    const ready = completed || (phase === 'running' && process !== undefined && healthy);
+    if (ready === this.ready) return;
+    this.ready = ready;
+    this.siblings.readinessChanged(name);
+  }
+
+  private record(): void {
+    const { section, supervision } = this;
+    const { name, policy, health_check: check, health_interval: interval } = section;
+    // A record without the process id would end a streak of failures.
+    if (supervision.starting && this.ports.ledger.has(name)) return;
+    this.ports.ledger.write({
+      id: name,
+      name,
+      recovery: policy,
+      supervisor: 'coteried',
+      pollPeriod: BigInt(check === 'pipe' ? interval : 0),
+      state: recordedState(supervision),
+      pid: supervision.process?.pid ?? 0,
+      instance: supervision.instance,
+      restarts: supervision.restarts,
+      reason: supervision.reason,
+      pause: supervision.phase === 'pausing' ? supervision.pause : 0,
+      lastOutput: this.lastOutput,
+      ...this.singleton?.status,
+    });
+  }
+}
+
+/** Returns a log that puts the name of the program in front of each line. */
+function about(log: Logger, name: string): SupervisionPorts['log'] {
+  return {
+    error: (message) => log.error(`${name}: ${message}`),
+    warn: (message) => log.warn(`${name}: ${message}`),
+    info: (message) => log.info(`${name}: ${message}`),
+  };
+}

@@ -1,0 +1,176 @@
+import {
+  CsError,
+  type Clock,
+  type Cluster,
+  type Infer,
+  type Locks,
+  type NodeId,
+  type Outbox,
+  type Processes,
+  type Timers,
+  type ViewChange,
+} from '@coterie/sdk';
+import { Lease, timeoutsOf } from '../lease.js';
+import { Announcement, Ended, Heartbeat, Move, RingMessage, Role } from './ring-messages.js';
+import { Roster } from './roster.js';
+import { Singleton, type Candidate } from './singleton.js';
+import { TAKEOVER_DELAY_MS, leaseDuration } from './timing.js';
+
+export interface SingletonsPorts {
+  readonly cluster: Cluster;
+  readonly outbox: Outbox;
+  readonly timers: Timers;
+  readonly clock: Clock;
+  readonly processes: Processes;
+  readonly locks: Locks | undefined;
+}
+
+/** A move that a client of this node waits for. */
+interface PendingMove {
+  readonly to: NodeId;
+  readonly done: (result: CsError) => void;
+}
+
+/** The singletons of this node, their common lease, and their messages to the other nodes. */
+export class Singletons {
+  private readonly local = new Map<string, Singleton>();
+  private readonly roster = new Roster();
+  private readonly moves = new Map<string, PendingMove>();
+  private readonly lease: Lease;
+  /** The singletons that have ended here, and that a standby is about to start. */
+  private readonly handovers = new Set<string>();
+  private onHandedOver: (() => void) | undefined;
+  private serial = 0;
+  /** When the heartbeat that has yet to be delivered was sent. */
+  private sentAt: number | undefined;
+  /** The token has visited this node at this time or later. */
+  private visitedAt = -Infinity;
+
+  constructor(private readonly ports: SingletonsPorts) {
+    const { timers, clock, cluster } = ports;
+    const duration = (): number => leaseDuration(timeoutsOf(cluster), clock.now() - this.visitedAt);
+    this.lease = new Lease(timers, clock, duration, (expired) => this.renewed(expired));
+  }
+
+  /** Says why this node cannot run singletons. Undefined if it can. */
+  problem(): string | undefined {
+    const { locks, processes } = this.ports;
+    return locks === undefined
+      ? 'no plugin provides Locks: install @coterie/engine-locks'
+      : processes.keeperProblem?.();
+  }
+
+  add(program: Candidate): Singleton {
+    const { name } = program;
+    const { locks, timers, outbox } = this.ports;
+    const { lease, roster } = this;
+    const singleton = new Singleton(program, {
+      locks: locks!,
+      timers,
+      lease,
+      roster,
+      announce: (role) => outbox.send(RingMessage.announcement, Announcement, { name, role }),
+      confirmEnd: () => {
+        outbox.send(RingMessage.ended, Ended, { name, ring: this.ring });
+        if (roster.standbys(name).length > 0) this.handovers.add(name);
+      },
+    });
+    this.local.set(name, singleton);
+    lease.start();
+    return singleton;
+  }
+
+  remove({ program: { name } }: Singleton): void {
+    this.local.delete(name);
+    this.handovers.delete(name);
+    if (this.local.size === 0) this.lease.stop();
+  }
+
+  /** Moves a singleton to a standby, or with 0 to the next one. `done` gets OK when it runs there. */
+  move(name: string, target: NodeId, done: (result: CsError) => void): void {
+    const [from] = this.roster.holders(name);
+    const standbys = this.roster.standbys(name);
+    if (from === undefined) return done(CsError.NOT_EXIST);
+    if (this.moves.has(name)) return done(CsError.EXIST);
+    if (target === from) return done(CsError.OK);
+    const to = target === 0 ? (standbys.find((node) => node > from) ?? standbys[0]) : target;
+    if (to === undefined || !standbys.includes(to)) return done(CsError.BAD_OPERATION);
+    this.moves.set(name, { to, done });
+    this.ports.outbox.send(RingMessage.move, Move, { name, to });
+  }
+
+  /** Waits briefly for the successors, because a change of the ring would void the confirmed ends. */
+  async handedOver(): Promise<void> {
+    if (this.handovers.size === 0) return;
+    await new Promise<void>((resolve) => {
+      this.onHandedOver = resolve;
+      this.ports.timers.timer(resolve).start(TAKEOVER_DELAY_MS);
+    });
+  }
+
+  onView({ left }: ViewChange): void {
+    this.roster.ringChanged(left);
+    this.handovers.clear();
+    this.visitedAt = this.ports.clock.now();
+    for (const [name, { to }] of this.moves)
+      if (left.includes(to)) this.finishMove(name, CsError.FAILED_OPERATION);
+  }
+
+  onSynchronised(): void {
+    this.sentAt = undefined;
+    for (const [name, { role }] of this.local)
+      this.ports.outbox.send(RingMessage.announcement, Announcement, { name, role });
+  }
+
+  onQuorumLost(): void {
+    for (const name of this.moves.keys()) this.finishMove(name, CsError.FAILED_OPERATION);
+  }
+
+  onAnnouncement({ name, role }: Infer<typeof Announcement>, from: NodeId): void {
+    const before = this.roster.roleOf(name, from);
+    this.roster.announced(name, from, role);
+    this.local.get(name)?.program.changed();
+    if (role === Role.running && this.handovers.delete(name) && this.handovers.size === 0)
+      this.onHandedOver?.();
+    const isTarget = from === this.moves.get(name)?.to;
+    if (isTarget && role === Role.running) this.finishMove(name, CsError.OK);
+    else if (isTarget ? role < before : before < Role.holding && role >= Role.holding)
+      this.finishMove(name, CsError.FAILED_OPERATION);
+  }
+
+  onEnded({ name, ring }: Infer<typeof Ended>, from: NodeId): void {
+    if (ring === this.ring) this.roster.ended(name, from);
+  }
+
+  /** Locks are granted in FIFO order, so all other nodes queue up behind the target. */
+  onMove({ name, to }: Infer<typeof Move>): void {
+    if (to !== this.ports.cluster.nodeId && this.roster.roleOf(name, to) === Role.standby)
+      this.local.get(name)?.requeue();
+  }
+
+  onHeartbeat({ serial }: Infer<typeof Heartbeat>, from: NodeId): void {
+    if (from !== this.ports.cluster.nodeId || serial !== this.serial || this.sentAt === undefined) return;
+    this.visitedAt = Math.max(this.visitedAt, this.sentAt);
+    this.sentAt = undefined;
+  }
+
+  private get ring(): number {
+    return this.ports.cluster.view.ring.sequence >>> 0;
+  }
+
+  private finishMove(name: string, result: CsError): void {
+    this.moves.get(name)?.done(result);
+    this.moves.delete(name);
+  }
+
+  private renewed(expired: boolean): void {
+    for (const singleton of this.local.values()) {
+      if (expired) singleton.lose('its lease has expired, because the daemon was paused');
+      else singleton.program.supervision.extendLease();
+    }
+    if (this.sentAt !== undefined) return;
+    this.sentAt = this.ports.clock.now();
+    this.serial = (this.serial + 1) >>> 0;
+    this.ports.outbox.send(RingMessage.heartbeat, Heartbeat, { serial: this.serial });
+  }
+}
