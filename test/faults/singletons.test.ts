@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { childrenOf, kill, ROOT } from '@coterie/test-support';
+import { childrenOf, ROOT } from '@coterie/test-support';
 import { CONF } from './node.js';
 import { describeScenarios, type Scenario } from './scenario.js';
 import type { Site } from './site.js';
@@ -109,7 +109,7 @@ describeScenarios('A singleton', [
     corosync: 'cannot',
     async run(site) {
       const node = site.node(await bootRecorder(site));
-      for (const keeper of childrenOf(node.pid, 'coterie-keeper')) kill(keeper, 'SIGSTOP');
+      for (const keeper of childrenOf(node.pid, 'coterie-keeper')) process.kill(keeper, 'SIGSTOP');
       await node.kill();
       await site.until('the planted overlap', () =>
         overlaps(site).length > 0 ? undefined : 'none is found',

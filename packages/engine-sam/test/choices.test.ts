@@ -73,7 +73,7 @@ describe('the choices of an operator', () => {
     lab.cluster.leave(1);
     assert.ok(await lab.cluster.runUntil(() => lab.cluster.alive(1) === undefined));
     assert.deepEqual([started, stopped], [all, all.toReversed()]);
-    assert.ok(writes > 0 && writes < 10, `${writes} writes`);
+    assert.ok(writes > 0 && writes < all.length / 10, `${writes} writes`);
   });
 
   const refusals: [Settings, string][] = [

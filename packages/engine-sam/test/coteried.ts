@@ -67,6 +67,10 @@ export class Coteried implements AsyncDisposable {
     await until(recorded, `the record of process ${pid}`);
   }
 
+  resume(): void {
+    this.child?.kill('SIGCONT');
+  }
+
   reload(): void {
     this.child?.kill('SIGHUP');
   }

@@ -88,6 +88,15 @@ describe('The published packages', function () {
     }
   });
 
+  it('have a keeper that runs', () => {
+    const script =
+      "import('@coterie/sdk/client').then((sdk) => console.log(new sdk.SystemProcesses({}).keeperProblem()))";
+    assert.equal(
+      execFileSync(process.execPath, ['-e', script], { cwd: installation.folder, encoding: 'utf8' }),
+      'undefined\n',
+    );
+  });
+
   it('are enough to compile an engine of a third party and run it on three nodes', async () => {
     const { folder } = installation;
     writeEngine(join(folder, 'node_modules/counter'));

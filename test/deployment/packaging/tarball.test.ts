@@ -86,6 +86,9 @@ await member.close();`,
         await user.type(project, 'node imports.js', 'node app.js 2>&1', 'node app.js 2>&1'),
         '1\n2\n',
       );
+      const keeper =
+        "import('coterie/sdk/client').then((sdk) => console.log(new sdk.SystemProcesses({}).keeperProblem()))";
+      assert.equal(await user.type(project, `node -e "${keeper}"`), 'undefined\n');
       const plugins = await user.type(project, 'node_modules/.bin/coterie plugins --installed');
       assert.match(plugins, /^locks +engine/m);
       assert.doesNotMatch(plugins, /COTERIE_/);

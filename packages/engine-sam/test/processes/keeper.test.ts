@@ -7,7 +7,6 @@ import { setTimeout as delay } from 'node:timers/promises';
 import {
   childrenOf,
   describeWith,
-  kill,
   now,
   prebuilds,
   program,
@@ -96,9 +95,9 @@ describeWith([prebuilds, program('redis-server')], 'programs under their keepers
 
   beforeEach(() => void (folder = temporaryFolder('coterie-keeper-')));
   afterEach(async () => {
-    for (const pid of seen) if (runs(pid)) kill(pid, 'SIGKILL');
+    for (const pid of seen) if (runs(pid)) process.kill(pid, 'SIGKILL');
     seen.clear();
-    kill(daemon.pid, 'SIGCONT');
+    daemon.resume();
     await daemon[Symbol.asyncDispose]();
     rmSync(folder, { recursive: true });
   });
@@ -113,9 +112,9 @@ describeWith([prebuilds, program('redis-server')], 'programs under their keepers
     const pids = await startEscapers();
     samRun(sleeper('run'));
     pids.push(await pidIn('run'));
-    kill(daemon.pid, 'SIGSTOP');
+    process.kill(daemon.pid, 'SIGSTOP');
     await ended(...pids);
-    kill(daemon.pid, 'SIGCONT');
+    daemon.resume();
     await Promise.all([escapers(), pidIn('run')]);
     assert.equal((await entry('redis')).restarts, 0);
   });
@@ -131,8 +130,8 @@ describeWith([prebuilds, program('redis-server')], 'programs under their keepers
   it('end if their keepers are killed together with the daemon', async () => {
     await start(section('child', `sh -c '${sleeper('child')}'; echo over`, QUORUM));
     const pid = await pidIn('child');
-    kill(daemon.pid, 'SIGSTOP');
-    for (const keeper of childrenOf(daemon.pid, 'coterie-keeper')) kill(keeper, 'SIGKILL');
+    process.kill(daemon.pid, 'SIGSTOP');
+    for (const keeper of childrenOf(daemon.pid, 'coterie-keeper')) process.kill(keeper, 'SIGKILL');
     await daemon.end('SIGKILL');
     await ended(pid);
   });
@@ -140,7 +139,7 @@ describeWith([prebuilds, program('redis-server')], 'programs under their keepers
   it('are replaced if only their keeper is killed', async () => {
     await start(section('web', sleeper('web'), 'backoff: 100'));
     const pid = await pidIn('web');
-    for (const keeper of childrenOf(daemon.pid, 'coterie-keeper')) kill(keeper, 'SIGKILL');
+    for (const keeper of childrenOf(daemon.pid, 'coterie-keeper')) process.kill(keeper, 'SIGKILL');
     await pidIn('web');
     assert.equal(runs(pid), false);
   });
@@ -150,9 +149,9 @@ describeWith([prebuilds, program('redis-server')], 'programs under their keepers
     daemon = await Coteried.start(`sam {\n${web}}\n`, { ...process.env, LIBC: 'musl' });
     for (const signal of ['SIGSTOP', 'SIGKILL'] as const) {
       const pid = await pidIn('web');
-      kill(daemon.pid, signal);
+      process.kill(daemon.pid, signal);
       await ended(pid);
-      kill(daemon.pid, 'SIGCONT');
+      daemon.resume();
     }
     await logs(/COTERIE_W_NATIVE_PART: supervised programs/);
   });
@@ -177,7 +176,7 @@ describeWith([prebuilds, program('redis-server')], 'programs under their keepers
     const pid = await pidIn('redis');
     await until(async () => (await entry('redis')).pid === pid, 'the pid of Redis');
     assert.equal((await entry('redis')).state, 'running');
-    kill(pid, 'SIGKILL');
+    process.kill(pid, 'SIGKILL');
     await pidIn('redis');
     await logs(/broken: it exited with code 1; restarting/);
   });
@@ -211,7 +210,7 @@ describeWith([prebuilds, program('redis-server')], 'programs under their keepers
 
   it('have an exit with 0 in the log', async () => {
     await start(section('web', `trap 'exit 0' TERM; echo $$ >${file('web')}; sleep 300 & wait`));
-    kill(await pidIn('web'), 'SIGTERM');
+    process.kill(await pidIn('web'), 'SIGTERM');
     await logs(/web: process \d+: it exited with code 0/);
   });
 
@@ -246,9 +245,9 @@ describeWith([prebuilds, program('redis-server')], 'programs under their keepers
       ),
     );
     await until(async () => (await entry('web')).lastUpdated > 0n, 'a heartbeat');
-    kill(daemon.pid, 'SIGSTOP');
+    process.kill(daemon.pid, 'SIGSTOP');
     await delay(2000);
-    kill(daemon.pid, 'SIGCONT');
+    daemon.resume();
     await entry('web');
     assert.deepEqual(await entry('web').then(({ reason, restarts }) => [reason, restarts]), ['', 0]);
   });
@@ -267,7 +266,7 @@ describeWith([prebuilds, program('redis-server')], 'programs under their keepers
       ),
     );
     await logs(/shop: \| PONG/);
-    kill(await pidIn('redis'), 'SIGSTOP');
+    process.kill(await pidIn('redis'), 'SIGSTOP');
     await logs(/redis: its health command has timed out; restarting/);
     await pidIn('redis');
   });
