@@ -74,6 +74,29 @@ export async function saysGoodbye(system: System): Promise<void> {
   }
 }
 
+/** A forking program of another user has its output in the log, and ends with a killed daemon. */
+export async function supervises(system: System): Promise<void> {
+  const file = join(system.folder, CONFIGURATION);
+  const original = readFileSync(file, 'utf8');
+  const command = "setsid -f sh -c 'echo pid $$; exec sleep 600'";
+  const logs = (): string => system.attempt('coterie', 'logs');
+  try {
+    writeFileSync(
+      file,
+      `${original}\nsam {\nprocess {\nname: forks\ncommand: ${command}\nuser: nobody\nrequires_quorum: yes\n}\n}\n`,
+    );
+    system.run('systemctl', 'restart', 'coterie');
+    let pid: string | undefined;
+    await until(() => (pid = /forks: \| pid (\d+)/.exec(logs())?.[1]) !== undefined, logs, 60_000);
+    system.run('systemctl', 'kill', '--kill-whom=main', '--signal=KILL', 'coterie');
+    await until(() => !system.run('ls', '/proc').split(/\s+/).includes(pid!), 'the end of the program');
+  } finally {
+    writeFileSync(file, original);
+    system.attempt('systemctl', 'reset-failed', 'coterie');
+    system.run('systemctl', 'restart', 'coterie');
+  }
+}
+
 export function mainProcess(system: System, unit = 'coterie'): string {
   return system.run('systemctl', 'show', '--property=MainPID', '--value', unit).trim();
 }

@@ -4,7 +4,7 @@ import { appendFileSync, cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { describeWith } from '@coterie/test-support';
 import { Workshop } from '@coterie/test-support/projects/workshop';
-import { CONFIGURATION, isReady, mainProcess, reloads, saysGoodbye } from './daemon.js';
+import { CONFIGURATION, isReady, mainProcess, reloads, saysGoodbye, supervises } from './daemon.js';
 import { build, packExample } from './packages.js';
 import { needs, System } from './system.js';
 
@@ -54,6 +54,8 @@ describeWith(needs, 'The Debian package', function () {
     it('is reloaded by systemctl', () => reloads(system, 'coterie', CONFIGURATION));
 
     it('says goodbye for a daemon that is killed in the sandbox of its unit', () => saysGoodbye(system));
+
+    it('runs keepers in the sandbox of its unit', () => supervises(system));
 
     it('runs plugins that an administrator has added', async () => {
       const given = join(system.folder, 'mnt');
