@@ -24,18 +24,20 @@ export type { TokenOutbox } from './ports/token-hook.js';
 
 // Ports that a host may offer
 export { CallMonitor, type MonitoredCall } from './ports/call-hooks.js';
-export { ImportableEngines } from './ports/importable-engines.js';
+export { ImportableEngines, LoadedModules } from './ports/importable-engines.js';
 export { type MemoryLimits, type MemoryUser, NodeMemory } from './ports/node-memory.js';
 export { systemMemory } from './system/system-memory.js';
 
 // For handlers that run in other threads and processes
 export { claimingStrayErrors, type CodeOrigin, codeOrigin, refuseExit } from './diagnostics/stray-errors.js';
+export { callingModules } from './plugin/calling-modules.js';
 export { loggerOf } from './ports/runtime.js';
 
 // The parts of `AgreedTime` and of synchronisers
 export { syncDelivery } from './replication/sync-delivery.js';
 export { AgreedClock } from './time/agreed-clock.js';
 export { Alarm } from './time/alarm.js';
+export { UserRates } from './time/user-rates.js';
 
 // For the administration of a node: its corosync.conf, its problems and its error codes
 export { CATCHING_UP } from './ports/config-editor.js';

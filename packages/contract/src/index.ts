@@ -23,7 +23,13 @@ export {
 export { type Dependencies, extend, provide, type Recipe, type Resolved } from './plugin/provide.js';
 
 // What plugins give to each other
-export { type CallHook, CallHooks, type CallOutcome, type EngineCall } from './ports/call-hooks.js';
+export {
+  type CallHook,
+  CallHooks,
+  type CallOutcome,
+  type EngineCall,
+  type TraceContext,
+} from './ports/call-hooks.js';
 export {
   ClusterMap,
   type GroupListener,
@@ -93,6 +99,7 @@ export {
   type HttpServer,
 } from './ports/http-listener.js';
 export { History, type KeptLines, type LinePage, type LinesWanted, RecentLog } from './ports/kept-lines.js';
+export { type Limit, Refusals, type ResponseLimit } from './ports/refusals.js';
 export type { NodeEvent, StallCause, TokenTrail } from './ports/node-events.js';
 export {
   Observations,
@@ -102,6 +109,7 @@ export {
   type RingWatcher,
 } from './ports/observations.js';
 export { Outbox } from './ports/outbox.js';
+export { type ChildOwner, Owner } from './ports/owner.js';
 export {
   CHANNEL_FD,
   CHANNEL_LIMIT,

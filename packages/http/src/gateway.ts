@@ -1,11 +1,21 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import type { Problem } from '@coterie/sdk';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Problem, Refusals } from '@coterie/sdk';
 import type { DaemonOptions } from '@coterie/sdk/client';
+import { UserRates } from '@coterie/sdk/host';
 import { oneLine } from '@coterie/sdk/portable';
 import { Authenticator, type Credentials } from './access/authenticator.js';
 import { Grants } from './access/grants.js';
 import { Origins } from './access/origins.js';
-import { confirmUser, onBehalfOf, permit, refusalFor, type Principal } from './access/principal.js';
+import {
+  callOptionsOf,
+  confirmUser,
+  onBehalfOf,
+  permit,
+  refusalFor,
+  withTrace,
+  type Principal,
+} from './access/principal.js';
 import { onKeyOutage } from './access/remote-keys.js';
 import {
   argumentsInUrl,
@@ -15,15 +25,17 @@ import {
   readBody,
   refuseParameters,
 } from './call-request.js';
-import { EVENT_STREAM, NEW_STREAM, STREAMS, SUSPECT_HEADER } from './client/protocol.js';
+import { EVENT_STREAM, NEW_STREAM, STREAMS, SUSPECT_HEADER, type StreamChange } from './client/protocol.js';
 import {
   CALL_BYTES,
   CHUNK_BYTES,
+  CONNECTION_BYTES,
   TEXT_FACTOR,
   identityBytes,
   parsedBytes,
   requestBytes,
 } from './footprint.js';
+import type { Limits } from './limits.js';
 import { openApiOf } from './openapi.js';
 import { Output } from './output.js';
 import { Refusal, stopping } from './problem.js';
@@ -39,6 +51,8 @@ export interface Routes {
 }
 
 export interface GatewayHost {
+  readonly limits: Limits;
+  readonly refusals: Refusals;
   readonly warn: (text: string) => void;
   /** Shows a problem in the status of the node, or with undefined removes it. */
   readonly report?: ((problem: Problem | undefined) => void) | undefined;
@@ -58,6 +72,8 @@ interface Exchange {
 }
 
 const OPENAPI = 'openapi.json';
+/** Starting a subscription takes about as long as parsing so much text. */
+const ADDITION_CHARS = 2000;
 
 /** Routes requests to the engines. */
 export class Gateway {
@@ -67,8 +83,11 @@ export class Gateway {
   private readonly authenticator: Authenticator;
   private readonly grants: Grants;
   private readonly served = new Map<string, Promise<Served>>();
-  private readonly output = new Output();
-  private readonly usage = new Usage();
+  private readonly output: Output;
+  private readonly usage: Usage;
+  private readonly refusals: Refusals;
+  /** Node.js accepts one connection in each turn of its event loop, so a user who fills the turns locks others out. */
+  private readonly rates = new UserRates(() => performance.now());
   private readonly stopReporting: () => void;
   private closing: Promise<void> | undefined;
   private idle: (() => void) | undefined;
@@ -77,8 +96,11 @@ export class Gateway {
     { engines, origins, prefix = '' }: Routes,
     credentials: Credentials,
     private readonly daemon: DaemonOptions,
-    { warn, report }: GatewayHost,
+    { limits, refusals, warn, report }: GatewayHost,
   ) {
+    this.refusals = refusals;
+    this.output = new Output(limits.unreadChars, refusals);
+    this.usage = new Usage(limits.shared, refusals);
     this.prefix = `/${prefix}/`.replace(/\/+/g, '/');
     this.addresses = new Map(engines.map((engine) => [engine.name, engine]));
     this.origins = new Origins(origins);
@@ -106,9 +128,11 @@ export class Gateway {
         confirmUser(sender, request, response);
         return this.route({ request, response, search, sender }, steps.map(decoded));
       })
-      .catch((error: unknown) =>
-        response.headersSent ? response.destroy() : this.output.problem(response, error, isOperator),
-      );
+      .catch((error: unknown) => {
+        if (error instanceof Refusal && error.limit !== undefined) this.refusals.report(error.limit);
+        if (response.headersSent) response.destroy();
+        else this.output.problem(response, error, isOperator);
+      });
   }
 
   /** Ends the streams whose credentials no longer hold. */
@@ -138,7 +162,7 @@ export class Gateway {
 
   /** A request holds memory while it waits for a session store or an issuer. */
   private async authenticate(request: IncomingMessage): Promise<Principal> {
-    const release = this.usage.take('callMemory', undefined, requestBytes(request));
+    const release = this.usage.take('callMemory', undefined, CONNECTION_BYTES + requestBytes(request));
     try {
       return await this.authenticator.check(request);
     } finally {
@@ -192,17 +216,18 @@ export class Gateway {
     if (isLive && !isQuery) throw new Refusal(406, `${method} is a command: only a query can be watched`);
     const live = await this.withText(exchange, async (text) => {
       const { args, auth: named, idempotencyKey } = callOf(text, request);
-      const principal = onBehalfOf(sender, named);
+      const principal = withTrace(onBehalfOf(sender, named), request);
       if (isLive) return { principal, args };
       const { auth } = principal;
       const idempotency = isQuery ? undefined : idempotencyOf(request, idempotencyKey);
       if (idempotency !== undefined && tables === undefined)
         throw new Refusal(400, `${name} has a "state": only an engine with tables takes idempotency keys`);
       if (SUSPECT_HEADER in request.headers) await engine.suspect(method, args, auth);
-      const client = isQuery ? engine.queries : engine.commands;
+      if (isQuery)
+        return this.output.value(response, await engine.query(method, args, callOptionsOf(principal)));
       return this.output.value(
         response,
-        await client.call(method, args, auth ? { ...idempotency, auth } : idempotency),
+        await engine.commands.call(method, args, { ...idempotency, ...callOptionsOf(principal) }),
       );
     });
     if (live) await streams.openSingle(response, sender, live.principal, { query: method, args: live.args });
@@ -223,11 +248,11 @@ export class Gateway {
     allow(request, ['POST']);
     if (id !== NEW_STREAM)
       return this.withText(exchange, (text) =>
-        this.output.value(response, streams.change(id, request, sender, changeOf(text))),
+        this.output.value(response, streams.change(id, request, sender, this.readChange(sender, text))),
       );
     // The body counts as that of a call until the stream has taken it.
     const { ended } = await this.withText(exchange, async (text) => {
-      const first = [changeOf(text)];
+      const first = [this.readChange(sender, text)];
       let taken: () => void;
       const isTaken = new Promise<void>((resolve) => (taken = resolve));
       const stream = streams.openShared(response, sender, () => (taken(), first.pop()!));
@@ -235,6 +260,12 @@ export class Gateway {
       return { ended: stream };
     });
     await ended;
+  }
+
+  private readChange({ auth }: Principal, text: string): StreamChange {
+    const change = changeOf(text);
+    this.rates.charge(auth?.id, ADDITION_CHARS * change.add.length);
+    return change;
   }
 
   private async endStreamsOf(
@@ -245,7 +276,7 @@ export class Gateway {
     allow(request, ['DELETE']);
     // It needs the same right as a call for that user.
     onBehalfOf(sender, { id: user });
-    this.output.value(response, await engine.endStreams(user));
+    this.output.value(response, await engine.endStreams(user, callOptionsOf(withTrace(sender, request))));
   }
 
   /** Reads the arguments and runs `work`, within the limits for calls. */
@@ -258,7 +289,7 @@ export class Gateway {
     const releases = [usage.take('calls', user)];
     const reserve = (bytes: number): void => void releases.push(usage.take('callMemory', user, bytes));
     try {
-      reserve(CALL_BYTES + requestBytes(request) + identityBytes(sender.auth));
+      reserve(CALL_BYTES + CONNECTION_BYTES + requestBytes(request) + identityBytes(sender.auth));
       if (request.method !== 'GET') refuseParameters(search);
       const text =
         request.method === 'GET'
@@ -268,7 +299,11 @@ export class Gateway {
               // Each chunk has a buffer of its own, however small it is.
               reserve(bytes + CHUNK_BYTES);
             });
-      reserve((TEXT_FACTOR - 1) * text.length + parsedBytes(text));
+      const parsed = parsedBytes(text);
+      reserve((TEXT_FACTOR - 1) * text.length + parsed);
+      const delayMs = this.rates.delayMs(user);
+      this.rates.charge(user, text.length + parsed / TEXT_FACTOR);
+      if (delayMs > 0) await sleep(delayMs);
       return await work(text);
     } finally {
       for (const release of releases) release();

@@ -1,5 +1,6 @@
 import { CALL_TIMEOUT_MS } from './limits.js';
 import { Refusal } from './problem.js';
+import { USER_TURN } from './refusals.js';
 
 interface Waiter {
   readonly timer: NodeJS.Timeout;
@@ -14,6 +15,11 @@ export class UserTurns {
   private readonly users = new Map<string, { running: number; readonly waiting: Set<Waiter> }>();
 
   constructor(private readonly window: number) {}
+
+  /** Whether a further call of this user would have to wait for its turn. */
+  isFull(id: string): boolean {
+    return this.users.get(id)?.running === this.window;
+  }
 
   /** @throws Refusal if the call's turn does not come in time */
   async run<T>(id: string, call: () => Promise<T>): Promise<T> {
@@ -41,7 +47,7 @@ function turnIn(waiting: Set<Waiter>): Promise<void> {
           "the user's earlier calls take too long",
           { 'retry-after': '1' },
           'COTERIE_E_HTTP_UNAVAILABLE',
-        ),
+        ).for(USER_TURN),
       );
     };
     const resume = (): void => {

@@ -5,6 +5,8 @@ import {
   SESSIONS_ENDED_CODE,
   loadPlugins,
   publishVersion,
+  reportKeys,
+  reportPlugins,
   type Ending,
   type ExecutivePorts,
   type StreamListener,
@@ -12,6 +14,7 @@ import {
 import {
   closeOnExec,
   FileStorage,
+  importAsPlugin,
   RecentLines,
   ReservedRingIds,
   StoredRingId,
@@ -23,9 +26,17 @@ import {
   systemProcesses,
   systemRandom,
 } from '@coterie/platform';
+import { loadedModules } from '@coterie/platform/modules';
 import { HistoryFiles, HistoryStore, MemoryHistory } from '@coterie/engine-history/internal';
-import { type Logger, type NodeId, type Problem, reportProblem, type Storage } from '@coterie/sdk';
-import { ImportableEngines, NodeMemory, systemMemory } from '@coterie/sdk/host';
+import {
+  type Limit,
+  type Logger,
+  type NodeId,
+  type Problem,
+  reportProblem,
+  type Storage,
+} from '@coterie/sdk';
+import { ImportableEngines, LoadedModules, NodeMemory, systemMemory } from '@coterie/sdk/host';
 import type { MemberConfiguration } from './configuration.js';
 import { configure } from './configure.js';
 import { MemberEngine } from './engine.js';
@@ -40,6 +51,7 @@ import { watchSharedNames } from './shared-names.js';
 import { refuseIgnoredData } from './state-folder.js';
 import type { ThreadData } from './thread.js';
 
+const hasOwnThread = (workerData as ThreadData | undefined)?.isCoterieMember === true;
 const timers = new SystemTimers(systemClock);
 
 /** The executive of a member, in whatever thread. */
@@ -81,6 +93,7 @@ export class MemberNode {
       plan.order,
       {
         importModule: plan.importModule,
+        importAsPlugin: hasOwnThread ? importAsPlugin : undefined,
         timers,
         clock: systemClock,
       },
@@ -90,7 +103,8 @@ export class MemberNode {
     if (problems.length > 0)
       throw refused([...problems, ...lacksSdk].map(({ message }) => message).join('\n'));
     const recentLog = new RecentLines(systemClock);
-    const logs = logsTo((level, message, { subsystem, code }) => {
+    const logs = logsTo((level, line, { subsystem, code }) => {
+      const message = configuration.secrets.redactor.text(line);
       // The plugin would announce an address on which nobody listens.
       if (!options.listens && level === 'info' && subsystem === 'metrics') return;
       recentLog.add(level === 'warn' ? 'warning' : level, message);
@@ -108,7 +122,7 @@ export class MemberNode {
       options.history === undefined
         ? new MemoryHistory()
         : new HistoryFiles(folderOf(options, options.history, node), systemClock, logs('main'));
-    const executive = new Executive(configuration, plugins, {
+    const ports: ExecutivePorts = {
       clock: systemClock,
       timers,
       random: systemRandom,
@@ -119,21 +133,20 @@ export class MemberNode {
       processes: systemProcesses,
       httpListener: new Monitoring(options.listens ? new SystemHttpListener() : undefined),
       ringIds: ringIds(options, configuration.local.nodeId, storage, logs('totem')),
-      supervisor: new SystemSupervisor(logs('main')),
+      supervisor: new SystemSupervisor(logs('main'), plan.code, !hasOwnThread),
       listener,
       uid: process.getuid?.() ?? -1,
       hostPorts: new Map<symbol, unknown>([
         [HistoryStore, history],
+        [LoadedModules, loadedModules()],
         [NodeMemory, systemMemory()],
-        ...((workerData as ThreadData | undefined)?.isCoterieMember
-          ? [[ImportableEngines, true] as const]
-          : []),
+        ...(hasOwnThread ? [[ImportableEngines, true] as const] : []),
       ]),
       recentLog,
-    });
-    publishVersion(executive.database);
-    const wrong = executive.check().filter(({ severity }) => severity === 'error');
-    if (wrong.length > 0) throw refused(wrong.map(({ message }) => message).join('\n'));
+    };
+    const executive = checkedExecutive(configuration, plugins, ports);
+    const running = reportPlugins({ ...plan, found: plan.order, problems: [] }, [], undefined, plugins);
+    for (const [key, entry] of reportKeys(running)) executive.database.set(key, entry);
     const stopWatching = watchSharedNames(options.nodes, logs('main'));
     return new MemberNode(configuration.local.nodeId, executive, configuration, read, stopWatching);
   }
@@ -144,7 +157,7 @@ export class MemberNode {
       await this.executive.start();
     } catch (error) {
       this.cleanUp();
-      throw error;
+      this.configuration.secrets.redactor.rethrow(error);
     }
   }
 
@@ -160,8 +173,27 @@ export class MemberNode {
     reportProblem(this.executive.database, 'http', 'keys', problem);
   }
 
+  refused(limit: Limit, count: number | undefined): void {
+    this.executive.refusals.of('http').report(limit, count);
+  }
+
   leave(reason: string): void {
     void this.executive.leave(reason);
+  }
+}
+
+/** @throws CoterieError with all problems that the plugins find */
+function checkedExecutive(
+  ...[configuration, plugins, ports]: ConstructorParameters<typeof Executive>
+): Executive {
+  try {
+    const executive = new Executive(configuration, plugins, ports);
+    publishVersion(executive.database);
+    const wrong = executive.check().filter(({ severity }) => severity === 'error');
+    if (wrong.length > 0) throw refused(wrong.map(({ message }) => message).join('\n'));
+    return executive;
+  } catch (error) {
+    return configuration.secrets.redactor.rethrow(error);
   }
 }
 

@@ -1,17 +1,19 @@
 import { join } from 'node:path';
-import { pathToFileURL } from 'node:url';
 import {
+  codeOf,
   findPackage,
   hostSdk,
+  isSupervised,
   packageFiles,
   planPlugins,
   type ListedPackage,
   type PluginPackage,
   type PluginPlan,
 } from '@coterie/core';
-import type { EngineDefinition } from '@coterie/sdk/define';
+import { importPlugin, recordingImport } from '@coterie/platform/modules';
 import type { MemberConfiguration } from './configuration.js';
 import { definitionsOf } from './local-engines.js';
+import { localPackagesOf } from './local-packages.js';
 import { refused } from './refused.js';
 
 /** The engines of every member, besides those that the program names. */
@@ -28,6 +30,8 @@ const ENGINES = [
 ];
 
 export interface MemberPlan extends PluginPlan {
+  /** Where the code of the supervised plugins is. */
+  readonly code: readonly ReturnType<typeof codeOf>[];
   /** Gives the module of a plugin's entry. */
   readonly importModule: (entry: string) => Promise<unknown>;
 }
@@ -61,28 +65,31 @@ export async function planOf({
     name: 'member',
     service: { number: 85 },
   });
+  const urls = localEngines.flatMap((engine) => ('url' in engine ? engine.url : []));
+  const imported = await recordingImport(urls, () => definitionsOf(localEngines));
   // Local definitions are validated as if they were packages in this folder. `unmask` then restores their own entries
   // and schemas.
-  const definitions = (await definitionsOf(localEngines)).map(
-    (each) => [`engine ${each.name}`, each] as const,
-  );
-  const local = definitions.map(([name, { manifest }]) => listed(name, manifest));
+  const definitions = localPackagesOf(imported, packages);
+  const local = definitions.map(({ packageName, manifest }) => listed(packageName, manifest));
   const plan = planPlugins([own, ...packages, ...local], sdk, packageFiles, choices);
   const errors = plan.problems.filter(({ severity }) => severity === 'error');
   if (errors.length > 0) throw refused(errors.map(({ message }) => message).join('\n'));
-  const defined = new Map<string, EngineDefinition>(definitions);
+  const defined = new Map(definitions.map((each) => [each.packageName, each]));
   const unmask = (found: PluginPackage): PluginPackage => {
     const definition = defined.get(found.packageName);
     return definition === undefined
       ? found
-      : { ...found, entry: found.packageName, schema: definition.schema };
+      : { ...found, entry: found.packageName, schema: definition.schema, unusedDependencies: undefined };
   };
   return {
     found: plan.found.map(unmask),
     order: plan.order.map(unmask),
     problems: plan.problems,
     choices,
-    importModule: async (entry) =>
-      defined.get(entry) ?? ((await import(pathToFileURL(entry).href)) as unknown),
+    code: plan.order.filter(isSupervised).map((found) => {
+      const definition = defined.get(found.packageName);
+      return definition ? { manifest: found.manifest, file: definition.file } : codeOf(found, packageFiles);
+    }),
+    importModule: async (entry) => defined.get(entry) ?? (await importPlugin(entry, plan.order)),
   };
 }

@@ -25,7 +25,8 @@ import { forbidden, unusable } from '../handlers/invocation.js';
 import { Quarantine } from './isolation/quarantine.js';
 import { Listeners } from './listeners.js';
 import { Watches } from './live/watches.js';
-import { randomId, type Ports } from './ports.js';
+import { randomId } from '../client/random-id.js';
+import type { Ports } from './ports.js';
 import { Queries, type Query } from './queries.js';
 import { Replica } from './replica.js';
 import { refuseBatch } from './replies.js';
@@ -42,12 +43,17 @@ import type { Version } from '../definition/version.js';
 import {
   Attach,
   CallBatch,
+  CallContexts,
+  Deferred,
   EventId,
+  Fence,
+  FenceResult,
   InspectRequest,
   JsonResponse,
   Leave,
   Listen,
   MessageId,
+  NO_OP_CALL,
   QueryRequest,
   QueryResult,
   RequestId,
@@ -66,6 +72,7 @@ import {
   type StepOf,
 } from '../wire/index.js';
 import { MonitoredCalls } from './monitored-calls.js';
+import { checkSecrets, sharedSettings } from './node-settings.js';
 
 /** How long a leaving node waits for the snapshot to reach the disks. */
 const FINAL_SNAPSHOT_TIMEOUT_MS = 5000;
@@ -147,6 +154,7 @@ export class DefinedEngine implements Engine {
     this.queries = new Queries({
       run: (queries) => this.gate.run(queries),
       sendBarrier: () => sender.trySend({ kind: 'tick', isBarrier: true }),
+      refusals: ports.Refusals,
     });
     this.watches = new Watches(ports, {
       isCurrent: sender.isCurrent,
@@ -163,9 +171,13 @@ export class DefinedEngine implements Engine {
       else this.tablesForm?.runner.abort('its node has lost quorum');
     });
     if (versions.every(({ spec }) => spec.settings === undefined)) return;
-    sender.propose(ports.Config.section);
-    ports.Config.onReload((section) => {
-      sender.propose(section);
+    const propose = (): void => {
+      checkSecrets(description.name, latest.spec.secrets ?? [], ports.Config);
+      sender.propose(sharedSettings(ports.Config));
+    };
+    propose();
+    ports.Config.onReload(() => {
+      propose();
       this.announce();
     });
   }
@@ -192,7 +204,7 @@ export class DefinedEngine implements Engine {
 
   onConnect(client: Client): void {
     const { CallMonitor } = this.ports;
-    client.state = CallMonitor && new MonitoredCalls(CallMonitor, this.description.name, client);
+    client.state = CallMonitor && new MonitoredCalls(CallMonitor, this.description, client);
     this.tablesForm?.loopback.connected(client);
   }
 
@@ -255,15 +267,39 @@ export class DefinedEngine implements Engine {
   }
 
   @Request(RequestId.query, QueryRequest, { oneWay: true, readOnly: true, unmonitored: true })
-  query({ query, call: line, linearizable }: QueryRequest, client: Client): void {
+  query({ query, call: line, linearizable, onUnsafe }: QueryRequest, client: Client): void {
     const monitored = MonitoredCalls.of(client);
     const answer: Query['answer'] = (outcome) => {
       if (outcome.kind === 'answered') monitored?.queryAnswered(query, outcome.answer);
       client.dispatch(EventId.result, QueryResult, { query, outcome });
     };
-    const refusal = mayAsk(client, line) ? monitored?.query(query, line) : NO_DELEGATION;
+    const refusal = mayAsk(client, line) ? monitored?.query(query, line) : refuseDelegation(client);
     if (refusal !== undefined) return answer({ kind: 'answered', answer: refusal });
-    this.queries.add({ line, linearizable, watcher: undefined, answer }, this.replica.usesTables);
+    const { usesTables } = this.replica;
+    const mode = onUnsafe === 'ignore' ? 'stale' : undefined;
+    const defer =
+      usesTables && onUnsafe === 'defer'
+        ? (): void => void client.dispatch(EventId.deferred, Deferred, { query })
+        : undefined;
+    this.queries.add({ line, linearizable, watcher: undefined, mode, defer, answer }, usesTables);
+  }
+
+  @Request(RequestId.fence, Fence, { oneWay: true, readOnly: true, unmonitored: true })
+  fence({ fence, linearizable }: Fence, client: Client): void {
+    const answer: Query['answer'] = ({ kind }) =>
+      client.dispatch(EventId.fenced, FenceResult, { fence, hasPassed: kind === 'answered' });
+    this.queries.add({ line: NO_OP_CALL, linearizable, watcher: undefined, mode: 'fence', answer }, true);
+  }
+
+  @Request(RequestId.hasHooks, empty, { readOnly: true, unmonitored: true })
+  hasHooks(_: undefined, client: Client): void {
+    client.respond(RequestId.hasHooks, this.ports.CallMonitor ? CsError.OK : CsError.NOT_SUPPORTED);
+  }
+
+  @Request(RequestId.contexts, CallContexts, { oneWay: true, readOnly: true, unmonitored: true })
+  contexts(contexts: readonly string[], client: Client): void {
+    const monitored = MonitoredCalls.of(client);
+    if (monitored !== undefined) monitored.contexts = [...contexts];
   }
 
   /** Reads from shared memory would get past the call hooks. */
@@ -279,7 +315,7 @@ export class DefinedEngine implements Engine {
     if (request.kind === 'end') return this.watches.set(client, request);
     const answer = mayAsk(client, request.call)
       ? MonitoredCalls.of(client)?.watch(request.call)
-      : NO_DELEGATION;
+      : refuseDelegation(client);
     if (answer === undefined) this.watches.set(client, request);
     else client.dispatch(EventId.watched, WatchResult, { watch: request.watch, answer });
   }
@@ -312,7 +348,7 @@ export class DefinedEngine implements Engine {
     this.listeners.set(client, events);
   }
 
-  @Request(RequestId.describe, empty, { readOnly: true })
+  @Request(RequestId.describe, empty, { readOnly: true, unmonitored: true })
   describe(_: undefined, client: Client): void {
     const schemas = jsonSchemasOf(this.versions.at(-1)!.spec);
     client.respond(RequestId.describe, CsError.OK, JsonResponse, { ...this.description, ...schemas });
@@ -448,6 +484,11 @@ export class DefinedEngine implements Engine {
 /** An executive of an earlier release does not report which clients are read-only. */
 function mayAsk(client: Client, line: string): boolean {
   return !hasIdentity(line) || client.readOnly === false;
+}
+
+function refuseDelegation(client: Client): string {
+  MonitoredCalls.of(client)?.skip();
+  return NO_DELEGATION;
 }
 
 function refuseStep(client: Client, step: Step): void {

@@ -9,6 +9,7 @@ import {
   type NodeId,
   Outbox,
   Random,
+  Refusals,
   Sessions,
   Stability,
   Timers,
@@ -18,6 +19,7 @@ import {
   type Audit,
   CallMonitor,
   ImportableEngines,
+  LoadedModules,
   NodeMemory,
   type TokenOutbox,
 } from '@coterie/contract/host';
@@ -48,15 +50,12 @@ export const OPTIONAL_PORTS = {
   ActionFakes,
   CallMonitor,
   ImportableEngines,
+  LoadedModules,
   NodeMemory,
+  Refusals,
   TimeLimits,
 };
 export type Ports = Injected<typeof PORTS> & Partial<Injected<typeof OPTIONAL_PORTS>>;
-
-/** 128 random bits in hexadecimal. */
-export function randomId({ Random }: Ports): string {
-  return Array.from({ length: 4 }, () => Random.below(0xffffffff).toString(16).padStart(8, '0')).join('');
-}
 
 export function timeLimitOf(ports: Ports, limitMs: number): TimeLimit {
   return ports.TimeLimits?.(limitMs) ?? new RealTimeLimit(limitMs);

@@ -1,8 +1,8 @@
-import type { Identity, Watchable } from '@coterie/sdk/define';
+import type { Watchable } from '@coterie/sdk/define';
 import { toTypedJson } from '@coterie/sdk/portable';
 import { permit, type Principal } from '../access/principal.js';
 import type { Topic } from '../client/protocol.js';
-import { SUBSCRIPTION_BYTES, TEXT_FACTOR, parsedBytes } from '../footprint.js';
+import { parsedBytes, subscriptionBytes } from '../footprint.js';
 import { Refusal } from '../problem.js';
 import type { ServedEngine } from '../served-engine.js';
 import type { Usage } from '../usage.js';
@@ -42,8 +42,8 @@ export function subscribe(
     if ('query' in topic && isSuspect) await engine.suspect(topic.query, topic.args, auth);
     if ('event' in topic && auth !== undefined) await engine.learnFilters();
     if (releases.length === 0) return;
-    if ('query' in topic) return watch(engine, auth, topic, sink, releases);
-    const client = engine.subscriber(auth);
+    if ('query' in topic) return watch(engine, principal, topic, sink, releases);
+    const client = engine.subscriber(principal);
     releases.push(
       client.on(topic.event, (payload) => sink.event(payload), failed),
       // A user has to subscribe again, because the filter may have changed with the node's code.
@@ -56,10 +56,13 @@ export function subscribe(
     if (releases.length > 0) sink.ready();
   };
   try {
-    const json = toTypedJson([auth, ...('query' in topic ? topic.args : [])]);
-    if ('query' in topic && auth !== undefined) releases.push(usage.take('watchChars', auth.id, json.length));
-    const bytes = SUBSCRIPTION_BYTES + TEXT_FACTOR * json.length + parsedBytes(json);
-    releases.push(usage.take('streamMemory', auth?.id, bytes));
+    const identity = toTypedJson(auth);
+    const args = 'query' in topic ? toTypedJson(topic.args) : '';
+    if ('query' in topic && auth !== undefined)
+      releases.push(usage.take('watchChars', auth.id, identity.length + args.length));
+    // A listener keeps a parsed identity, for its filter.
+    const filterBytes = 'event' in topic ? parsedBytes(identity) : 0;
+    releases.push(usage.take('streamMemory', auth?.id, subscriptionBytes(identity, args) + filterBytes));
   } catch (error) {
     cancel();
     throw error;
@@ -70,12 +73,12 @@ export function subscribe(
 
 async function watch(
   engine: ServedEngine,
-  auth: Identity | undefined,
+  principal: Principal,
   { query, args }: Extract<Topic, { query: string }>,
   sink: Sink,
   releases: (() => void)[],
 ): Promise<void> {
-  const results = (Reflect.get(engine.subscriber(auth), query) as Watchable).watch(...args);
+  const results = (Reflect.get(engine.subscriber(principal), query) as Watchable).watch(...args);
   releases.push(() => void results.return!());
   // Each result goes to the output at once, where it counts. A variable of the loop would keep it until the next one.
   const forward = ({ done, value }: IteratorResult<unknown>): boolean => {
