@@ -120,10 +120,12 @@ export { type ChildOwner, Owner } from './ports/owner.js';
 export {
   CHANNEL_FD,
   CHANNEL_LIMIT,
+  type KeeperOptions,
   type ProcessEnd,
   Processes,
   type ProcessGroup,
   type ProcessIdentity,
+  type ProcessLease,
   type ProcessListener,
   type ProgramToStart,
 } from './ports/processes.js';
