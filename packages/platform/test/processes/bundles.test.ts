@@ -91,7 +91,8 @@ describe('The bundles of the packages', function () {
       useBundles();
       const [member] = await (await import('@coterie/member')).join.local(1);
       await member.close();`;
-    const first = /\/(bundles|tiering|heap|threads|user-without-entry)\.js$/;
+    const first =
+      /\/(bundles|tiering|heap|threads|user-without-entry|modules\/(record|record-hooks|log|replay))\.js$/;
     for (const args of [
       ['--input-type=module', '-e', member],
       ['core/bin/coteried.js', '-v'],
