@@ -18,7 +18,7 @@ export class Counter implements AsyncDisposable {
 
   /**
    * Adds, and resolves with the new sum. If all calls add 1, on any nodes, each of them gets another sum.
-   * @throws ServiceError TRY_AGAIN while the cluster is not quorate
+   * @throws ServiceError TRY_AGAIN while the cluster is not quorate, or TIMEOUT if the outcome is unknown
    */
   async add(amount = 1n): Promise<bigint> {
     const { value } = await this.connection.call(0, Amount, { amount }, Value);

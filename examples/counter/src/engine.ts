@@ -5,6 +5,7 @@ import {
   Delivery,
   Request,
   ServiceEngine,
+  Stability,
   empty,
   inject,
   replicate,
@@ -29,6 +30,7 @@ export class CounterEngine {
   constructor(
     @inject(Cluster) private readonly cluster: Cluster,
     @inject(Clients) private readonly clients: Clients,
+    @inject(Stability) private readonly stability: Stability,
   ) {}
 
   /** Handles the request of a program. A node without quorum refuses it, because the sum would be lost when it meets the others. */
@@ -56,9 +58,13 @@ export class CounterEngine {
     this.clients.dispatch(0, Value, { value });
   }
 
+  /** A partition can lose the addition until all members have it, so the answer waits for that. */
   private answer(id: number): void {
-    for (const client of this.clients) {
-      if (client.id === id) client.respond(0, CsError.OK, Value, { value: this.value });
-    }
+    const { value } = this;
+    this.stability.reached((stable) => {
+      const client = [...this.clients].find((each) => each.id === id);
+      if (stable) client?.respond(0, CsError.OK, Value, { value });
+      else client?.respond(0, CsError.TIMEOUT);
+    });
   }
 }

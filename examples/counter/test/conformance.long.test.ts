@@ -9,6 +9,7 @@ describe('counter as an engine', function () {
     engine: CounterEngine,
     state: ({ value }) => value,
     change: (program, n) => program.request(0, Amount, { amount: 1n << BigInt(n % 64) }),
+    acknowledges: true,
   });
   for (const { title, run } of demands) it(title, run);
 });

@@ -13,8 +13,8 @@ export class __Name__Client implements AsyncDisposable {
   }
 
   /**
-   * Adds a line of at most 254 bytes to the board. Resolves with its number.
-   * @throws ServiceError with TRY_AGAIN if the cluster is not quorate
+   * Adds a line of at most 254 bytes to the board. Resolves with its number once all members have it.
+   * @throws ServiceError with TRY_AGAIN if the cluster is not quorate, or with TIMEOUT if the outcome is unknown
    */
   async say(text: string): Promise<number> {
     const { number } = await this.connection.call(0, Text, { text }, Said);

@@ -6,6 +6,8 @@ import {
   Delivery,
   Request,
   ServiceEngine,
+  Sessions,
+  Stability,
   inject,
   replicate,
   type Client,
@@ -29,35 +31,38 @@ export class __Name__Engine {
   constructor(
     @inject(Cluster) private readonly cluster: Cluster,
     @inject(Clients) private readonly clients: Clients,
+    @inject(Sessions) private readonly sessions: Sessions,
+    @inject(Stability) private readonly stability: Stability,
     @inject(Config) private readonly config: Config<{ keep: number }>,
   ) {}
 
   /** A program of this node adds a line. The request waits while the ring changes or the send queue is full. */
   @Request(0, Text, { flowControl: true })
   say({ text }: Infer<typeof Text>, client: Client): void {
+    const session = this.sessions.of(client);
     // A node without quorum refuses lines, because they would be lost when it meets the others.
-    const sent = this.cluster.quorate && this.cluster.multicast(0, Say, { client: client.id, text });
+    const sent = this.cluster.quorate && this.cluster.multicast(0, Say, { session, text });
     if (!sent) client.respond(0, CsError.TRY_AGAIN);
   }
 
   /** All members get this message, in the same order. */
   @Delivery(0, Say)
-  said({ client, text }: Infer<typeof Say>, from: NodeId): void {
+  said({ session, text }: Infer<typeof Say>, from: NodeId): void {
     const number = this.board.said + 1;
     const line: Line = { number, node: from, text };
     this.board = { said: number, lines: [...this.board.lines, line].slice(-this.config.section.keep) };
-    if (from === this.cluster.nodeId) this.answer(client, number);
     this.clients.dispatch(0, Line, line);
+    const client = this.sessions.client(session);
+    if (client === undefined) return;
+    // A partition can lose the line until all members have it, so the answer waits for that.
+    this.stability.reached((stable) => {
+      if (stable) client.respond(0, CsError.OK, Said, { number });
+      else client.respond(0, CsError.TIMEOUT);
+    });
   }
 
   /** A new program gets the lines that are on the board. */
   onConnect(client: Client): void {
     for (const line of this.board.lines) client.dispatch(0, Line, line);
-  }
-
-  private answer(id: number, number: number): void {
-    for (const client of this.clients) {
-      if (client.id === id) client.respond(0, CsError.OK, Said, { number });
-    }
   }
 }

@@ -9,6 +9,7 @@ describe('__name__ as an engine', function () {
     engine: __Name__Engine,
     state: ({ board }) => board,
     change: (program, n) => program.request(0, Text, { text: `line ${n}` }),
+    acknowledges: true,
   });
   for (const { title, run } of demands) it(title, run);
 });

@@ -31,7 +31,7 @@ describe('A generated project', function () {
 
   it('builds, lints and passes its tests without changes: an engine', () => {
     workshop.run(engine, 'oxlint');
-    assert.deepEqual(tested(engine), { passes: 19, failures: 0, pending: 0 });
+    assert.deepEqual(tested(engine), { passes: 20, failures: 0, pending: 0 });
   });
 
   for (const [code, rule] of [
@@ -102,6 +102,12 @@ describe('A generated project', function () {
       'keeps the changes of the side that had quorum',
     ],
     [
+      'acknowledges a line at its delivery',
+      'this.stability.reached(',
+      '((listener) => listener(true))(',
+      'loses no acknowledged change in a partition',
+    ],
+    [
       'changes its state before it is delivered',
       'const sent =',
       'this.board = { ...this.board, said: 7 }; const sent =',
@@ -109,8 +115,8 @@ describe('A generated project', function () {
     ],
     [
       'sends what chance tells',
-      'client: client.id, text',
-      'client: client.id, text: `${Math.random()}`',
+      '{ session, text })',
+      '{ session, text: `${Math.random()}` })',
       'is deterministic: the same seed gives the same run',
     ],
     [
@@ -237,6 +243,7 @@ async function boardConformance(folder: string): Promise<readonly Demand[]> {
     engine: built.MyBoardEngine,
     state: ({ board }) => board,
     change: (program, n) => program.request(0, built.Text, { text: `line ${n}` } as never),
+    acknowledges: true,
   });
 }
 

@@ -99,11 +99,11 @@ function speakVersionTwo(folder: string): void {
     ['"max": 1', '"max": 2'],
   ]);
   edit(folder, 'src/messages.ts', [
-    ['import { boundedString,', 'import { boundedString, i32,'],
+    ['boundedString,', 'boundedString, i32,'],
     [
       '/** Event 0, to all programs',
       `/** Message 1, from version 2 on: as message 0, and which process has said it. */
-export const SayToo = struct({ process: i32, client: u32, text });
+export const SayToo = struct({ process: i32, session: Session, text });
 
 /** Event 0, to all programs`,
     ],
@@ -111,8 +111,8 @@ export const SayToo = struct({ process: i32, client: u32, text });
   edit(folder, 'src/engine.ts', [
     ['Said, Say,', 'Said, Say, SayToo,'],
     [
-      'const sent = this.cluster.quorate && this.cluster.multicast(0, Say, { client: client.id, text });',
-      `const said = { client: client.id, text };
+      'const sent = this.cluster.quorate && this.cluster.multicast(0, Say, { session, text });',
+      `const said = { session, text };
     const sent =
       this.cluster.quorate &&
       (this.cluster.wire === 1
@@ -122,8 +122,8 @@ export const SayToo = struct({ process: i32, client: u32, text });
     [
       '/** A new program gets',
       `@Delivery(1, SayToo)
-  saidToo({ client, text, process }: Infer<typeof SayToo>, from: NodeId): void {
-    this.said({ client, text: \`\${text} by \${process}\` }, from);
+  saidToo({ session, text, process }: Infer<typeof SayToo>, from: NodeId): void {
+    this.said({ session, text: \`\${text} by \${process}\` }, from);
   }
 
   /** A new program gets`,

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { type EngineIdentity, type Injectable, type NodeId } from '@coterie/sdk';
+import { CsError, type EngineIdentity, type Injectable, type NodeId } from '@coterie/sdk';
 import { engineIdentity } from '@coterie/sdk/host';
 import type { SimulatedClient } from '../simulation/client.js';
 import { SimulatedCluster, type ClusterOptions } from '../simulation/cluster.js';
@@ -28,6 +28,8 @@ export interface EngineSubject<E extends object> extends PluginContext {
   change(program: SimulatedClient, n: number): void;
   /** Whether the state is merged after a partition, so that a later change may replace all earlier ones. */
   readonly merges?: boolean;
+  /** Whether the engine responds to a change with OK. The suite then tests that no partition loses such a change. */
+  readonly acknowledges?: boolean;
   /** Like `change`, but with a message of many packets, if the engine has such messages. */
   longChange?(program: SimulatedClient, n: number): void;
 }
@@ -104,6 +106,23 @@ export class EngineBench<E extends object> {
       this.subject.change(program, ++this.changes);
     }
     await cluster.run(SOON);
+  }
+
+  /** Like {@link change} on one node. The result counts the responses with OK, including later ones. */
+  async observedChange(
+    cluster: SimulatedCluster,
+    node: NodeId,
+  ): Promise<{ readonly acknowledgements: number }> {
+    const program = cluster.node(node).connect(this.identity.service);
+    this.subject.change(program, ++this.changes);
+    const result = { acknowledgements: 0 };
+    const { onFrame } = program;
+    program.onFrame = (frame) => {
+      if (frame.kind === 'response' && frame.error === CsError.OK) result.acknowledgements++;
+      onFrame(frame);
+    };
+    await cluster.run(SOON);
+    return result;
   }
 
   /** Asks for a change and lets no time pass; nodes that let no program in are left out. */

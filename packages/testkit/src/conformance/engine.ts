@@ -17,6 +17,7 @@ import {
 import { deliveryHandlers, requestHandlers } from '@coterie/sdk/host';
 import type { EngineDefinition } from '@coterie/sdk/define';
 import { Prng } from '../simulation/prng.js';
+import { keepsAcknowledged } from './acknowledgements.js';
 import { subjectOf, type DefinitionSubject } from './definition-subject.js';
 import type { Demand } from './demand.js';
 import { EngineBench, type EngineSubject } from './engine-bench.js';
@@ -89,6 +90,7 @@ function demandsOn<E extends object>(subject: EngineSubject<E>): readonly Demand
     on('lets members that were apart agree again', healed),
     on('gives a node that starts what the others have', restarted),
     on('keeps the changes of the side that had quorum', quorateSideWins),
+    ...(subject.acknowledges ? [on('loses no acknowledged change in a partition', keepsAcknowledged)] : []),
     on('agrees when a node joins amid long messages', longMessagesDuringJoin),
     ...Object.entries(operations).map(([title, operation]) =>
       on(title, (bench) => survives(bench, operation)),

@@ -1,5 +1,5 @@
 import type { DoctorCheck, Finding } from '@coterie/cli-kit';
-import { LONGEST } from '../messages.js';
+import { MAX_LINE_BYTES } from '../messages.js';
 
 /** Bytes of a board above which its snapshot delays a node that joins. */
 const LARGE = 1024 * 1024;
@@ -11,7 +11,7 @@ export const check: DoctorCheck = ({ configuration }) => {
   const large: Finding = {
     severity: 'warning',
     what: `With keep: ${keep}, the snapshot for a node that joins can exceed 1 MiB.`,
-    hint: `Set keep to ${Math.floor(LARGE / LONGEST)} or less in the section __name__ on every node.`,
+    hint: `Set keep to ${Math.floor(LARGE / MAX_LINE_BYTES)} or less in the section __name__ on every node.`,
   };
-  return [{ area: '__name__', findings: keep * LONGEST > LARGE ? [large] : [] }];
+  return [{ area: '__name__', findings: keep * MAX_LINE_BYTES > LARGE ? [large] : [] }];
 };
