@@ -5,6 +5,8 @@ import { NAME, type LedgerKind } from './ledger.js';
 export interface Setup extends LedgerKind {
   /** The number of nodes at the start. */
   readonly size: number;
+  /** These machines are listed without a vote. */
+  readonly nonVoters?: readonly NodeId[];
   readonly twoNode: boolean;
   /** False: members without a state folder. */
   readonly folders: boolean;
@@ -48,6 +50,10 @@ export interface Timing {
 }
 
 export const MACHINES: readonly NodeId[] = [1, 2, 3, 4, 5];
+
+export function votersAmong({ nonVoters = [] }: Setup, nodes: readonly NodeId[]): readonly NodeId[] {
+  return nodes.filter((node) => !nonVoters.includes(node));
+}
 
 /** A cluster as its operator and its programs see it. A call that is refused or times out gives undefined or false. */
 export interface Driver {

@@ -6,7 +6,7 @@ import type { Schedule, Step } from './schedule.js';
 /** Founds a cluster, interleaves two or three incidents, and recovers. */
 export function generate(seed: number): Schedule {
   const random = new Prng(seed).fork();
-  const setup = drawSetup(random);
+  const setup = withNonVoters(drawSetup(random), new Prng(~seed).fork());
   const dice = diceOf(random, setup);
   const names = Object.entries(INCIDENTS).flatMap(([name, { weight, fits }]) =>
     fits?.(setup) === false ? [] : Array<string>(weight).fill(name),
@@ -34,6 +34,13 @@ function drawSetup(random: Prng): Setup {
     replication: random.pick(['snapshot', 'snapshot', 'entries', 'entries', 'defined', 'tables']),
     host: folders && random.chance(0.55) ? 'daemon' : 'member',
   };
+}
+
+/** Adds one or two non-voters to a quarter of the clusters of one or three voters. */
+function withNonVoters(setup: Setup, random: Prng): Setup {
+  if (![1, 3].includes(setup.size) || !random.chance(0.25)) return setup;
+  const size = setup.size + random.pick([1, 2, 2]);
+  return { ...setup, size, nonVoters: MACHINES.slice(setup.size) };
 }
 
 function diceOf(random: Prng, setup: Setup): Dice {

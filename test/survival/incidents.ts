@@ -1,6 +1,6 @@
 import type { NodeId } from '@coterie/sdk';
 import type { Prng } from '@coterie/testkit';
-import type { Ending, Setup } from './driver.js';
+import { votersAmong, type Ending, type Setup } from './driver.js';
 import { CLUSTER, type FolderFault, type Step } from './schedule.js';
 
 type Nodes = readonly NodeId[];
@@ -116,7 +116,7 @@ export const INCIDENTS: Readonly<Record<string, Incident>> = {
     fits: hasFolders,
     phases(dice) {
       const { random, all, prologue } = dice;
-      const node = random.pick(all);
+      const node = random.pick(votersAmong(dice.setup, all));
       const trial: Step = { do: 'trial', node, cluster: random.pick(['trial', CLUSTER]) };
       if (random.chance(0.4)) return [[trial, ...swap(dice, [node], 'foreign')]];
       prologue.push(trial);

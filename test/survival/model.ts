@@ -1,5 +1,5 @@
 import type { NodeId } from '@coterie/sdk';
-import { MACHINES, type DiskState, type Setup } from './driver.js';
+import { MACHINES, votersAmong, type DiskState, type Setup } from './driver.js';
 
 type Nodes = readonly NodeId[];
 
@@ -42,7 +42,7 @@ export class Model {
 
   constructor(readonly setup: Setup) {
     this.listed = MACHINES.slice(0, setup.size);
-    this.expectedVotes = setup.size;
+    this.expectedVotes = this.votes(this.listed);
   }
 
   at(node: NodeId): Machine {
@@ -67,8 +67,12 @@ export class Model {
     return this.running.filter((other) => this.cutOff.includes(other) === this.cutOff.includes(node));
   }
 
+  votes(nodes: Nodes): number {
+    return votersAmong(this.setup, nodes).length;
+  }
+
   isMajority(counts: (node: NodeId) => boolean): boolean {
-    return this.lists.every((list) => 2 * list.filter(counts).length > list.length);
+    return this.lists.every((list) => 2 * this.votes(list.filter(counts)) > this.votes(list));
   }
 
   /** The nodes of a sound majority: they reach each other, and have their engine, a working disk, and their state. */
@@ -82,7 +86,7 @@ export class Model {
     return sound.filter((node) => {
       const side = this.sideOf(node);
       return (
-        2 * side.length > this.expectedVotes &&
+        2 * this.votes(side) > this.expectedVotes &&
         this.isMajority((other) => side.includes(other) && sound.includes(other))
       );
     });

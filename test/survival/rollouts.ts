@@ -32,7 +32,7 @@ export class Rollouts {
     if (model.former !== undefined || size === model.listed.length) return;
     const former = (model.former = model.listed);
     model.listed = MACHINES.slice(0, size);
-    model.expectedVotes = Math.max(model.expectedVotes, size);
+    model.expectedVotes = Math.max(model.expectedVotes, model.votes(model.listed));
     const added = model.listed.slice(former.length);
     oracle.forgot(added);
     const staying = former.slice(0, size);

@@ -48,7 +48,16 @@ export function describeStep(step: Step): string {
   ].join(' ');
 }
 
-export function describeSetup({ size, twoNode, host, folders, durable, replication }: Setup): string {
+export function describeSetup({
+  size,
+  nonVoters,
+  twoNode,
+  host,
+  folders,
+  durable,
+  replication,
+}: Setup): string {
   const state = durable ? 'durable' : folders ? 'in memory' : 'without folders';
-  return `${size} ${host}s${twoNode ? ' with two_node' : ''}, ${replication}, ${state}`;
+  const votes = nonVoters === undefined ? '' : `, no vote for [${nonVoters.join()}]`;
+  return `${size} ${host}s${twoNode ? ' with two_node' : ''}${votes}, ${replication}, ${state}`;
 }

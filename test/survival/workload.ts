@@ -87,7 +87,7 @@ export class Workload {
   private mayGetReady(node: NodeId, served: ReadonlySet<NodeId>): boolean {
     const { model } = this.fleet;
     const { life, disk } = model.at(node);
-    if (2 * model.sideOf(node).length < life!.listed.length) return false;
+    if (2 * model.votes(model.sideOf(node)) < model.votes(life!.listed)) return false;
     return served.size === 0 || (life!.engine === 'runs' && disk === 'sound');
   }
 

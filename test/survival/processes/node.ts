@@ -112,7 +112,10 @@ export class ProcessNode {
     );
     writeKey(this.folder, Buffer.from(keyOf(cluster).repeat(2)));
     const draft = join(this.folder, 'draft');
-    writeFileSync(draft, text.replace(/cluster_name: .*/, `cluster_name: ${cluster}`));
+    const withVotes = text.replace(/^( *)nodeid: (\d+)$/gm, (line, indent: string, id: string) =>
+      this.setup.nonVoters?.includes(Number(id)) ? `${line}\n${indent}quorum_votes: 0` : line,
+    );
+    writeFileSync(draft, withVotes.replace(/cluster_name: .*/, `cluster_name: ${cluster}`));
     renameSync(draft, join(this.folder, CONFIG));
   }
 
@@ -124,6 +127,11 @@ export class ProcessNode {
     ];
   }
 
+  private placeOf(node: NodeId): string | object {
+    const address = this.hosts.address(node);
+    return this.setup.nonVoters?.includes(node) ? { ring0_addr: address, quorum_votes: 0 } : address;
+  }
+
   private member({ cluster, listed, hasEngine }: Launch): string[] {
     const options = {
       ...{
@@ -133,7 +141,7 @@ export class ProcessNode {
         node: this.id,
         runDir: this.calls.runDir,
       },
-      members: Object.fromEntries(listed.map((node) => [node, this.hosts.address(node)])),
+      members: Object.fromEntries(listed.map((node) => [node, this.placeOf(node)])),
       engines: hasEngine ? [NAME] : [],
       ...(this.setup.folders && { folder: this.volume.folder }),
     };

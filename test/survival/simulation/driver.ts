@@ -60,7 +60,15 @@ export class SimulatedDriver implements Driver {
   ) {
     const plugins = (node: NodeId): SimulatedPlugin[] =>
       this.launches.get(node)?.hasEngine ? [LOCKS, ledgerOf(setup)] : [LOCKS];
-    this.cluster = cluster({ nodes: MACHINES, seed, plugins, folders: setup.folders, config: CONFIG });
+    const nodelist = Object.fromEntries((setup.nonVoters ?? []).map((node) => [node, { quorum_votes: 0 }]));
+    this.cluster = cluster({
+      nodes: MACHINES,
+      nodelist,
+      seed,
+      plugins,
+      folders: setup.folders,
+      config: CONFIG,
+    });
     this.time = new VirtualTime(this.cluster);
     this.calls = new SimulatedCalls(this.cluster, this.time, setup);
     for (const node of MACHINES) this.cluster.disk(node).latency = this.cluster.random.pick([0, 0, 0, 2, 20]);

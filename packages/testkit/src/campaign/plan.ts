@@ -33,6 +33,8 @@ const WINDOWS = 0xacce1;
 const ONE_WAY = 0xdeaf;
 /** The same for daemons whose companions say goodbye. */
 const KILLS = 0xdead;
+/** The same for nodes without a vote. */
+const NON_VOTERS = 0x707e;
 /** The same for `totem.failure_timeout`, and its lowest value. */
 const FAILURE = 0xfa11;
 const MIN_FAILURE_TIMEOUT_MS = 300;
@@ -73,10 +75,13 @@ export function plan(seed: number, random: Prng): Plan {
   const failure = new Prng(seed ^ FAILURE);
   if (failure.chance(0.25))
     totem.failure_timeout = Math.max(MIN_FAILURE_TIMEOUT_MS, Math.round(token * failure.between(1, 2)));
+  const nodelist = drawNonVoters(nodes, new Prng(seed ^ NON_VOTERS));
+  // The votes decide which end of a broken link is excluded.
+  if (nodelist !== undefined && !faults.includes('mesh')) faults.push('mesh');
   return {
     ...(own.chance(0.5) ? { windows: Object.fromEntries(each) } : {}),
     ...(own.chance(0.3) ? { safe: own.pick([0.05, 0.5]) } : {}),
-    cluster: { nodes, seed, uptime, startSeq, config: { totem, quorum } },
+    cluster: { nodes, seed, uptime, startSeq, config: { totem, quorum }, ...(nodelist && { nodelist }) },
     token,
     faults,
     forgetful,
@@ -113,6 +118,12 @@ export function socketPlan(seed: number, random: Prng, transport: SocketTranspor
     },
     faults: [...base.faults, ...faults],
   };
+}
+
+/** Takes the vote from one or two nodes in a quarter of the clusters of three or more. */
+function drawNonVoters(nodes: number, random: Prng): Record<number, Settings> | undefined {
+  if (nodes < 3 || !random.chance(0.25)) return undefined;
+  return Object.fromEntries([1, 2].map(() => [1 + random.below(nodes), { quorum_votes: 0 }]));
 }
 
 /** Limits the total traffic: without that a few schedules would take as long as all others together. */

@@ -88,7 +88,8 @@ function setting(
     watch(trace, mostMessages(number(max_messages), number(window_size)));
     watchCutOff(world);
   }
-  if (quorum?.wait_for_all === 1) trace.attach(new WaitForAllChecker(world.ids.length));
+  const nonVoters = world.ids.filter((id) => options.nodelist?.[id]?.['quorum_votes'] === 0);
+  if (quorum?.wait_for_all === 1) trace.attach(new WaitForAllChecker(world.ids.length, nonVoters));
   watchRest(trace);
   network.latency = latency;
   network.jitter = latency / 2;

@@ -85,6 +85,10 @@ const fault = {
 };
 
 const transport = { enum: Object.keys(socketTransports) };
+const sections = {
+  type: 'object',
+  additionalProperties: { type: 'object', additionalProperties: { anyOf: [text, number] } },
+};
 const setting = record(
   { nodes: { anyOf: [node, { ...nodes, minItems: 1, uniqueItems: true }] } },
   {
@@ -93,10 +97,8 @@ const setting = record(
     startSeq: integer,
     transport,
     links: { type: 'integer', minimum: 1, maximum: 8 },
-    config: {
-      type: 'object',
-      additionalProperties: { type: 'object', additionalProperties: { anyOf: [text, number] } },
-    },
+    config: sections,
+    nodelist: sections,
   },
 );
 

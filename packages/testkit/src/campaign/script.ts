@@ -53,7 +53,7 @@ export interface Script extends Setting {
 /** Formats a script for people: the setting, then one line per step. */
 export function describeScript(script: Script): string {
   const { cluster, token, latency, talk, windows, safe, ring, forgetful, steps } = script;
-  const { nodes, config, uptime = 0, transport, links = 1 } = cluster;
+  const { nodes, nodelist, config, uptime = 0, transport, links = 1 } = cluster;
   const ids = typeof nodes === 'number' ? `1 to ${nodes}` : nodes.join(' ');
   const said =
     talk.chance === 0
@@ -66,6 +66,7 @@ export function describeScript(script: Script): string {
       ? []
       : [`transport ${transport} with ${links === 1 ? 'one link' : `${links} links`}`]),
     ...(config === undefined ? [] : [`configuration ${JSON.stringify(config)}`]),
+    ...(nodelist === undefined ? [] : [`nodelist ${JSON.stringify(nodelist)}`]),
     ...(windows === undefined ? [] : [`accelerated windows by node ${JSON.stringify(windows)}`]),
     ...(safe === undefined ? [] : [`${100 * safe} % of the messages in group blue are for safe delivery`]),
     ...(uptime === 0 ? [] : [`monotonic clocks start at ${uptime} ms`]),

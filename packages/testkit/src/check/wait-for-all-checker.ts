@@ -8,7 +8,7 @@ type Quorum = Extract<TraceEvent, { kind: 'quorum' }>;
 const GOODBYE = 10_000;
 
 /**
- * Checks wait_for_all (Q7): a ring is quorate only if all nodes were present at once since one of its members started,
+ * Checks wait_for_all (Q7): a ring is quorate only if all voters were present at once since one of its members started,
  * or that member has met such a member. A graceful leave makes the others expect fewer votes, and wait for fewer nodes.
  */
 export class WaitForAllChecker implements Checker {
@@ -17,8 +17,11 @@ export class WaitForAllChecker implements Checker {
   private readonly released = new Set<NodeId>();
   private early: Quorum | undefined;
 
-  /** @param nodes the number of nodes in the cluster */
-  constructor(private readonly nodes: number) {}
+  /** @param nodes the number of nodes in the cluster, including `nonVoters` */
+  constructor(
+    private readonly nodes: number,
+    private readonly nonVoters: readonly NodeId[] = [],
+  ) {}
 
   observe(event: TraceEvent): void {
     switch (event.kind) {
@@ -26,7 +29,10 @@ export class WaitForAllChecker implements Checker {
         this.released.delete(event.node);
         return void this.up.add(event.node);
       case 'regular':
-        if (event.members.length === this.nodes || this.anyReleased(event.members))
+        if (
+          new Set([...event.members, ...this.nonVoters]).size === this.nodes ||
+          this.anyReleased(event.members)
+        )
           this.released.add(event.node);
         return;
       case 'fail':
