@@ -41,5 +41,14 @@ describeWith(
       }
       assert.equal(ring(), after);
     });
+
+    it('continue without a node that reaches only the representative, until it reaches all', async () => {
+      await hosts.heal();
+      await hosts.partition([4], [2, 3]);
+      await cluster.agree([1, 2, 3], PATIENCE);
+      await hosts.heal();
+      await cluster.agree(all, PATIENCE);
+      await cluster.exchange(1400, 100);
+    });
   },
 );

@@ -59,6 +59,20 @@ describe('a node that reaches others which cannot reach each other', () => {
     it(what, () => assert.deepEqual(excluded(said, votes), out));
   }
 
+  for (const nonVoters of [2, 12]) {
+    it(`excludes a half-connected voter, and none of ${nonVoters} non-voters`, () => {
+      const ids = Array.from({ length: 3 + nonVoters }, (_, i) => i + 1);
+      const votes = new Map(ids.map((id) => [id, Number(id <= 3)]));
+      const world = new World(1, ids, { token: 400, consensus: 480, tokenRetransmit: 95, hold: 66, votes });
+      world.startAll();
+      assert.ok(world.schedule.runUntil(() => world.stable(), 5000));
+      world.filter = (from, to) => [from, to].includes(3) && ![from, to].includes(1);
+      world.schedule.runFor(1500);
+      const others = ids.filter((id) => id !== 3);
+      for (const id of others) assert.deepEqual(world.nodes.get(id)!.members, others);
+    });
+  }
+
   it('keeps the members of a ring that has the majority', () => {
     const world = new World(1, [1, 2, 3, 4], { token: 1000, consensus: 1200 });
     const others = [2, 3, 4].map((id) => world.start(id));

@@ -48,8 +48,9 @@ export function reencode(packet: Uint8Array): Uint8Array | DropReason {
       const { join, reason } = decodeJoin(from, 0, packet.length);
       if (reason !== undefined) return reason;
       if (join.crashed) return Buffer.from(encodeCrashLeave(join.systemFrom, join.ringSequence));
-      return encoded(joinSize(join.proc.length, join.failed.length, join.unlisted?.length), (into) =>
-        encodeJoin(join, into, 0),
+      return encoded(
+        joinSize(join.proc.length, join.failed.length, join.unlisted?.length, join.unheard?.length),
+        (into) => encodeJoin(join, into, 0),
       );
     }
     case PacketType.commitToken: {

@@ -17,8 +17,12 @@ export function proposeRing(r: RingContext): void {
   const { proc, failed, consensus } = membership;
   // A node that has received a commit token puts that ring sequence into its next join.
   const taken = (member: NodeId) => (consensus.get(member) ?? 0) >= ring.sequence;
-  const { route, brokenHop } = r.routes.choose(without(proc, failed), taken);
+  const { isComplete } = r.connectivity;
+  const isBroken = (from: NodeId, to: NodeId): boolean => isComplete && r.connectivity.isBroken(from, to);
+  const { route, brokenHop } = r.routes.choose(without(proc, failed), taken, isBroken);
   if (route !== undefined) return r.transitions.commit(createCommitToken(r, route));
+  // The ends of the reported links declare each other failed at their consensus timeout.
+  if (brokenHop === undefined) return;
   const preference = new Preference(r);
   const [out, stays] = [...brokenHop].sort((a, b) => preference.compare(a, b)) as [NodeId, NodeId];
   exclude(r, [[out, stays]]);

@@ -16,6 +16,7 @@ import { OrfToken } from '../wire/orf-token.js';
 import { seqAdd } from '../wire/sequence.js';
 import { Congestion } from './congestion.js';
 import { RingCounters } from './counters.js';
+import { Connectivity } from './connectivity.js';
 import { DirectAcks } from './direct-acks.js';
 import { DiskWait } from './disk-wait.js';
 import { Disturbances } from './disturbances.js';
@@ -85,6 +86,8 @@ export class JoinState {
   /** When this process last detected a pause, and when the current round began. */
   pausedAt = -Infinity;
   roundBegan = 0;
+  /** Whether the consensus timer expires early, and only for the nodes that this one has not heard at all. */
+  awaitsUnheard = false;
   /** When a node that uses another's id was last logged. */
   impostorLoggedAt = -Infinity;
 }
@@ -260,6 +263,7 @@ export class RingContext {
   readonly oneWayLinks = new OneWayLinkDetector();
   readonly excluded = new ExcludedNodes();
   readonly exclusions = new ExclusionPolicy();
+  readonly connectivity = new Connectivity(this);
   readonly routes = new RouteFinder();
   /** Whether the packet that is being delivered requests safe delivery. */
   deliversSafe = false;

@@ -11,6 +11,10 @@ interface Backoff {
   readonly rings: number;
   /** Until this time its packets do not start a membership round. */
   readonly until: number;
+  /** The member that does not reach it. Undefined if a nodelist excludes it. */
+  readonly by?: NodeId;
+  /** Whether a packet of it has arrived on this ring. */
+  isHeard?: boolean;
 }
 
 /**
@@ -58,6 +62,20 @@ export class Disturbances {
     if (this.hasRecentJoin(id, now, token / 2)) this.declaredFailedBy.set(id, by);
   }
 
+  /** Records that node `id`, which this node reaches, and the member `by` do not hear each other. */
+  unreachable(id: NodeId, by: NodeId): void {
+    this.declaredFailedBy.set(id, by);
+  }
+
+  /**
+   * Call this before {@link ringFormed} if the round has changed nothing. Excluded nodes that took no part in it keep
+   * their backoff, or they would interrupt the ring in turn.
+   */
+  renewBackoffs(): void {
+    for (const [id, { by, isHeard }] of this.backoffs)
+      if (by !== undefined && isHeard && !this.declaredFailedBy.has(id)) this.declaredFailedBy.set(id, by);
+  }
+
   /**
    * Called for a new ring. This node starts no round for the excluded nodes: the member that could not reach them
    * starts one as soon as it can. Until then each attempt costs a token timeout, so the attempts back off.
@@ -80,18 +98,21 @@ export class Disturbances {
     );
     this.backoffs = new Map();
     this.declaredFailedBy.clear();
-    for (const [id] of declaredFailedBy) {
+    for (const [id, by] of declaredFailedBy) {
       const rings = (before.get(id)?.rings ?? 0) + 1;
       const wait = Math.min(MIN_BACKOFF_TIMEOUTS * 2 ** (rings - 1), MAX_BACKOFF_TIMEOUTS);
-      this.backoffs.set(id, { rings, until: now + wait * token });
+      this.backoffs.set(id, { rings, until: now + wait * token, by });
     }
     for (const [id, wait] of refused) this.backoffs.set(id, { rings: 0, until: now + wait * token });
     return declaredFailedBy.filter(([id]) => !before.has(id));
   }
 
-  /** Returns whether this node is still in its backoff, and cannot start a membership round. */
+  /** Records a packet. Returns whether its sender is still in its backoff, and cannot start a membership round. */
   waits(from: NodeId, now: number): boolean {
-    return now < (this.backoffs.get(from)?.until ?? -Infinity);
+    const backoff = this.backoffs.get(from);
+    if (backoff === undefined) return false;
+    backoff.isHeard = true;
+    return now < backoff.until;
   }
 }
 

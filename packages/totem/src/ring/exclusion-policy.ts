@@ -1,6 +1,7 @@
 import type { NodeId } from '@coterie/contract';
 import { MAX_NODES } from '../wire/header.js';
 import type { Join } from '../wire/join.js';
+import { bestClique, dropGreedily } from './clique.js';
 import type { RingContext } from './context.js';
 import type { NodeSet } from './node-set.js';
 import { union, without } from './node-set.js';
@@ -44,29 +45,40 @@ export class ExclusionPolicy {
     return (this.failedLists.get(id)?.size ?? 0) > 0;
   }
 
-  /** Returns the nodes to exclude, so that all others of `alive` reach each other. A greedy choice keeps them few. */
-  choose(alive: NodeSet, preference: Preference): Choice[] {
+  /** Returns the nodes to exclude, so that no two others of `alive` are in a conflict. */
+  choose(r: RingContext, alive: NodeSet, preference: Preference): Choice[] {
     this.since = undefined;
-    const broken = new Map(alive.map((id) => [id, alive.filter((other) => this.areInConflict(id, other))]));
-    const unlisted = (id: NodeId, others: NodeSet): number =>
-      Number(others.some((by) => this.refusals.has(id, by)));
-    const chosen: Choice[] = [];
-    for (;;) {
-      const [worst] = [...broken]
-        .filter(([, others]) => others.length > 0)
-        .sort(([a, ofA], [b, ofB]) =>
-          preference.compare(a, b, ofB.length - ofA.length || unlisted(b, ofB) - unlisted(a, ofA)),
-        );
-      if (worst === undefined) return chosen;
-      const [out, others] = worst;
-      chosen.push([out, others[0]!]);
-      broken.delete(out);
-      for (const id of others)
-        broken.set(
-          id,
-          broken.get(id)!.filter((other) => other !== out),
-        );
-    }
+    return r.connectivity.isComplete
+      ? this.chooseBest(r, alive, preference)
+      : this.chooseGreedily(alive, preference);
+  }
+
+  /** The rule of 0.1.4. Neighbours that apply different rules exclude each other, so it applies beside such nodes. */
+  private chooseGreedily(alive: NodeSet, preference: Preference): Choice[] {
+    const conflicts = new Map(
+      alive.map((id) => [id, alive.filter((other) => this.areInConflict(id, other))]),
+    );
+    const { dropped } = dropGreedily(conflicts, preference, 0);
+    return dropped.map((out, i) => [out, without(conflicts.get(out)!, dropped.slice(0, i))[0]!]);
+  }
+
+  /** The best ring avoids all links that are known to be broken. A node outside it is excluded once it is in a conflict. */
+  private chooseBest({ me, connectivity }: RingContext, alive: NodeSet, preference: Preference): Choice[] {
+    const rejects = (by: NodeId, id: NodeId): boolean =>
+      by !== id && (this.hasDeclared(by, id) || this.refusals.has(id, by) || connectivity.isBroken(id, by));
+    const reached = without(alive, connectivity.unheard).filter((id) => !rejects(id, me) && !rejects(me, id));
+    const conflictsOf = (id: NodeId): NodeSet =>
+      reached.filter((other) => rejects(id, other) || rejects(other, id));
+    const ring = bestClique(new Map(union(reached, [me]).map((id) => [id, conflictsOf(id)])), preference);
+    const outside = without(alive, ring);
+    return outside.flatMap((out): Choice[] => {
+      const other = [...ring, ...outside].find((id) => this.areInConflict(out, id));
+      return other === undefined ? [] : [[out, ring.find((id) => rejects(id, out)) ?? other]];
+    });
+  }
+
+  private hasDeclared(by: NodeId, id: NodeId): boolean {
+    return this.failedLists.get(by)?.has(id) === true;
   }
 
   /**
@@ -77,7 +89,7 @@ export class ExclusionPolicy {
     // A node that receives from nobody declares all nodes failed, including itself.
     if (one === other) return false;
     if (this.refusals.has(one, other) || this.refusals.has(other, one)) return true;
-    return this.failedLists.get(one)?.has(other) === true && this.failedLists.get(other)?.has(one) === true;
+    return this.hasDeclared(one, other) && this.hasDeclared(other, one);
   }
 }
 
@@ -90,7 +102,7 @@ export function resolveConflicts(r: RingContext, join: Join): void {
   const preference = new Preference(r);
   // Other nodes may come from a ring with the majority. They choose at once, and this node adopts their choice.
   if (preference.isCertain || conflictMs >= settings.join / 2)
-    exclude(r, exclusions.choose(alive, preference));
+    exclude(r, exclusions.choose(r, alive, preference));
 }
 
 /**

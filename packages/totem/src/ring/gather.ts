@@ -28,6 +28,7 @@ export function enterGather(r: RingContext, reason: GatherReason): void {
   // Only other members know these nodes. Waiting for their joins would stop the ring for the consensus timeout.
   const unlisted = without(membership.proc, membership.members).filter((id) => isUnlisted(r.settings, id));
   membership.failed = union(membership.failed, unlisted);
+  r.connectivity.gathering();
   timers.tokenLoss.stop();
   r.lateToken.stop();
   timers.tokenRetransmit.stop();
@@ -44,7 +45,20 @@ export function enterGather(r: RingContext, reason: GatherReason): void {
   }
   scheduleJoin(r, true);
   r.joins.roundBegan = r.ports.clock.now();
-  timers.consensus.start(r.settings.consensus);
+  startConsensusTimer(r);
+}
+
+/**
+ * Each change of the lists restarts the consensus timeout, but not for nodes that this one has not heard at all.
+ * Otherwise it would declare them failed just when its neighbours declare it failed for disagreeing.
+ */
+function startConsensusTimer({ connectivity, joins, settings, timers }: RingContext): void {
+  const remaining = settings.consensus - connectivity.waited;
+  // After the change, the representative may be able to route the token around the broken links.
+  const grace = 2 * settings.join + settings.sendJoin;
+  const delay = Math.max(remaining, grace + Math.min(0, remaining));
+  joins.awaitsUnheard = delay > 0 && delay < settings.consensus && connectivity.unheard.length > 0;
+  timers.consensus.start(joins.awaitsUnheard ? delay : settings.consensus);
 }
 
 /**
@@ -63,7 +77,7 @@ export function scheduleJoin(r: RingContext, hasChanged: boolean): void {
 export function broadcastJoin(r: RingContext): void {
   const join = ownJoin(r);
   r.exclusions.refusals.recordOwn(r.me, join.unlisted ?? []);
-  sendJoin(r, join);
+  sendJoin(r, r.connectivity.isReportDue ? { ...join, unheard: r.connectivity.unheard } : join);
   r.joinPace.sent();
   r.joins.ownDue = true;
 }
@@ -170,7 +184,12 @@ export function consensusAgreed({ proc, failed, consensus, failedToReceive }: Me
  * memb_state_consensus_timeout_expired).
  */
 export function consensusTimedOut(r: RingContext): void {
-  const { membership } = r;
+  const { membership, connectivity, joins } = r;
+  const elapsed = r.ports.clock.now() - joins.roundBegan;
+  if (joins.awaitsUnheard && (connectivity.unheard.length === 0 || !connectivity.isComplete)) {
+    joins.awaitsUnheard = false;
+    return r.timers.consensus.start(Math.max(0, r.settings.consensus - elapsed));
+  }
   r.counters.consensus_timeouts++;
   if (consensusAgreed(membership)) {
     // There is consensus, but the representative's commit token has not arrived. It gets another token timeout.
@@ -180,7 +199,10 @@ export function consensusTimedOut(r: RingContext): void {
     return;
   }
   const missing = without(membership.proc, membership.failed).filter((id) => !membership.consensus.has(id));
-  const silent = r.failureTimeout.overdue(missing, r.ports.clock.now() - r.joins.roundBegan);
+  const silent =
+    joins.awaitsUnheard && elapsed < r.settings.consensus
+      ? r.failureTimeout.overdue(connectivity.unheard, connectivity.waited)
+      : r.failureTimeout.overdue(missing, elapsed);
   if (silent.length === 0 && missing.length > 0) return r.timers.consensus.start(r.settings.token / 4);
   // A join has begun this round, so a member that is cut off may not even have missed the token yet.
   const lease = r.lease.protects(silent);

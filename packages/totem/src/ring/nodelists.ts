@@ -44,6 +44,11 @@ export class Refusals {
     return this.unlistedBy.get(by)?.includes(unlisted) === true;
   }
 
+  /** The nodes that some nodelist lacks. */
+  get unlisted(): ReadonlySet<NodeId> {
+    return new Set([...this.unlistedBy.values()].flat());
+  }
+
   /**
    * Ends the round. Returns a refusal for each node that is excluded from the new ring, preferring those that involve
    * `me`.

@@ -7,6 +7,7 @@ import type { NodeSet } from './node-set.js';
 import { without } from './node-set.js';
 import { settleRefusals } from './nodelists.js';
 import { adoptRecovered } from './recovery.js';
+import { areMajority } from './withdrawal.js';
 
 /**
  * Enters the operational state, and installs the new ring. The layer above gets the rest of the old ring up to the
@@ -29,6 +30,7 @@ export function enterOperational(r: RingContext, recovery: Recovery): void {
   deliver(r, old, survivors);
   r.groups.transitional();
   r.groups.drop(left);
+  if (left.length + joined.length === 0 && areMajority(r, members)) r.disturbances.renewBackoffs();
   startRing(r, recovery);
   r.counters.operational_entered++;
   r.counters.continuous_gather = 0;
@@ -46,6 +48,7 @@ function startRing(r: RingContext, recovery: Recovery): void {
   order.queue.release(highest);
   r.acks.beginRing();
   r.token.lastAru = r.startSeq;
+  recordBrokenLinks(r);
   const refused = settleRefusals(r);
   const excluded = r.disturbances.ringFormed(
     membership.newMembers,
@@ -66,6 +69,20 @@ function startRing(r: RingContext, recovery: Recovery): void {
   membership.failed = [];
   r.oldRing = r.ring;
   r.recovery = undefined;
+}
+
+/** A node with a broken link to a member gets its backoff, whichever node was first to declare it failed. */
+function recordBrokenLinks({ me, membership, connectivity, disturbances, excluded }: RingContext): void {
+  for (const id of membership.failed) {
+    // A node that has not heard this one either may just have been cut off.
+    if (connectivity.isBroken(me, id)) continue;
+    const by = membership.newMembers.find(
+      (member) => connectivity.isBroken(id, member) && connectivity.isBroken(member, id),
+    );
+    if (by === undefined) continue;
+    disturbances.unreachable(id, by);
+    excluded.recordConflict(id, by);
+  }
 }
 
 /**

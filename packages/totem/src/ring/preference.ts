@@ -1,25 +1,39 @@
 import type { NodeId } from '@coterie/contract';
 import type { TotemSettings } from '../settings.js';
+import type { Ranking } from './clique.js';
 import type { RingContext } from './context.js';
 import type { NodeSet } from './node-set.js';
-import { union } from './node-set.js';
+import { union, without } from './node-set.js';
 import { votesOf } from './nodelists.js';
 
-/** Ranks nodes when not all of them can be in the next ring. */
-export class Preference {
+/** Ranks nodes and rings when not all nodes can be in the next ring. */
+export class Preference implements Ranking {
   private readonly settings: TotemSettings;
-  /** This node's previous ring, if it had the majority. None of its voters is excluded in favour of a joining node. */
+  private readonly unlisted: ReadonlySet<NodeId>;
+  private readonly allVotes: number;
+  /** This node's previous ring, if it had the majority. Its voters rank above joining nodes. */
   private readonly staying: NodeSet;
 
-  constructor({ settings, membership: { members, proc } }: RingContext) {
+  constructor({ settings, exclusions, membership: { members, proc } }: RingContext) {
     this.settings = settings;
-    const all = union(union(members, proc), [...(settings.votes?.keys() ?? [])]);
-    this.staying = 2 * this.sum(members) > this.sum(all) ? members : [];
+    this.unlisted = exclusions.refusals.unlisted;
+    this.allVotes = this.sum(union(union(members, proc), [...(settings.votes?.keys() ?? [])]));
+    this.staying = this.isMajority(members) ? members : [];
   }
 
   /** Whether this node comes from a ring with the majority. */
   get isCertain(): boolean {
     return this.staying.length > 0;
+  }
+
+  /** The order is total, so all nodes of the best ring choose it, whichever other rings each of them could join. */
+  compareRings(a: NodeSet, b: NodeSet): number {
+    const ofB = this.merits(b);
+    const byMerit = this.merits(a)
+      .map((merit, i) => merit - ofB[i]!)
+      .find((difference) => difference !== 0);
+    // The highest id is excluded first.
+    return byMerit ?? Math.max(0, ...without(b, a)) - Math.max(0, ...without(a, b));
   }
 
   /**
@@ -28,14 +42,45 @@ export class Preference {
    * @param others a comparison of the same kind that takes precedence over the votes
    */
   compare(a: NodeId, b: NodeId, others = 0): number {
-    const votesOfA = votesOf(this.settings, a);
-    const votesOfB = votesOf(this.settings, b);
-    const byRole = Math.sign(votesOfA) - Math.sign(votesOfB);
-    return byRole || this.stays(a) - this.stays(b) || others || votesOfA - votesOfB || b - a;
+    const byRole = Number(this.isVoter(a)) - Number(this.isVoter(b));
+    return (
+      byRole ||
+      this.stays(a) - this.stays(b) ||
+      others ||
+      this.listed(a) - this.listed(b) ||
+      this.sum([a]) - this.sum([b]) ||
+      b - a
+    );
+  }
+
+  /** Returns the criteria for a ring, the most important one first. More is better. */
+  private merits(ring: NodeSet): readonly number[] {
+    const voters = ring.filter((id) => this.isVoter(id));
+    return [
+      Number(this.isMajority(ring)),
+      -without(this.staying, voters).length,
+      voters.length,
+      -without(this.staying, ring).length,
+      ring.length,
+      ring.filter((id) => this.listed(id)).length,
+      this.sum(ring),
+    ];
   }
 
   private stays(id: NodeId): number {
     return this.staying.includes(id) ? 1 : 0;
+  }
+
+  private listed(id: NodeId): number {
+    return this.unlisted.has(id) ? 0 : 1;
+  }
+
+  private isVoter(id: NodeId): boolean {
+    return votesOf(this.settings, id) > 0;
+  }
+
+  private isMajority(nodes: NodeSet): boolean {
+    return 2 * this.sum(nodes) > this.allVotes;
   }
 
   private sum(nodes: NodeSet): number {

@@ -18,7 +18,9 @@ export function broadcastLeave(r: RingContext, ringSequence = r.ring.sequence): 
 }
 
 export function sendJoin(r: RingContext, join: Join): void {
-  r.arena.reserve(joinSize(join.proc.length, join.failed.length, join.unlisted?.length));
+  r.arena.reserve(
+    joinSize(join.proc.length, join.failed.length, join.unlisted?.length, join.unheard?.length),
+  );
   r.broadcast(encodeJoin(join, r.arena.slab.view, r.arena.offset));
   r.counters.memb_join_tx++;
 }

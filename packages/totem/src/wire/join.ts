@@ -6,7 +6,9 @@ import { readRingSequence, writeRingSequence } from './ring-id.js';
 const FIXED_SIZE = 33;
 /** The letters `nlst`, which precede the list of unlisted nodes. corosync ignores the bytes after its own lists. */
 const UNLISTED = 0x74736c6e;
-const UNLISTED_HEADER = 8;
+/** The letters `nhrd`, which precede the list of unheard nodes. It follows that of the unlisted ones. */
+const UNHEARD = 0x6472686e;
+const LIST_HEADER = 8;
 /** The letters `dead`, which follow the lists of a LEAVE that is sent for a dead daemon. */
 const CRASHED = 0x64616564;
 const MARK_SIZE = 4;
@@ -24,6 +26,8 @@ export interface Join {
   readonly ringSequence: number;
   /** Those of {@link failed} that are not in the sender's nodelist. Absent if there are none. */
   readonly unlisted?: readonly NodeId[];
+  /** The live nodes of {@link proc} whose joins do not reach the sender. Absent early in a round. */
+  readonly unheard?: readonly NodeId[];
   /** Marks a LEAVE that was prepared by a daemon which has since died. */
   readonly crashed?: true;
 }
@@ -33,9 +37,19 @@ export type DecodedJoin =
   | { readonly join?: never; readonly reason: DropReason };
 
 /** The size in bytes of a join with lists of these lengths. */
-export function joinSize(procCount: number, failedCount: number, unlistedCount = 0): number {
-  const addition = unlistedCount === 0 ? 0 : UNLISTED_HEADER + 4 * unlistedCount;
-  return FIXED_SIZE + 4 * (procCount + failedCount) + addition;
+export function joinSize(
+  procCount: number,
+  failedCount: number,
+  unlistedCount = 0,
+  unheardCount?: number,
+): number {
+  const unlisted = unlistedCount === 0 ? 0 : listSize(unlistedCount);
+  const unheard = unheardCount === undefined ? 0 : listSize(unheardCount);
+  return FIXED_SIZE + 4 * (procCount + failedCount) + unlisted + unheard;
+}
+
+function listSize(count: number): number {
+  return LIST_HEADER + 4 * count;
 }
 
 /**
@@ -62,17 +76,23 @@ export function decodeJoin(view: DataView, offset: number, length: number): Deco
   const end = joinSize(procCount, failedCount);
   if (join.nodeId === 0 && length >= end + MARK_SIZE && view.getUint32(offset + end, true) === CRASHED)
     return { join: { ...join, crashed: true } };
-  const unlisted = readUnlisted(view, offset + end, length - end, join);
-  return { join: unlisted.length === 0 ? join : { ...join, unlisted } };
+  return { join: withAdditions(join, view, offset + end, offset + length) };
 }
 
-/** Other bytes after a join are ignored, as in corosync. */
-function readUnlisted(view: DataView, offset: number, length: number, join: Join): NodeId[] {
-  if (length < UNLISTED_HEADER || view.getUint32(offset, true) !== UNLISTED) return [];
-  const count = view.getUint32(offset + 4, true);
-  if (count > join.failed.length || length < UNLISTED_HEADER + 4 * count) return [];
-  const named = new Set(readNodeIds(view, offset + UNLISTED_HEADER, count));
-  return join.failed.filter((id) => named.has(id) && id !== join.systemFrom);
+/** Adds the lists that follow corosync's. Other bytes after a join are ignored, as in corosync. */
+function withAdditions(join: Join, view: DataView, offset: number, end: number): Join {
+  if (offset === end) return join;
+  const read = (mark: number, among: readonly NodeId[]): NodeId[] | undefined => {
+    if (end - offset < LIST_HEADER || view.getUint32(offset, true) !== mark) return undefined;
+    const count = view.getUint32(offset + 4, true);
+    if (count > among.length || end - offset < listSize(count)) return undefined;
+    const named = new Set(readNodeIds(view, offset + LIST_HEADER, count));
+    offset += listSize(count);
+    return among.filter((id) => named.has(id) && id !== join.systemFrom);
+  };
+  const unlisted = read(UNLISTED, join.failed) ?? [];
+  const unheard = read(UNHEARD, join.proc);
+  return { ...join, ...(unlisted.length > 0 && { unlisted }), ...(unheard && { unheard }) };
 }
 
 function readNodeIds(view: DataView, offset: number, count: number): NodeId[] {
@@ -98,7 +118,7 @@ function hasDuplicates(ids: readonly NodeId[]): boolean {
 
 /** Writes the packet and returns its size. */
 export function encodeJoin(join: Join, view: DataView, offset: number): number {
-  const { proc, failed, unlisted = [] } = join;
+  const { proc, failed, unlisted = [], unheard } = join;
   writeHeader(view, offset, PacketType.join, 0, join.nodeId);
   view.setUint32(offset + 13, join.systemFrom, true);
   view.setUint32(offset + 17, proc.length, true);
@@ -106,13 +126,16 @@ export function encodeJoin(join: Join, view: DataView, offset: number): number {
   writeRingSequence(view, offset + 25, join.ringSequence);
   writeNodeIds(view, offset + FIXED_SIZE, proc);
   writeNodeIds(view, offset + FIXED_SIZE + 4 * proc.length, failed);
-  if (unlisted.length > 0) {
-    const end = offset + joinSize(proc.length, failed.length);
-    view.setUint32(end, UNLISTED, true);
-    view.setUint32(end + 4, unlisted.length, true);
-    writeNodeIds(view, end + UNLISTED_HEADER, unlisted);
-  }
-  return joinSize(proc.length, failed.length, unlisted.length);
+  if (unlisted.length > 0) writeList(view, offset + joinSize(proc.length, failed.length), UNLISTED, unlisted);
+  if (unheard !== undefined)
+    writeList(view, offset + joinSize(proc.length, failed.length, unlisted.length), UNHEARD, unheard);
+  return joinSize(proc.length, failed.length, unlisted.length, unheard?.length);
+}
+
+function writeList(view: DataView, offset: number, mark: number, ids: readonly NodeId[]): void {
+  view.setUint32(offset, mark, true);
+  view.setUint32(offset + 4, ids.length, true);
+  writeNodeIds(view, offset + LIST_HEADER, ids);
 }
 
 /**

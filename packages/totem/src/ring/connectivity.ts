@@ -1,0 +1,76 @@
+import type { NodeId } from '@coterie/contract';
+import { MAX_NODES } from '../wire/header.js';
+import type { Join } from '../wire/join.js';
+import type { RingContext } from './context.js';
+import { without, type NodeSet } from './node-set.js';
+
+/**
+ * Tracks who hears whom in a membership round. Each join names the nodes whose joins have not reached its sender, so a
+ * node knows all links between its neighbours before the first of them declares another failed. These reports choose
+ * routes and decide conflicts, but never evict a member by themselves.
+ */
+export class Connectivity {
+  /** The nodes that each other node does not hear. Those that it has since declared failed remain. */
+  private readonly reports = new Map<NodeId, ReadonlySet<NodeId>>();
+  /** When this node left its last ring. */
+  private beganAt = 0;
+  /** When it last learnt of a further node, and how many it knows. */
+  private grownAt = 0;
+  private known = 0;
+
+  constructor(private readonly r: RingContext) {}
+
+  /** Call this before each entry into the gather state. */
+  gathering(): void {
+    const { state, membership, ports } = this.r;
+    const now = ports.clock.now();
+    if (state === 'operational' || state === 'recovery') {
+      this.reports.clear();
+      this.beganAt = this.grownAt = now;
+    } else if (membership.proc.length !== this.known) this.grownAt = now;
+    this.known = membership.proc.length;
+  }
+
+  /** For how many milliseconds this node has awaited all of {@link unheard}. */
+  get waited(): number {
+    return this.r.ports.clock.now() - this.grownAt;
+  }
+
+  /** Whether this node has waited long enough to tell an unreachable node from a lost join. */
+  get isReportDue(): boolean {
+    return this.waited >= Math.min(this.r.lease.silence.gap, this.r.settings.consensus / 2);
+  }
+
+  /** Whether all candidates that this node hears have reported. corosync and releases up to 0.1.4 never do. */
+  get isComplete(): boolean {
+    const { me, membership } = this.r;
+    return without(membership.proc, [me, ...membership.failed, ...this.unheard]).every((id) =>
+      this.reports.has(id),
+    );
+  }
+
+  /** The candidates for the next ring of which no join has arrived in this round, although several were due. */
+  get unheard(): NodeSet {
+    const { me, membership, disturbances, ports, settings } = this.r;
+    if (!this.isReportDue) return [];
+    const now = ports.clock.now();
+    // The join that began the round is slightly older than the round.
+    const within = now - this.beganAt + settings.join;
+    return without(membership.proc, membership.failed).filter(
+      (id) => id !== me && !disturbances.hasRecentJoin(id, now, within),
+    );
+  }
+
+  record({ systemFrom: from, failed, unheard }: Join): void {
+    if (unheard === undefined && !this.reports.has(from)) return;
+    const all = [...(unheard ?? []), ...failed.filter((id) => this.isBroken(id, from))];
+    // Forged node ids must not exhaust the memory.
+    if (this.reports.size >= MAX_NODES) this.reports.clear();
+    this.reports.set(from, new Set(all));
+  }
+
+  /** Returns whether `to` has reported that it does not hear `from`. */
+  isBroken(from: NodeId, to: NodeId): boolean {
+    return this.reports.get(to)?.has(from) === true;
+  }
+}

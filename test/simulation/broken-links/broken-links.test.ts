@@ -1,0 +1,63 @@
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { createTotem } from '@coterie/totem';
+import { COMMITS, outcomeOf, PINS, rankOf, releasedTotem, SERIES } from './outcome.js';
+import { majorityCliques, nameOf, topologies } from './topology.js';
+
+/** Of 30 token timeouts, the detection of the fault takes three, and each of three retries up to two. */
+const MIN_WRITING = 21;
+/** The token timeouts of one retry, which may fall inside one run and outside another. */
+const RETRY = 1.5;
+
+/**
+ * Here a release happens to route the token around a link that remains broken, and so keeps one more node. Whether it
+ * does depends on whose consensus timeout expires first.
+ */
+const SMALLER_THAN_RELEASED: Readonly<Record<string, readonly string[]>> = {
+  'vvvnn running': ['1-2 1-4 1-5 4-5', '1-3 2-3 4-5'],
+};
+
+describe('With any broken links that leave a majority of the voters (v) connected', function () {
+  this.timeout(600_000);
+  const pins = JSON.parse(readFileSync(PINS, 'utf8')) as Record<string, string>;
+
+  for (const [roles, onset] of SERIES) {
+    const series = `${roles} ${onset}`;
+    it(`${series}: the best ring writes steadily, and as much as in 0.1.3 and 0.1.4`, () => {
+      const released = pins[series]!.split(' ').map((pin) => pin.split('/').map(Number) as [number, number]);
+      const problems: string[] = [];
+      const smaller: string[] = [];
+      for (const [i, topology] of topologies(roles).entries()) {
+        const { writing, downtime, rank } = outcomeOf(topology, onset, () => createTotem, i + 1);
+        const [releasedDowntime, releasedRank] = released[i]!;
+        const best = Math.max(...majorityCliques(topology).map((ring) => rankOf(topology, ring)));
+        const name = nameOf(topology);
+        if (writing < MIN_WRITING) problems.push(`${name}: writes in ${writing} token timeouts`);
+        // At a start, the first ring with the majority stays.
+        if (onset === 'running' && rank < best) problems.push(`${name}: rank ${rank} instead of ${best}`);
+        if (downtime > releasedDowntime + RETRY)
+          problems.push(`${name}: down for ${downtime} instead of ${releasedDowntime}`);
+        if (rank < releasedRank) smaller.push(name);
+      }
+      assert.deepEqual({ problems, smaller }, { problems: [], smaller: SMALLER_THAN_RELEASED[series] ?? [] });
+    });
+  }
+
+  it('a ring with nodes of 0.1.4 writes as much as one of 0.1.4 alone', async () => {
+    const released = await releasedTotem(COMMITS['0.1.4']);
+    const twoLinksOfFive = topologies('vvvnn').filter(({ broken }) => broken.length <= 2);
+    for (const [i, topology] of [
+      ...['vvv', 'vvvv', 'vvvn'].flatMap(topologies),
+      ...twoLinksOfFive,
+    ].entries()) {
+      const before = outcomeOf(topology, 'running', () => released, i);
+      for (const parity of [0, 1]) {
+        const mixed = outcomeOf(topology, 'running', (id) => (id % 2 === parity ? released : createTotem), i);
+        assert.ok(
+          mixed.downtime <= before.downtime + RETRY && mixed.rank >= before.rank,
+          JSON.stringify({ topology, parity, before, mixed }),
+        );
+      }
+    }
+  });
+});
