@@ -44,7 +44,7 @@ describeWith(
 
     it('continue without a node that reaches only the representative, until it reaches all', async () => {
       await hosts.heal();
-      await hosts.partition([4], [2, 3]);
+      await Promise.all([2, 3].map((other) => hosts.cut(4, other)));
       await cluster.agree([1, 2, 3], PATIENCE);
       await hosts.heal();
       await cluster.agree(all, PATIENCE);

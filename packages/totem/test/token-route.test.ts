@@ -11,7 +11,7 @@ function propose(finder: RouteFinder, members: readonly NodeId[], broken: Broken
   let taken: (member: NodeId) => boolean = () => true;
   while (routes.length < attempts) {
     const { route, brokenHop } = finder.choose(members, taken);
-    if (route === undefined) return [...routes, `not ${brokenHop.join('-')}`];
+    if (route === undefined) return [...routes, `not ${brokenHop?.join('-')}`];
     routes.push(route.join(' '));
     const lost = route.findIndex((from, i) => {
       const to = route[(i + 1) % route.length];

@@ -15,7 +15,7 @@ describeWith(NEEDS, 'A voter that reaches only one of three voters and two non-v
     Trial.of({ size: 5, nonVoters: [4, 5], host: 'member', replication: 'tables' }, async (trial) => {
       const { driver, run } = trial;
       await trial.play(RECOVER);
-      await driver.hosts.partition([3], [2, 4, 5]);
+      await Promise.all([5, 2, 4].map((other) => driver.hosts.cut(3, other)));
       const othersServe = async (): Promise<boolean> =>
         (await run.workload.use(OTHERS)).length === OTHERS.length;
       await trial.until(
