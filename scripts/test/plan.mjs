@@ -27,7 +27,7 @@ export function projectOf(source) {
 }
 
 /**
- * @param {readonly string[]} targets tiers, suites, packages, folders of tests and test files
+ * @param {readonly string[]} targets tiers, suites, packages, folders of tests, test files, and endings such as `*.long.test.ts`
  * @returns {string[]} test files, and names of scripts
  * @throws {Error} if a target matches no file
  */
@@ -46,6 +46,7 @@ export function filesOf(targets) {
 /** A package stands for its quick and long tests, and its folder `test` for all. */
 function matcherOf(target) {
   if (GROUPS.some(({ suite }) => suite === target)) return (file) => groupOf(file).suite === target;
+  if (target.startsWith('*')) return (file) => file.endsWith(target.slice(1));
   const path = sourceOf(target);
   if (PACKAGE.test(path))
     return (file) => file.startsWith(`${path}/`) && PORTABLE.includes(groupOf(file).suite);

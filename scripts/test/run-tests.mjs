@@ -9,7 +9,7 @@ import { build, buildOnly, install, root } from '../build/ready.mjs';
 import { runProgram } from '../run/run-program.mjs';
 import { runSanitizers } from './sanitizers.mjs';
 import { fill, jobsOf, minutesOf, shard } from './schedule.mjs';
-import { CI_TEST_MINUTES, PORTABLE, SCRIPTS } from './suites.mjs';
+import { CI_CAMPAIGN_SECONDS, CI_TEST_MINUTES, PORTABLE, SCRIPTS } from './suites.mjs';
 import { Verdict } from './verdict.mjs';
 
 /**
@@ -25,6 +25,7 @@ export async function runTests(targets, options) {
 
 async function runStages(targets, options, verdict) {
   let files = filesOf(targets);
+  if (targets.includes('ci')) process.env.COTERIE_CAMPAIGN_SECONDS ??= `${CI_CAMPAIGN_SECONDS}`;
   const runtime = files.every((file) => PORTABLE.includes(groupOf(file).suite)) ? ownRuntime : mainRuntime();
   if (!(await install({ tools: true }))) throw new Error('the installation');
   const projects = new Set(files.map((file) => (SCRIPTS.includes(file) ? 'test' : projectOf(file))));

@@ -11,6 +11,7 @@ const ALWAYS = {
     'packages/testkit/test/simulation/failover.test.ts',
     'packages/testkit/test/simulation/lossy-node.test.ts',
   ],
+  seeds: ['*.campaign.test.ts'],
   failover: ['test/faults/crashes.test.ts', 'test/faults/failover.test.ts', 'test/faults/members.test.ts'],
   corosync: ['test/interop/mixed-ring.test.ts', 'test/interop/tools.test.ts'],
   pacemaker: ['test/interop/pacemaker.test.ts'],
@@ -22,6 +23,9 @@ const ALWAYS = {
 
 /** A rotating shard fills `.ci/run` up to this. The rest of its 30 minutes is for installing, building and noise. */
 export const CI_TEST_MINUTES = 22;
+
+/** The CPU time of each campaign in CI. The main ones share about a minute. */
+export const CI_CAMPAIGN_SECONDS = 7;
 
 /**
  * @typedef {object} Group Test files that share a mocha process.
