@@ -352,10 +352,6 @@ export const errors = {
     meaning: 'A plugin does not work with the version of the SDK that this daemon has.',
     remedy: 'Install a version of the plugin that works with it, or another version of the daemon.',
   },
-  COTERIE_E_OWNER_ENDED: {
-    meaning: 'The engine, the service or the attempt on whose behalf this work ran is ending.',
-    remedy: 'End the work. It has five seconds, and then loses its locks and other resources.',
-  },
   COTERIE_E_PLUGIN_TIMEOUT: {
     meaning: 'The import, the start or the stop of a plugin timed out.',
     remedy:

@@ -1,11 +1,15 @@
 import { declareErrors } from '../diagnostics/declared-errors.js';
 
-/** The error codes for wrong arguments, and those with which a store or the executive refuses an engine's files. */
+/** The error codes for wrong arguments and ended owners, and those with which a store or the executive refuses an engine's files. */
 export const errors = declareErrors({
   COTERIE_E_ARGUMENT: {
     meaning:
       'A function got an argument that it cannot use, such as a wrong definition, option or value. The error is a TypeError or a RangeError.',
     remedy: 'Correct the argument that the message names.',
+  },
+  COTERIE_E_OWNER_ENDED: {
+    meaning: 'The engine, the service or the attempt on whose behalf this work ran is ending.',
+    remedy: 'End the work. It has five seconds, and then loses its locks and other resources.',
   },
   COTERIE_E_STATE_FOREIGN: {
     meaning:
