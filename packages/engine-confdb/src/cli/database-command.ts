@@ -8,7 +8,10 @@ const maps = ['icmap', 'stats', 'cluster'] as const;
 
 /** Why the database refuses a request, by CS_ERR. */
 const reasons: ReadonlyMap<number, string> = new Map([
-  [CsError.ACCESS, 'it is read-only, or this user has read-only access (readers section of corosync.conf)'],
+  [
+    CsError.ACCESS,
+    'it is read-only, or this user has read-only access (readers section of corosync.conf), or a call hook refuses it',
+  ],
   [CsError.NAME_TOO_LONG, 'this is not a valid key: a key has 3 to 255 characters of A-Z a-z 0-9 . _ - / :'],
   [CsError.INVALID_PARAM, 'the value does not fit: strings and binaries have at most 16,384 bytes'],
   [
