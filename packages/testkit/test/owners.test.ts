@@ -10,6 +10,7 @@ import {
   Owner,
   ProcessGroups,
   provide,
+  QuorumControl,
   type Recipe,
   ServiceEngine,
   Timers,
@@ -54,6 +55,17 @@ describe('Owners', () => {
     void owner.get(Locks).request('a', (lock) => (events.push(`${who} holds`), work(lock)));
 
   beforeEach(() => (events = []));
+
+  it('get the errors of their forecast of quorum', async () => {
+    c = cluster({ nodes: 3, plugins: [user] });
+    c.start();
+    await c.settled();
+    on(1).get(QuorumControl).forecast!({ possible: () => assert.fail('broken'), resign: () => undefined });
+    c.partition([1], [2, 3]);
+    const isLogged = (): boolean =>
+      c.node(1).log.some((line) => line.includes('its forecast of quorum threw'));
+    assert.ok(await c.runUntil(isLogged));
+  });
 
   describe('that use services', () => {
     let emitter: EventEmitter;

@@ -11,6 +11,7 @@ import {
   Observations,
   Processes,
   QuorumControl,
+  type QuorumForecast,
 } from '@coterie/contract';
 import { describeToken } from '@coterie/contract/host';
 import type { PluginOwner } from './owner.js';
@@ -39,7 +40,9 @@ export function portFor(owner: PluginOwner, token: symbol, port: unknown): unkno
     mapMethods(port as object, (method, key) =>
       subscribing.includes(key)
         ? subscriberFor(owner, `a listener of ${describeToken(token).name}.${key}`, method)
-        : method,
+        : token === QuorumControl && key === 'forecast'
+          ? (forecast) => method(forecastOf(owner, forecast as QuorumForecast))
+          : method,
     ),
   );
 }
@@ -56,6 +59,14 @@ function subscriberFor(owner: PluginOwner, where: string, subscribe: Method): Me
       cancel();
       (result as Method)();
     };
+  };
+}
+
+function forecastOf({ guard }: PluginOwner, forecast: QuorumForecast): QuorumForecast {
+  const where = 'its forecast of quorum';
+  return {
+    possible: (nodes) => guard.runLocal(where, () => forecast.possible(nodes), true),
+    resign: (nodes) => guard.runLocal(where, () => forecast.resign(nodes), undefined),
   };
 }
 
