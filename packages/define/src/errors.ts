@@ -69,11 +69,26 @@ export const errors = declareErrors({
       'A command has taken effect once or not at all, and its answer is lost: the cluster has forgotten the caller, or had no room for the answer, or the nodes have different answers.',
     remedy: 'Read the state before you repeat the command.',
   },
+  COTERIE_E_CALL_UNAVAILABLE: {
+    meaning:
+      'A call hook that guards this node never returned, and was stopped. The node admits no calls without it.',
+    remedy: 'Call another node. "coterie status" names the plugin: fix or remove it, and restart this node.',
+  },
   COTERIE_E_CLOCK_SKEW: {
     meaning:
       'The wall clock of a node differs from the time of the cluster, and is ignored. Or the time of an engine differs from the clocks of most nodes, because they were wrong once.',
     remedy:
       'Set the clock of that node, and run NTP on all. "coterie clock ENGINE" shows the clocks, and with --reset sets the time of the engine to them.',
+  },
+  COTERIE_E_SERVICE_START: {
+    meaning:
+      'A service with "perProcess" could not be made or started in a process of actions. The attempt fails, and the next one makes a new instance.',
+    remedy: 'See the message. The server to which the service connects may be down.',
+  },
+  COTERIE_E_SERVICE_VALUE: {
+    meaning:
+      'An action uses a service that stays in its node, with a value that cannot pass between their processes, such as a cursor or the method of an instance.',
+    remedy: 'Provide the service with "perProcess: true", or pass plain data.',
   },
   COTERIE_E_STATE_UNUSABLE: {
     meaning:
@@ -86,6 +101,12 @@ export const errors = declareErrors({
       'An end user has got a field that the schema in "returns" would strip. That schema only checks a result, and never changes it.',
     remedy:
       'Return only the fields that users may see. With a strict schema, such as z.strictObject, any other field fails the call.',
+  },
+  COTERIE_W_SERVICE_VALUE: {
+    meaning:
+      'An action has passed a value that a service in its node gets only in part, such as an instance without its class. In a test it means that the call would differ or fail in production.',
+    remedy:
+      'Provide the service with "perProcess: true", or pass plain data and callbacks whose results the service awaits.',
   },
 });
 

@@ -1,10 +1,12 @@
 import type { DaemonOptions } from '@coterie/sdk/client';
 import {
+  type CallOptions,
   describeEngine,
   type EngineClient,
   type EngineDescription,
   type Identity,
 } from '@coterie/sdk/define';
+import { callOptionsOf, type Principal } from './access/principal.js';
 import { USER_WINDOWS } from './limits.js';
 import { Refusal } from './problem.js';
 import { SharedClient } from './shared-client.js';
@@ -88,9 +90,25 @@ export class ServedEngine {
     ));
   }
 
+  /**
+   * Runs a linearizable query. One that has to wait for its user's turn passes its barrier meanwhile. Otherwise each few
+   * queries of a user would wait for the disks again.
+   */
+  async query(name: string, args: readonly unknown[], options: CallOptions): Promise<unknown> {
+    const { auth } = options;
+    const { queries } = this;
+    if (auth === undefined || this.description.tables === undefined || !queries.turns.isFull(auth.id))
+      return queries.call(name, args, options);
+    const hasPassed = await this.ping().then(
+      () => true,
+      () => false,
+    );
+    return queries.call(name, args, { ...options, linearizable: !hasPassed, stale: hasPassed });
+  }
+
   /** The client for live queries and events. */
-  subscriber(auth: Identity | undefined): EngineClient {
-    return auth === undefined ? this.queries.prompt : this.queries.prompt.withOptions({ auth });
+  subscriber(principal: Principal): EngineClient {
+    return this.queries.prompt.withOptions(callOptionsOf(principal));
   }
 
   /** @throws Refusal */
@@ -107,8 +125,8 @@ export class ServedEngine {
    * Resolves when all nodes have been told to end the streams of this user. Only an engine that exposes something has
    * any.
    */
-  async endStreams(user: string): Promise<void> {
-    if (this.description.exposed !== undefined) await this.commands.call(END_STREAMS, [user]);
+  async endStreams(user: string, options?: CallOptions): Promise<void> {
+    if (this.description.exposed !== undefined) await this.commands.call(END_STREAMS, [user], options);
   }
 
   /** Returns the function that stops listening. */

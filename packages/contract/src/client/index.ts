@@ -29,10 +29,11 @@ export {
 } from './frames.js';
 export { leavable } from './leavable.js';
 export { LocalLink, type Soon, soonOn } from './local-link.js';
-export { SystemProcesses, type SystemProcessesOptions } from './processes.js';
+export { SystemProcesses, type SystemProcessesOptions } from './processes/system-processes.js';
 export { ReconnectPolicy } from './reconnect-policy.js';
 export { type RequestNames } from './request-name.js';
 export { isBusy, isLost, RECONNECT_DELAY_MS, retry, type RetryOptions } from './retry.js';
 export { ServiceError, isAnswer, unless } from './service-error.js';
 export { unlessAborted } from '../portable/abort.js';
 export type { StreamSocket } from './stream-socket.js';
+export { useReservedConnections } from './handshake.js';

@@ -4,6 +4,7 @@ import type { Synchroniser } from '../ports/cluster.js';
 import type { Codec } from '../codec/codec.js';
 import { invalidArgument } from '../portable/invalid-argument.js';
 import type { ConfigurationFault } from '../ports/config.js';
+import type { ResponseLimit } from '../ports/refusals.js';
 import type { NodeId, ViewChange } from '../ring.js';
 
 /** The optional properties and lifecycle hooks of a service engine, besides its handlers. */
@@ -19,6 +20,8 @@ export interface Engine {
    * leaves it out.
    */
   readonly sync?: Synchroniser;
+  /** For each response with one of these errors, the executive reports the first matching limit to `Refusals`. */
+  readonly responseLimits?: readonly ResponseLimit[];
   /**
    * Returns what is wrong with the configuration, if the engine cannot start with it. The executive calls this after
    * it has constructed all engines and before it starts anything, and so does `coteried -t`: the user then sees all
@@ -123,15 +126,30 @@ export interface RequestOptions<T = never> {
    * `CallMonitor`. Default false.
    */
   readonly unmonitored?: boolean;
+  /** Hides single requests from call hooks. */
+  readonly unmonitoredIf?: (request: T) => boolean;
+  /** Declares that the request may have secrets, so that call hooks do not get it as `args`. Default false. */
+  readonly confidential?: boolean;
+  /**
+   * Declares that an administrator needs the request to diagnose or stop the node. A call hook that has failed does not
+   * keep root and the node's user from it. Default false.
+   */
+  readonly essential?: boolean;
 }
 
 export interface RequestHandler extends Required<
-  Omit<RequestOptions, 'paced' | 'readOnly' | 'zeroCopy' | 'unmonitored'>
+  Omit<
+    RequestOptions,
+    'paced' | 'readOnly' | 'zeroCopy' | 'unmonitored' | 'unmonitoredIf' | 'confidential' | 'essential'
+  >
 > {
   readonly paced?: ((request: unknown) => boolean) | undefined;
   readonly readOnly?: boolean;
   readonly zeroCopy?: boolean;
   readonly unmonitored?: boolean;
+  readonly unmonitoredIf?: (request: never) => boolean;
+  readonly confidential?: boolean;
+  readonly essential?: boolean;
   readonly id: number;
   readonly codec: Codec<unknown>;
   readonly method: string | symbol;
@@ -205,6 +223,9 @@ export function Request<T>(id: number, codec: Codec<T>, options: RequestOptions<
       ...(options.readOnly === undefined ? {} : { readOnly: options.readOnly }),
       ...(options.zeroCopy === undefined ? {} : { zeroCopy: options.zeroCopy }),
       ...(options.unmonitored === undefined ? {} : { unmonitored: options.unmonitored }),
+      ...(options.unmonitoredIf && { unmonitoredIf: options.unmonitoredIf }),
+      ...(options.confidential && { confidential: true }),
+      ...(options.essential && { essential: true }),
       ...(options.paced === undefined ? {} : { paced: options.paced as RequestHandler['paced'] }),
     });
   };

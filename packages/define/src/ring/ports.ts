@@ -8,7 +8,9 @@ import {
   Logger,
   type NodeId,
   Outbox,
+  Owner,
   Random,
+  Refusals,
   Sessions,
   Stability,
   Timers,
@@ -18,7 +20,10 @@ import {
   type Audit,
   CallMonitor,
   ImportableEngines,
+  LoadedModules,
   NodeMemory,
+  PerProcessServices,
+  TestHost,
   type TokenOutbox,
 } from '@coterie/contract/host';
 import { TimeLimits, type TimeLimit } from '../handlers/time-limit/port.js';
@@ -48,15 +53,15 @@ export const OPTIONAL_PORTS = {
   ActionFakes,
   CallMonitor,
   ImportableEngines,
+  LoadedModules,
   NodeMemory,
+  Owner,
+  PerProcessServices,
+  Refusals,
+  TestHost,
   TimeLimits,
 };
 export type Ports = Injected<typeof PORTS> & Partial<Injected<typeof OPTIONAL_PORTS>>;
-
-/** 128 random bits in hexadecimal. */
-export function randomId({ Random }: Ports): string {
-  return Array.from({ length: 4 }, () => Random.below(0xffffffff).toString(16).padStart(8, '0')).join('');
-}
 
 export function timeLimitOf(ports: Ports, limitMs: number): TimeLimit {
   return ports.TimeLimits?.(limitMs) ?? new RealTimeLimit(limitMs);

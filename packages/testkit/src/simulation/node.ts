@@ -21,7 +21,7 @@ import {
   type StoreRecord,
   type View,
 } from '@coterie/sdk';
-import { loggerOf, type MemoryLimits, NodeMemory } from '@coterie/sdk/host';
+import { loggerOf, type MemoryLimits, NodeMemory, TestHost } from '@coterie/sdk/host';
 import type { RingIdStore, RingState } from '@coterie/totem';
 import type { Coverage } from '../trace/coverage.js';
 import type { Happening } from '../trace/event.js';
@@ -98,7 +98,7 @@ export class SimulatedNode {
     this.recent = new RecentLines(process);
     const inForce = configuration();
     this.file = new SimulatedConfigurationFile(inForce, configuration);
-    const log = this.logger();
+    const log = this.logger(inForce.secrets.redactor.text);
     const { provides } = storesPlugin(disk, process, this.sources);
     // Every node records its history, also one without the engine that shows it to others.
     const records = plugins.some(({ plugin }) => plugin.provides.some(({ token }) => token === History));
@@ -127,6 +127,7 @@ export class SimulatedNode {
       hostPorts: new Map<symbol, unknown>([
         [HistoryStore, historyOn(disk)],
         [ActionFakes, parts.actions],
+        [TestHost, true],
         ...(parts.memory === undefined ? [] : [[NodeMemory, { ...parts.memory, users: new Map() }] as const]),
         [TimeLimits, (limitMs: number) => new SimulatedTimeLimit(limitMs, random)],
       ]),
@@ -271,8 +272,9 @@ export class SimulatedNode {
     };
   }
 
-  private logger(): Logger {
-    return loggerOf((level, message) => {
+  private logger(redact: (text: string) => string): Logger {
+    return loggerOf((level, line) => {
+      const message = redact(line);
       this.recent.add(level === 'warn' ? 'warning' : level, message);
       this.log.push(`${this.process.schedule.now.toFixed(3)} ${level} ${message}`);
       if (this.log.length > LOGGED) this.log.shift();

@@ -278,6 +278,11 @@ describe('The cluster map', () => {
         [CsError.NO_SPACE, 5],
       ],
     );
+    assert.equal(await a.answered((done) => a.set('key.1', 'x'.repeat(16_385), done)), CsError.INVALID_PARAM);
+    assert.deepEqual(c.node(1).executive.database.keys('runtime.problem.'), [
+      'runtime.problem.cmap.limit_cluster_map',
+      'runtime.problem.cmap.limit_value_size',
+    ]);
     assert.equal(await b.answered((done) => b.delete('key.1', done)), CsError.OK);
     assert.equal(await b.answered((done) => b.set('key.1', 'again', done)), CsError.OK);
     c.crash(2);
@@ -320,6 +325,8 @@ class Chaos {
     c.network.calm();
     for (const id of c.ids) if (!c.alive(id)) c.start(id);
     await c.settled();
+    // The faults may have left no time for a change.
+    await c.runUntil(() => this.kept.length > 0, 10_000);
     this.talking = false;
     await c.run(3000);
   }

@@ -2,6 +2,7 @@ import { readFile } from 'node:fs/promises';
 import { Args, DaemonCommand, Flags, paint, printable } from '@coterie/cli-kit';
 import type { ApplyResult } from '@coterie/engine-admin/client';
 import { CoterieError } from '@coterie/sdk';
+import { planOf, pluginProject } from '../../plugins/project.js';
 
 export default class ConfigApply extends DaemonCommand {
   static override summary = 'Check a corosync.conf on all nodes, and install it on all of them or on none';
@@ -20,7 +21,7 @@ export default class ConfigApply extends DaemonCommand {
     // "--help" imports every command.
     const { textOf } = await import('@coterie/config');
     const { AdminClient, comparable } = await import('@coterie/engine-admin/client');
-    const { structuredPatch } = await import('diff');
+    const { configDiff } = await import('../../config-diff.js');
     const bytes = await readFile(args.file).catch((cause: Error) => {
       throw new CoterieError('COTERIE_E_CONFIG_READ', `cannot read ${args.file}: ${cause.message}`, {
         cause,
@@ -28,15 +29,14 @@ export default class ConfigApply extends DaemonCommand {
     });
     const { text } = textOf(bytes);
     await using admin = await AdminClient.connect({ runDir: this.runDir(flags) });
-    const { path, text: base } = await admin.read();
-    const { hunks = [] } =
-      structuredPatch(path, args.file, comparable(base), comparable(text), '', '', { timeout: 2000 }) ?? {};
-    if (hunks.length > 0) this.log(`--- ${printable(path)}\n+++ ${printable(args.file)}`);
-    for (const { oldStart, oldLines, newStart, newLines, lines } of hunks) {
-      this.log(`@@ -${oldStart},${oldLines} +${newStart},${newLines} @@`);
-      for (const line of lines.map((each) => printable(each.replaceAll('\t', '    ').trimEnd())))
-        this.log(line.startsWith('+') ? paint.good(line) : line.startsWith('-') ? paint.bad(line) : line);
-    }
+    const { path, text: base, secretSections = [] } = await admin.read();
+    const diff = configDiff(comparable(base), comparable(text), [
+      ...secretSections,
+      ...(await installedSecretSections()),
+    ]);
+    if (diff.length > 0) this.log(`--- ${printable(path)}\n+++ ${printable(args.file)}`);
+    for (const line of diff.map((each) => printable(each.replaceAll('\t', '    ').trimEnd())))
+      this.log(line.startsWith('+') ? paint.good(line) : line.startsWith('-') ? paint.bad(line) : line);
     const { 'dry-run': dryRun, 'override-owner': overrideOwner, force } = flags;
     const result = await admin.apply(text, { base, dryRun, force, overrideOwner });
     this.report(result, dryRun);
@@ -52,5 +52,16 @@ export default class ConfigApply extends DaemonCommand {
     if (applied) this.log(`Installed version ${version} on all running nodes.`);
     else if (dryRun) this.log('All running nodes accept the file. Nothing has changed.');
     else this.log('All running nodes have this file already.');
+  }
+}
+
+/** The daemon does not know a plugin that was installed after its start. */
+async function installedSecretSections(): Promise<string[]> {
+  const { declarationsOf, secretSections } = await import('@coterie/config');
+  try {
+    return secretSections(declarationsOf(await planOf(pluginProject())));
+  } catch {
+    // The command needs no project.
+    return [];
   }
 }

@@ -1,10 +1,11 @@
 import type { Client, NodeId } from '@coterie/contract';
 import { ActionPool } from '../actions/action-pool.js';
 import { ActionRunner } from '../actions/action-runner.js';
-import { Loopback } from '../actions/loopback.js';
+import { Loopback } from '../../client/loopback.js';
 import { CallStatistics } from '../call-statistics.js';
-import { loadedCode } from '../../definition/code-files.js';
-import type { EngineDescription, SettingValues } from '../../definition/spec.js';
+import { loadedCode } from '../../workers/launch.js';
+import type { EngineDescription } from '../../definition/spec.js';
+import { sharedSettings } from '../node-settings.js';
 import type { Applied, Form, StepSender } from '../form.js';
 import { unusable, type HandlerEnvironment } from '../../handlers/invocation.js';
 import type { Quarantine } from '../isolation/quarantine.js';
@@ -59,10 +60,10 @@ export class TablesForm implements Form {
       version,
       environment,
       (limitMs) => timeLimitOf(ports, limitMs),
-      () => (replica.tables.started ? replica.tables.settings : (ports.Config.section as SettingValues)),
+      () => (replica.tables.started ? replica.tables.settings : sharedSettings(ports.Config)),
       replica.limits,
     );
-    const code = ports.ImportableEngines && loadedCode(version.source);
+    const code = ports.ImportableEngines && loadedCode(version.source, ports.LoadedModules);
     const loopback = (this.loopback = new Loopback(ports));
     const statistics = new CallStatistics(version, ports);
     // Actions end outside of any handler, and perhaps after the engine.
@@ -86,7 +87,7 @@ export class TablesForm implements Form {
     this.feed = new Feed(ports.Timers, {
       ...source,
       version,
-      files: code?.files,
+      code,
       isOpen: () => replica.usesTables && quarantine.isEmpty,
       report: reads.report,
     });
@@ -185,7 +186,7 @@ export class TablesForm implements Form {
     const answer = (safe: boolean): void => {
       for (const { session: caller, first, answers } of replies) {
         const client = this.ports.Sessions.client(caller);
-        if (client !== undefined) reply(client, first, answers, safe);
+        if (client !== undefined) reply(client, first, answers, safe, this.ports.Refusals);
       }
       whenSafe?.(safe);
     };

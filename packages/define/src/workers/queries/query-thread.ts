@@ -5,7 +5,7 @@ import { describe } from '../../handlers/invocation.js';
 import { LimitError } from '../../wire/limit-error.js';
 import type { Arena } from '../../storage/memory/arena.js';
 import { timeLimitExceeded } from '../../handlers/time-limit/terminable.js';
-import { codeChange, type LoadedCode } from '../../definition/code-files.js';
+import { LAUNCHER, type LoadedCode } from '../launch.js';
 import { LoadRetry } from '../load-retry.js';
 import {
   UNAVAILABLE,
@@ -20,6 +20,7 @@ import {
 import { NOT_BEGUN, RUNNING, type Order, type ThreadData, type ThreadNote } from './protocol.js';
 import { ThreadWatchdog } from './thread-watchdog.js';
 
+const BOOTSTRAP = `import { workerData } from 'node:worker_threads'; await (${LAUNCHER})(workerData);`;
 const MAX_BATCH_JOBS = 256;
 const MAX_BATCH_CHARS = 1024 * 1024;
 const START_TIMEOUT_MS = 30_000;
@@ -63,7 +64,7 @@ interface Started {
  */
 export class QueryThread implements Lane {
   /** The jobs without a result, including those that are underway. */
-  private readonly queue = new FairQueue<Job>();
+  private readonly queue = new FairQueue<Job>(() => performance.now());
   /** A slice of slow queries has only a few, and the others would be copied to the thread in vain. */
   private batchJobs = MAX_BATCH_JOBS;
   private thread: Started | undefined;
@@ -73,6 +74,8 @@ export class QueryThread implements Lane {
   private readonly watchdog: ThreadWatchdog;
   /** Times out the start of the thread, and then its idle time. */
   private readonly deadline: Timer;
+  /** Runs while all waiting users are over their rate. */
+  private readonly throttle: Timer;
   private readonly retry: LoadRetry;
 
   constructor(
@@ -84,10 +87,11 @@ export class QueryThread implements Lane {
     this.watchdog = new ThreadWatchdog(owner.timers, (running, isComputing) =>
       this.fail(running, errorOf, isComputing ? this.thread!.worker : undefined),
     );
+    this.throttle = owner.timers.timer(() => this.proceed());
     this.deadline = owner.timers.timer(() =>
       this.thread!.isReady ? this.terminate() : this.giveUp('its import does not end'),
     );
-    this.retry = new LoadRetry(owner.timers, owner.code, () => this.start());
+    this.retry = new LoadRetry(owner.timers, () => this.start());
   }
 
   /** Why no thread can run the code of this node at present. Meanwhile the lane must get no jobs. */
@@ -103,6 +107,7 @@ export class QueryThread implements Lane {
   /** Returns the jobs that have no result. */
   stop(): Job[] {
     this.retry.stop();
+    this.throttle.stop();
     this.terminate();
     return this.queue.takeAll();
   }
@@ -112,6 +117,8 @@ export class QueryThread implements Lane {
     if (this.underway !== undefined || queue.isEmpty) return;
     if (thread === undefined) return this.start();
     if (!thread.isReady) return;
+    const { delayMs } = queue;
+    if (delayMs > 0) return this.throttle.start(delayMs);
     const view = this.owner.hold();
     if (view === undefined) return void queue.takeAll().forEach((job) => job.done(UNAVAILABLE));
     const jobs: Job[] = [];
@@ -126,15 +133,19 @@ export class QueryThread implements Lane {
   }
 
   private start(): void {
-    const { code } = this.owner;
-    const change = codeChange(code);
-    if (change !== undefined) return this.giveUp(change);
+    const { source, modules, mains } = this.owner.code;
     if (this.threads >= MAX_THREADS) return this.refuse();
     const progress = new Int32Array(new SharedArrayBuffer(8));
-    const workerData: ThreadData = { source: code.source, progress, nice: this.isLong ? LONG_NICE : 0 };
+    const workerData: ThreadData = {
+      main: mains.queries,
+      source,
+      modules,
+      progress,
+      nice: this.isLong ? LONG_NICE : 0,
+    };
     let worker: Worker;
     try {
-      worker = new Worker(new URL('query-main.js', import.meta.url), {
+      worker = new Worker(new URL(`data:text/javascript,${encodeURIComponent(BOOTSTRAP)}`), {
         workerData,
         name: 'coterie queries',
         // Rows die young, so a larger nursery would only take memory.
@@ -172,6 +183,8 @@ export class QueryThread implements Lane {
 
   private heard(note: ThreadNote): void {
     if (Array.isArray(note)) this.finish(note);
+    // Under `node --watch`, a thread also reports its imports.
+    else if (!Object.hasOwn(note, 'kind')) return;
     else if (note.kind === 'unusable') return this.giveUp(note.reason);
     else if (note.kind !== 'ready') return this.owner.report(note);
     else this.loaded();
@@ -180,9 +193,6 @@ export class QueryThread implements Lane {
   }
 
   private loaded(): void {
-    // An installation may have run during the import.
-    const change = codeChange(this.owner.code);
-    if (change !== undefined) return this.giveUp(change);
     const hadFailed = this.failure !== undefined;
     this.thread!.isReady = true;
     this.deadline.stop();
@@ -194,9 +204,10 @@ export class QueryThread implements Lane {
     const jobs = this.endBatch();
     this.batchJobs =
       results.length < jobs.length ? results.length + 1 : Math.min(MAX_BATCH_JOBS, 2 * this.batchJobs);
-    for (const job of jobs.slice(0, results.length)) this.queue.remove(job);
+    const evaluations = results.map((result) => (typeof result === 'string' ? answered(result) : result));
+    evaluations.forEach((evaluation, at) => this.queue.remove(jobs[at]!, evaluation));
     this.blamelessEnds = 0;
-    results.forEach((result, at) => jobs[at]!.done(typeof result === 'string' ? answered(result) : result));
+    evaluations.forEach((evaluation, at) => jobs[at]!.done(evaluation));
   }
 
   /**
@@ -232,7 +243,7 @@ export class QueryThread implements Lane {
 
   private giveUp(reason: string): void {
     const jobs = this.stop();
-    this.retry.failed(codeChange(this.owner.code) ?? reason);
+    this.retry.failed(reason);
     this.owner.loadEnded(jobs);
   }
 
