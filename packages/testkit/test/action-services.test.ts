@@ -6,11 +6,17 @@ import { defineEngine, table } from '@coterie/sdk/define';
 import { locksPlugin, type SimulatedCluster } from '@coterie/testkit';
 import { service, started } from './started-cluster.js';
 
+class DriverError extends Error {}
+
 class Pool {
   readonly #queries: unknown[] = [];
 
   connect(): Promise<Pool> {
     return Promise.resolve(new Pool());
+  }
+
+  refuse(): Promise<never> {
+    return Promise.reject(new DriverError());
   }
 
   query(query: unknown): number {
@@ -100,6 +106,7 @@ describe('The services of an action, in a simulated cluster', () => {
     client.query(cursor);
     db.query({ types: { parserOf: () => Number } });
     db.query([new Pool()]);
+    await assert.rejects(db.refuse(), DriverError);
     return client.find((query) => query === cursor) === cursor;
   }
 
@@ -110,6 +117,7 @@ describe('The services of an action, in a simulated cluster', () => {
       /db.connect\(\).query: in production, an instance of Readable cannot pass.*perProcess/,
       /db.query: in production, a callback .*perProcess/,
       /db.query: in production, an instance of Pool arrives without its class.*perProcess/,
+      /db.refuse: in production, a DriverError arrives without its class.*perProcess/,
       /db.connect\(\).find: in production, a callback .*perProcess/,
     ];
     assert.equal(warnings.length, expected.length, warnings.join('\n'));

@@ -1,7 +1,8 @@
 import { types } from 'node:util';
 import { explain } from '../../handlers/explain.js';
+import { baseClassOf } from '../../workers/services/base-classes.js';
 import { SYNCHRONOUS_CALLBACK } from '../../workers/services/callback-result.js';
-import { isObject, type Packed, REMEDY } from '../../workers/services/packed.js';
+import { classNameOf, isObject, type Packed, REMEDY } from '../../workers/services/packed.js';
 import { Packer, type Position } from '../../workers/services/packer.js';
 import { staysInNode } from '../../workers/services/remote-objects.js';
 
@@ -30,11 +31,11 @@ export class BoundaryCheck {
   constructor(private readonly warn: (message: string) => void) {}
 
   /** @param path names the value in warnings */
-  watch(value: unknown, path: string): unknown {
+  watch(value: unknown, path: string, rejected?: (error: unknown) => never): unknown {
     if (!isObject(value) || this.ofAction.has(value)) return value;
     if (this.targets.has(value)) return this.watch(this.targets.get(value), path);
     if (types.isPromise(value) && value.constructor === Promise && Object.keys(value).length === 0)
-      return cached(this.proxies, value, () => value.then((result) => this.watch(result, path)));
+      return cached(this.proxies, value, () => value.then((result) => this.watch(result, path), rejected));
     if (!this.noteReferences(value, path)) return value;
     // Native code refuses a proxy of a built-in object.
     if (typeof value === 'object' && Object.prototype.toString.call(value) !== '[object Object]')
@@ -55,6 +56,13 @@ export class BoundaryCheck {
   private apply(method: Callable, self: unknown, args: readonly unknown[], path: string): unknown {
     const outer = this.call;
     const call = (this.call = { args, hasCalledBack: false });
+    const failed = (error: unknown): never => {
+      // The error of a callback comes back as the original.
+      const isOfService = error instanceof Error && !args.some((arg) => typeof arg === 'function');
+      if (isOfService && classNameOf(error) !== baseClassOf(error).name)
+        this.warnOfLoss(path, `a ${classNameOf(error)} arrives without its class`);
+      throw error;
+    };
     try {
       const result = Reflect.apply(
         method,
@@ -62,7 +70,9 @@ export class BoundaryCheck {
         args.map((arg) => this.argument(arg, path)),
       );
       if (call.hasCalledBack && !(result instanceof Promise)) this.warnOfLoss(path, SYNCHRONOUS_CALLBACK);
-      return this.watch(result, `${path}()`);
+      return this.watch(result, `${path}()`, failed);
+    } catch (error) {
+      return failed(error);
     } finally {
       this.call = outer;
     }

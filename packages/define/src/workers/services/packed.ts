@@ -13,14 +13,17 @@ export interface PackedSymbol {
 
 export type Key = string | PackedSymbol;
 
+/** Within a copy, the common primitives need no wrapper, which would double the size of rows. */
+export type Part = Packed | string | number | boolean | null;
+
 export interface Copy {
   readonly as: 'copy';
   /** The nearest class that both processes know, and the argument from which it makes an instance. */
   readonly base: string;
   readonly seed?: unknown;
   /** Those of an array or a set, or the keys and values of a map in turn. */
-  items?: readonly Packed[];
-  readonly fields: [key: Key, value: Packed, enumerable: boolean][];
+  items?: readonly Part[];
+  readonly fields: [key: Key, value: Part, enumerable: boolean][];
   omitted?: Omitted;
   /** Refers to the original, so that a copy which comes back unchanged is the original again. */
   origin?: Packed;

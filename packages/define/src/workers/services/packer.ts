@@ -12,6 +12,7 @@ import {
   type Packed,
   type PackedSymbol,
   packKey,
+  type Part,
 } from './packed.js';
 
 const MAX_DEPTH = 250;
@@ -59,6 +60,12 @@ export class Packer {
     }
   }
 
+  private packPart(value: unknown, position: Position): Part {
+    const isBare =
+      value === null || typeof value === 'string' || typeof value === 'number' || typeof value === 'boolean';
+    return isBare ? value : this.pack(value, position);
+  }
+
   private copy(value: object, position: Position): Copy {
     const base = baseClassOf(value);
     const className = classNameOf(value) ?? base.name;
@@ -80,7 +87,7 @@ export class Packer {
       ...inner,
       ...(Array.isArray(value) ? { inArray: true } : { inMapOrSet: true }),
     };
-    if (items !== undefined) copy.items = items.map((item) => this.pack(item, ofItem));
+    if (items !== undefined) copy.items = items.map((item) => this.packPart(item, ofItem!));
 
     const members = inheritedMembers(value, base.name);
     for (const key of fieldKeysOf(value)) {
@@ -109,8 +116,8 @@ export class Packer {
     key: string | symbol,
     enumerable: boolean,
     position: Position,
-  ): Packed | undefined {
-    const pack = (): Packed => this.pack(Reflect.get(value, key), position);
+  ): Part | undefined {
+    const pack = (): Part => this.packPart(Reflect.get(value, key), position);
     // An error has to arrive, whatever is attached to it.
     if (value instanceof Error && (enumerable || ERROR_FIELDS.includes(key))) return attempt(pack);
     if (enumerable && !isStream(value)) return pack();

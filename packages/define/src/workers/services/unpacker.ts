@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { attempt } from '@coterie/contract';
 import { baseClassNamed } from './base-classes.js';
-import { cannotPass, type Copy, type Omitted, type Packed, type Reference, unpackKey } from './packed.js';
+import { cannotPass, type Copy, type Omitted, type Part, type Reference, unpackKey } from './packed.js';
 import { itemsOf } from './packer.js';
 
 export interface UnpackerPorts {
@@ -16,7 +16,8 @@ export class Unpacker {
 
   constructor(private readonly ports: UnpackerPorts) {}
 
-  unpack(packed: Packed): unknown {
+  unpack(packed: Part): unknown {
+    if (typeof packed !== 'object' || packed === null) return packed;
     switch (packed.as) {
       case 'verbatim':
         return packed.value;
