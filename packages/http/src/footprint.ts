@@ -13,18 +13,17 @@ export const CALL_BYTES = 8 * KIB;
 export const CHUNK_BYTES = 256;
 const STREAM_BYTES = 7 * KIB;
 /** What OpenSSL and its buffers add to a connection. */
-const TLS_BYTES = 32 * KIB;
+const TLS_BYTES = 52 * KIB;
 /** The timers and listeners that follow a credential. */
 export const HOLD_BYTES = 2 * KIB;
 /** A request that is kept after its response, with the object of its socket. */
 export const ANSWERED_REQUEST_BYTES = 6 * KIB;
-const SUBSCRIPTION_BYTES = 4.5 * KIB;
+const SUBSCRIPTION_BYTES = 5.5 * KIB;
 /** Text is held as bytes, as a string, as parsed values, and as the line for the engine. */
 export const TEXT_FACTOR = 6;
 /** What an array, an object or an item of either adds when it is parsed. */
 const VALUE_BYTES = 48;
 const HEADER_BYTES = 60;
-const [QUOTE, COMMA, BRACKET, BACKSLASH, BRACE] = Buffer.from('",[\\{');
 
 /** The headers of a request, and a body that the application has parsed. */
 export function requestBytes({
@@ -60,11 +59,10 @@ export function parsedBytes(json: string): number {
   let values = 0;
   let isInString = false;
   for (let at = 0; at < json.length; at++) {
-    const char = json.charCodeAt(at);
-    if (char === BACKSLASH) at++;
-    else if (char === QUOTE) isInString = !isInString;
-    else if (!isInString && (char === COMMA || char === BRACE || char === BRACKET))
-      values += char === COMMA ? 0.5 : 1;
+    const char = json[at];
+    if (char === '\\') at++;
+    else if (char === '"') isInString = !isInString;
+    else if (!isInString && (char === ',' || char === '{' || char === '[')) values += char === ',' ? 0.5 : 1;
   }
   return values * VALUE_BYTES;
 }
