@@ -58,8 +58,10 @@ class Recorder {
   constructor(private readonly bundles: ReadonlyMap<string, string>) {
     const { log, logs } = this;
     const replay = new URL('replay.js', import.meta.url);
+    // A `data:` URL cannot have a relative source map, and is too long for a stack trace.
+    const source = readFileSync(replay, 'utf8').replace(/^\/\/# .*/m, '');
     this.modules = {
-      loader: moduleUrl(`${readFileSync(replay, 'utf8')}\n//# sourceURL=${replay.href}`),
+      loader: moduleUrl(`${source}\n//# sourceURL=${replay.href}`),
       logs,
     };
     recordCommonJs(log);

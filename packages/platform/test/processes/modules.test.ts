@@ -113,7 +113,7 @@ for (const [fate, installation] of Object.entries({
 
     it('are replayed as a loader has compiled them', () => {
       write('loader.mjs', LOADER);
-      assertOld('loaded.js', 2, '--loader=./loader.mjs');
+      assertOld('loaded.js', 2, '--loader=./loader.mjs', '--enable-source-maps');
     });
 
     if (Reflect.get(process.features, 'typescript'))
