@@ -12,7 +12,7 @@ export {
   requestHandlers,
 } from './plugin/engine.js';
 export { type InjectedParameter, injectedParameters } from './plugin/inject.js';
-export { type Provision } from './plugin/plugin.js';
+export { type Provision, type ProvisionSource } from './plugin/plugin.js';
 export { describeToken, type TokenDescription } from './ports/token.js';
 
 // The port of replication, and the parts of `Outbox` that ordinary engines do not need
@@ -30,12 +30,20 @@ export { systemMemory } from './system/system-memory.js';
 
 // For handlers that run in other threads and processes
 export { claimingStrayErrors, type CodeOrigin, codeOrigin, refuseExit } from './diagnostics/stray-errors.js';
+export { callingModules } from './plugin/calling-modules.js';
+export {
+  importProvision,
+  type PerProcessService,
+  PerProcessServices,
+  TestHost,
+} from './plugin/per-process.js';
 export { loggerOf } from './ports/runtime.js';
 
 // The parts of `AgreedTime` and of synchronisers
 export { syncDelivery } from './replication/sync-delivery.js';
 export { AgreedClock } from './time/agreed-clock.js';
 export { Alarm } from './time/alarm.js';
+export { UserRates } from './time/user-rates.js';
 
 // For the administration of a node: its corosync.conf, its problems and its error codes
 export { CATCHING_UP } from './ports/config-editor.js';

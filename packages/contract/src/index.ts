@@ -20,10 +20,23 @@ export {
   type Plugin,
   type PluginDefinition,
 } from './plugin/plugin.js';
-export { type Dependencies, extend, provide, type Recipe, type Resolved } from './plugin/provide.js';
+export {
+  type Dependencies,
+  extend,
+  provide,
+  type Placement,
+  type Recipe,
+  type Resolved,
+} from './plugin/provide.js';
 
 // What plugins give to each other
-export { type CallHook, CallHooks, type CallOutcome, type EngineCall } from './ports/call-hooks.js';
+export {
+  type CallHook,
+  CallHooks,
+  type CallOutcome,
+  type EngineCall,
+  type TraceContext,
+} from './ports/call-hooks.js';
 export {
   ClusterMap,
   type GroupListener,
@@ -103,13 +116,16 @@ export {
   type RingWatcher,
 } from './ports/observations.js';
 export { Outbox } from './ports/outbox.js';
+export { type ChildOwner, Owner } from './ports/owner.js';
 export {
   CHANNEL_FD,
   CHANNEL_LIMIT,
+  type KeeperOptions,
   type ProcessEnd,
   Processes,
   type ProcessGroup,
   type ProcessIdentity,
+  type ProcessLease,
   type ProcessListener,
   type ProgramToStart,
 } from './ports/processes.js';

@@ -8,6 +8,7 @@ import {
   closeOnExec,
   FileStorage,
   IdleVisits,
+  importAsPlugin,
   lockCode,
   Logging,
   processName,
@@ -31,6 +32,7 @@ import { onDemand } from '../engines/state-keys.js';
 import { Executive } from '../executive.js';
 import type { Ending } from '../executive-ports.js';
 import { settleNetmtu } from '../assembly/netmtu.js';
+import { codeOf, isSupervised } from '../plugins/code.js';
 import { packageVersion } from '../plugins/installed.js';
 import { loadPlugins, type LoadResult } from '../plugins/load.js';
 import type { PluginPlan } from '../plugins/plan.js';
@@ -71,13 +73,18 @@ export async function main(args: readonly string[], program: string): Promise<nu
     if (line.action === 'test') {
       const { plugins, warnings } = await load(plan);
       for (const warning of warnings) await reportError(formatPluginProblem(warning), line);
-      const problems = await rehearse(configuration, plugins, line);
+      const problems = await rehearse(configuration, plugins, line).catch(
+        configuration.secrets.redactor.rethrow,
+      );
       refuse(problems);
       for (const warning of problems) await reportError(formatProblem(warning), line);
       return print(`${line.config}: no errors`);
     }
     for (let daemon = new Daemon(line, configuration, plan); ;) {
-      const code = await daemon.run().finally(() => daemon.close());
+      const code = await daemon
+        .run()
+        .catch(daemon.redactor.rethrow)
+        .finally(() => daemon.close());
       if (code !== 'again') return code;
       const fresh = await check(line);
       daemon = new Daemon(line, fresh.configuration, fresh.plan);
@@ -127,7 +134,7 @@ async function load(plan: PluginPlan): Promise<LoadResult> {
   const importModule = (path: string): Promise<unknown> => importPlugin(path, plan.order);
   const loaded = await loadPlugins(
     plan.order,
-    { importModule, timers, clock: systemClock },
+    { importModule, importAsPlugin, timers, clock: systemClock },
     plan.choices?.providers,
   );
   if (loaded.problems.length > 0) {
@@ -138,6 +145,7 @@ async function load(plan: PluginPlan): Promise<LoadResult> {
 
 /** One executive on this machine, from the import of its plugins to its exit. */
 class Daemon {
+  readonly redactor: Configuration['secrets']['redactor'];
   private readonly logging: Logging;
   private readonly storage: FileStorage;
   private readonly trace: TraceFile | undefined;
@@ -148,7 +156,8 @@ class Daemon {
     private readonly configuration: Configuration,
     private readonly plan: PluginPlan,
   ) {
-    this.logging = new Logging(configuration.logging, line.foreground);
+    this.redactor = configuration.secrets.redactor;
+    this.logging = new Logging(configuration.logging, line.foreground, this.redactor.text);
     this.log = this.logging.logs('main');
     const stateDir = line.stateDir ?? configuration.system.stateDir ?? defaultStateDir();
     this.storage = new FileStorage(stateDir);
@@ -185,7 +194,10 @@ class Daemon {
       uid: process.getuid?.() ?? -1,
       processName,
       observer: this.trace ?? idleVisits,
-      supervisor: new SystemSupervisor(this.log, this.plan.order),
+      supervisor: new SystemSupervisor(
+        this.log,
+        this.plan.order.filter(isSupervised).map((each) => codeOf(each, packageFiles)),
+      ),
       recentLog: this.logging.recent,
     });
     for (const [key, entry] of reportKeys(reportPlugins(this.plan, warnings, importTimes, plugins)))
@@ -287,7 +299,7 @@ class Daemon {
     this.trace?.flush();
     try {
       const dump = JSON.stringify(executive.dump(), (_, member: unknown) =>
-        typeof member === 'bigint' ? member.toString() : member,
+        typeof member === 'bigint' ? member.toString() : this.redactor.jsonMember(member),
       );
       this.log.info(`state: ${dump}`);
       await this.storage.save('state-dump.json', Buffer.from(dump));

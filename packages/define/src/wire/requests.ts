@@ -19,6 +19,8 @@ export const RequestId = {
   inspect: 10,
   share: 11,
   fence: 12,
+  hasHooks: 13,
+  contexts: 14,
   describe: 0x64657363,
 } as const;
 

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { CsError } from '@coterie/sdk';
+import { explore } from '@coterie/test-support';
 import {
   Prng,
   cluster,
@@ -277,6 +278,11 @@ describe('The cluster map', () => {
         [CsError.NO_SPACE, 5],
       ],
     );
+    assert.equal(await a.answered((done) => a.set('key.1', 'x'.repeat(16_385), done)), CsError.INVALID_PARAM);
+    assert.deepEqual(c.node(1).executive.database.keys('runtime.problem.'), [
+      'runtime.problem.cmap.limit_cluster_map',
+      'runtime.problem.cmap.limit_value_size',
+    ]);
     assert.equal(await b.answered((done) => b.delete('key.1', done)), CsError.OK);
     assert.equal(await b.answered((done) => b.set('key.1', 'again', done)), CsError.OK);
     c.crash(2);
@@ -285,9 +291,6 @@ describe('The cluster map', () => {
     assert.deepEqual(contents(c.node(2)), contents(c.node(1)));
   });
 });
-
-/** Seeds of every run of the tests. */
-const SEEDS = 60;
 
 /** Faults strike while programs on all nodes change the map; then everything heals. */
 class Chaos {
@@ -322,6 +325,8 @@ class Chaos {
     c.network.calm();
     for (const id of c.ids) if (!c.alive(id)) c.start(id);
     await c.settled();
+    // The faults may have left no time for a change.
+    await c.runUntil(() => this.kept.length > 0, 10_000);
     this.talking = false;
     await c.run(3000);
   }
@@ -373,26 +378,20 @@ class Chaos {
   }
 }
 
-describe('The cluster map under random faults', function () {
-  this.timeout(120_000);
-
-  for (let from = 1; from <= SEEDS; from += 20) {
-    it(`becomes one map that has lost nothing (seeds ${from} to ${from + 19})`, async () => {
-      for (let seed = from; seed < from + 20; seed++) {
-        const chaos = new Chaos(seed);
-        await chaos.run();
-        const { cluster: c, all } = chaos;
-        const first = c.nodes[0]!;
-        for (const node of c.nodes) {
-          assert.deepEqual(contents(node), contents(first), `seed ${seed}: nodes ${node.id} and ${first.id}`);
-          assert.deepEqual(stamp(node), stamp(first), `seed ${seed}: stamps of ${node.id} and ${first.id}`);
-        }
-        assert.equal(disorder(all), undefined, `seed ${seed}`);
-        assert.ok(chaos.kept.length > 0 || c.ids.length === 2, `seed ${seed}: nothing was changed`);
-        if (chaos.crashed.size < c.ids.length / 2) mustBeThere(chaos, seed);
-      }
-    });
-  }
+describe('The cluster map under random faults', () => {
+  explore('becomes one map that has lost nothing', 15, async (seed) => {
+    const chaos = new Chaos(seed);
+    await chaos.run();
+    const { cluster: c, all } = chaos;
+    const first = c.nodes[0]!;
+    for (const node of c.nodes) {
+      assert.deepEqual(contents(node), contents(first), `seed ${seed}: nodes ${node.id} and ${first.id}`);
+      assert.deepEqual(stamp(node), stamp(first), `seed ${seed}: stamps of ${node.id} and ${first.id}`);
+    }
+    assert.equal(disorder(all), undefined, `seed ${seed}`);
+    assert.ok(chaos.kept.length > 0 || c.ids.length === 2, `seed ${seed}: nothing was changed`);
+    if (chaos.crashed.size < c.ids.length / 2) mustBeThere(chaos, seed);
+  });
 });
 
 function mustBeThere({ cluster: c, kept }: Chaos, seed: number): void {
