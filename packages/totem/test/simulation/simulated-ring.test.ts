@@ -404,7 +404,7 @@ describe('the ring, simulated', function () {
     settle(world);
   });
 
-  explore('keeps extended virtual synchrony through faults', 8, (seed) => {
+  explore('keeps extended virtual synchrony through faults', 14, (seed) => {
     const world = new World(seed, [1, 2, 3, 4, 5].slice(0, 2 + (seed % 4)), quick);
     world.packets = true;
     throughFaults(world, 900);
