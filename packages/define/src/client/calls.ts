@@ -47,7 +47,8 @@ export interface CallOptions<U = Identity> {
   readonly independent?: boolean | undefined;
   /**
    * Whether a query of tables does not wait for writes in flight. It may miss a command that another node has just
-   * answered, but is never older than an earlier query on this node. Has no effect with `linearizable`. Default false.
+   * answered, but is never older than an earlier query on this node. Has no effect with `linearizable`.
+   * @internal for the HTTP gateway, which has passed a barrier for the query
    */
   readonly stale?: boolean | undefined;
   /**
