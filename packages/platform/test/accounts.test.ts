@@ -35,10 +35,10 @@ describe('the accounts of this machine', () => {
     directory('echo "$3:x:77:78:::"');
     // On a busy machine, a lookup may time out.
     await until(() => accountOf('bob') !== undefined);
-    assert.deepEqual(accountOf('bob'), { uid: 77, gid: 78 });
+    assert.deepEqual(accountOf('bob'), { uid: 77, gid: 78, name: 'bob', home: '' });
     // Whoever waits for this answer gets it.
     directory('sleep 10 >/dev/null 2>&1; echo "$3:x:99:99:::"');
-    assert.deepEqual(accountOf('bob'), { uid: 77, gid: 78 });
+    assert.deepEqual(accountOf('bob'), { uid: 77, gid: 78, name: 'bob', home: '' });
     assert.equal(accountOf('cyd'), undefined);
   });
 });
