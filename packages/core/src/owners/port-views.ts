@@ -116,9 +116,11 @@ function mapMethods(source: object, map: (method: Method, key: string) => Method
       Object.getOwnPropertyDescriptors(level),
     )) {
       if (key === 'constructor' || Object.hasOwn(view, key)) continue;
+      // Looked up at each call, because a test may replace the method of a port.
+      const forward: Method = (...args) => (source as Record<string, Method>)[key]!(...args);
       const member =
         typeof value === 'function'
-          ? { value: map((value as Method).bind(source), key), writable: true }
+          ? { value: map(forward, key), writable: true }
           : { get: (): unknown => Reflect.get(source, key) };
       Object.defineProperty(view, key, { ...member, enumerable, configurable: true });
     }
