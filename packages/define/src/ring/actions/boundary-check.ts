@@ -122,7 +122,13 @@ export class BoundaryCheck {
       isReference(part, position) ? PLACEHOLDER : undefined;
     try {
       const warn = (loss: string): void => this.warnOfLoss(path, loss);
-      new Packer({ referenceTo, originOf: () => undefined, warn, packsArguments }).pack(value);
+      new Packer({
+        referenceTo,
+        hasOrigin: () => false,
+        originOf: () => PLACEHOLDER,
+        warn,
+        packsArguments,
+      }).pack(value);
     } catch (error) {
       this.warn(`${path}: in production, ${explain(error)}`);
     }

@@ -32,8 +32,9 @@ export interface Position {
 export interface PackerPorts {
   /** Returns undefined for an object that has to be copied. */
   referenceTo(value: object, position: Position): Packed | undefined;
-  /** @param isExact whether the copy lacks nothing, and so needs no origin unless the value has one */
-  originOf(value: object, isExact: boolean): Packed | undefined;
+  /** Whether the value is the copy of an object of the receiver. */
+  hasOrigin(value: object): boolean;
+  originOf(value: object): Packed;
   /** Gets each loss that cannot be made an error, because it is often harmless. */
   warn(loss: string): void;
   /** A service will use its arguments, but often only hands the result of a callback back. */
@@ -61,12 +62,11 @@ export class Packer {
   }
 
   private packPart(value: unknown, position: Position): Part {
-    const isBare =
-      value === null || typeof value === 'string' || typeof value === 'number' || typeof value === 'boolean';
-    return isBare ? value : this.pack(value, position);
+    return isBare(value) ? value : this.pack(value, position);
   }
 
-  private copy(value: object, position: Position): Copy {
+  private copy(value: object, position: Position): Packed {
+    if (isFlatRow(value) && !this.ports.hasOrigin(value)) return { as: 'verbatim', value };
     const base = baseClassOf(value);
     const className = classNameOf(value) ?? base.name;
     const isError = value instanceof Error;
@@ -105,8 +105,8 @@ export class Packer {
     if (isArgument && className !== base.name)
       this.ports.warn(`an instance of ${className} arrives without its class and methods`);
     if (className !== base.name || members.length > 0) copy.omitted = omittedOf(value, className, members);
-    const origin = this.ports.originOf(value, !isError && copy.omitted === undefined);
-    if (origin !== undefined) copy.origin = origin;
+    if (isError || copy.omitted !== undefined || this.ports.hasOrigin(value))
+      copy.origin = this.ports.originOf(value);
     return copy;
   }
 
@@ -130,6 +130,19 @@ function packSymbol(symbol: symbol): PackedSymbol {
   const packed = packKey(symbol);
   if (packed === undefined) throw cannotPass(String(symbol));
   return packed as PackedSymbol;
+}
+
+function isBare(value: unknown): value is Exclude<Part, Packed> {
+  return (
+    value === null || typeof value === 'string' || typeof value === 'number' || typeof value === 'boolean'
+  );
+}
+
+/** V8 copies such an object exactly, and much faster. */
+function isFlatRow(value: object): boolean {
+  if (Reflect.getPrototypeOf(value) !== Object.prototype || types.isProxy(value)) return false;
+  const fields = Object.values(value);
+  return fields.every((field) => isBare(field)) && fields.length === Reflect.ownKeys(value).length;
 }
 
 function isVerbatim(value: object): boolean {

@@ -145,8 +145,8 @@ export class RemoteObjects {
       packsArguments,
       warn: (loss) => this.channel.user().warn(loss),
       referenceTo: (value, position) => this.referenceTo(value, position),
-      originOf: (value, isExact) =>
-        isExact && !this.origins.has(value) ? undefined : this.export(this.origins.get(value) ?? value),
+      hasOrigin: (value) => this.origins.has(value),
+      originOf: (value) => this.export(this.origins.get(value) ?? value),
     });
   }
 
