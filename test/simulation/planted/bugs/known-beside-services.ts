@@ -111,7 +111,7 @@ export const knownBesideServiceBugs: readonly PlantedBug[] = [
     what: 'any number of connections is let in',
     row: '3b320c17',
     file: 'core/dist/routing/client-router.js',
-    find: 'this.connected.size >= MAX_CONNECTIONS ||',
+    find: 'isFull ||',
     replace: '',
   },
   {
