@@ -11,6 +11,7 @@ import {
   Logger,
   Outbox,
   Processes,
+  Refusals,
   Request,
   ServiceEngine,
   Storage,
@@ -60,6 +61,7 @@ export class SamEngine implements Engine {
     @inject(Logger) private readonly log: Logger,
     @inject(Outbox) outbox: Outbox,
     @inject(Locks, { optional: true }) locks?: Locks,
+    @inject(Refusals, { optional: true }) refusals?: Refusals,
   ) {
     this.ledger = new Ledger(database, clock, timers);
     this.singletons = new Singletons({ cluster, outbox, timers, clock, processes, locks });
@@ -69,7 +71,7 @@ export class SamEngine implements Engine {
     });
     const { ledger, singletons, quorum } = this;
     const spawns = new SpawnQueue(timers, clock);
-    const ports = { cluster, processes, timers, clock, log, ledger, singletons, quorum, spawns };
+    const ports = { cluster, processes, timers, clock, log, refusals, ledger, singletons, quorum, spawns };
     this.programs = new DaemonPrograms(ports, new Survivors(storage, log));
     this.registrations = new Registrations(clients, this.ledger, clock, log);
   }

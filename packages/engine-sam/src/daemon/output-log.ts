@@ -1,8 +1,13 @@
-import type { Clock, Logger } from '@coterie/sdk';
+import type { Clock, Limit, Logger, Refusals } from '@coterie/sdk';
 import { printable } from '@coterie/sdk/portable';
 import { OUTPUT_LINES, REASON_ROOM, clip } from '../client-wire.js';
 
 const WARNING_INTERVAL_MS = 10_000;
+const OUTPUT_RATE: Limit = {
+  name: 'output_rate',
+  what: 'Output of a supervised program was dropped, because it has exceeded the rate limit of the log.',
+  hint: 'The log names the program. Redirect its output in "command", or set "output: inherit".',
+};
 
 /** Logs the output of a program, and remembers its last lines. */
 export class OutputLog {
@@ -13,10 +18,12 @@ export class OutputLog {
   constructor(
     private readonly log: Pick<Logger, 'warn' | 'info'>,
     private readonly clock: Clock,
+    private readonly refusals: Refusals | undefined,
   ) {}
 
   write(lines: readonly string[], dropped: number): void {
     this.dropped += dropped;
+    if (dropped > 0) this.refusals?.report(OUTPUT_RATE);
     if (this.clock.now() - this.warnedAt >= WARNING_INTERVAL_MS) this.warn();
     const texts = lines
       .map((line) => printable(line.replaceAll('\t', '  ').trimEnd()))

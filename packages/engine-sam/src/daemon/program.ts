@@ -1,4 +1,4 @@
-import type { Clock, Cluster, Logger, Processes, Timers } from '@coterie/sdk';
+import type { Clock, Cluster, Logger, Processes, Refusals, Timers } from '@coterie/sdk';
 import type { Ledger } from '../ledger.js';
 import type { QuorumLease } from '../quorum-lease.js';
 import { recordedState } from '../recorded.js';
@@ -17,6 +17,7 @@ export interface Ports {
   readonly timers: Timers;
   readonly clock: Clock;
   readonly log: Logger;
+  readonly refusals: Refusals | undefined;
   readonly ledger: Ledger;
   readonly quorum: QuorumLease;
   readonly spawns: SpawnQueue;
@@ -55,7 +56,7 @@ export class Program {
   ) {
     const { cluster, quorum, spawns, clock } = ports;
     this.log = about(ports.log, section.name);
-    this.output = new OutputLog(this.log, clock);
+    this.output = new OutputLog(this.log, clock, ports.refusals);
     this.supervision = new Supervision(termsOf(section), {
       ...ports,
       log: this.log,

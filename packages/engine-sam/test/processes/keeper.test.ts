@@ -205,6 +205,7 @@ describeWith([prebuilds, program('redis-server')], 'programs under their keepers
     const lines = daemon.output.match(/flood: \| y$/gm)!.length;
     assert.ok(lines <= 120 + (now() - began) / 5, `${lines} lines`);
     assert.match(daemon.output, /flood: \d+ bytes of output have exceeded/);
+    assert.match(daemon.output, /"output: inherit".*COTERIE_W_LIMIT/);
     assert.equal((await entry('flood')).lastOutput, 'y\ny\ny\ny\ncause');
   });
 
