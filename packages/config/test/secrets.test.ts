@@ -96,6 +96,16 @@ describe('Settings of plugins', () => {
         assert.doesNotMatch(redactor.text(spelling), /hun/);
     });
 
+    it('are redacted where an error was truncated within them', () => {
+      const { redactor } = loaded(pg('password: hunter2.secret'), input()).secrets;
+      for (let kept = 4; kept < 14; kept++) {
+        const error = `${'x'.repeat(500 - kept)}hunter2.secret`.slice(0, 500);
+        for (const text of [error, `It has failed: ${error}. See the log.`])
+          assert.doesNotMatch(redactor.text(text), /hunt/);
+      }
+      assert.equal(redactor.text('a hunter.'), 'a hunter.');
+    });
+
     it('are named by a reload that changes them, and the old value stays redacted', () => {
       const file = pg('password_file: value');
       write('hunter2');

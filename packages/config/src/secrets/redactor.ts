@@ -6,6 +6,8 @@ const MIN_CHARS = 4;
 /** Beyond it the oldest are forgotten, so that rotation does not slow the log down. */
 const MAX_SECRETS = 1000;
 const MAX_CAUSES = 10;
+/** Errors are truncated at this length or more, also in processes that do not know the secrets. */
+const TRUNCATED_CHARS = 500;
 
 /** Removes the values of secret settings from diagnostics, where the errors of libraries tend to quote them. */
 export class Redactor {
@@ -24,8 +26,10 @@ export class Redactor {
     return this;
   }
 
-  readonly text = (text: string): string =>
-    this.#spellings.reduce((rest, spelling) => rest.replaceAll(spelling, MASK), text);
+  readonly text = (text: string): string => {
+    const redacted = this.#spellings.reduce((rest, spelling) => rest.replaceAll(spelling, MASK), text);
+    return text.length < TRUNCATED_CHARS ? redacted : this.#spellings.reduce(maskPrefixes, redacted);
+  };
 
   /** For a replacer of `JSON.stringify`: redacts a string, or the keys of an object. */
   jsonMember(member: unknown): unknown {
@@ -51,6 +55,20 @@ export class Redactor {
     const spellings = new Set(this.#secrets.flatMap(partsOf).flatMap(spellingsOf));
     this.#spellings = [...spellings].sort((a, b) => b.length - a.length);
   }
+}
+
+/** Masks each beginning of a secret after which the text or its sentence ends, as it does after a truncation. */
+function maskPrefixes(text: string, secret: string): string {
+  const head = secret.slice(0, MIN_CHARS);
+  let masked = '';
+  let copied = 0;
+  for (let at = text.indexOf(head), end; at >= 0; at = text.indexOf(head, end)) {
+    for (end = at + head.length; end < text.length && text[end] === secret[end - at];) end++;
+    if (!/^[\s.,;)]?$/.test(text.charAt(end))) continue;
+    masked += text.slice(copied, at) + MASK;
+    copied = end;
+  }
+  return masked + text.slice(copied);
 }
 
 /** A message may quote one line of a key, or only the password of a connection string. */
