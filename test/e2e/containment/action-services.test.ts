@@ -212,6 +212,7 @@ describeWith([program('setpriv')], 'The services of an action, in a daemon', fun
       writeFileSync(join(folder, 'outage'), '');
       const pid = resultOf('pid');
       await logged('the service Driver did not start in the process of the action: the server is down');
+      await logged('driver stops in');
       rmSync(join(folder, 'outage'));
       assert.notEqual(await pid, cluster.node(1).pid);
     });
@@ -233,6 +234,8 @@ describeWith([program('setpriv')], 'The services of an action, in a daemon', fun
     });
 
     it('start once in each process, and stop in the reverse order with the node', async () => {
+      // A new process, in which no start has failed.
+      await fail('die');
       const pid = Number(await resultOf('pid'));
       await cluster.node(1).stop();
       assert.deepEqual(log().match(new RegExp(`\\w+ (starts|stops)(?= in ${pid}\\b)`, 'g')), [

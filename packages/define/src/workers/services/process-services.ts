@@ -91,8 +91,10 @@ export class ProcessServices {
       const started = Promise.resolve(run('start', () => lifecycle.start?.(service)));
       const timeout = AbortSignal.timeout(Math.ceil(lifecycle.startTimeout ?? START_TIMEOUT_MS));
       await unlessAborted(started, timeout).catch((error: unknown) => {
-        // A start that succeeds too late has opened connections.
-        started.then(stop, () => undefined);
+        // A start that succeeds too late has opened connections, and a client whose start fails may go on reconnecting.
+        void started
+          .then(stop, async () => run('stop', () => lifecycle.stop?.(service)))
+          .catch(() => undefined);
         throw error;
       });
       const viewFor = (user: Owner): unknown =>
