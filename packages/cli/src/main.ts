@@ -41,7 +41,7 @@ function hintFor(error: Error): string | undefined {
   if (error instanceof CoterieError && error.code === 'COTERIE_E_CLIENT_ABSENT') return hintForNoDaemon();
   const refused = error instanceof ServiceError && error.code === 'COTERIE_E_CLIENT_REQUEST';
   return refused && error.csError === CsError.ACCESS
-    ? 'This user has read-only access: see the readers section of corosync.conf.'
+    ? 'A call hook has refused, or this user has read-only access: see the readers section of corosync.conf.'
     : undefined;
 }
 

@@ -31,7 +31,7 @@ export function guardOf(
   const counter = (what: string) => counters.at(`stats.${name}.${what}`);
   const show = (failure: string): void =>
     reportProblem(database, name, 'failure', {
-      what: `The plugin ${name} has failed: ${failure}.`,
+      what: `The plugin ${name} has failed: ${failure.replace(/\.$/, '')}.`,
       hint: 'The log has the stack trace, for the author of the plugin. This warning stays until the node restarts.',
     });
   const guard = new Guard(logs(name), counter('failures'), counter('slow_handlers'), () => undefined, show);

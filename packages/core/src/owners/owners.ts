@@ -20,7 +20,7 @@ export class Owners {
 
   /** The reasons for which owners keep the node from being ready. */
   get unready(): readonly string[] {
-    return [...this.reasons.values()];
+    return [...new Set(this.reasons.values())];
   }
 
   /** @param guard that of the engine, if the owner is an instance of one */
