@@ -10,20 +10,24 @@ const BACKGROUND_NICE = 6;
  * Runs a program with the output of this process, and ends it if this process ends first.
  *
  * @param {readonly string[]} command
- * @param {{ background?: boolean, env?: NodeJS.ProcessEnv }} [how]
+ * @param {{ background?: boolean, env?: NodeJS.ProcessEnv, signal?: AbortSignal }} [how] `signal` ends it too
  * @returns {Promise<number>} the exit code
  */
-export async function runProgram([program, ...args], { background = false, env } = {}) {
+export async function runProgram([program, ...args], { background = false, env, signal } = {}) {
   // A new clone has no packages yet when this module is loaded.
   const { onExit } = await import('signal-exit');
   // Pipes, so that tests behave the same with and without a terminal.
   const stdio = ['ignore', 'pipe', 'pipe'];
-  const child = spawn(program, args, { cwd: root, env, stdio, detached: background });
+  const detached = background || signal !== undefined;
+  const child = spawn(program, args, { cwd: root, env, stdio, detached });
   child.stdout.on('data', (chunk) => process.stdout.write(chunk));
   child.stderr.on('data', (chunk) => process.stderr.write(chunk));
   if (background) demote(child.pid);
   // mocha runs the tests in a child of its own, to which it passes on only SIGINT.
-  const release = onExit(() => void (background ? process.kill(-child.pid) : child.kill('SIGINT')));
+  const end = () => void (detached ? process.kill(-child.pid) : child.kill('SIGINT'));
+  const release = onExit(end);
+  signal?.addEventListener('abort', end);
+  child.once('exit', () => signal?.removeEventListener('abort', end));
   const [code] = await once(child, 'close').finally(release);
   return code ?? 1;
 }

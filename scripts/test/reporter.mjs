@@ -3,7 +3,7 @@
  * scripts/test/verdict.mjs. It appends each failure and each complete test file to the file of the option `progress`:
  * see test/support/progress.ts.
  */
-import { appendFileSync, writeFileSync } from 'node:fs';
+import { appendFileSync, renameSync, writeFileSync } from 'node:fs';
 import Mocha from 'mocha';
 import { sourceOf } from './plan.mjs';
 
@@ -29,11 +29,23 @@ export default class FileReporter extends Mocha.reporters.Base {
     let file;
     let before = { passes: 0, failures: 0, pending: 0, at: now() };
 
-    let { progress } = options.reporterOptions;
+    const { account: accountFile, progress } = options.reporterOptions;
+    const save = (path) => {
+      const { passes, failures, pending } = this.stats;
+      writeFileSync(
+        `${path}.new`,
+        JSON.stringify({ passes, failures, pending, failed, failedFiles, durationsMs }),
+      );
+      renameSync(`${path}.new`, path);
+    };
     // mocha then skips the remaining tests, and Ctrl-C also ends the daemons of the one that runs.
-    if (progress !== undefined) process.once('SIGINT', () => (progress = undefined));
+    let isInterrupted = false;
+    if (progress !== undefined) process.once('SIGINT', () => (isInterrupted = true));
     const record = (unit, account) => {
+      if (isInterrupted) return;
       if (progress !== undefined) appendFileSync(progress, `${JSON.stringify([unit, account])}\n`);
+      // For a process that is ended at the deadline.
+      save(`${accountFile}.partial`);
     };
 
     const turnTo = (next) => {
@@ -72,9 +84,7 @@ export default class FileReporter extends Mocha.reporters.Base {
     });
     runner.once(EVENT_RUN_END, () => {
       turnTo(undefined);
-      const { passes, failures, pending } = this.stats;
-      const account = { passes, failures, pending, failed, failedFiles, durationsMs };
-      writeFileSync(options.reporterOptions.account, JSON.stringify(account));
+      save(accountFile);
     });
   }
 }

@@ -1,5 +1,5 @@
 /** Builds, and runs tests in an order that suits a machine with two cores. */
-import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { runInfiniband } from './infiniband.mjs';
@@ -9,8 +9,8 @@ import { build, buildOnly, install, root } from '../build/ready.mjs';
 import { runProgram } from '../run/run-program.mjs';
 import { runSanitizers } from './sanitizers.mjs';
 import { fill, jobsOf, minutesOf, shard } from './schedule.mjs';
-import { CI_CAMPAIGN_SECONDS, CI_TEST_MINUTES, PORTABLE, SCRIPTS } from './suites.mjs';
-import { Verdict } from './verdict.mjs';
+import { CI_CAMPAIGN_SECONDS, CI_MINUTES, PORTABLE, SCRIPTS } from './suites.mjs';
+import { recorded, Verdict } from './verdict.mjs';
 
 /**
  * @param {readonly string[]} targets what scripts/test/plan.mjs takes
@@ -32,24 +32,46 @@ async function runStages(targets, options, verdict) {
   if (!(await (options.resume || projects.has('test') ? build() : buildOnly(...projects))))
     throw new Error('the build');
 
-  if (targets.includes('ci')) {
-    const { sourceSeed } = await import('../../test/support/dist/source-seed.js');
-    files = fill(files, filesOf(['slow']), CI_TEST_MINUTES, sourceSeed());
-    console.log(`COTERIE_SEED=${sourceSeed()} selects the rotating shard, and the seeds of the campaigns.`);
-  }
-  if (options.shard !== undefined) files = shard(files, options.shard);
+  let rotating = targets.includes('ci') ? await rotatingShard(files) : [];
+  if (options.shard !== undefined)
+    [files, rotating] = [files, rotating].map((all) => shard(all, options.shard));
   const progress = options.resume ? await resume([files, options.title], verdict) : undefined;
-  files = files.filter((file) => !progress?.earlier.has(file));
-  if (minutesOf(files) > 5)
-    console.log(`${files.length} files: about ${minutesOf(files).toFixed(0)} minutes on two cores.`);
+  const how = { runtime, title: options.title, progress };
+  await runFiles(files, how, verdict);
+  // Durations are estimates, so a slow machine ends the rotating shard early.
+  const deadline = AbortSignal.timeout(
+    Math.max(0, Math.floor(60_000 * CI_MINUTES.deadline - performance.now())),
+  );
+  await runFiles(rotating, { ...how, deadline }, verdict);
+  for (const file of rotating)
+    if (!(file in verdict.durationsMs)) console.log(`No time was left for ${file}`);
+  progress?.finish();
+  if (options.title !== undefined && verdict.passes + verdict.failures + verdict.pending === 0)
+    throw new Error('No test has such a title.');
+}
 
+async function rotatingShard(fixed) {
+  const { sourceSeed } = await import('../../test/support/dist/source-seed.js');
+  console.log(`COTERIE_SEED=${sourceSeed()} selects the rotating shard, and the seeds of the campaigns.`);
+  const others = filesOf(['slow']).filter((file) => !fixed.includes(file));
+  return fill(others, CI_MINUTES.planned - minutesOf(fixed), sourceSeed());
+}
+
+async function runFiles(all, { runtime, title, progress, deadline }, verdict) {
+  const files = all.filter((file) => !progress?.earlier.has(file));
+  if (minutesOf(files) > 3)
+    console.log(`${files.length} files: about ${minutesOf(files).toFixed(0)} minutes on two cores.`);
   const inTurn = async (waiting, background = false) => {
     for (const job of waiting) {
+      if (deadline?.aborted) return;
       progress?.checkTree();
-      const how = { ...(PORTABLE.includes(job.suite) ? ownRuntime : runtime), background, progress };
-      await (SCRIPTS.includes(job.suite)
-        ? script(job, how, verdict)
-        : mocha(job, options.title, how, verdict));
+      const how = {
+        ...(PORTABLE.includes(job.suite) ? ownRuntime : runtime),
+        background,
+        progress,
+        deadline,
+      };
+      await (SCRIPTS.includes(job.suite) ? script(job, how, verdict) : mocha(job, title, how, verdict));
     }
   };
   const jobs = jobsOf(files);
@@ -65,9 +87,6 @@ async function runStages(targets, options, verdict) {
   // More would compete for the processors of a small machine, and rings of daemons have to answer in time.
   const lanes = [inTurn(shared), inTurn(shared)];
   await Promise.all([background, ...lanes, Promise.race(lanes).then(() => inTurn(simulations, true))]);
-  progress?.finish();
-  if (options.title !== undefined && verdict.passes + verdict.failures + verdict.pending === 0)
-    throw new Error('No test has such a title.');
 }
 
 /** Adds what an interrupted run has found to the verdict. Its units are those of scripts/test/reporter.mjs. */
@@ -97,7 +116,7 @@ async function script({ suite }, how, verdict) {
   how.progress?.record(suite, own);
 }
 
-async function mocha({ suite, files }, title, { node, env, background, progress }, verdict) {
+async function mocha({ suite, files }, title, { node, env, background, progress, deadline }, verdict) {
   const folder = mkdtempSync(join(tmpdir(), 'coterie-test-'));
   const file = join(folder, 'account.json');
   const beside = (name) => join(import.meta.dirname, name);
@@ -110,10 +129,11 @@ async function mocha({ suite, files }, title, { node, env, background, progress 
       ...(progress?.file === undefined ? [] : ['--reporter-option', `progress=${progress.file}`]),
       ...files.map(compiledOf),
     ],
-    { background, env: { ...env, TEST_TITLE: title } },
+    { background, signal: deadline, env: { ...env, TEST_TITLE: title } },
   );
-  const account = existsSync(file) ? JSON.parse(readFileSync(file, 'utf8')) : undefined;
+  const [account, partial = {}] = [file, `${file}.partial`].map(recorded);
   rmSync(folder, { recursive: true, force: true });
+  if (deadline?.aborted) return verdict.add(partial);
   const name = `The mocha process that began with ${files[0]}`;
   const fail = (what) => {
     const failure = { failures: 1, failed: [what], failedFiles: files };

@@ -38,14 +38,14 @@ export function minutesOf(files) {
 }
 
 /**
- * @param {readonly string[]} files @param {readonly string[]} others @param {number} minutes @param {number} seed
- * @returns {string[]} `files`, and as many of the others as fit, in an order that follows from the seed
+ * @param {readonly string[]} files @param {number} minutes @param {number} seed
+ * @returns {string[]} as many of the files as fit, in an order that follows from the seed
  */
-export function fill(files, others, minutes, seed) {
+export function fill(files, minutes, seed) {
   const rank = (file) => createHash('sha256').update(`${seed} ${file}`).digest().readUInt32BE();
-  const chosen = [...files];
-  for (const file of others.toSorted((a, b) => rank(a) - rank(b)))
-    if (!chosen.includes(file) && minutesOf([...chosen, file]) <= minutes) chosen.push(file);
+  const chosen = [];
+  for (const file of files.toSorted((a, b) => rank(a) - rank(b)))
+    if (minutesOf([...chosen, file]) <= minutes) chosen.push(file);
   return chosen;
 }
 

@@ -21,8 +21,11 @@ const ALWAYS = {
   plugins: ['test/e2e/author/compositions.test.ts'],
 };
 
-/** A rotating shard fills `.ci/run` up to this. The rest of its 30 minutes is for installing, building and noise. */
-export const CI_TEST_MINUTES = 22;
+/**
+ * The tests of `.ci/run` are planned for so long, and the rotating shard ends at the deadline, which includes the build.
+ * The rest of the 30 minutes is for `.ci/install` on a new machine.
+ */
+export const CI_MINUTES = { planned: 24, deadline: 27 };
 
 /** The CPU time of each campaign in CI. The main ones share about a minute. */
 export const CI_CAMPAIGN_SECONDS = 7;

@@ -7,8 +7,8 @@ import { pathToFileURL } from 'node:url';
 import { ROOT } from '@coterie/test-support';
 
 const load = (path: string): Promise<unknown> => import(pathToFileURL(join(ROOT, path)).href);
-const { CI_TEST_MINUTES, SCRIPTS } = (await load('scripts/test/suites.mjs')) as {
-  CI_TEST_MINUTES: number;
+const { CI_MINUTES, SCRIPTS } = (await load('scripts/test/suites.mjs')) as {
+  CI_MINUTES: { planned: number };
   SCRIPTS: readonly string[];
 };
 const plan = (await load('scripts/test/plan.mjs')) as {
@@ -16,7 +16,7 @@ const plan = (await load('scripts/test/plan.mjs')) as {
   compiledOf(source: string): string;
 };
 const { fill, jobsOf, minutesOf, shard } = (await load('scripts/test/schedule.mjs')) as {
-  fill(files: readonly string[], others: readonly string[], minutes: number, seed: number): string[];
+  fill(files: readonly string[], minutes: number, seed: number): string[];
   jobsOf(files: readonly string[]): { suite: string; files: string[] }[];
   minutesOf(files: readonly string[]): number;
   shard(files: readonly string[], which: string): string[];
@@ -47,16 +47,15 @@ describe('The test runner', () => {
     const suites = jobsOf(filesOf('ci')).map(({ suite }) => suite);
     for (const suite of ['lint', 'quick', 'long', 'simulation', 'e2e', 'faults', 'interop'])
       assert.ok(suites.includes(suite), suite);
-    assert.ok(minutesOf(filesOf('ci')) < CI_TEST_MINUTES - 2, 'make these tests faster');
+    assert.ok(minutesOf(filesOf('ci')) < CI_MINUTES.planned - 2, 'make these tests faster');
   });
 
   it('fills the budget with files that follow from the seed', () => {
-    const [always, others] = [filesOf('interop').slice(0, 1), filesOf('slow')];
-    const [first, again, second] = [1, 1, 2].map((seed) => fill(always, others, 10, seed));
+    const slow = filesOf('slow');
+    const [first, again, second] = [1, 1, 2].map((seed) => fill(slow, 10, seed));
     assert.deepEqual(first, again);
     assert.notDeepEqual(first, second);
     for (const files of [first!, second!]) {
-      assert.equal(files.filter((file) => file === always[0]).length, 1);
       assert.ok(minutesOf(files) > 9 && minutesOf(files) <= 10);
     }
   });
