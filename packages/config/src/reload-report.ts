@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import type { Database, ReloadReport } from '@coterie/contract';
 import { agreedSettings } from './agreed-settings.js';
 import type { Configuration, Loaded } from './configuration.js';
@@ -10,6 +11,9 @@ const UNLISTED: readonly string[] = [
   'COTERIE_E_CONFIG_REMOVED',
   'COTERIE_E_CONFIG_RELOAD_LOCAL',
 ];
+
+/** The database has separate keys for the repeated parts of these sections. */
+const INDEXED = new Set(['totem', 'nodelist', 'logging', 'uidgid']);
 
 export interface ReviewedReload {
   /** Undefined if the file has errors. */
@@ -41,5 +45,20 @@ export function reviewReload(
 function changes(old: Configuration, { configuration, deleted, set }: Reload): string[] {
   const changed = new Set([...deleted, ...set.keys(), ...configuration.secrets.changedSince(old.secrets)]);
   if (!sameKey(old.key, configuration.key)) changed.add('totem.keyfile');
+  for (const path of changedSubsections(old, configuration))
+    if (![...changed].some((key) => key.startsWith(`${path}.`))) changed.add(path);
   return [...changed].sort();
+}
+
+/** The database holds only the last of repeated sections and settings, so it misses an edit of the others. */
+function changedSubsections(old: Configuration, next: Configuration): string[] {
+  const names = new Set(Array.from(next.keys.keys(), (key) => key.split('.', 1)[0]!));
+  return [...names]
+    .filter((name) => !INDEXED.has(name))
+    .flatMap((name) => {
+      const after = next.section(name);
+      return Object.entries(old.section(name))
+        .filter(([key, before]) => typeof before === 'object' && !isDeepStrictEqual(before, after[key]))
+        .map(([key]) => `${name}.${key}`);
+    });
 }

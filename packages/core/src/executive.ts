@@ -1,6 +1,14 @@
 import { members, type Configuration, type Problem, type Reload } from '@coterie/config';
 import { describeNode, type MemoryDatabase, type RefusalRegistry } from '@coterie/observe';
-import { CoterieError, CsError, formatRing, value, type Injectable, type Transport } from '@coterie/contract';
+import {
+  CoterieError,
+  CsError,
+  formatRing,
+  value,
+  type ConfigurationFault,
+  type Injectable,
+  type Transport,
+} from '@coterie/contract';
 import './errors.js';
 import { NodeParts } from './assembly/node.js';
 import type { Part } from './assembly/services.js';
@@ -57,12 +65,12 @@ export class Executive {
 
   /** Returns the problems that engines find in the configuration, with their lines. Call it before {@link start}. */
   check(): readonly Problem[] {
-    const { engines, configuration } = this.node;
-    const { file } = configuration;
-    return engines.check().map(({ code, message, setting }) => {
-      const line = configuration.lineOf(setting);
-      return { code, severity: 'error', file, line, message: `${message}.` };
-    });
+    return problemsOf(this.node.engines.check(), this.node.configuration);
+  }
+
+  /** Returns the problems that the running plugins find in a configuration that is not yet in force. */
+  validate(next: Configuration): readonly Problem[] {
+    return problemsOf(this.node.plugins.validate(next), next);
   }
 
   /** Joins the cluster. @throws CoterieError if a part cannot be started: those that were started are stopped again */
@@ -291,4 +299,12 @@ export class Executive {
       (part.log ?? this.log).error(`${what} did not stop: ${String(error)}`);
     }
   }
+}
+
+function problemsOf(faults: readonly ConfigurationFault[], configuration: Configuration): Problem[] {
+  const { file, secrets } = configuration;
+  return faults.map(({ code, message, setting }) => {
+    const line = configuration.lineOf(setting);
+    return { code, severity: 'error', file, line, message: `${secrets.redactor.text(message)}.` };
+  });
 }

@@ -18,6 +18,7 @@ import {
   Timers,
   empty,
   inject,
+  reportProblem,
   type Client,
   type ConfigurationFault,
   type Engine,
@@ -53,7 +54,7 @@ export class SamEngine implements Engine {
     @inject(Cluster) private readonly cluster: Cluster,
     @inject(Clients) clients: Clients,
     @inject(Config) private readonly config: Config<SamSection>,
-    @inject(Database) database: Database,
+    @inject(Database) private readonly database: Database,
     @inject(Processes) processes: Processes,
     @inject(Timers) timers: Timers,
     @inject(Clock) clock: Clock,
@@ -86,6 +87,7 @@ export class SamEngine implements Engine {
       this.registrations.quorum(quorate);
       if (!quorate) this.singletons.onQuorumLost();
     });
+    this.config.onValidate?.((section, refuse) => faultsIn(section, this.singletons).forEach(refuse));
     this.config.onReload((section) => this.reload(section));
     this.ledger.onLibsamFailure((id) =>
       this.log.error(`the program that process ${id} supervises with libsam has failed`),
@@ -223,9 +225,14 @@ export class SamEngine implements Engine {
   private reload(section: SamSection): void {
     try {
       this.programs.reload(section);
+      reportProblem(this.database, 'sam', 'configuration', undefined);
     } catch (error) {
       if (!(error instanceof CoterieError)) throw error;
       this.log.error(`the supervised programs have not changed: ${error.message} [${error.code}]`);
+      reportProblem(this.database, 'sam', 'configuration', {
+        what: `The section sam is not in force, and this daemon would not start with it: ${error.message}.`,
+        hint: 'Correct corosync.conf, and run "coterie reload".',
+      });
     }
   }
 

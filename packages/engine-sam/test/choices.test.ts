@@ -90,4 +90,37 @@ describe('the choices of an operator', () => {
       assert.ok(lab.cluster.trace.text().includes(words), lab.cluster.trace.text());
     });
   }
+
+  for (const code of [0, 1]) {
+    it(`"after" waits for a one-shot job that exits with ${code}, and the log says so`, async () => {
+      const lab = await Lab.settled({});
+      lab.cluster.programs(1).install(
+        'migrate',
+        lasts(() => lab, 2000, code),
+      );
+      const process = [
+        { name: 'shop', command: 'serve', after: 'job' },
+        { name: 'job', command: 'migrate', policy: 'quit' },
+      ];
+      const logged = (pattern: RegExp): number =>
+        lab.cluster.node(1).log.filter((line) => pattern.test(line)).length;
+      lab.cluster.reload({ sam: { process } });
+      await lab.cluster.run(1900);
+      assert.equal(lab.key('reason', 'shop'), 'it waits for job');
+      await lab.cluster.run(1000);
+      assert.equal(logged(/shop: it waits for job/), 1);
+      assert.equal(logged(/shop: process \d+: started/), code === 0 ? 1 : 0);
+    });
+  }
+
+  it('a renamed program starts when its old process has ended', async () => {
+    const lab = await Lab.settled({}, (program) => (program.onSignal = () => undefined));
+    for (const name of ['second', 'third']) {
+      lab.cluster.reload({ sam: { process: [{ name, command: 'serve' }] } });
+      await lab.cluster.run(1000);
+      assert.equal(lab.key('reason', name), 'it waits for the end of web');
+    }
+    await lab.until(() => lab.starts.length === 2);
+    assert.equal(lab.running.length, 1);
+  });
 });

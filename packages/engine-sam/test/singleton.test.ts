@@ -121,6 +121,7 @@ describe('a singleton', () => {
     nodes.programs(first).running[0]!.exit(1);
     assert.notEqual(await nextStart(100), first);
     assert.equal(key(first, 'state'), 'failed');
+    assert.equal(key(first, 'reason'), 'it exited with code 1, after 1 restart');
     await nodes.run(200);
     assert.equal(await ask(first, SamRequest.move, first), CsError.BAD_OPERATION);
     await ask(first, SamRequest.start);
@@ -161,5 +162,22 @@ describe('a singleton', () => {
     assert.notEqual(await nextStart(), first);
     await nodes.run(1000);
     assert.equal(key(first, 'state'), undefined);
+  });
+
+  for (const name of ['renamed', NAME]) {
+    it(`does not overlap when a rename on the standbys is ${name === NAME ? 'undone' : 'completed'}`, async () => {
+      nodes.reload({ sam: { process: [{ ...SECTION, name: 'renamed' }] } }, ...others());
+      await nodes.run(3000);
+      edit({ name });
+      await nodes.run(500);
+      if (name === NAME) nodes.leave(first);
+      await nextStart(7000);
+    });
+  }
+
+  it('cannot be moved without quorum', async () => {
+    nodes.partition([first], others());
+    await nextStart();
+    assert.equal(await ask(first, SamRequest.move, 0), CsError.NO_RESOURCES);
   });
 });

@@ -68,4 +68,16 @@ describe('the recent lines of a log', () => {
       'the configuration: the log of the node says what is wrong [COTERIE_E_CONFIG_SYNTAX]',
     ]);
   });
+
+  it('keep an error through a flood of routine lines', async () => {
+    const lines = new RecentLines(clock);
+    lines.add('error', 'cause');
+    for (let i = 0; i < 2000; i++) lines.add('info', `${i}`.padEnd(400));
+    const all = await texts(lines, {});
+    assert.ok(all.length < 2000);
+    assert.equal(all[0], 'cause');
+    const { end } = await lines.read({ from: 0 }, 1);
+    assert.deepEqual(await texts(lines, { from: end }), all.slice(1));
+    assert.deepEqual(await texts(lines, { before: end }), ['cause']);
+  });
 });

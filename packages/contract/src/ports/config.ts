@@ -19,6 +19,12 @@ export interface Config<T = Record<string, unknown>> {
    * the listener.
    */
   onReload(listener: (section: T) => void): () => void;
+  /**
+   * Calls `validator` with the new section when `coterie reload` or `coterie config apply` checks a file. It has to call
+   * `refuse` synchronously. SIGHUP reloads without this check.
+   * Returns the function that removes it. Absent in earlier releases.
+   */
+  onValidate?(validator: (section: T, refuse: (fault: ConfigurationFault) => void) => void): () => void;
 }
 export const Config = token<Config>('Config');
 

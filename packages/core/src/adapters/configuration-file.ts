@@ -57,7 +57,8 @@ export class DaemonConfigurationFile implements ConfigurationFile {
     // A log file that is in use stays, even if its disk has failed since.
     const { toLogfile, logfile } = this.configuration.logging;
     const moved = !toLogfile || logfile !== configuration.logging.logfile;
-    const errors = moved ? logFileProblems(configuration).map(formatProblem) : [];
+    const faults = this.executive?.validate(configuration) ?? [];
+    const errors = [...(moved ? logFileProblems(configuration) : []), ...faults].map(formatProblem);
     if (errors.length > 0) return { ...report, changed: [], errors };
     return protection === undefined ? report : { ...report, protection };
   }

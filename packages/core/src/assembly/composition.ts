@@ -4,6 +4,7 @@ import {
   ClientRouter,
   Clock,
   Config,
+  type ConfigurationFault,
   ConfigurationFile,
   CoterieError,
   Counters,
@@ -148,6 +149,10 @@ export class Composition {
   /** See {@link EngineHost.load}. */
   load(running: RunningEngine): Promise<boolean> {
     return this.hosts.get(running)!.load(running);
+  }
+
+  validate(configuration: Configuration): ConfigurationFault[] {
+    return this.all.flatMap(({ section }) => section.validate(configuration));
   }
 
   /** Notifies each plugin of what a reload has changed for it. */

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Configuration } from '@coterie/config';
-import type { Config, ConfiguredNode, Nodelist } from '@coterie/contract';
+import type { Config, ConfigurationFault, ConfiguredNode, Nodelist } from '@coterie/contract';
 import { Listeners } from '../engines/listeners.js';
 
 /** A plugin's section of the configuration that is in force. */
@@ -10,6 +10,7 @@ export class LiveSection implements Config {
   secretKeys: readonly string[];
   readonly redact: (text: string) => string;
   private readonly listeners;
+  private readonly validators: Listeners<{ section: Record<string, unknown>; faults: ConfigurationFault[] }>;
 
   constructor(
     configuration: Configuration,
@@ -21,10 +22,23 @@ export class LiveSection implements Config {
     this.secretKeys = configuration.secrets.keysOf(name);
     this.redact = configuration.secrets.redactor.text;
     this.listeners = new Listeners<Record<string, unknown>>(failed);
+    this.validators = new Listeners(failed);
   }
 
   onReload(listener: (section: Record<string, unknown>) => void): () => void {
     return this.listeners.add(listener);
+  }
+
+  onValidate(
+    validator: (section: Record<string, unknown>, refuse: (fault: ConfigurationFault) => void) => void,
+  ): () => void {
+    return this.validators.add(({ section, faults }) => validator(section, (fault) => faults.push(fault)));
+  }
+
+  validate(configuration: Configuration): ConfigurationFault[] {
+    const faults: ConfigurationFault[] = [];
+    this.validators.call({ section: configuration.section(this.name), faults });
+    return faults;
   }
 
   reload(configuration: Configuration): void {

@@ -20,7 +20,7 @@ type Method = (...args: unknown[]) => unknown;
 
 /** The methods whose last argument is a listener, or an object of listeners. A function that they return removes it. */
 const SUBSCRIBING = new Map<symbol, readonly string[]>([
-  [Config, ['onReload'] satisfies (keyof Config)[]],
+  [Config, ['onReload', 'onValidate'] satisfies (keyof Config)[]],
   [ConfigurationEditor, ['onChange'] satisfies (keyof ConfigurationEditor)[]],
   [Database, ['track', 'onChange'] satisfies (keyof Database)[]],
   [Nodelist, ['onReload'] satisfies (keyof Nodelist)[]],

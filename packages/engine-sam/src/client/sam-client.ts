@@ -72,8 +72,8 @@ export class SamClient implements AsyncDisposable {
 
   /**
    * Moves a singleton to a node, by default to the next standby, and resolves when it runs there. Throws ServiceError
-   * with NOT_EXIST if no node has it, BAD_OPERATION if there is no such standby, EXIST during another move, and
-   * FAILED_OPERATION if it has not started there.
+   * with NOT_EXIST if no node has it, BAD_OPERATION if there is no such standby, EXIST during another move,
+   * NO_RESOURCES without quorum, and FAILED_OPERATION if it has not started there.
    */
   async move(id: string, to = 0): Promise<void> {
     await this.channel.call(SamRequest.move, MoveProgram, { id, to }, empty);

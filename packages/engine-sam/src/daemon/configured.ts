@@ -1,4 +1,3 @@
-import { isDeepStrictEqual } from 'node:util';
 import { CoterieError, type ConfigurationFault } from '@coterie/sdk';
 import '../errors.js';
 import { GRACE_MS } from '../singleton/timing.js';
@@ -78,14 +77,17 @@ export function unknownSection(name: string): ProcessSection {
   };
 }
 
-/** Whether two sections start the same process. All other settings concern only its supervisor. */
+/** Equal for sections that start the same process. All other settings concern only its supervisor. */
+export function processKey(section: ProcessSection): string {
+  const { command, user, environment, directory, login, capturesOutput, health, interval } = termsOf(section);
+  const variables = Object.entries(environment)
+    .map((pair) => pair.join('='))
+    .sort();
+  return JSON.stringify([command, user, variables, directory, login, capturesOutput, health, interval]);
+}
+
 export function sameProcess(a: ProcessSection, b: ProcessSection): boolean {
-  const processOf = (section: ProcessSection): unknown => {
-    const { command, user, environment, directory, login, capturesOutput, health, interval } =
-      termsOf(section);
-    return [command, user, environment, directory, login, capturesOutput, health, interval];
-  };
-  return isDeepStrictEqual(processOf(a), processOf(b));
+  return processKey(a) === processKey(b);
 }
 
 /** Whether a process that an earlier daemon has started with the `stored` section keeps running. */

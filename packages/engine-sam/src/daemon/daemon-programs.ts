@@ -1,6 +1,7 @@
 import type { Timer } from '@coterie/sdk';
 import { byName, continues, unknownSection, type ProcessSection, type SamSection } from './configured.js';
 import { Program, type Ports, type Siblings } from './program.js';
+import { Renames } from './renames.js';
 import { StartOrder } from './start-order.js';
 import type { Survivor, Survivors } from './survivors.js';
 
@@ -11,6 +12,7 @@ export class DaemonPrograms implements Siblings {
   private readonly dismissed = new Set<Program>();
   /** The end of the last dismissed program of each name. */
   private readonly endings = new Map<string, Promise<void>>();
+  private readonly renames = new Renames();
   private readonly saver: Timer;
   private order = new StartOrder([]);
   private stopping = false;
@@ -125,13 +127,18 @@ export class DaemonPrograms implements Siblings {
     this.order = new StartOrder([...sections.values()]);
     for (const name of this.order.names) {
       const section = sections.get(name)!;
-      const program =
-        this.programs.get(name) ?? new Program(section, this.ports, this, this.endings.get(name));
+      const program = this.programs.get(name) ?? this.create(section);
       this.programs.set(name, program);
       program.stopped ||= stopped.has(name);
       program.update(section);
       program.begin();
     }
+  }
+
+  private create(section: ProcessSection): Program {
+    const program = new Program(section, this.ports, this, this.endings.get(section.name));
+    program.renamedFrom = this.renames.added(section, () => program.resume());
+    return program;
   }
 
   private inherit(survivor: Survivor, section: ProcessSection | undefined): void {
@@ -162,6 +169,12 @@ export class DaemonPrograms implements Siblings {
       if (!this.programs.has(name)) this.ports.ledger.forget(name);
     });
     this.endings.set(name, ending);
+    const endedEverywhere = closed.then(() =>
+      program.section.singleton && !this.programs.has(name)
+        ? this.ports.singletons.whenAbandoned(name)
+        : undefined,
+    );
+    this.renames.removed(program.section, endedEverywhere);
   }
 
   private remember(): void {

@@ -38,6 +38,8 @@ export class Program {
   ready = false;
   /** Whether an operator has stopped it. No reload starts it then. */
   stopped = false;
+  /** The removed programs with the same process that have yet to end. */
+  renamedFrom: Iterable<ProcessSection> = [];
   /** It is `pending` until {@link begin}, and `retired` if it must not start again. */
   private stage: 'pending' | 'active' | 'retired' = 'pending';
   private readonly log: SupervisionPorts['log'];
@@ -46,6 +48,8 @@ export class Program {
   private probe: HealthProbe | undefined;
   private healthy = false;
   private lastOutput = '';
+  private loggedInstance = 0;
+  private loggedDependency: string | undefined;
 
   /** @param predecessor the end of an earlier program with this name */
   constructor(
@@ -153,6 +157,8 @@ export class Program {
   }
 
   private dependency(): string | undefined {
+    const [former] = this.renamedFrom;
+    if (former !== undefined) return `the end of ${former.name}`;
     return this.section.after?.find((name) => !this.siblings.isReady(name));
   }
 
@@ -188,15 +194,30 @@ export class Program {
 
   private updateReadiness(): void {
     const { phase, process, completed } = this.supervision;
-    const { name, health_check: check, health_command: command } = this.section;
-    const healthy = this.healthy || (check === 'exit' && command === undefined);
+    const { name, policy, health_check: check, health_command: command } = this.section;
+    // Without a health check, a program with the policy `quit` is a one-shot job.
+    const healthy = this.healthy || (check === 'exit' && command === undefined && policy !== 'quit');
     const ready = completed || (phase === 'running' && process !== undefined && healthy);
     if (ready === this.ready) return;
     this.ready = ready;
     this.siblings.readinessChanged(name);
   }
 
+  private logProgress(): void {
+    const { phase, process, instance } = this.supervision;
+    const waits = phase === 'queued' || this.singleton?.status.state === 'standby';
+    const dependency = waits ? this.dependency() : undefined;
+    if (dependency !== undefined && dependency !== this.loggedDependency)
+      this.log.info(`it waits for ${dependency}`);
+    this.loggedDependency = dependency;
+    if (process === undefined || instance === this.loggedInstance) return;
+    this.loggedInstance = instance;
+    // The process of a pending program was adopted.
+    if (this.stage !== 'pending') this.log.info(`process ${process.pid}: started as instance ${instance}`);
+  }
+
   private record(): void {
+    this.logProgress();
     const { section, supervision } = this;
     const { name, policy, health_check: check, health_interval: interval } = section;
     // A record without the process id would end a streak of failures.

@@ -39,6 +39,8 @@ export class Singletons {
   private readonly lease: Lease;
   /** The singletons that have ended here, and that a standby is about to start. */
   private readonly handovers = new Set<string>();
+  /** Who waits for the other nodes to give up a singleton that was removed here. */
+  private readonly removals = new Map<string, (() => void)[]>();
   private onHandedOver: (() => void) | undefined;
   private serial = 0;
   /** When the heartbeat that has yet to be delivered was sent. */
@@ -76,6 +78,7 @@ export class Singletons {
       },
     });
     this.local.set(name, singleton);
+    this.checkRemoval(name);
     lease.start();
     return singleton;
   }
@@ -86,10 +89,19 @@ export class Singletons {
     if (this.local.size === 0) this.lease.stop();
   }
 
+  /** Resolves when no node holds or requests the lock of a removed singleton, or when it is added again. */
+  whenAbandoned(name: string): Promise<void> {
+    return new Promise((resolve) => {
+      this.removals.set(name, [...(this.removals.get(name) ?? []), resolve]);
+      this.checkRemoval(name);
+    });
+  }
+
   /** Moves a singleton to a standby, or with 0 to the next one. `done` gets OK when it runs there. */
   move(name: string, target: NodeId, done: (result: CsError) => void): void {
     const [from] = this.roster.holders(name);
     const standbys = this.roster.standbys(name);
+    if (!this.ports.cluster.quorate) return done(CsError.NO_RESOURCES);
     if (from === undefined) return done(CsError.NOT_EXIST);
     if (this.moves.has(name)) return done(CsError.EXIST);
     if (target === from) return done(CsError.OK);
@@ -117,6 +129,7 @@ export class Singletons {
   }
 
   onSynchronised(): void {
+    for (const name of this.removals.keys()) this.checkRemoval(name);
     this.sentAt = undefined;
     for (const [name, { role }] of this.local)
       this.ports.outbox.send(RingMessage.announcement, Announcement, { name, role });
@@ -129,6 +142,7 @@ export class Singletons {
   onAnnouncement({ name, role }: Infer<typeof Announcement>, from: NodeId): void {
     const before = this.roster.roleOf(name, from);
     this.roster.announced(name, from, role);
+    this.checkRemoval(name);
     this.local.get(name)?.program.changed();
     if (role === Role.running && this.handovers.delete(name) && this.handovers.size === 0)
       this.onHandedOver?.();
@@ -156,6 +170,13 @@ export class Singletons {
 
   private get ring(): number {
     return this.ports.cluster.view.ring.sequence >>> 0;
+  }
+
+  private checkRemoval(name: string): void {
+    const { roster, removals, local } = this;
+    if (!local.has(name) && roster.holders(name).length + roster.standbys(name).length > 0) return;
+    for (const resolve of removals.get(name) ?? []) resolve();
+    removals.delete(name);
   }
 
   private finishMove(name: string, result: CsError): void {

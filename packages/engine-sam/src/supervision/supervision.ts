@@ -365,6 +365,7 @@ export class Supervision {
       this.killAt = this.ports.clock.now() + this.terms.killTimeout;
       this.group.signal(this.warnSignal);
       this.enter('ending', 'processes that it has started are told to end');
+      this.note(this.reason);
     }
     this.timer.start(CHECK_INTERVAL_MS);
   }
@@ -410,7 +411,8 @@ export class Supervision {
     const { backoff, backoffMax, maxRestarts } = this.terms;
     if (this.ports.clock.now() - this.startedAt > backoffMax) this.failuresInARow = 0;
     if (this.failuresInARow >= maxRestarts) {
-      return this.finish('failed', `${failure}, after ${maxRestarts} consecutive restarts`);
+      const restarts = maxRestarts === 1 ? '1 restart' : `${maxRestarts} consecutive restarts`;
+      return this.finish('failed', `${failure}, after ${restarts}`);
     }
     const pause = Math.min(backoffMax, backoff * 2 ** this.failuresInARow++);
     this.restarts++;

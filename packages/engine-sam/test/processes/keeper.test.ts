@@ -209,6 +209,29 @@ describeWith([prebuilds, program('redis-server')], 'programs under their keepers
     assert.equal((await entry('flood')).lastOutput, 'y\ny\ny\ny\ncause');
   });
 
+  it('have the end of a burst of output in the log, without its backlog', async () => {
+    await start(section('burst', 'seq 1 500000; exec sleep 300'), section('parent', 'sleep 300 & exit 0'));
+    await logs(/burst: \| 500000/);
+    assert.ok(daemon.output.match(/burst: \| /g)!.length < 1000);
+    await logs(/parent: .*processes that it has started are told to end/);
+  });
+
+  it('have their sections checked and compared by a reload', async () => {
+    const last = section('last', 'true');
+    await start(section('web', 'true'), last);
+    daemon.configure(`sam {\n${section('web', 'true', 'after: typo')}${last}}\n`);
+    assert.match(await coterie('reload'), /corosync.conf:\d+.*COTERIE_E_SAM_ORDER/s);
+    assert.doesNotMatch(daemon.output, /reloaded \//);
+    daemon.reload();
+    await logs(/have not changed/);
+    assert.match(await coterie('status'), /sam is not in force/);
+    daemon.configure(`sam {\n${section('web', 'true')}${last}}\n`);
+    await coterie('reload');
+    assert.doesNotMatch(await coterie('status'), /sam is not in force/);
+    daemon.configure(`sam {\n${section('renamed', 'true')}${last}}\n`);
+    assert.match(await coterie('reload'), /changes: sam.process/);
+  });
+
   it('have an exit with 0 in the log', async () => {
     await start(section('web', `trap 'exit 0' TERM; echo $$ >${file('web')}; sleep 300 & wait`));
     process.kill(await pidIn('web'), 'SIGTERM');

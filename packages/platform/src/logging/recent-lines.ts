@@ -2,6 +2,9 @@ import type { Clock, KeptLines, LinePage, LinesWanted } from '@coterie/contract'
 
 /** The characters that are kept. */
 const ROOM = 512 * 1024;
+/** The part of it for warnings and errors that are older than all other lines. */
+const RETAINED_ROOM = ROOM / 4;
+const ROUTINE = new Set(['trace', 'debug', 'info', 'notice']);
 /**
  * The longest text of a line. So a dump of the node's state, which is one line, ends before the data of the engines.
  */
@@ -16,18 +19,25 @@ const PLACE = /\S+:\d+(?=: (?:error|warning): )/;
 
 /** The last lines of the log, in memory. Other nodes may ask for them, so they have no secrets. */
 export class RecentLines implements KeptLines {
-  private readonly lines: string[] = [];
+  private readonly lines: {
+    json: string;
+    readonly size: number;
+    readonly position: number;
+    readonly routine: boolean;
+  }[] = [];
+  /** The warnings and errors at the start of `lines` that eviction has passed over. */
+  private readonly retained = { count: 0, characters: 0 };
   private characters = 0;
   /**
-   * The position of the first line. Those of the next daemon are higher, unless this one logs more than a line a
+   * The position of the next line. Those of the next daemon are higher, unless this one logs more than a line a
    * millisecond.
    */
-  private first: number;
+  private next: number;
   /** How far the wall clock was ahead of the monotonic one at the last look. */
   private offset: number;
 
   constructor(private readonly clock: Clock) {
-    this.first = Math.max(0, Math.floor(clock.wall()));
+    this.next = Math.max(0, Math.floor(clock.wall()));
     this.offset = clock.wall() - clock.now();
   }
 
@@ -35,35 +45,48 @@ export class RecentLines implements KeptLines {
     this.followClock();
     const at = Math.round(this.clock.wall());
     const line = JSON.stringify({ at, severity, text: withoutQuotes(text).slice(0, MAX_LINE_CHARS) });
-    this.lines.push(line);
+    this.lines.push({ json: line, size: line.length, position: this.next++, routine: ROUTINE.has(severity) });
     this.characters += line.length;
-    while (this.characters > ROOM) {
-      this.characters -= this.lines.shift()!.length;
-      this.first++;
-    }
+    while (this.characters > ROOM) this.evict();
   }
 
   read(wanted: LinesWanted, bytes: number): Promise<LinePage> {
     this.followClock();
-    const { lines, first } = this;
-    const last = first + lines.length;
+    const { lines, next } = this;
+    const indexOf = (at: number): number => lines.findLastIndex(({ position }) => position < at) + 1;
     let begin: number;
     let end: number;
     if (!('from' in wanted)) {
-      begin = end = Math.max(first, Math.min(wanted.before ?? last, last));
-      for (let room = bytes; begin > first; begin--) {
-        room -= sizeOf(lines[begin - 1 - first]!);
+      begin = end = indexOf(wanted.before ?? next);
+      for (let room = bytes; begin > 0; begin--) {
+        room -= sizeOf(lines[begin - 1]!.json);
         if (room < 0 && begin < end) break;
       }
     } else {
       // Behind the end are the positions of an earlier daemon.
-      begin = end = wanted.from > last ? first : Math.max(first, wanted.from);
-      for (let room = bytes; end < last; end++) {
-        room -= sizeOf(lines[end - first]!);
+      begin = end = wanted.from > next ? 0 : indexOf(wanted.from);
+      for (let room = bytes; end < lines.length; end++) {
+        room -= sizeOf(lines[end]!.json);
         if (room < 0 && end > begin) break;
       }
     }
-    return Promise.resolve({ head: '', lines: lines.slice(begin - first, end - first), begin, end });
+    return Promise.resolve({
+      head: '',
+      lines: lines.slice(begin, end).map(({ json }) => json),
+      begin: lines[begin]?.position ?? next,
+      end: lines[end]?.position ?? next,
+    });
+  }
+
+  private evict(): void {
+    const { lines, retained } = this;
+    if (retained.characters > RETAINED_ROOM) {
+      const { size } = lines.shift()!;
+      retained.count--;
+      retained.characters -= size;
+      this.characters -= size;
+    } else if (lines[retained.count]!.routine) this.characters -= lines.splice(retained.count, 1)[0]!.size;
+    else retained.characters += lines[retained.count++]!.size;
   }
 
   /** A reader corrects all lines by the present error of the clock, so they have to move with each step of it. */
@@ -72,10 +95,9 @@ export class RecentLines implements KeptLines {
     const step = Math.round(offset - this.offset);
     this.offset = offset;
     if (Math.abs(step) <= STEP) return;
-    for (const [i, line] of this.lines.entries()) {
-      const entry = JSON.parse(line) as { at: number };
-      this.lines[i] = JSON.stringify({ ...entry, at: entry.at + step });
-      this.characters += this.lines[i].length - line.length;
+    for (const line of this.lines) {
+      const entry = JSON.parse(line.json) as { at: number };
+      line.json = JSON.stringify({ ...entry, at: entry.at + step });
     }
   }
 }

@@ -17,7 +17,9 @@ export class SimulatedConfigurationFile implements ConfigurationFile {
   ) {}
 
   check(): Promise<ReloadReport> {
-    return Promise.resolve(this.plan().report);
+    const { reload, report } = this.plan();
+    const faults = (reload && this.executive?.validate(reload.configuration)) ?? [];
+    return Promise.resolve({ ...report, errors: [...report.errors, ...faults.map(formatProblem)] });
   }
 
   reload(): Promise<ReloadReport> {

@@ -13,7 +13,7 @@ interface CheckResult {
 export default class ConfigCheck extends Command {
   static override summary = 'List all problems of a corosync.conf';
   static override description =
-    'Checks the file as the daemon of this project would, with the sections of its plugins. Exit code 1: the file or a plugin has errors.';
+    'Checks the file as the daemon of this project would, with the sections of its plugins. "coteried -t" also runs the checks of the engines. Exit code 1: the file or a plugin has errors.';
   static override enableJsonFlag = true;
   static override args = { file: Args.string({ description: 'The file', required: true }) };
   static override flags = {

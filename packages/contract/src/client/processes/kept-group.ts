@@ -14,6 +14,7 @@ import {
 import { birthOf, isAlive } from './identity.js';
 import { leaseCommand, signalName, signalNumber, socketName } from './keeper.js';
 import { LineChannel } from './line-channel.js';
+import { OutputBacklog } from './output-backlog.js';
 import type { OutputPacer } from './output-pacer.js';
 import { PlainGroup } from './plain-group.js';
 
@@ -29,6 +30,7 @@ export class KeptGroup implements ProcessGroup {
   /** What can still be reached after the loss of the keeper. */
   private orphan: PlainGroup | undefined;
   private readonly lines: string[] = [];
+  private readonly backlog = new OutputBacklog((lines, dropped) => this.listener.output?.(lines, dropped));
   private hasEnded = false;
   private isEmpty = false;
 
@@ -107,8 +109,7 @@ export class KeptGroup implements ProcessGroup {
         this.birth = birthOf(number) ?? '';
         return this.listener.identified?.();
       case 'batch':
-        setTimeout(() => this.control.say('more'), this.pacer.delayAfter(this.lines)).unref();
-        return this.listener.output?.(this.lines.splice(0), number);
+        return this.batch(this.lines.splice(0), number);
       case 'exited':
         return this.ended({ kind: 'exit', code: number });
       case 'killed':
@@ -127,6 +128,13 @@ export class KeptGroup implements ProcessGroup {
     }
   }
 
+  private batch(lines: readonly string[], dropped: number): void {
+    // A skipped batch counts as one line.
+    const delay = this.pacer.delayAfter(this.backlog.skipping ? lines.slice(-1) : lines);
+    setTimeout(() => this.control.say('more'), delay).unref();
+    this.backlog.add(lines, dropped);
+  }
+
   private ended(end: ProcessEnd): void {
     if (this.hasEnded) return;
     this.hasEnded = true;
@@ -135,6 +143,7 @@ export class KeptGroup implements ProcessGroup {
   }
 
   private emptied(): void {
+    this.backlog.flush();
     this.isEmpty = true;
     if (this.hasEnded) this.listener.emptied?.();
   }

@@ -25,6 +25,7 @@ export default class SamMove extends DaemonCommand {
     const refusal = flags.to === undefined ? 'no other node is' : `node ${flags.to} is not`;
     await explainErrors(client.move(args.id, flags.to), {
       [CsError.NOT_EXIST]: `no node runs a singleton ${args.id}: see "coterie sam list"`,
+      [CsError.NO_RESOURCES]: `this node has no quorum, so it cannot move ${args.id}: see "coterie status"`,
       [CsError.EXIST]: `${args.id} is already being moved`,
       [CsError.BAD_OPERATION]: `${refusal} a standby for ${args.id}: see "coterie sam list" there`,
       [CsError.FAILED_OPERATION]: `${args.id} has not started on the target: see "coterie sam list"`,

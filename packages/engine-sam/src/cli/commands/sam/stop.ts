@@ -17,10 +17,14 @@ export default class SamStop extends DaemonCommand {
     const { args, flags } = await this.parse(SamStop);
     checkLength('the id', args.id, MAX_ID);
     await using client = await SamClient.connect({ runDir: this.runDir(flags) });
+    const before = (await client.list()).find(({ id }) => id === args.id);
     await explainErrors(client.stop(args.id), {
       [CsError.NOT_EXIST]: `there is no supervised program ${args.id}: see "coterie sam list"`,
       [CsError.NOT_SUPPORTED]: `${args.id} uses libsam: stop the program itself`,
       [CsError.FAILED_OPERATION]: `the supervisor of ${args.id} has exited: see "coterie sam list"`,
     });
+    if (before?.state === 'standby' && before.node !== undefined) {
+      this.log(`${args.id} is stopped only on this node, which was a standby: ${before.reason}`);
+    }
   }
 }
