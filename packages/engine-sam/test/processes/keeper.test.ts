@@ -149,6 +149,8 @@ describeWith([prebuilds, program('redis-server')], 'programs under their keepers
     daemon = await Coteried.start(`sam {\n${web}}\n`, { ...process.env, LIBC: 'musl' });
     for (const signal of ['SIGSTOP', 'SIGKILL'] as const) {
       const pid = await pidIn('web');
+      // The shell that guards the program starts just after it.
+      await logs(new RegExp(`web: process ${pid}: started`));
       process.kill(daemon.pid, signal);
       await ended(pid);
       daemon.resume();
