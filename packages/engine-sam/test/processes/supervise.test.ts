@@ -155,6 +155,8 @@ describe('programs and their supervisors', function () {
 
     it('can end even if the daemon is stuck', async () => {
       const supervisor = await sleeper();
+      // A daemon that stops between a report and its answer would write to a closed socket before it reads on.
+      await until(async () => (await entry())?.state === 'running', 'the record');
       process.kill(daemon.pid, 'SIGSTOP');
       try {
         await supervisor.stop();
