@@ -1,96 +1,170 @@
 import assert from 'node:assert/strict';
-import { writeFileSync } from 'node:fs';
+import { once } from 'node:events';
+import { connect } from 'node:net';
 import { join } from 'node:path';
-import { CsError } from '@coterie/sdk';
-import { connect, type Connection } from '@coterie/sdk/client';
-import { describeWith, program, temporaryFolder } from '@coterie/test-support';
-import { Crowd } from '@coterie/test-support/members/crowd';
-import {
-  Deployment,
-  HOSTS,
-  NAME,
-  NODES,
-  PATIENCE_MS,
-  type Host,
-} from '@coterie/test-support/members/deployment';
-import { SECRET, User } from '@coterie/test-support/members/http-user';
-import { MemoryCgroup, memoryCgroups } from '@coterie/test-support/memory-cgroup';
+import { remote } from '@coterie/http/client';
+import type { EngineClient } from '@coterie/sdk/define';
+import { describeWith, program, until } from '@coterie/test-support';
+import { Deployment, HOSTS, NAME, NODES, PATIENCE_MS, TOKEN } from '@coterie/test-support/members/deployment';
 
-const CMAP_SERVICE = 0;
-const SOURCE = `
-import { defineEngine, table } from '@coterie/sdk/define';
+const sourceOf = (options = ''): string => `
+import { defineEngine, event, table } from '@coterie/sdk/define';
 export const plugin = defineEngine({
   name: '${NAME}',
+  durable: true,
+  ${options}
   tables: { rows: table() },
-  expose: { calls: ['get'] },
-  commands: { put: ({ rows }, key) => void rows.set(key, 1) },
-  queries: { get: ({ rows }, key) => rows.get(key) ?? 0 },
+  events: { said: event() },
+  commands: {
+    add({ rows }, count, size, sign) {
+      for (let key = rows.size; count-- > 0; key++) rows.set(key, sign.padEnd(size, '.'));
+    },
+    remove: ({ rows }, key) => rows.delete(key),
+    say: ({ emit }, size) => emit('said', '€'.padEnd(size, '.')),
+  },
+  queries: { size: ({ rows }) => rows.size },
 });`;
 
-/** Node 1 has a real memory limit, and has to survive the test. */
-async function inContainer(
-  host: Host,
-  mebibytes: number,
-  test: (deployment: Deployment) => Promise<void>,
-): Promise<void> {
-  await using cgroup = new MemoryCgroup(mebibytes);
-  const file = join(temporaryFolder('coterie-secret-'), 'secret');
-  writeFileSync(file, SECRET);
-  const survived = async (deployment: Deployment): Promise<void> => {
-    await test(deployment);
-    assert.deepEqual([deployment.running, cgroup.kills], [NODES, 0]);
-  };
-  await Deployment.of(host, SOURCE, survived, {
-    prefix: (node) => (node === 1 ? cgroup.prefix : []),
-    jwt: { key: SECRET, file },
+/** Makes each row four times as large, and indexes it. */
+const GROWN = sourceOf()
+  .replace(
+    'rows: table()',
+    `rows: table({ indexes: ['tag'], migrations: [{ up: (text) => ({ text, copy: text.repeat(3), tag: text.slice(0, 200) }), down: ({ text }) => text }] })`,
+  )
+  .replace(
+    'commands: {',
+    "commands: { tagged: ({ rows }) => [...rows.by('tag').range({ limit: 1 })].length,",
+  );
+
+const BATCH = 500;
+
+const heapOf = (megabytes: number) => ({ flags: [`--max-old-space-size=${megabytes}`] });
+
+function post(deployment: Deployment, name: string, args: unknown[], key: string): Promise<Response> {
+  const headers = { authorization: `Bearer ${TOKEN}`, 'idempotency-key': key };
+  return fetch(`${deployment.url(1)}/${NAME}/${name}`, {
+    method: 'POST',
+    body: JSON.stringify(args),
+    headers,
   });
 }
 
-describeWith([program('setpriv'), memoryCgroups], 'the limits of a node', function () {
-  this.timeout(10 * PATIENCE_MS);
-
-  for (const host of HOSTS) {
-    it(`admit 4,000 streams, or 1,200 users with four watches each, on a ${host} with 512 MiB`, () =>
-      inContainer(host, 512, async (deployment) => {
-        {
-          await using crowd = new Crowd(deployment.url(1));
-          assert.equal(await crowd.addStreams(4000), 4000);
-        }
-        await using crowd = new Crowd(deployment.url(1));
-        assert.equal(await crowd.addClients(1200), 1200);
-      }));
-
-    it(`refuse the streams that a ${host} with 256 MiB has no memory for, and say so`, () =>
-      inContainer(host, 256, async (deployment) => {
-        await using crowd = new Crowd(deployment.url(1));
-        assert.ok((await crowd.addStreams(4000)) < 4000);
-        assert.ok(await new User(deployment.url(1), 'ann', () => true).call('get', '[1]'));
-        await deployment.status(2, /Node 1: http: .*memory for streams\. .*raise "memory"/);
-        assert.match(deployment.log(1), /memory for streams\. .*raise "memory"/);
-      }));
+/** Returns the code of the first call that fails. */
+async function fill(client: EngineClient, ...args: unknown[]): Promise<unknown> {
+  try {
+    for (;;) await client.call('add', ...args);
+  } catch (error) {
+    return (error as { code?: unknown }).code;
   }
+}
 
-  it("leave room for root's status when root's programs have all 1,024 connections", () =>
-    Deployment.of('daemon', SOURCE, async (deployment) => {
-      const connections: Connection[] = [];
-      try {
-        await assert.rejects(
-          async () => {
-            while (connections.length <= 1024)
-              connections.push(await connect({ runDir: deployment.runDir(1), service: CMAP_SERVICE }));
-          },
-          { csError: CsError.NO_RESOURCES },
-        );
+for (const host of HOSTS)
+  describeWith([program('setpriv')], `the limits of ${host}s`, function () {
+    this.timeout(5 * PATIENCE_MS);
+
+    it('say that an engine is full, and let every client empty it', () =>
+      Deployment.of(host, sourceOf('maxBytes: 2000,'), async (deployment) => {
+        const code = await fill(deployment.client(1), 1, 10, '');
+        await using client = remote({
+          engine: NAME,
+          urls: NODES.map((node) => deployment.url(node)),
+          token: TOKEN,
+        });
+        assert.equal(await client.call('remove', 0), true);
+        assert.equal((await post(deployment, 'remove', [1], 'first')).status, 200);
+        assert.equal(code, 'COTERIE_E_CALL_FULL');
+        await assert.rejects(client.call('add', 1, 500, ''), { code, mayHaveTakenEffect: false });
+        assert.equal((await post(deployment, 'add', [1, 500, ''], 'second')).status, 507);
+        await deployment.status(3, /The engine app is full\. The limit is its maxBytes/);
         assert.match(
-          await deployment.coterie(1, 'status'),
-          /limit of 1024 connections.*close their clients.*3 of 3 nodes/,
+          await deployment.coterie(2, 'inspect', NAME),
+          /of at most 2000\. .* idempotency keys [1-9]/,
         );
-        assert.match(
-          await deployment.coterie(1, 'db', 'tree', 'stats.ipcs'),
-          new RegExp(`\\b${process.pid}\\b`),
-        );
-      } finally {
-        await Promise.all(connections.map((connection) => connection.close()));
-      }
-    }));
-});
+      }));
+
+    it('refuse rows before a heap of 256 MB is full, and open them again', () =>
+      Deployment.of(
+        host,
+        sourceOf(),
+        async (deployment) => {
+          const client = deployment.client(1, PATIENCE_MS / 3);
+          assert.equal(await fill(client, 400, 1000, '€'), 'COTERIE_E_CALL_MEMORY');
+          const size = await client.call('size');
+          await deployment.status(3, /The engine app is full\. The limit is the memory of node 1/);
+          await deployment.kill(...NODES);
+          for (const node of [1, 2]) deployment.start(node, heapOf(256));
+          deployment.start(3, heapOf(96));
+          await deployment.status(3, /app is suspended: the data of app does not fit into this node/);
+          assert.equal(await deployment.client(2).call('remove', 0), true);
+          assert.deepEqual(deployment.running, NODES);
+          await deployment.stop(3);
+          deployment.start(3, heapOf(256));
+          await deployment.ready(3);
+          assert.equal(await deployment.client(3).call('size'), Number(size) - 1);
+          assert.doesNotMatch(deployment.log(3), /damaged/);
+        },
+        heapOf(256),
+      ));
+
+    it('back a full engine up, and refuse a migration that would outgrow the heap until there is room', () =>
+      Deployment.of(
+        host,
+        sourceOf(),
+        async (deployment) => {
+          assert.equal(await fill(deployment.client(1), 100, 4000, ''), 'COTERIE_E_CALL_MEMORY');
+          assert.match(
+            await deployment.coterie(1, 'backup', join(deployment.folder, 'full.backup')),
+            /^Wrote a backup/,
+          );
+          for (const node of NODES) {
+            await deployment.stop(node);
+            deployment.start(node, { ...heapOf(256), source: GROWN });
+          }
+          const client = deployment.client(1);
+          let last = '';
+          const migrates = (pattern: RegExp) => async () =>
+            pattern.test((last = await client.call('migrate').then(String, String)));
+          await until(migrates(/has not begun: .*for which node \d has memory/), () => last, PATIENCE_MS);
+          const size = Number(await client.call('size'));
+          // In batches, because the timeout of a call includes its wait behind the others.
+          for (let first = 0; first < 0.9 * size; first += BATCH) {
+            const removed = Array.from({ length: BATCH }, (_, i) => client.call('remove', first + i));
+            assert.ok((await Promise.all(removed)).every(Boolean));
+          }
+          await until(migrates(/^done$/), () => last, PATIENCE_MS);
+          assert.equal(await client.call('tagged'), 1);
+          assert.deepEqual(deployment.running, NODES);
+        },
+        heapOf(256),
+      ));
+
+    it('disconnect 300 listeners that do not read, within a heap of 512 MB', () =>
+      Deployment.of(
+        host,
+        sourceOf(),
+        async (deployment) => {
+          const request = `GET /${NAME}/events/said HTTP/1.1\r\nhost: test\r\nauthorization: Bearer ${TOKEN}\r\n\r\n`;
+          const sockets = Array.from({ length: 300 }, () =>
+            connect(deployment.httpPorts[0]!, '127.0.0.1').on('error', () => undefined),
+          );
+          try {
+            for (const socket of sockets) socket.write(request);
+            await Promise.all(sockets.map((socket) => once(socket, 'readable')));
+            // More than the kernel's buffers and the backlog of one stream take.
+            for (let count = 0; count < 100; count++)
+              assert.equal((await post(deployment, 'say', [100_000], `${count}`)).status, 200);
+            for (const socket of sockets) socket.resume();
+            await until(
+              () => sockets.every(({ destroyed }) => destroyed),
+              'the end of all streams',
+              PATIENCE_MS,
+            );
+            assert.deepEqual(deployment.running, NODES);
+            assert.doesNotMatch(deployment.log(1), /memory/);
+          } finally {
+            for (const socket of sockets) socket.destroy();
+          }
+        },
+        heapOf(512),
+      ));
+  });
