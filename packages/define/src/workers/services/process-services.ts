@@ -88,7 +88,7 @@ export class ProcessServices {
           .end('its process is ending')
           .then(async () => void (await run('stop', () => lifecycle.stop?.(service))))
           .catch((error: unknown) => inNode.report('stop', error));
-      const started = Promise.resolve(run('start', () => lifecycle.start?.(service)));
+      const started = run('start', async () => await lifecycle.start?.(service));
       const timeout = AbortSignal.timeout(Math.ceil(lifecycle.startTimeout ?? START_TIMEOUT_MS));
       await unlessAborted(started, timeout).catch((error: unknown) => {
         // A start that succeeds too late has opened connections, and a client whose start fails may go on reconnecting.
