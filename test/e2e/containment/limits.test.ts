@@ -160,7 +160,9 @@ for (const host of HOSTS)
               PATIENCE_MS,
             );
             assert.deepEqual(deployment.running, NODES);
-            assert.doesNotMatch(deployment.log(1), /memory/);
+            const refusals = /^.*client was disconnected.*COTERIE_W_LIMIT.*$/gm;
+            assert.match(deployment.log(1), refusals);
+            assert.doesNotMatch(deployment.log(1).replaceAll(refusals, ''), /memory/);
           } finally {
             for (const socket of sockets) socket.destroy();
           }
