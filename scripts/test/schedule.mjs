@@ -9,7 +9,7 @@ import { PORTABLE } from './suites.mjs';
 const SECONDS = JSON.parse(readFileSync(new URL('durations.json', import.meta.url), 'utf8'));
 /** For a file without a record. */
 const TYPICAL_SECONDS = { quick: 0.5, long: 8 };
-const secondsOf = (file) => SECONDS[file] ?? TYPICAL_SECONDS[groupOf(file).suite] ?? 45;
+const secondsOf = (file) => SECONDS[file] ?? TYPICAL_SECONDS[groupOf(file).suite] ?? 60;
 
 /** @param {readonly string[]} files @returns {Job[]} the longest first, so that all end at about the same time */
 export function jobsOf(files) {

@@ -18,7 +18,11 @@ const ALWAYS = {
   durability: ['test/e2e/durable.test.ts'],
   http: ['test/e2e/http.test.ts', 'packages/http/test/processes'],
   locks: ['test/e2e/locks.test.ts'],
-  plugins: ['test/e2e/author/compositions.test.ts'],
+  plugins: [
+    'test/e2e/author/compositions.test.ts',
+    'test/e2e/containment/action-services.test.ts',
+    'test/e2e/containment/services.test.ts',
+  ],
 };
 
 /**
