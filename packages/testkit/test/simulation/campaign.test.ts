@@ -1,15 +1,25 @@
 import assert from 'node:assert/strict';
 import { describeRun, runCampaign, runSchedule, runScript, type Script } from '@coterie/testkit';
 
+/** Seeds of every run of the tests; `coterie sim` runs others, and more. */
+const SEEDS = { from: 1000, count: 180, batch: 30 };
+
 describe('random schedules', function () {
   this.timeout(600_000);
 
-  it('run on all cores, with over 1000 packets on average', async () => {
-    const { figures, failures } = await runCampaign({ seeds: [1000, 1009] });
-    assert.deepEqual(failures, []);
-    assert.equal(figures.random, 10);
-    assert.ok(figures.packets > 10_000, `only ${figures.packets} packets`);
-  });
+  for (let from = SEEDS.from; from < SEEDS.from + SEEDS.count; from += SEEDS.batch) {
+    const last = from + SEEDS.batch - 1;
+    it(`leave everything as it should be (seeds ${from} to ${last}), on all cores`, async () => {
+      const accounts: (string | undefined)[] = [];
+      const { figures, failures } = await runCampaign({
+        seeds: [from, last],
+        onFailure: (_, account) => accounts.push(account),
+      });
+      assert.deepEqual(failures, [], accounts.join('\n\n'));
+      assert.equal(figures.random, SEEDS.batch);
+      assert.ok(figures.packets > 1000 * SEEDS.batch, `only ${figures.packets} packets`);
+    });
+  }
 
   it('give the same trace for the same seed, and another for another', async () => {
     const first = await runSchedule(7);
