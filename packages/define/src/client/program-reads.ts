@@ -1,6 +1,5 @@
 import { empty, type Timers } from '@coterie/contract';
 import { connect, type Connection, type DaemonOptions } from '@coterie/contract/client';
-import type { LoadedCode } from '../workers/launch.js';
 import type { LocalReads } from './host.js';
 import { isDebuggerAttached } from '../handlers/time-limit/debugger.js';
 import { handlerLimitMs, type Version } from '../definition/version.js';
@@ -8,7 +7,9 @@ import { RequestId, Share, type QueryOutcome } from '../wire/index.js';
 import { Reader } from '../workers/queries/control.js';
 import { NO_VALUE, queryName, type Evaluation, type Job } from '../handlers/query-job.js';
 import { QueryRunner } from '../handlers/query-runner.js';
-import { QueryThread } from '../workers/queries/query-thread.js';
+import type { SharedLimits } from '../workers/queries/feed-protocol.js';
+import { queryPools, type Pools } from '../workers/queries/query-pool.js';
+import { ThreadLane, type LaneOwner } from '../workers/queries/thread-lane.js';
 import { remoteEnvironment } from '../handlers/remote-environment.js';
 import { Subscription } from './feed-subscription.js';
 
@@ -17,13 +18,15 @@ import { Subscription } from './feed-subscription.js';
  * process may take its place.
  */
 const RESUBSCRIBE_MS = 5000;
+/** A thread of the program saves a short query two thread switches. Below this rate, that is not worth its memory. */
+const BUSY_QUERIES_PER_SECOND = 20;
 const TO_THE_NODE: Evaluation = { outcome: undefined };
 
 interface Attached {
   readonly subscription: Subscription;
   readonly connection: Connection;
-  /** The threads for short and for long queries. Undefined if the node runs the queries. */
-  readonly threads: readonly [QueryThread, QueryThread] | undefined;
+  /** The lanes for short and for long queries. Undefined if the node runs the queries. */
+  readonly lanes: readonly ThreadLane[] | undefined;
 }
 
 /** Answers the queries of a member's program from shared memory, without the ring's thread. */
@@ -32,6 +35,8 @@ export class ProgramReads implements LocalReads {
   /** The queries that wait for the subscription. Undefined unless one is being set up. */
   private waiting: (() => void)[] | undefined;
   private retryAt = 0;
+  /** Counts the short queries of one second, while they go to the node. */
+  private rate = { until: 0, count: 0 };
   private runner: QueryRunner | undefined;
   private isRunning = false;
   private isClosed = false;
@@ -41,7 +46,7 @@ export class ProgramReads implements LocalReads {
   constructor(
     private readonly version: Version,
     private readonly service: number,
-    private readonly daemon: DaemonOptions,
+    private readonly open: Open,
     private readonly timers: Timers,
   ) {}
 
@@ -70,14 +75,23 @@ export class ProgramReads implements LocalReads {
       },
     };
     if (isInline) return job.done(this.inline((runner) => runner.evaluate(line, 'plain'), TO_THE_NODE));
-    const thread = attached.threads?.[version.queryTimeouts.has(name) ? 1 : 0];
-    if (thread === undefined || thread.failure !== undefined || isDebuggerAttached()) done(undefined);
-    else thread.run([job]);
+    const isLong = version.queryTimeouts.has(name);
+    const lane = attached.lanes?.[isLong ? 1 : 0];
+    if (lane === undefined || lane.failure !== undefined || isDebuggerAttached()) return done(undefined);
+    if (isLong || lane.hasLoaded) return lane.run([job]);
+    if (this.countQuery() === BUSY_QUERIES_PER_SECOND) lane.load();
+    done(undefined);
   }
 
   close(): void {
     this.isClosed = true;
     this.detach();
+  }
+
+  private countQuery(): number {
+    const now = performance.now();
+    if (now >= this.rate.until) this.rate = { until: now + 1000, count: 0 };
+    return ++this.rate.count;
   }
 
   private inline<T>(run: (runner: QueryRunner) => T, otherwise: T): T {
@@ -103,7 +117,7 @@ export class ProgramReads implements LocalReads {
     const subscription = new Subscription();
     let connection: Connection | undefined;
     try {
-      connection = await connect({ ...this.daemon, wait: 0, service: this.service, requests: RequestId });
+      connection = await connect({ open: this.open, wait: 0, service: this.service, requests: RequestId });
       connection.unref();
       await connection.call(RequestId.share, Share, { channel: subscription.name }, empty);
       subscription.drain();
@@ -126,20 +140,20 @@ export class ProgramReads implements LocalReads {
   }
 
   private attach(subscription: Subscription, connection: Connection): void {
-    const threadFor = (reader: Reader, code: LoadedCode): QueryThread =>
-      new QueryThread(
-        {
-          code,
+    const { pooled } = subscription.node!;
+    const lanes =
+      pooled &&
+      poolsOf(this.open, pooled.limits).map((pool) => {
+        const owner: LaneOwner = {
+          code: pooled.code,
           timers: this.timers,
-          hold: () => subscription.hold(reader),
+          hold: () => subscription.hold(pool.isLong ? Reader.long : Reader.short),
           report: (report) => subscription.report(report),
           loadEnded: (jobs) => jobs.forEach((job) => job.done(TO_THE_NODE)),
-        },
-        reader === Reader.long,
-      );
-    const { code } = subscription.node!;
-    const threads = code && ([threadFor(Reader.short, code), threadFor(Reader.long, code)] as const);
-    const attached: Attached = (this.attached = { subscription, connection, threads });
+        };
+        return new ThreadLane(owner, pool);
+      });
+    const attached: Attached = (this.attached = { subscription, connection, lanes });
     void connection.closed.then(() => this.attached === attached && this.detach());
   }
 
@@ -147,7 +161,7 @@ export class ProgramReads implements LocalReads {
     const { attached } = this;
     if (attached === undefined) return;
     this.attached = this.runner = undefined;
-    for (const job of attached.threads?.flatMap((thread) => thread.stop()) ?? []) job.done(TO_THE_NODE);
+    for (const job of attached.lanes?.flatMap((lane) => lane.stop()) ?? []) job.done(TO_THE_NODE);
     attached.subscription.close();
     void attached.connection.close();
   }
@@ -155,12 +169,21 @@ export class ProgramReads implements LocalReads {
 
 type Open = NonNullable<DaemonOptions['open']>;
 const shared = new WeakMap<Open, Map<Version, { readonly reads: ProgramReads; clients: number }>>();
+const pools = new WeakMap<Open, Map<string, Pools>>();
 
-/** All clients of one engine on one member share a subscription and its threads. Each client must close the result. */
+/** The members of a process share no threads, because each has its own version of the code. */
+function poolsOf(open: Open, { id, heapMib, threads }: SharedLimits): Pools {
+  const ofMember = pools.get(open) ?? new Map<string, Pools>();
+  const own = ofMember.get(id) ?? queryPools({ heapMib, threads: () => Atomics.load(threads, 0) });
+  pools.set(open, ofMember.set(id, own));
+  return own;
+}
+
+/** All clients of one engine on one member share a subscription and its lanes. Each client must close the result. */
 export function programReads(version: Version, service: number, open: Open, timers: Timers): LocalReads {
   const ofMember = shared.get(open) ?? new Map<Version, { readonly reads: ProgramReads; clients: number }>();
   const entry = ofMember.get(version) ?? {
-    reads: new ProgramReads(version, service, { open }, timers),
+    reads: new ProgramReads(version, service, open, timers),
     clients: 0,
   };
   shared.set(open, ofMember.set(version, entry));

@@ -1,4 +1,4 @@
-import type { MemoryLimits } from '@coterie/contract/host';
+import type { MemoryLimits, NodeMemory } from '@coterie/contract/host';
 
 /* How much memory a node needs for a byte of its pages: docs/internals/transactions.md. */
 
@@ -15,6 +15,14 @@ const COMMIT_FACTOR = 0.8;
 /** A join, or a backup beside writes, holds two states. The rest is for the reserves of a full engine. */
 const HEAP_PEAK_FACTOR = 2 * HEAP_FACTOR * 1.25;
 const PROCESS_PEAK_FACTOR = (2 * PROCESS_FACTOR + COMMIT_FACTOR) * 1.125;
+/** A query thread with the SDK and a full young generation. */
+const THREAD_BYTES = 24 * MIB_BYTES;
+/** A node and its program each have a pool for short queries and one for long ones. */
+const POOLS = 4;
+/** One engine can stall a thread, so the others need a second one. */
+const MIN_POOL_THREADS = 2;
+const MAX_POOL_THREADS = 8;
+const MIN_QUERY_HEAP_BYTES = 64 * MIB_BYTES;
 
 /** The bytes up to which the engines of a node may grow, and still get through every peak. */
 export function capacityOf({ heapBytes, processBytes }: MemoryLimits): number {
@@ -31,6 +39,29 @@ export function canHold(limits: MemoryLimits, heldBytes: number, receivedBytes: 
     HEAP_BASE_BYTES + HEAP_FACTOR * heldBytes <= limits.heapBytes &&
     PROCESS_BASE_BYTES + PROCESS_FACTOR * heldBytes + COMMIT_FACTOR * receivedBytes <= limits.processBytes
   );
+}
+
+export function heldBytesOf({ users }: NodeMemory): number {
+  let total = 0;
+  for (const user of users.values()) total += user.heldBytes;
+  return total;
+}
+
+/** Query threads get the memory that the data does not need at its peak. So they never lower the capacity. */
+export function threadsPerPool({ processBytes }: MemoryLimits, heldBytes: number): number {
+  const spareBytes = processBytes - PROCESS_BASE_BYTES - PROCESS_PEAK_FACTOR * heldBytes;
+  const threads = Math.floor(spareBytes / (POOLS * THREAD_BYTES));
+  return Math.max(MIN_POOL_THREADS, Math.min(MAX_POOL_THREADS, threads));
+}
+
+/**
+ * The heap of a query thread where the default would not fit into the container, so that a query exhausts it before
+ * the kernel kills the node. Otherwise undefined.
+ */
+export function queryHeapMib({ heapBytes, processBytes }: MemoryLimits): number | undefined {
+  const spareBytes = processBytes - PROCESS_BASE_BYTES - MIN_POOL_THREADS * THREAD_BYTES;
+  const bytes = Math.max(MIN_QUERY_HEAP_BYTES, spareBytes);
+  return bytes < heapBytes ? Math.floor(bytes / MIB_BYTES) : undefined;
 }
 
 export function inMib(bytes: number): string {

@@ -17,15 +17,13 @@ export interface Launch extends Pick<LoadedCode, 'source' | 'modules'> {
 
 /**
  * The function with which a thread or process begins. It is text, because an installation may have replaced any file.
- * A thread that has read files during an installation ends before its first query, and its owner starts another.
+ * A thread that reads modules from their files also gets a function that says whether one has changed.
  */
 export const LAUNCHER = `async ({ main, source, modules }) => {
   const { isMainThread } = process.getBuiltinModule('node:worker_threads');
-  const exit = process.exit.bind(process);
   process.argv[1] = process.getBuiltinModule('node:url').fileURLToPath(main);
   const hasChanged = modules && (await (await import(modules.loader)).replay(modules.logs, !isMainThread));
-  await (await import(main)).main(source);
-  if (hasChanged?.()) exit();
+  await (await import(main)).main(source, hasChanged);
 }`;
 
 /** Call it when the node starts: it imports the first modules, so that the host keeps those too. */

@@ -10,7 +10,8 @@ import type { Report } from '../../dist/handlers/query-job.js';
 import { Arena } from '../../dist/storage/memory/arena.js';
 import type { QueryOutcome } from '../../dist/wire/index.js';
 import { writeValue } from '../../dist/wire/values.js';
-import { QueryThread } from '../../dist/workers/queries/query-thread.js';
+import { QueryPool } from '../../dist/workers/queries/query-pool.js';
+import { ThreadLane } from '../../dist/workers/queries/thread-lane.js';
 import { stuck } from './stuck-engine.js';
 
 describe('query threads that are all stuck in native code', function () {
@@ -27,7 +28,7 @@ describe('query threads that are all stuck in native code', function () {
       section: {},
       release: () => undefined,
     };
-    const lane = new QueryThread(
+    const lane = new ThreadLane(
       {
         code: loadedCode(versionsOf(stuck)!.at(-1)!.source),
         timers: systemTimers,
@@ -35,7 +36,7 @@ describe('query threads that are all stuck in native code', function () {
         report: (report) => reports.push(report),
         loadEnded: () => assert.fail('the engine has not loaded'),
       },
-      false,
+      new QueryPool({ threads: () => 2, heapMib: undefined }, false),
     );
     const ask = (limitMs: number, ...call: unknown[]): Promise<QueryOutcome | undefined> =>
       new Promise((resolve) =>

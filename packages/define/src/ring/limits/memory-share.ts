@@ -1,7 +1,7 @@
 import { CoterieError } from '@coterie/contract';
 import type { MemoryUser, NodeMemory } from '@coterie/contract/host';
 import type { PagedStore } from '../../storage/paged-store.js';
-import { canHold, inMib } from '../../storage/memory-model.js';
+import { canHold, heldBytesOf, inMib } from '../../storage/memory-model.js';
 import { usageOf } from '../../storage/usage.js';
 
 /** Accounts for one engine in its node's memory, and stops it before a state that is too large ends the process. */
@@ -62,9 +62,7 @@ export class MemoryShare implements MemoryUser {
     const { memory, checkedBytes } = this;
     this.checkedBytes = this.heldBytes;
     if (memory === undefined || this.checkedBytes <= checkedBytes) return;
-    let total = 0;
-    for (const user of memory.users.values()) total += user.heldBytes;
-    if (canHold(memory, total, this.receivedBytes)) return;
+    if (canHold(memory, heldBytesOf(memory), this.receivedBytes)) return;
     throw new CoterieError(
       'COTERIE_E_STATE_TOO_LARGE',
       `the data of ${this.engine} does not fit into this node, which has a heap of ${inMib(memory.heapBytes)} and ` +

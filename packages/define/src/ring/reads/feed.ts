@@ -2,12 +2,11 @@ import { BroadcastChannel } from 'node:worker_threads';
 import type { Client, Timer, Timers } from '@coterie/contract';
 import type { PagedStore } from '../../storage/paged-store.js';
 import type { Hold } from '../../storage/memory/versions.js';
-import type { LoadedCode } from '../../workers/launch.js';
 import type { Version } from '../../definition/version.js';
 import { Control, LAYOUT, type Published } from '../../workers/queries/control.js';
 import type { FeedNote } from '../../workers/queries/feed-protocol.js';
 import type { Report } from '../../handlers/query-job.js';
-import type { ReadSource } from './node-reads.js';
+import type { ReadSource, Threads } from './node-reads.js';
 
 const RENEWAL_MS = 1000;
 const LEASE_MS = 2500;
@@ -15,7 +14,7 @@ const LEASE_MS = 2500;
 export interface FeedSource extends ReadSource {
   readonly version: Version;
   /** Undefined if other threads cannot import the engine. */
-  readonly code: LoadedCode | undefined;
+  readonly threads: Threads | undefined;
   /** Whether programs may read the tables directly. Otherwise every query has to come to the node. */
   isOpen(): boolean;
   report(report: Report): void;
@@ -77,6 +76,7 @@ export class Feed {
   ) {
     this.renewal = timers.timer(() => {
       this.ending = this.ending.filter((publication) => !publication.end());
+      source.threads?.node.updateLimit();
       this.update();
       if (this.programs.size + this.ending.length > 0) this.renewal.start(RENEWAL_MS);
     });
@@ -88,6 +88,7 @@ export class Feed {
     const channel = new BroadcastChannel(name).unref();
     channel.onmessage = (message) => this.source.report((message as { data: Report }).data);
     this.programs.set(client, { channel, publication: undefined });
+    this.source.threads?.node.updateLimit();
     this.update();
     this.renewal.start(RENEWAL_MS);
   }
@@ -125,8 +126,9 @@ export class Feed {
     if (program.publication?.store !== store) {
       this.retire(program);
       const { control } = (program.publication = new Publication(store));
-      const { version, code } = this.source;
-      tell({ kind: 'store', layout: LAYOUT, control: control.memory, source: version.source, code });
+      const { version, threads } = this.source;
+      const pooled = threads && { code: threads.code, limits: threads.node.limits };
+      tell({ kind: 'store', layout: LAYOUT, control: control.memory, source: version.source, pooled });
     }
     const { publication } = program;
     if (publication.chunks < arena.chunks.length)

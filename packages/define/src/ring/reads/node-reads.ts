@@ -19,7 +19,8 @@ import {
   type Lane,
   type Report,
 } from '../../handlers/query-job.js';
-import { QueryThread, type ThreadOwner } from '../../workers/queries/query-thread.js';
+import { ThreadLane, type LaneOwner } from '../../workers/queries/thread-lane.js';
+import type { NodePools } from './node-pools.js';
 import { RingLane } from './ring-lane.js';
 import type { SafeVersion } from './safe-version.js';
 
@@ -30,13 +31,19 @@ export interface ReadSource {
   now(): number;
 }
 
+/** What an engine needs to run its queries in other threads. */
+export interface Threads {
+  readonly code: LoadedCode;
+  readonly node: NodePools;
+}
+
 /**
  * Runs the queries that come to this node on its last safe version, and decides in which thread. docs/internals/threads.md has
  * the rules.
  */
 export class NodeReads {
-  /** The threads for short and for long queries. Undefined if this node has none. */
-  private readonly threads: readonly [QueryThread, QueryThread] | undefined;
+  /** The lanes for short and for long queries. Undefined if this node has no query threads. */
+  private readonly threads: readonly ThreadLane[] | undefined;
   /** The lanes in the ring's thread, by time limit. */
   private readonly ringLanes = new Map<number, RingLane>();
   /** The queries that have asked for an injected object. */
@@ -48,16 +55,17 @@ export class NodeReads {
     private readonly ports: Ports,
     private readonly source: ReadSource,
     private readonly trials: Trials,
-    code: LoadedCode | undefined,
+    threads: Threads | undefined,
   ) {
-    const owner: ThreadOwner | undefined = code && {
-      code,
+    if (threads === undefined) return;
+    const owner: LaneOwner = {
+      code: threads.code,
       timers: ports.Timers,
       hold: this.hold,
       report: this.report,
       loadEnded: (jobs) => this.loadEnded(jobs),
     };
-    this.threads = owner && [new QueryThread(owner, false), new QueryThread(owner, true)];
+    this.threads = threads.node.pools.map((pool) => new ThreadLane(owner, pool));
   }
 
   /** Whether there is a version to read. Otherwise queries have to wait until a step is safe. */
@@ -182,7 +190,7 @@ export class NodeReads {
 
   private loadEnded(jobs: readonly Job[]): void {
     const { name } = this.version.spec;
-    const failure = this.threads![0].failure ?? this.threads![1].failure;
+    const failure = this.threads!.find((lane) => lane.failure !== undefined)?.failure;
     const problem = {
       what: `The queries of the engine ${name} run in the thread of the ring, because another thread cannot load them: ${failure}`,
       hint: 'There, a slow query delays all nodes. Define the engine once, at the top level of a module that any thread can import.',

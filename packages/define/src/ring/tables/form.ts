@@ -12,6 +12,7 @@ import type { Quarantine } from '../isolation/quarantine.js';
 import { Trials } from '../isolation/trials.js';
 import { timeLimitOf, type Ports } from '../ports.js';
 import { Feed } from '../reads/feed.js';
+import { NodePools } from '../reads/node-pools.js';
 import { NodeReads } from '../reads/node-reads.js';
 import { Inspections } from '../repair/inspections.js';
 import { Repairs } from '../repair/repairs.js';
@@ -83,11 +84,12 @@ export class TablesForm implements Form {
       decided: () => void (report.running || report.start(0)),
     });
     const source = { safe: replica.safe, isCurrent: () => sender.isCurrent(), now: () => sender.now() };
-    const reads = (this.reads = new NodeReads(version, environment, ports, source, this.trials, code));
+    const threads = code && { code, node: NodePools.of(ports.NodeMemory) };
+    const reads = (this.reads = new NodeReads(version, environment, ports, source, this.trials, threads));
     this.feed = new Feed(ports.Timers, {
       ...source,
       version,
-      code,
+      threads,
       isOpen: () => replica.usesTables && quarantine.isEmpty,
       report: reads.report,
     });

@@ -1,6 +1,15 @@
 import type { LoadedCode } from '../launch.js';
 import type { EngineSource } from '../../definition/version.js';
 
+/** What the memory of a node allows each pool of its program. */
+export interface SharedLimits {
+  /** Engines with the same id can share threads. */
+  readonly id: string;
+  /** One word, which the node keeps up to date. */
+  readonly threads: Int32Array;
+  readonly heapMib: number | undefined;
+}
+
 /** A message from a node to a program in its process. The program sends reports back. */
 export type FeedNote =
   | {
@@ -9,7 +18,10 @@ export type FeedNote =
       readonly layout: number;
       readonly control: SharedArrayBuffer;
       readonly source: EngineSource;
-      /** Undefined if other threads cannot import the engine. */
-      readonly code: LoadedCode | undefined;
+      /**
+       * Undefined if other threads cannot import the engine. Rename it when `protocol.ts` changes, so that a program
+       * with another copy of the SDK leaves its queries to the node. Up to 0.1.4 it was `code`.
+       */
+      readonly pooled: { readonly code: LoadedCode; readonly limits: SharedLimits } | undefined;
     }
   | { readonly kind: 'chunks'; readonly chunks: readonly SharedArrayBuffer[] };

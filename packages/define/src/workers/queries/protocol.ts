@@ -1,25 +1,37 @@
 import type { SettingValues } from '../../definition/spec.js';
+import type { EngineSource } from '../../definition/version.js';
 import type { Launch } from '../launch.js';
 import type { Evaluation, ReadMode, Report } from '../../handlers/query-job.js';
 
 /**
- * The words that a query thread shares with its owner: the number of the running job, from 1, and the
- * thread's id in the kernel.
+ * The words that a query thread shares with its owner: the number of the running job, from 1, the thread's id in the
+ * kernel, and the number of the engine whose code has run last.
  */
 export const RUNNING = 0;
 export const THREAD_ID = 1;
-/** Special values of `RUNNING`: the thread has yet to take its order, or has sent the results. */
+export const ENGINE = 2;
+export const PROGRESS_BYTES = 3 * Int32Array.BYTES_PER_ELEMENT;
+/** Special values of `RUNNING`: the thread has begun no query of its request, or has answered the request. */
 export const NOT_BEGUN = 0;
 export const FINISHED = -1;
+/** The value of `ENGINE` while the thread starts. */
+export const NO_ENGINE = 0;
 
-export interface ThreadData extends Launch {
+export interface ThreadData extends Omit<Launch, 'source'> {
   readonly progress: Int32Array;
   /** The least nice value that the thread takes. */
   readonly nice: number;
 }
 
+/** Precedes the first order of an engine. */
+export interface ImportRequest {
+  readonly engine: number;
+  readonly source: EngineSource;
+}
+
 /** Queries on one snapshot. */
 export interface Order {
+  readonly engine: number;
   readonly root: number;
   readonly now: number;
   readonly unsafeKeys: string;
@@ -31,13 +43,16 @@ export interface Order {
   memory?: { readonly first: number; readonly chunks: readonly SharedArrayBuffer[] };
 }
 
-/**
- * An array has the results of the first queries of the order. A string stands for an answer alone, and is cheaper to
- * clone.
- */
-export type ThreadNote = (string | Evaluation)[] | Report | { readonly kind: 'ready' } | Unusable;
+/** The results of the first queries of an order. A string stands for an answer alone, and is cheaper to clone. */
+export type Results = (string | Evaluation)[];
 
-export interface Unusable {
-  readonly kind: 'unusable';
-  readonly reason: string;
-}
+export type ImportResult =
+  | { readonly kind: 'imported' }
+  | { readonly kind: 'unusable'; readonly reason: string }
+  /** The thread reads modules from their files, and one has changed. A new thread takes them from the record. */
+  | { readonly kind: 'outdated' };
+
+export type ThreadNote =
+  | Results
+  | ImportResult
+  | { readonly kind: 'report'; readonly engine: number; readonly report: Report };

@@ -1,30 +1,46 @@
-/** A query thread: it imports an engine's code, and runs queries on snapshots in shared memory. */
+/** A query thread: it imports the code of engines, and runs their queries on snapshots in shared memory. */
 import { readlinkSync } from 'node:fs';
 import { getPriority, setPriority } from 'node:os';
 import { parentPort, workerData } from 'node:worker_threads';
 import { attempt } from '@coterie/contract';
 import { refuseExit } from '@coterie/contract/host';
-import { describe } from '../../handlers/invocation.js';
+import { describe, type HandlerEnvironment } from '../../handlers/invocation.js';
 import { importVersion } from '../../definition/source.js';
-import type { EngineSource } from '../../definition/version.js';
 import { Arena } from '../../storage/memory/arena.js';
-import { SLICE_MS, type Evaluation } from '../../handlers/query-job.js';
+import { SLICE_MS } from '../../handlers/query-job.js';
 import { QueryRunner } from '../../handlers/query-runner.js';
 import { remoteEnvironment } from '../../handlers/remote-environment.js';
-import { FINISHED, RUNNING, THREAD_ID, type Order, type ThreadData, type ThreadNote } from './protocol.js';
+import { EngineTracker } from './engine-tracker.js';
+import {
+  FINISHED,
+  RUNNING,
+  THREAD_ID,
+  type ImportRequest,
+  type ImportResult,
+  type Order,
+  type Results,
+  type ThreadData,
+  type ThreadNote,
+} from './protocol.js';
 
+const HEARTBEAT_MS = 10;
+
+const engines = new Map<number, { readonly runner: QueryRunner; arena: Arena }>();
 const tell = (note: ThreadNote): void => parentPort!.postMessage(note);
-let arena = new Arena();
+const environmentOf = (engine: number): HandlerEnvironment =>
+  remoteEnvironment((report) => tell({ kind: 'report', engine, report }));
 
-function serve(runner: QueryRunner, { root, now, unsafeKeys, lines, modes, section, memory }: Order): void {
+function serve({ engine, root, now, unsafeKeys, lines, modes, section, memory }: Order): Results {
   const { progress } = workerData as ThreadData;
+  const own = engines.get(engine)!;
   if (memory?.first === 0) {
-    arena.abandon();
-    arena = new Arena();
+    own.arena.abandon();
+    own.arena = new Arena();
   }
+  const { runner, arena } = own;
   for (const chunk of memory?.chunks ?? []) arena.add(chunk);
   runner.open({ arena, root, now, unsafeKeys, section });
-  const results: (string | Evaluation)[] = [];
+  const results: Results = [];
   const until = performance.now() + SLICE_MS;
   do {
     const at = results.length;
@@ -33,31 +49,53 @@ function serve(runner: QueryRunner, { root, now, unsafeKeys, lines, modes, secti
     const { outcome, intervals } = evaluation;
     results.push(outcome?.kind === 'answered' && intervals === undefined ? outcome.answer : evaluation);
   } while (results.length < lines.length && performance.now() < until);
-  Atomics.store(progress, RUNNING, FINISHED);
-  tell(results);
+  return results;
 }
 
-export async function main(source: EngineSource): Promise<void> {
+async function load({ engine, source }: ImportRequest, hasChanged: () => boolean): Promise<ImportResult> {
+  if (engines.size > 0 && hasChanged()) return { kind: 'outdated' };
+  // While the import waits, the last callback of another engine must not seem to be still running.
+  const heartbeat = setInterval(() => undefined, HEARTBEAT_MS).unref();
+  // An import that can never end leaves the event loop empty, and so fails at once.
+  parentPort!.unref();
+  let result: ImportResult = { kind: 'imported' };
+  try {
+    const version = await importVersion(source);
+    if (version === undefined) throw new Error('its module does not define it once');
+    engines.set(engine, { runner: new QueryRunner(version, environmentOf(engine)), arena: new Arena() });
+  } catch (error) {
+    result = { kind: 'unusable', reason: describe(error).message };
+  }
+  parentPort!.ref();
+  clearInterval(heartbeat);
+  return hasChanged() ? { kind: 'outdated' } : result;
+}
+
+export function main(_source: undefined, hasChanged = (): boolean => false): void {
   const { progress, nice } = workerData as ThreadData;
-  const environment = remoteEnvironment(tell);
+  const tracker = new EngineTracker(progress);
   // Only Linux has a priority for each thread.
   if (process.platform === 'linux') {
     attempt(() => getPriority() < nice && setPriority(nice));
     progress[THREAD_ID] = Number(attempt(() => readlinkSync('/proc/thread-self').split('/').at(-1)) ?? 0);
   }
   refuseExit(() => true);
-  for (const event of ['uncaughtException', 'unhandledRejection'])
-    process.on(event, (error: unknown) =>
-      environment.threw('a promise or callback that a handler has left behind', error, false),
-    );
+  const threw = (engine: number, error: unknown): void =>
+    environmentOf(engine).threw('a promise or callback that a handler has left behind', error, false);
+  process.on('uncaughtException', (error) => threw(tracker.current, error));
+  process.on('unhandledRejection', (error, promise) => threw(tracker.creatorOf(promise), error));
 
-  try {
-    const version = await importVersion(source);
-    if (version === undefined) throw new Error('its module does not define it once');
-    const runner = new QueryRunner(version, environment);
-    parentPort!.on('message', (order: Order) => serve(runner, order));
-    tell({ kind: 'ready' });
-  } catch (error) {
-    tell({ kind: 'unusable', reason: describe(error).message });
-  }
+  const answer = (note: ThreadNote): void => {
+    Atomics.store(progress, RUNNING, FINISHED);
+    tell(note);
+  };
+  parentPort!.on('message', (request: Order | ImportRequest) => {
+    if ('source' in request) {
+      tracker.add(request.engine);
+      void load(request, hasChanged).then(answer);
+    } else {
+      tracker.enter(request.engine);
+      answer(serve(request));
+    }
+  });
 }

@@ -1,280 +1,205 @@
 import { Worker } from 'node:worker_threads';
-import type { Timer, Timers } from '@coterie/contract';
-import { FairQueue } from '../../handlers/fair-queue.js';
+import { systemTimers } from '../../client/system-host.js';
 import { describe } from '../../handlers/invocation.js';
-import { LimitError } from '../../wire/limit-error.js';
+import type { HeldView, Job, Report } from '../../handlers/query-job.js';
 import type { Arena } from '../../storage/memory/arena.js';
-import { timeLimitExceeded } from '../../handlers/time-limit/terminable.js';
 import { LAUNCHER, type LoadedCode } from '../launch.js';
-import { LoadRetry } from '../load-retry.js';
 import {
-  UNAVAILABLE,
-  answered,
-  failedQuery,
-  type Evaluation,
-  type HeldView,
-  type Job,
-  type Lane,
-  type Report,
-} from '../../handlers/query-job.js';
-import { NOT_BEGUN, RUNNING, type Order, type ThreadData, type ThreadNote } from './protocol.js';
-import { ThreadWatchdog } from './thread-watchdog.js';
+  NOT_BEGUN,
+  PROGRESS_BYTES,
+  RUNNING,
+  type ImportRequest,
+  type Order,
+  type Results,
+  type ThreadData,
+  type ThreadNote,
+} from './protocol.js';
+import { ThreadWatchdog, positionOf, type Position } from './thread-watchdog.js';
 
 const BOOTSTRAP = `import { workerData } from 'node:worker_threads'; await (${LAUNCHER})(workerData);`;
-const MAX_BATCH_JOBS = 256;
-const MAX_BATCH_CHARS = 1024 * 1024;
-const START_TIMEOUT_MS = 30_000;
-const EXIT_TIMEOUT_MS = 20_000;
-/**
- * How long the thread of long queries may be idle. That of short queries stays, because its start would delay
- * a read.
- */
-const IDLE_MS = 5 * 60_000;
-/** Commands and short queries get the CPU first. */
-const LONG_NICE = 10;
-/** A thread that is blocked in native code outlives its termination. */
-const MAX_THREADS = 4;
-/**
- * A query's leftover callbacks may end each thread before it takes the next order. After this many such ends,
- * the next job fails.
- */
-const MAX_BLAMELESS_ENDS = 3;
+const IMPORT_TIMEOUT_MS = 30_000;
+/** The time limit of a callback that an engine has left behind, while it delays another engine. */
+const CALLBACK_LIMIT_MS = 100;
 
-export interface ThreadOwner {
-  readonly code: LoadedCode;
-  readonly timers: Timers;
-  /** Holds the last safe version. Returns undefined if there is none to read now. */
-  hold(): HeldView | undefined;
-  report(report: Report): void;
-  /** Called when {@link QueryThread.failure} has changed. After a failure, the jobs are handed back. */
-  loadEnded(jobs: readonly Job[]): void;
+export interface Batch {
+  readonly jobs: readonly Job[];
+  readonly view: HeldView;
 }
 
-interface Started {
-  readonly worker: Worker;
-  readonly progress: Int32Array;
-  isReady: boolean;
-  /** The arena that the thread has, and how many of its chunks. */
+/** How the code of an engine has ended a thread. */
+export interface Fault {
+  /** A `callback` ran while the engine had no request in the thread. */
+  readonly during: 'import' | 'batch' | 'callback';
+  /** The value of `RUNNING`. */
+  readonly job: number;
+  /** Undefined if it has exceeded its time limit. */
+  readonly reason: string | undefined;
+  readonly isComputing: boolean;
+  /** Whether other engines had code in the thread. */
+  readonly wasShared: boolean;
+  /** A thread that is blocked in native code outlives its termination. */
+  readonly exited: Promise<unknown>;
+}
+
+/** An engine, as its threads see it. */
+export interface Tenant {
+  readonly id: number;
+  readonly code: LoadedCode;
+  imported(): void;
+  /** Its batch has ended. There are no results if that was not its fault. */
+  finished(results: Results): void;
+  faulted(fault: Fault): void;
+  report(report: Report): void;
+}
+
+export interface ThreadOptions {
+  readonly code: LoadedCode;
+  readonly nice: number;
+  readonly heapMib: number | undefined;
+}
+
+/** The arena of an engine that the thread has, and how many of its chunks. */
+interface SentMemory {
   arena: Arena | undefined;
   chunks: number;
 }
 
-/**
- * A lane with a thread of its own, which starts with the first query. A query that exceeds its limit ends that thread.
- */
-export class QueryThread implements Lane {
-  /** The jobs without a result, including those that are underway. */
-  private readonly queue = new FairQueue<Job>(() => performance.now());
-  /** A slice of slow queries has only a few, and the others would be copied to the thread in vain. */
-  private batchJobs = MAX_BATCH_JOBS;
-  private thread: Started | undefined;
-  private underway: { readonly jobs: readonly Job[]; readonly view: HeldView } | undefined;
-  private threads = 0;
-  private blamelessEnds = 0;
-  private readonly watchdog: ThreadWatchdog;
-  /** Times out the start of the thread, and then its idle time. */
-  private readonly deadline: Timer;
-  /** Runs while all waiting users are over their rate. */
-  private readonly throttle: Timer;
-  private readonly retry: LoadRetry;
-
-  constructor(
-    private readonly owner: ThreadOwner,
-    private readonly isLong: boolean,
-  ) {
-    const errorOf = ({ limitMs }: Job): Error =>
-      timeLimitExceeded(limitMs, isLong ? 'queryTimeout' : undefined);
-    this.watchdog = new ThreadWatchdog(owner.timers, (running, isComputing) =>
-      this.fail(running, errorOf, isComputing ? this.thread!.worker : undefined),
-    );
-    this.throttle = owner.timers.timer(() => this.proceed());
-    this.deadline = owner.timers.timer(() =>
-      this.thread!.isReady ? this.terminate() : this.giveUp('its import does not end'),
-    );
-    this.retry = new LoadRetry(owner.timers, () => this.start());
-  }
-
-  /** Why no thread can run the code of this node at present. Meanwhile the lane must get no jobs. */
-  get failure(): string | undefined {
-    return this.retry.failure;
-  }
-
-  run(jobs: readonly Job[]): void {
-    for (const job of jobs) this.queue.add(job, job.line);
-    this.proceed();
-  }
-
-  /** Returns the jobs that have no result. */
-  stop(): Job[] {
-    this.retry.stop();
-    this.throttle.stop();
-    this.terminate();
-    return this.queue.takeAll();
-  }
-
-  private proceed(): void {
-    const { thread, queue } = this;
-    if (this.underway !== undefined || queue.isEmpty) return;
-    if (thread === undefined) return this.start();
-    if (!thread.isReady) return;
-    const { delayMs } = queue;
-    if (delayMs > 0) return this.throttle.start(delayMs);
-    const view = this.owner.hold();
-    if (view === undefined) return void queue.takeAll().forEach((job) => job.done(UNAVAILABLE));
-    const jobs: Job[] = [];
-    let chars = 0;
-    for (const job of queue)
-      if (jobs.push(job) === this.batchJobs || (chars += job.line.length) > MAX_BATCH_CHARS) break;
-    this.underway = { jobs, view };
-    this.deadline.stop();
-    Atomics.store(thread.progress, RUNNING, NOT_BEGUN);
-    thread.worker.postMessage(orderOf(jobs, view, thread));
-    this.watchdog.start(thread.progress, (running) => jobs[Math.max(0, running - 1)]!.limitMs);
-  }
-
-  private start(): void {
-    const { source, modules, mains } = this.owner.code;
-    if (this.threads >= MAX_THREADS) return this.refuse();
-    const progress = new Int32Array(new SharedArrayBuffer(8));
-    const workerData: ThreadData = {
-      main: mains.queries,
-      source,
-      modules,
-      progress,
-      nice: this.isLong ? LONG_NICE : 0,
-    };
-    let worker: Worker;
-    try {
-      worker = new Worker(new URL(`data:text/javascript,${encodeURIComponent(BOOTSTRAP)}`), {
-        workerData,
-        name: 'coterie queries',
-        // Rows die young, so a larger nursery would only take memory.
-        resourceLimits: { maxYoungGenerationSizeMb: 12 },
-        // A thread refuses some flags of its process, such as --input-type.
-        execArgv: process.execArgv.some((flag) => flag.startsWith('--input-type')) ? [] : undefined,
-      });
-    } catch (error) {
-      return this.giveUp(describe(error).message);
-    }
-    const thread: Started = (this.thread = { worker, progress, isReady: false, arena: undefined, chunks: 0 });
-    let cause = 'it has exited';
-    this.threads++;
-    worker.on('message', (note: ThreadNote) => this.thread === thread && this.heard(note));
-    worker.on('error', (error) => (cause = describe(error).message));
-    worker.once('exit', () => {
-      this.threads--;
-      if (this.thread !== thread) this.proceed();
-      else if (!thread.isReady) this.giveUp(cause);
-      else this.fail(progress[RUNNING]!, () => new LimitError('FATAL', `it has ended its thread: ${cause}`));
-    });
-    worker.unref();
-    this.deadline.start(START_TIMEOUT_MS);
-  }
-
-  /** The queries are not at fault, so their callers retry them, here or on another node. */
-  private refuse(): void {
-    const error = new Error(
-      `${MAX_THREADS} threads are stuck in native code, so no query runs until one of them ends`,
-    );
-    this.owner.report({ kind: 'threw', where: 'a query', error, answered: false });
-    for (const job of this.queue.takeAll()) job.done(UNAVAILABLE);
-    if (this.failure !== undefined) this.retry.failed(this.failure);
-  }
-
-  private heard(note: ThreadNote): void {
-    if (Array.isArray(note)) this.finish(note);
-    // Under `node --watch`, a thread also reports its imports.
-    else if (!Object.hasOwn(note, 'kind')) return;
-    else if (note.kind === 'unusable') return this.giveUp(note.reason);
-    else if (note.kind !== 'ready') return this.owner.report(note);
-    else this.loaded();
-    this.proceed();
-    if (this.isLong && this.thread !== undefined && this.underway === undefined) this.deadline.start(IDLE_MS);
-  }
-
-  private loaded(): void {
-    const hadFailed = this.failure !== undefined;
-    this.thread!.isReady = true;
-    this.deadline.stop();
-    this.retry.loaded();
-    if (hadFailed) this.owner.loadEnded([]);
-  }
-
-  private finish(results: readonly (string | Evaluation)[]): void {
-    const jobs = this.endBatch();
-    this.batchJobs =
-      results.length < jobs.length ? results.length + 1 : Math.min(MAX_BATCH_JOBS, 2 * this.batchJobs);
-    const evaluations = results.map((result) => (typeof result === 'string' ? answered(result) : result));
-    evaluations.forEach((evaluation, at) => this.queue.remove(jobs[at]!, evaluation));
-    this.blamelessEnds = 0;
-    evaluations.forEach((evaluation, at) => jobs[at]!.done(evaluation));
-  }
+/** One worker thread. It serves one request at a time, and ends with the first fault of any engine. */
+export class QueryThread<T extends Tenant> {
+  /** The engines whose import has begun. */
+  readonly tenants = new Map<T, SentMemory>();
+  /** Without `jobs`, it is an import. */
+  request: { readonly tenant: T; readonly jobs?: readonly Job[] } | undefined;
+  hasEnded = false;
+  private readonly worker: Worker;
+  private readonly progress = new Int32Array(new SharedArrayBuffer(PROGRESS_BYTES));
+  private readonly deadline = systemTimers.timer(() => this.failImport('its import does not end'));
+  private readonly watchdog = new ThreadWatchdog(
+    systemTimers,
+    this.progress,
+    (position) => this.limitOf(position),
+    (position, isComputing) => this.fail(position, undefined, isComputing),
+  );
 
   /**
-   * Terminates the thread, and fails the job that it was running. The other jobs run again.
-   * @param computing a worker whose exit must precede the answer. A builtin that cannot be interrupted may
-   * yet end the process, and only a caller without an answer makes the other nodes give the query a trial.
+   * @param settled called when a request or the thread has ended. It must call `notify`, which tells the tenants.
+   * @throws Error if the system or the permission model refuses
    */
-  private fail(running: number, errorOf: (job: Job) => Error, computing?: Worker): void {
-    const isBlamed =
-      this.underway !== undefined && (running > 0 || ++this.blamelessEnds >= MAX_BLAMELESS_ENDS);
-    const job = isBlamed ? this.underway!.jobs[Math.max(0, running - 1)] : undefined;
-    this.terminate();
-    if (job !== undefined) {
-      this.queue.remove(job);
-      const answer = (): void =>
-        job.done(failedQuery(job.line, errorOf(job), (report) => this.owner.report(report)));
-      if (computing === undefined) answer();
-      else this.afterExit(computing, answer);
-    }
-    this.proceed();
+  constructor(
+    { code, nice, heapMib }: ThreadOptions,
+    private readonly settled: (notify: () => void, imported?: T) => void,
+  ) {
+    const { progress } = this;
+    this.worker = new Worker(new URL(`data:text/javascript,${encodeURIComponent(BOOTSTRAP)}`), {
+      workerData: { main: code.mains.queries, modules: code.modules, progress, nice } satisfies ThreadData,
+      name: 'coterie queries',
+      // Rows die young, so a larger nursery would only take memory.
+      resourceLimits: { maxYoungGenerationSizeMb: 12, maxOldGenerationSizeMb: heapMib },
+      // A thread refuses some flags of its process, such as --input-type.
+      execArgv: process.execArgv.some((flag) => flag.startsWith('--input-type')) ? [] : undefined,
+    });
+    let reason = 'it has exited';
+    this.worker
+      .on('message', (note: ThreadNote) => this.hasEnded || this.heard(note))
+      .on('error', (error) => (reason = describe(error).message))
+      .once('exit', (status) => {
+        if (this.hasEnded) return;
+        if (status === 0 && this.importing !== undefined) this.failImport('its import does not end');
+        else this.fail(positionOf(progress), reason);
+      })
+      .unref();
   }
 
-  private afterExit(worker: Worker, then: () => void): void {
-    const once = (): void => {
-      patience.stop();
-      worker.off('exit', once);
-      then();
-    };
-    const patience = this.owner.timers.timer(once);
-    patience.start(EXIT_TIMEOUT_MS);
-    worker.once('exit', once);
+  get importing(): T | undefined {
+    return this.request?.jobs === undefined ? this.request?.tenant : undefined;
   }
 
-  private giveUp(reason: string): void {
-    const jobs = this.stop();
-    this.retry.failed(reason);
-    this.owner.loadEnded(jobs);
+  /** How long the current request has computed or blocked. */
+  get busyMs(): number {
+    return this.watchdog.busyMs;
   }
 
-  private terminate(): void {
-    void this.thread?.worker.terminate();
-    this.thread = undefined;
+  import(tenant: T): void {
+    this.tenants.set(tenant, { arena: undefined, chunks: 0 });
+    this.request = { tenant };
+    this.deadline.start(IMPORT_TIMEOUT_MS);
+    this.send({ engine: tenant.id, source: tenant.code.source });
+  }
+
+  run(tenant: T, batch: Batch): void {
+    this.request = { tenant, jobs: batch.jobs };
+    this.send(orderOf(tenant.id, batch, this.tenants.get(tenant)!));
+  }
+
+  /** Tells nobody. */
+  terminate(): Promise<unknown> {
+    this.hasEnded = true;
+    this.endRequest();
+    return this.worker.terminate();
+  }
+
+  private send(request: Order | ImportRequest): void {
+    Atomics.store(this.progress, RUNNING, NOT_BEGUN);
+    this.worker.postMessage(request);
+    this.watchdog.start();
+  }
+
+  private limitOf({ engine, job }: Position): number {
+    const { tenant, jobs } = this.request!;
+    if (engine !== tenant.id) return CALLBACK_LIMIT_MS;
+    return jobs?.[Math.max(0, job - 1)]!.limitMs ?? Infinity;
+  }
+
+  /** Under `node --watch`, a thread also reports its imports, without a `kind`. */
+  private heard(note: ThreadNote): void {
+    const tenant = this.request?.tenant;
+    if (Array.isArray(note)) {
+      this.endRequest();
+      this.settled(() => tenant?.finished(note));
+    } else if (note.kind === 'imported') {
+      this.endRequest();
+      this.settled(() => tenant?.imported(), tenant);
+    } else if (note.kind === 'outdated') this.settled(() => void this.terminate());
+    else if (note.kind === 'unusable') this.failImport(note.reason);
+    else if (note.kind === 'report') this.tenantOf(note.engine)?.report(note.report);
+  }
+
+  private tenantOf(engine: number): T | undefined {
+    return [...this.tenants.keys()].find(({ id }) => id === engine);
+  }
+
+  /** The thread has to end, because it would remember the failure of the module. */
+  private failImport(reason: string): void {
+    this.fail({ engine: this.request!.tenant.id, job: NOT_BEGUN }, reason);
+  }
+
+  private fail({ engine, job }: Position, reason: string | undefined, isComputing = false): void {
+    const { request } = this;
+    const culprit = this.tenantOf(engine) ?? request!.tenant;
+    const during = culprit !== request?.tenant ? 'callback' : request.jobs ? 'batch' : 'import';
+    const exited = this.terminate();
+    this.settled(() => {
+      if (during === 'callback' && request?.jobs) request.tenant.finished([]);
+      culprit.faulted({ during, job, reason, isComputing, wasShared: this.tenants.size > 1, exited });
+    });
+  }
+
+  private endRequest(): void {
+    this.request = undefined;
     this.deadline.stop();
-    this.endBatch();
-  }
-
-  /** Returns the jobs of the batch, which are still in the queue. */
-  private endBatch(): readonly Job[] {
-    if (this.underway === undefined) return [];
-    const { jobs, view } = this.underway;
-    this.underway = undefined;
     this.watchdog.stop();
-    view.release();
-    return jobs;
   }
 }
 
-function orderOf(jobs: readonly Job[], view: HeldView, thread: Started): Order {
+function orderOf(engine: number, { jobs, view }: Batch, sent: SentMemory): Order {
   const { arena, root, now, unsafeKeys, section } = view;
-  const order: Order = { root, now, unsafeKeys, lines: jobs.map(({ line }) => line) };
-  for (const { began } of jobs) began?.();
+  const order: Order = { engine, root, now, unsafeKeys, lines: jobs.map(({ line }) => line) };
   if (jobs.some(({ mode }) => mode !== 'plain')) order.modes = jobs.map(({ mode }) => mode);
   if (section !== undefined) order.section = section;
-  const first = thread.arena === arena ? thread.chunks : 0;
-  if (thread.arena !== arena || first < arena.chunks.length)
+  const first = sent.arena === arena ? sent.chunks : 0;
+  if (sent.arena !== arena || first < arena.chunks.length)
     order.memory = { first, chunks: arena.memoryFrom(first) };
-  thread.arena = arena;
-  thread.chunks = arena.chunks.length;
+  sent.arena = arena;
+  sent.chunks = arena.chunks.length;
   return order;
 }

@@ -1,60 +1,91 @@
 import { readFileSync } from 'node:fs';
 import { attempt, type Timer, type Timers } from '@coterie/contract';
 import { EXCEEDED_SHARE, MAX_BLOCKED_FACTOR } from '../../handlers/time-limit/time-limit.js';
-import { FINISHED, RUNNING, THREAD_ID } from './protocol.js';
+import { ENGINE, FINISHED, NO_ENGINE, RUNNING, THREAD_ID } from './protocol.js';
 
-const TICK_MS = 25;
+export const TICK_MS = 25;
 
 /** From the scheduler's statistics: how long a thread has run, and how long it has waited for a core. */
 type Usage = readonly [cpuMs: number, starvedMs: number];
+
+/** The values of `ENGINE` and `RUNNING`. */
+export interface Position {
+  readonly engine: number;
+  readonly job: number;
+}
+
+export function positionOf(progress: Int32Array): Position {
+  // The thread writes them in the opposite order.
+  return { job: Atomics.load(progress, RUNNING), engine: Atomics.load(progress, ENGINE) };
+}
 
 /**
  * The time limit of another thread, which costs a quick query nothing but a timer. It counts CPU time, and its own
  * ticks in place of real time: so a paused or starved process fails no query.
  */
 export class ThreadWatchdog {
+  /** How long the thread has computed or blocked since {@link start}. */
+  busyMs = 0;
+  private cpuMs: number | undefined;
   private readonly timer: Timer;
-  private progress!: Int32Array;
-  private limitOf!: (job: number) => number;
-  private seen: { readonly job: number; readonly since: Usage; ticks: number } | undefined;
+  private seen: (Position & { readonly since: Usage; ticks: number }) | undefined;
 
-  /** @param exceeded gets the value of `RUNNING` */
   constructor(
     timers: Timers,
-    private readonly exceeded: (job: number, isComputing: boolean) => void,
+    private readonly progress: Int32Array,
+    private readonly limitOf: (position: Position) => number,
+    private readonly exceeded: (position: Position, isComputing: boolean) => void,
   ) {
     this.timer = timers.timer(() => this.tick());
   }
 
-  start(progress: Int32Array, limitOf: (job: number) => number): void {
-    this.progress = progress;
-    this.limitOf = limitOf;
-    this.seen = undefined;
+  start(): void {
     this.timer.start(TICK_MS);
   }
 
   stop(): void {
+    this.seen = this.cpuMs = undefined;
+    this.busyMs = 0;
     this.timer.stop();
   }
 
   private tick(): void {
-    const job = Atomics.load(this.progress, RUNNING);
-    if (job === FINISHED) return;
-    const usage = usageOf(this.progress[THREAD_ID]!);
-    // This thread may have been paused between the two readings, and then `usage` includes later work.
-    if (Atomics.load(this.progress, RUNNING) !== job) return this.timer.start(TICK_MS);
-    if (this.seen?.job !== job) this.seen = { job, since: usage, ticks: 0 };
+    const { progress } = this;
+    const position = positionOf(progress);
+    if (position.job === FINISHED) return;
+    this.timer.start(TICK_MS);
+    if (position.engine === NO_ENGINE) return;
+    const usage = usageOf(progress[THREAD_ID]!);
+    // The statistics lack a wait for a core that is still going on.
+    const isBlocked = usage[0] === 0 || !isRunnable(progress[THREAD_ID]!);
+    this.busyMs += isBlocked ? TICK_MS : usage[0] - (this.cpuMs ?? usage[0]);
+    this.cpuMs = usage[0];
+    // This thread may have been paused between the readings, and then `usage` includes later work.
+    if (!isSame(positionOf(progress), position)) return;
+    if (this.seen === undefined || !isSame(this.seen, position))
+      this.seen = { ...position, since: usage, ticks: 0 };
     const { since } = this.seen;
-    const limitMs = this.limitOf(job);
+    const limitMs = this.limitOf(position);
     const blockedMs = TICK_MS * this.seen.ticks++ - (usage[1] - since[1]);
     const isComputing = usage[0] - since[0] >= limitMs * EXCEEDED_SHARE;
-    if (isComputing || blockedMs >= limitMs * MAX_BLOCKED_FACTOR) this.exceeded(job, isComputing);
-    else this.timer.start(TICK_MS);
+    if (isComputing || (isBlocked && blockedMs >= limitMs * MAX_BLOCKED_FACTOR))
+      this.exceeded(position, isComputing);
   }
 }
 
+function isSame(a: Position, b: Position): boolean {
+  return a.engine === b.engine && a.job === b.job;
+}
+
+function read(thread: number, file: string): string {
+  return attempt(() => readFileSync(`/proc/self/task/${thread}/${file}`, 'latin1')) ?? '';
+}
+
 function usageOf(thread: number): Usage {
-  const [cpu = 0, starved = 0] =
-    attempt(() => readFileSync(`/proc/self/task/${thread}/schedstat`, 'latin1').split(' ').map(Number)) ?? [];
+  const [cpu = 0, starved = 0] = read(thread, 'schedstat').split(' ').map(Number);
   return [cpu / 1e6, starved / 1e6];
+}
+
+function isRunnable(thread: number): boolean {
+  return read(thread, 'stat').includes(') R ');
 }

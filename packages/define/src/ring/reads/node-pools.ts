@@ -1,0 +1,31 @@
+import { randomUUID } from 'node:crypto';
+import { systemMemory, type NodeMemory } from '@coterie/contract/host';
+import { heldBytesOf, queryHeapMib, threadsPerPool } from '../../storage/memory-model.js';
+import type { SharedLimits } from '../../workers/queries/feed-protocol.js';
+import { queryPools, type Pools } from '../../workers/queries/query-pool.js';
+
+/** The query threads of a node, and the limits for those of its program. */
+export class NodePools {
+  /** A node that may import its engines again has its thread to itself. */
+  private static ofThread: NodePools | undefined;
+  readonly pools: Pools;
+  readonly limits: SharedLimits;
+
+  private constructor(private readonly memory: NodeMemory) {
+    const heapMib = queryHeapMib(memory);
+    this.limits = { id: randomUUID(), heapMib, threads: new Int32Array(new SharedArrayBuffer(4)) };
+    this.pools = queryPools({ heapMib, threads: () => this.updateLimit() });
+  }
+
+  /** @param memory undefined if the host is of a release without that port */
+  static of(memory: NodeMemory | undefined): NodePools {
+    if (this.ofThread === undefined || (memory !== undefined && memory !== this.ofThread.memory))
+      this.ofThread = new NodePools(memory ?? systemMemory());
+    return this.ofThread;
+  }
+
+  /** Publishes and returns the number of threads that the data leaves to each pool. */
+  updateLimit(): number {
+    return Atomics.store(this.limits.threads, 0, threadsPerPool(this.memory, heldBytesOf(this.memory)));
+  }
+}
