@@ -1,37 +1,44 @@
 /**
- * Bundles each compiled package into its `dist/bundle`, because Node.js takes longer to find and link hundreds of
- * modules than to run them. `platform/src/processes/bundles.ts` loads the result. A bundle has only the code of its own
- * package.
+ * Bundles each compiled package into its `dist/bundle`, which is what it exports: Node.js takes longer to find and link
+ * hundreds of modules than to run them. A bundle has no code of another package of Coterie.
  */
 import { existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { isAbsolute, join, relative } from 'node:path';
+import { isAbsolute, join } from 'node:path';
 import { root } from './ready.mjs';
+import { relocate } from './relocate.mjs';
 
-/** A daemon, a member and the everyday commands load nothing of these. */
-const UNBUNDLED = ['c-client', 'create-coterie', 'testkit'];
-/** The modules that are imported by their path, and that no package.json names. */
+/** The entry points that a package's code or its `bin` names by their paths. The others are in its package.json. */
 const BY_PATH = {
   cli: ['main.js', 'help.js', 'commands'],
   core: ['adapters/daemon.js'],
-  define: ['workers/queries/query-main.js', 'workers/actions/action-main.js', 'workers/trials/trial-main.js'],
-  member: ['worker.js', 'seat-here.js', 'plugin.js'],
+  member: ['plugin.js'],
 };
-/** It has state from before the bundles are in use, which a second instance would lack. */
-const RECORDER = 'modules/record.js';
+/** Pages load it from its folder, so it shares no chunk. */
+const APART = { http: 'client/index.js' };
+const TOOLS = [
+  ...readdirSync(import.meta.dirname).map((name) => join(import.meta.dirname, name)),
+  join(root, 'node_modules/.package-lock.json'),
+];
 
 await inlinePortable();
 
 for (const name of readdirSync(join(root, 'packages'))) {
   const dist = join(root, 'packages', name, 'dist');
-  const [built, json] = [join(dist, '.tsbuildinfo'), join(dist, '../package.json')];
-  if (UNBUNDLED.includes(name) || !existsSync(built) || !existsSync(json)) continue;
-  const list = join(dist, 'bundle/entries.json');
-  if (timeOf(list) > Math.max(...[built, json, import.meta.filename].map(timeOf))) continue;
-  const named = readFileSync(json, 'utf8').match(/(?<="\.\/dist\/)[^"]+/g) ?? [];
-  const entries = [...new Set([...named, ...(BY_PATH[name] ?? [])].flatMap((path) => modulesAt(dist, path)))];
+  const [built, json, stamp] = ['.tsbuildinfo', '../package.json', 'bundle/.built'].map((path) =>
+    join(dist, path),
+  );
+  if (!existsSync(built) || !existsSync(json)) continue;
+  if (timeOf(stamp) > Math.max(...[built, json, ...TOOLS].map(timeOf))) continue;
   rmSync(join(dist, 'bundle'), { recursive: true, force: true });
-  // Written last: without the list, the bundle is not used.
-  writeFileSync(list, JSON.stringify(await bundle(dist, entries)));
+  const named = readFileSync(json, 'utf8').match(/(?<="\.\/dist\/bundle\/)[^"]+/g);
+  if (named === null) continue;
+  await bundle(
+    dist,
+    named.filter((path) => path !== APART[name]),
+    BY_PATH[name] ?? [],
+  );
+  if (name in APART) await bundle(dist, [APART[name]], []);
+  writeFileSync(stamp, '');
 }
 
 /** Pages load the folder of the HTTP client as it is, so it gets a copy of what it takes from the SDK. */
@@ -57,42 +64,39 @@ function modulesAt(dist, path) {
   const paths = statSync(join(dist, path)).isDirectory()
     ? readdirSync(join(dist, path), { recursive: true }).map((below) => join(path, below))
     : [path];
-  return paths.filter((each) => each.endsWith('.js') && each !== RECORDER);
+  return paths.filter((each) => each.endsWith('.js'));
 }
 
-/** Entries share chunks, so each module has one instance. Returns the file of each entry. */
-async function bundle(dist, entries) {
+/** Entry points share chunks, so each module has one instance. */
+async function bundle(dist, named, byPath) {
   const { build } = await import('rolldown');
-  const files = entries.map((path) => [path, path.replaceAll('/', '.')]);
+  const entries = [...named, ...byPath].flatMap((path) => modulesAt(dist, path));
   await build({
     cwd: dist,
-    input: Object.fromEntries(files.map(([path, file]) => [file, join(dist, path)])),
+    input: Object.fromEntries(entries.map((path) => [path.slice(0, -'.js'.length), join(dist, path)])),
     external: (id) => !id.startsWith('.') && !isAbsolute(id),
     platform: 'node',
     tsconfig: false,
-    treeshake: false,
     preserveEntrySignatures: 'strict',
-    plugins: [{ name: 'import-meta', transform: (code, id) => keepLocation(code, relative(dist, id)) }],
+    plugins: [{ name: 'source-maps', load: withSourceMap }, relocate(dist, byPath)],
     output: {
       dir: join(dist, 'bundle'),
-      entryFileNames: '[name]',
+      // Without a hash, a running program still finds a chunk after a build or an installation.
+      chunkFileNames: ({ name }) => `${name.replaceAll('/', '.')}.chunk.js`,
+      sourcemap: true,
       keepNames: true,
       minify: false,
       minifyInternalExports: false,
       comments: false,
     },
   });
-  return Object.fromEntries(files);
 }
 
-/** Workers, addons and data files are found from where the compiler has put a module. */
-function keepLocation(code, path) {
-  const url = `new URL(${JSON.stringify(`../${path}`)}, import.meta.url).href`;
-  const pathTo = (target) =>
-    `process.getBuiltinModule('node:path').join(import.meta.dirname, ${JSON.stringify(target)})`;
-  const members = { url, filename: pathTo(`../${path}`), dirname: pathTo(join('..', path, '..')) };
-  return code.replace(/\bimport\.meta\b\.?(\w*)/g, (text, member) => {
-    if (!(member in members)) throw new Error(`${path}: ${text} would have another meaning in a bundle`);
-    return members[member];
-  });
+/** With the compiler's maps, those of the bundle lead to the TypeScript sources. */
+function withSourceMap(file) {
+  if (!existsSync(`${file}.map`)) return undefined;
+  const code = readFileSync(file, 'utf8');
+  return code.includes('//# sourceMappingURL=')
+    ? { code, map: readFileSync(`${file}.map`, 'utf8') }
+    : undefined;
 }

@@ -9,6 +9,7 @@ import { join } from 'node:path';
 export function prune(output) {
   if (!existsSync(output)) return;
   for (const path of readdirSync(output, { recursive: true }).filter((name) => name.endsWith('.js.map'))) {
+    if (path.startsWith('bundle/')) continue;
     const map = join(output, path);
     const [source] = JSON.parse(readFileSync(map, 'utf8')).sources;
     if (existsSync(join(map, '..', source))) continue;

@@ -32,10 +32,11 @@ export async function buildOnly(...folders) {
 }
 
 /** The output of a deleted command would be an entry point of a bundle, so this removes it first. */
-function bundle() {
+async function bundle() {
   for (const path of projects())
     prune(join(root, path, read(join(path, 'tsconfig.json')).compilerOptions.outDir));
-  return step('Bundling', process.execPath, join(import.meta.dirname, 'bundles.mjs'));
+  const script = (what, name) => step(what, process.execPath, join(import.meta.dirname, name));
+  return (await script('Bundling', 'bundles.mjs')) && script('Compiling schemas', 'schemas.mjs');
 }
 
 /** Builds the packages for users, without a check of types. */
@@ -52,12 +53,8 @@ function pluginFolders() {
   return Object.keys(read('package.json').dependencies).map((name) => name.replace('@coterie/', 'packages/'));
 }
 
-async function compile(...options) {
-  const schemas = join(import.meta.dirname, 'schemas.mjs');
-  return (
-    (await step('Building', process.execPath, tsc, ...options)) &&
-    (await step('Compiling schemas', process.execPath, schemas))
-  );
+function compile(...options) {
+  return step('Building', process.execPath, tsc, ...options);
 }
 
 /** Runs a command of the project in its root, with the output of this process. Returns the exit code. */

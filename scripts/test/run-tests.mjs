@@ -12,6 +12,9 @@ import { fill, jobsOf, minutesOf, shard } from './schedule.mjs';
 import { CI_CAMPAIGN_SECONDS, CI_MINUTES, PORTABLE, SCRIPTS } from './suites.mjs';
 import { recorded, Verdict } from './verdict.mjs';
 
+/** These tests load the bundles, as users do. The others import single modules, or plant bugs in them. */
+const BUNDLED = /^test\/(e2e|interop|faults|deployment|survival\/processes)\//;
+
 /**
  * @param {readonly string[]} targets what scripts/test/plan.mjs takes
  * @param {{ title?: string, shard?: string, resume?: boolean }} options those of scripts/test/test.mjs
@@ -125,6 +128,8 @@ async function mocha({ suite, files }, title, { node, env, background, progress,
       ...[node, join(root, 'node_modules', 'mocha', 'bin', 'mocha.js')],
       ...['--require', beside('seed.mjs'), '--require', beside('select.mjs')],
       ...(PORTABLE.includes(suite) ? ['--require', beside('min-timeout.mjs')] : []),
+      // This replaces the flags of .mocharc.json, whose condition selects the unbundled modules.
+      ...(files.every((file) => BUNDLED.test(file)) ? ['--node-option', 'enable-source-maps'] : []),
       ...['--reporter', beside('reporter.mjs'), '--reporter-option', `account=${file}`],
       ...(progress?.file === undefined ? [] : ['--reporter-option', `progress=${progress.file}`]),
       ...files.map(compiledOf),

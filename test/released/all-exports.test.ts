@@ -6,7 +6,7 @@ import { errors } from '@coterie/sdk';
 import { ROOT } from '@coterie/test-support';
 import { readPin, releases } from '@coterie/test-support/projects/releases';
 import { Workshop } from '@coterie/test-support/projects/workshop';
-import { entryPoints, names, type Exports } from './pinning/exports.js';
+import { entryPoints, names, unbundled, type Exports } from './pinning/exports.js';
 
 /** The table as release 8205474 had it. */
 const SDK_ERRORS = `
@@ -83,7 +83,7 @@ describe('Every package exports what it exported in any release', function () {
       const write = (file: string, text: string) => writeFileSync(join(workshop.folder, file), text);
       pinned.forEach(([entry, { types }], i) => {
         const lines = kept(entry, types).map(
-          (name) => `export type { ${name} } from '${modules.get(entry)}';`,
+          (name) => `export type { ${name} } from '${unbundled(modules.get(entry)!)}';`,
         );
         write(`${i}.mts`, lines.join('\n'));
       });

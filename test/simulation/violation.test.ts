@@ -22,7 +22,10 @@ describe('coterie sim with a planted bug', function () {
   async function sim(bug: string | undefined, ...args: string[]): Promise<{ code: number; out: string }> {
     const env = { ...process.env };
     if (bug !== undefined)
-      Object.assign(env, { COTERIE_PLANTED_BUG: bug, NODE_OPTIONS: `--import ${preload}` });
+      Object.assign(env, {
+        COTERIE_PLANTED_BUG: bug,
+        NODE_OPTIONS: `--conditions=coterie-modules --import ${preload}`,
+      });
     const child = spawn(process.execPath, [coterie, 'sim', ...args], { cwd: folder, env });
     let out = '';
     for (const stream of [child.stdout, child.stderr])

@@ -1,6 +1,5 @@
 #!/usr/bin/env node
 import { setTimeout } from 'node:timers/promises';
-import { useBundles } from '@coterie/platform/bundles';
 import { recordModules } from '@coterie/platform/modules';
 import { stopOptimizing } from '@coterie/platform/tiering';
 import { otherThreadsWork } from '../dist/adapters/threads.js';
@@ -10,8 +9,8 @@ const SETTLING = 50;
 /** On a busy machine that takes longer, but the daemon ends after this time in any case. */
 const LONGEST = 2000;
 
-recordModules(useBundles());
-const { main } = await import('../dist/adapters/daemon.js');
+recordModules();
+const { main } = await import('../dist/bundle/adapters/daemon.js');
 const code = await main(process.argv.slice(2), process.argv[1]);
 // At once, Node.js could wait for those threads, and they for it, without end (nodejs/node#54918).
 stopOptimizing();

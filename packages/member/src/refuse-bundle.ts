@@ -1,10 +1,13 @@
 import { CoterieError } from '@coterie/sdk';
 
+/** This module, or a file of the package's own bundle. */
+const INSTALLED = /\/(dist\/refuse-bundle|(@coterie|packages)\/member[^/]*\/dist\/bundle\/[^/]+)\.js(\?.*)?$/;
+
 /** @throws CoterieError COTERIE_E_MEMBER_BUNDLED if this code is not in the file in which it was installed */
 export function refuseBundle(): void {
   // A bundle in CommonJS has no such URL.
   const url = import.meta.url as string | undefined;
-  if (url !== undefined && /\/dist\/refuse-bundle\.js(\?.*)?$/.test(url)) return;
+  if (url !== undefined && INSTALLED.test(url)) return;
   throw new CoterieError(
     'COTERIE_E_MEMBER_BUNDLED',
     'the member cannot run from a bundle: it loads its thread, its engines and their native parts from node_modules. ' +

@@ -279,7 +279,7 @@ function renumber(folder: string, number: number): void {
   };
   replace('package.json', /"number": \d+/, `"number": ${number}`);
   replace('dist/wire.js', /(SERVICE = )\d+/, `$1${number}`);
-  rmSync(join(folder, 'dist/bundle'), { recursive: true, force: true });
+  replace('package.json', /dist\/bundle/g, 'dist');
 }
 
 /** Writes the engine, manifest and program that the README of the SDK shows. */

@@ -98,7 +98,7 @@ export class Publisher {
     const folder = join(this.workshop.folder, 'quorum');
     cpSync(join(ROOT, 'packages/engine-quorum'), folder, {
       recursive: true,
-      filter: (path) => !/\/(src|test|dist-test|bundle|node_modules)$/.test(path),
+      filter: (path) => !/\/(src|test|dist-test|node_modules)$/.test(path),
     });
     changeJson(folder, (json) => {
       Object.assign(json, { name: '@acme/quorum', peerDependencies: { '@coterie/sdk': '^0.1.3' } });

@@ -81,7 +81,10 @@ describeWith([program('setpriv')], 'transport-knet as a package of a third party
     // With renamed keys the copy cannot depend on what the daemon knows of corosync's.
     const rekeyed = (text: string): string => text.replace(/\bknet_|(?=link_mode)/g, 'acme_');
     edit('package.json', (text) =>
-      rekeyed(text).replace('@coterie/transport-knet', 'acme-net').replaceAll('"knet"', '"acme"'),
+      rekeyed(text)
+        .replace('@coterie/transport-knet', 'acme-net')
+        .replaceAll('"knet"', '"acme"')
+        .replaceAll('dist/bundle', 'dist'),
     );
     edit('dist/settings.js', rekeyed);
     edit('dist/plugin.js', (text) => text.replace('knet:', 'acme:'));

@@ -94,7 +94,7 @@ export class ThirdPartyEngine {
       requires: [],
     };
     const json = { ...rest, name: packageName, version: '1.0.0', coterie: manifest };
-    writeFileSync(join(this.folder, 'package.json'), JSON.stringify(json));
+    writeFileSync(join(this.folder, 'package.json'), JSON.stringify(json).replaceAll('dist/bundle', 'dist'));
   }
 
   private link(name: string, target: string): void {

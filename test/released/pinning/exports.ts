@@ -35,6 +35,9 @@ interface Compiler {
 
 export const names = (list = ''): string[] => list.match(/\S+/g) ?? [];
 
+/** The compiled module for an entry point. Its declarations are beside it. */
+export const unbundled = (module: string): string => module.replace('/dist/bundle/', '/dist/');
+
 /** The entry points of the root package and of all others in a built checkout. */
 export function entryPoints(root: string): EntryPoint[] {
   const folders = [root, ...readdirSync(join(root, 'packages')).map((name) => join(root, 'packages', name))];
@@ -59,7 +62,7 @@ function expand({ name, module }: EntryPoint): EntryPoint[] {
 export async function exportsOf(root: string): Promise<Exports> {
   const ts = createRequire(join(ROOT, 'docs/tools/'))('typescript') as Compiler;
   const entries = entryPoints(root);
-  const declarations = (module: string): string => module.replace(/\.js$/, '.d.ts');
+  const declarations = (module: string): string => unbundled(module).replace(/\.js$/, '.d.ts');
   const files = entries.map(({ module }) => declarations(module)).filter((file) => existsSync(file));
   const program = ts.createProgram(files, { module: ts.ModuleKind.NodeNext, types: [] });
   const checker = program.getTypeChecker();

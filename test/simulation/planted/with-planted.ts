@@ -16,7 +16,7 @@ export async function withPlanted<Result>(
   timeout = 500_000,
 ): Promise<Result> {
   const running = fork(child, [program.href, JSON.stringify(argument)], {
-    execArgv: bug === undefined ? [] : ['--import', preload],
+    execArgv: ['--conditions=coterie-modules', ...(bug === undefined ? [] : ['--import', preload])],
     env: { ...process.env, ...(bug === undefined ? {} : { COTERIE_PLANTED_BUG: bug }) },
     stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
     timeout,

@@ -1,7 +1,4 @@
-/**
- * Keeps the modules that this thread loads, for `replay.ts`. It runs before the bundles and is in none, so it imports no
- * other package.
- */
+/** Keeps the modules that this thread loads, for `replay.ts`. It has to run before them, so it imports no other package. */
 import type { LoadedModules } from '@coterie/contract/host';
 import { ModuleLog, logMemory } from './log.js';
 import { recordLoaded, recordResolved } from './record-hooks.js';
@@ -16,12 +13,9 @@ const LOADER_FLAG = /(^|[\s"])(-r|--(require|import|(experimental.)?loader))\b/;
 
 let recorder: Recorder | undefined;
 
-/**
- * Call it first, and only in a process or thread of our own.
- * @param bundles the result of `useBundles`
- */
-export function recordModules(bundles: ReadonlyMap<string, string>): void {
-  recorder = new Recorder(bundles);
+/** Call it first, and only in a process or thread of our own. */
+export function recordModules(): void {
+  recorder = new Recorder();
 }
 
 /** Runs the import of these modules, which may define engines, and completes their record. */
@@ -55,7 +49,7 @@ class Recorder {
   private readonly log = new ModuleLog(logMemory());
   private readonly logs = [this.log.memory];
 
-  constructor(private readonly bundles: ReadonlyMap<string, string>) {
+  constructor() {
     const { log, logs } = this;
     const replay = new URL('replay.js', import.meta.url);
     // A `data:` URL cannot have a relative source map, and is too long for a stack trace.
@@ -94,7 +88,6 @@ class Recorder {
   async complete(urls: readonly string[]): Promise<void> {
     const { log } = this;
     const index = new ModuleIndex(this.logs);
-    for (const [url, bundle] of this.bundles) log.add('bundle', url, bundle);
     if (!HAS_SYNC_HOOKS) new (await import('./scan.js')).ModuleScan(log, index, FLAGS).run(urls);
     for (const url of index.keys('imported')) {
       const path = fileURLToPath(url);

@@ -16,8 +16,6 @@ export type EntryKind =
   | 'url'
   /** What it has resolved to in CommonJS, by {@link requireKey}. */
   | 'path'
-  /** The bundle that stands for a URL. */
-  | 'bundle'
   /** The format and source of a URL, after all loaders. */
   | 'source'
   /** The same for a path that CommonJS has loaded. */
@@ -169,7 +167,7 @@ export async function replay(
   initialize(logs);
   replayCommonJs();
   Module.registerHooks?.({
-    resolve: (specifier, context, next) => resolved(specifier, context) ?? bundled(next(specifier, context)),
+    resolve: (specifier, context, next) => resolved(specifier, context) ?? next(specifier, context),
   });
   if (HAS_SYNC_HOOKS)
     return void Module.registerHooks!({
@@ -189,22 +187,16 @@ export function initialize(logs: readonly Log[]): void {
   index = new ModuleIndex(logs);
 }
 
-export const resolve: ResolveHook = async (specifier, context, next) =>
-  resolved(specifier, context) ?? bundled(await next(specifier, context));
+export const resolve: ResolveHook = (specifier, context, next) =>
+  resolved(specifier, context) ?? next(specifier, context);
 
 export const load: LoadHook = (url, context, next) => loaded(url, context) ?? next(url, context);
 
 function resolved(specifier: string, context: ResolveHookContext): ResolveFnOutput | undefined {
   const recorded = index.get('url', importKey(specifier, context));
-  if (recorded !== undefined) return bundled({ url: recorded.value, shortCircuit: true });
+  if (recorded !== undefined) return { url: recorded.value, shortCircuit: true };
   const url = (specifier.startsWith('.') && URL.parse(specifier, context.parentURL)?.href) || specifier;
-  const found = bundled({ url, shortCircuit: true });
-  return index.get('imported', found.url) && found;
-}
-
-/** A module that the node has not loaded must still get the same instance of the SDK. */
-function bundled(found: ResolveFnOutput): ResolveFnOutput {
-  return { ...found, url: index.get('bundle', found.url)?.value ?? found.url };
+  return index.get('imported', url) && { url, shortCircuit: true };
 }
 
 function loaded(url: string, context: LoadHookContext): LoadFnOutput | undefined {

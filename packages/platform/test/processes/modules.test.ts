@@ -62,7 +62,7 @@ const NODE = `
 import { execFileSync, execSync } from 'node:child_process';
 import { serialize } from 'node:v8';
 import { loadedModules, recordModules, recordingImport } from '${import.meta.resolve('../../dist/modules/record.js')}';
-recordModules(new Map());
+recordModules();
 const [file, installation] = process.argv.slice(2);
 const url = import.meta.resolve('./old/' + file);
 await (await recordingImport([url], () => import(url))).later?.();
