@@ -1,7 +1,7 @@
 /*
  * Measures the CPU time of all threads until a daemon is ready, for a program that joins and leaves as a member, and
- * for `coterie status`. Each node is alone on its ring. The checkouts take turns, and the first round only fills
- * caches.
+ * for `coterie status`, beside bare Node.js; and that of `import 'coterie'`, beside fastify's. Each node is alone on its
+ * ring. The checkouts take turns, and the first round only fills caches.
  *
  * usage: npm run bench -- start [--before CHECKOUT] [--rounds 9]
  */
@@ -12,6 +12,9 @@ import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { freeUdpPort, temporaryFolder, until } from '@coterie/test-support';
 import { median, printTable } from './report.js';
+
+const IMPORTS = ['fastify', 'coterie', 'coterie/sdk/define'];
+const PEERS = { "import 'coterie'": "import 'fastify'", 'coterie status': 'bare Node.js' };
 
 const { values } = parseArgs({
   options: { before: { type: 'string' }, rounds: { type: 'string', default: '9' } },
@@ -70,6 +73,17 @@ logging {\nto_stderr: yes\nto_syslog: no\n}\n`,
   }
 }
 
+/** Without the start of Node.js. */
+function importOf(cwd: string, name: string): number {
+  const program = `const before = process.cpuUsage();
+    await import('${name}');
+    const { user, system } = process.cpuUsage(before);
+    console.log(String((user + system) / 1000));`;
+  return Number(
+    execFileSync(process.execPath, ['--input-type=module', '-e', program], { cwd, encoding: 'utf8' }),
+  );
+}
+
 function member(cwd: string): number {
   const program = `import { join } from '@coterie/member';
     const [member] = await join.local(1, { thread: 'worker', log() {} });
@@ -85,6 +99,7 @@ try {
         'bare Node.js': timeOf(cwd, '-e', ''),
         ...(await daemonAndStatus(cwd)),
         member: member(cwd),
+        ...Object.fromEntries(IMPORTS.map((name) => [`import '${name}'`, importOf(cwd, name)])),
       };
       if (round > 0) runs.push({ column, times });
     }
@@ -98,6 +113,11 @@ try {
     Object.keys(checkouts),
     rows,
   );
+  for (const [row, peer] of Object.entries(PEERS))
+    for (const column of Object.keys(checkouts))
+      console.log(
+        `${column}: ${row} takes ${(medianOf(row)(column)! / medianOf(peer)(column)!).toFixed(2)} times as long as ${peer}`,
+      );
 } finally {
   rmSync(folder, { recursive: true, force: true });
 }

@@ -3,7 +3,10 @@
  * hundreds of modules than to run them. A bundle has no code of another package of Coterie.
  */
 import { existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { isAbsolute, join } from 'node:path';
+import { join } from 'node:path';
+import { lazyBuiltins } from './builtins.mjs';
+import { libraries } from './libraries.mjs';
+import { oclif } from './oclif.mjs';
 import { root } from './ready.mjs';
 import { relocate } from './relocate.mjs';
 
@@ -13,6 +16,25 @@ const BY_PATH = {
   core: ['adapters/daemon.js'],
   member: ['plugin.js'],
 };
+/**
+ * Modules that are loaded together. A chunk has them with their imports, except those of an earlier chunk. By itself,
+ * rolldown writes a chunk for each combination of entry points, and a file costs more time than some unused code.
+ */
+const CHUNKS = {
+  cli: { main: ['main.js'], status: ['commands/status.js'] },
+  'cli-kit': { kit: ['index.js', 'internal.js'] },
+  contract: {
+    portable: ['portable/index.js'],
+    contract: ['index.js', 'client/index.js', 'host.js', 'internal.js', 'json.js'],
+  },
+  core: { project: ['adapters/project.js'], core: ['index.js', 'internal.js'] },
+  define: { internal: ['internal.js'], define: ['index.js'] },
+  http: {},
+  member: { member: ['index.js'] },
+};
+const CLIENT = { client: ['client.js', 'client/index.js'] };
+/** Only a node loads these. Its ring must not wait for a built-in module later. */
+const EAGER = /^(platform|transport-.*|udp-sockets)$/;
 /** Pages load it from its folder, so it shares no chunk. */
 const APART = { http: 'client/index.js' };
 const TOOLS = [
@@ -32,12 +54,9 @@ for (const name of readdirSync(join(root, 'packages'))) {
   rmSync(join(dist, 'bundle'), { recursive: true, force: true });
   const named = readFileSync(json, 'utf8').match(/(?<="\.\/dist\/bundle\/)[^"]+/g);
   if (named === null) continue;
-  await bundle(
-    dist,
-    named.filter((path) => path !== APART[name]),
-    BY_PATH[name] ?? [],
-  );
-  if (name in APART) await bundle(dist, [APART[name]], []);
+  const paths = [...named, ...(BY_PATH[name] ?? [])].filter((path) => path !== APART[name]);
+  await bundle(name, dist, paths);
+  if (name in APART) await bundle(name, dist, [APART[name]]);
   writeFileSync(stamp, '');
 }
 
@@ -68,28 +87,47 @@ function modulesAt(dist, path) {
 }
 
 /** Entry points share chunks, so each module has one instance. */
-async function bundle(dist, named, byPath) {
+async function bundle(name, dist, paths) {
   const { build } = await import('rolldown');
-  const entries = [...named, ...byPath].flatMap((path) => modulesAt(dist, path));
+  const entries = paths.flatMap((path) => modulesAt(dist, path));
+  const groups = Object.entries(CHUNKS[name] ?? CLIENT).map(([chunk, modules]) => ({
+    name: chunk,
+    test: (id) => modules.includes(id.slice(dist.length + 1)),
+  }));
   await build({
     cwd: dist,
     input: Object.fromEntries(entries.map((path) => [path.slice(0, -'.js'.length), join(dist, path)])),
-    external: (id) => !id.startsWith('.') && !isAbsolute(id),
     platform: 'node',
     tsconfig: false,
     preserveEntrySignatures: 'strict',
-    plugins: [{ name: 'source-maps', load: withSourceMap }, relocate(dist, byPath)],
+    plugins: [
+      { name: 'source-maps', load: withSourceMap },
+      libraries(name, dist),
+      oclif,
+      { name: 'name-helper', renderChunk: inlineNameHelper },
+      relocate(dist, BY_PATH[name] ?? []),
+      !EAGER.test(name) && lazyBuiltins,
+    ],
     output: {
       dir: join(dist, 'bundle'),
       // Without a hash, a running program still finds a chunk after a build or an installation.
       chunkFileNames: ({ name }) => `${name.replaceAll('/', '.')}.chunk.js`,
       sourcemap: true,
       keepNames: true,
-      minify: false,
+      codeSplitting: { groups },
+      // One character beyond Latin-1 doubles the memory for a file's source, in each thread.
+      minify: { compress: false, mangle: false, codegen: { removeWhitespace: false, asciiOnly: true } },
       minifyInternalExports: false,
       comments: false,
     },
   });
+}
+
+/** The helper of `keepNames` would be a further file in each package. */
+function inlineNameHelper(code) {
+  const helper =
+    "function __name(target, value) { return Object.defineProperty(target, 'name', { value }); }";
+  return { code: code.replace(/^import \{ __name \} from .*/m, helper), map: null };
 }
 
 /** With the compiler's maps, those of the bundle lead to the TypeScript sources. */

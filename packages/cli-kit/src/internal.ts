@@ -7,3 +7,5 @@ export { claim, projectAt, runningCluster, workFolder, type RunningCluster } fro
 export { machineService, type Service, type ServiceHost } from './service.js';
 export { withCause } from './unreachable.js';
 export { isRunning } from './local-nodes.js';
+// The bundle of the CLI takes oclif from here: see scripts/build/libraries.mjs.
+export { Args, Command, Flags, Help, Plugin, run, settings } from '@oclif/core';

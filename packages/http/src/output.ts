@@ -1,4 +1,4 @@
-import { STATUS_CODES, type IncomingMessage, type OutgoingHttpHeaders, type ServerResponse } from 'node:http';
+import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from 'node:http';
 import type { Limit, Refusals } from '@coterie/sdk';
 import { toPlainJson } from '@coterie/sdk/define';
 import { toTypedJson } from '@coterie/sdk/portable';
@@ -24,6 +24,8 @@ export function problemText(
   isOperator: boolean,
 ): readonly [status: number, text: string] {
   const problem = problemOf(error, isOperator);
+  // An import of this module would load all of undici, in every program.
+  const { STATUS_CODES } = process.getBuiltinModule('node:http');
   return [problem.status, encode(request, { title: STATUS_CODES[problem.status] ?? 'Error', ...problem })];
 }
 

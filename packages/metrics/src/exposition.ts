@@ -1,5 +1,5 @@
 import { createRequire } from 'node:module';
-import type { Metric as PrometheusMetric } from 'prom-client';
+import type { Metric as PrometheusMetric, Registry as PrometheusRegistry } from 'prom-client';
 import { catalogue, pluginMetrics } from './catalogue.js';
 import type { Buckets, Histogram, Histograms, Numbers } from './metric.js';
 import type { Reading } from './reading.js';
@@ -19,12 +19,12 @@ export interface Exposition {
 }
 
 /**
- * Loads prom-client, which a daemon without the section need not have in memory.
+ * Loads the registry of prom-client: the whole library has 80 files.
  * @param compatibleNames whether to write the metrics of ha_cluster_exporter
  */
 export function createExposition(compatibleNames: boolean): Exposition {
   // Not by `import()`: in the simulator, the time for the start of a plugin would be over before the module is read.
-  const { Registry } = createRequire(import.meta.url)('prom-client') as typeof import('prom-client');
+  const Registry = createRequire(import.meta.url)('prom-client/lib/registry.js') as typeof PrometheusRegistry;
   const metrics = catalogue.filter(({ name }) => compatibleNames || name.startsWith('coterie_'));
   return {
     type: Registry.PROMETHEUS_CONTENT_TYPE,

@@ -26,7 +26,7 @@ const MAX_HEADERS = 8192;
 export class SystemHttpListener implements HttpListener {
   async listen({ host, port }: HttpAddress, answer: HttpHandler): Promise<HttpServer> {
     // Most daemons do not need it.
-    const { createServer } = await import('node:http');
+    const { createServer } = process.getBuiltinModule('node:http');
     // Node.js would resolve a name in its thread pool, where a silent name server delays the exit.
     const [address] = isIP(host) === 0 ? await hostNames.lookUp(host, 'ipv4-6').addresses : [host];
     const server = createServer({ maxHeaderSize: MAX_HEADERS }, responder(answer));

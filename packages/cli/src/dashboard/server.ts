@@ -1,10 +1,13 @@
 import { once } from 'node:events';
-import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
+import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import { isIP, type AddressInfo, type Socket } from 'node:net';
 import { printable } from '@coterie/cli-kit';
 import { CoterieError } from '@coterie/sdk';
 import type { EngineData, Listing, Update } from '../../page/update.js';
 import { pageFiles } from './files.js';
+
+// An import would load all of undici, also for `coterie --help`.
+const { createServer } = process.getBuiltinModule('node:http');
 
 /** Browsers that get news. Each keeps one connection for it. */
 const MAX_READERS = 32;

@@ -1,8 +1,10 @@
-import { createHash } from 'node:crypto';
 import { InvalidCallError } from '../wire/limit-error.js';
 import { prefixEnd, successor, type Pair } from '../storage/keyspace.js';
 import type { OpenTable } from './open-table.js';
 import type { KeyRange, PageRange } from '../definition/table.js';
+
+// The bundle would load an import at its first use, in a handler, whose time limit could leave it half loaded.
+const { createHash } = process.getBuiltinModule('node:crypto');
 
 export const BOUND_OPTIONS = ['gt', 'gte', 'lt', 'lte', 'prefix'];
 export const RANGE_OPTIONS = [...BOUND_OPTIONS, 'reverse', 'limit'];

@@ -1,7 +1,6 @@
 /** The thread of a daemon's HTTP server. What it throws, the front-end logs. */
 import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
-import { createServer } from 'node:http';
 import { Server as TlsServer } from 'node:https';
 import type { Socket } from 'node:net';
 import { getPriority, setPriority } from 'node:os';
@@ -12,6 +11,9 @@ import { PEER_TIMEOUT_MS, budgetOf, limitsOf } from '../limits.js';
 import { HEADER_SIZE, REQUEST_TIME, batched, connectionLimit } from '../refusals.js';
 import { readFiles, secretsOf } from './credentials.js';
 import type { ServerData, ServerNote } from './settings.js';
+
+// An import would load all of undici.
+const { createServer } = process.getBuiltinModule('node:http');
 
 const HEADERS_TIMEOUT_MS = 10_000;
 /** Above the minute after which load balancers close an idle connection. */

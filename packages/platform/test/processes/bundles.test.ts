@@ -1,125 +1,136 @@
 import assert from 'node:assert/strict';
-import { execFileSync, spawnSync } from 'node:child_process';
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
-import Module from 'node:module';
-import { dirname, join } from 'node:path';
-import { temporaryFolder } from '@coterie/test-support';
+import { execFileSync } from 'node:child_process';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { SourceMap, type SourceMapPayload, type SourceMapping } from 'node:module';
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { ROOT } from '@coterie/test-support';
 
-const packages = join(import.meta.dirname, '../../..');
-const loader = new URL('../../dist/processes/bundles.js', import.meta.url).href;
-/** What this Node.js loads where it may choose. */
-const BEST = 'registerHooks' in Module ? 'bundle' : 'module';
-/** Coverage turns the bundles off. */
-const env = { ...process.env, NODE_V8_COVERAGE: '' };
+const packages = join(ROOT, 'packages');
 
-function output(program: string, cwd: string, flags: readonly string[] = [], NODE_OPTIONS = ''): string {
-  const args = [...flags, '--input-type=module', '-e', `import { useBundles } from '${loader}'; ${program}`];
-  return execFileSync(process.execPath, args, {
-    cwd,
-    env: { ...env, NODE_OPTIONS },
-    encoding: 'utf8',
-  }).trim();
+function output(program: string, ...flags: string[]): string {
+  const args = [...flags, '--input-type=module', '-e', program];
+  return execFileSync(process.execPath, args, { cwd: ROOT, encoding: 'utf8' }).trim();
 }
 
-describe('useBundles', () => {
-  const byName = "useBundles(); console.log((await import('@coterie/one')).from)";
-  let folder: string;
+/** The files of a package's bundle, each with its source map. */
+function chunksOf(name: string): { file: string; map: SourceMapPayload }[] {
+  const folder = join(packages, name, 'dist/bundle');
+  const paths = existsSync(folder) ? readdirSync(folder, { recursive: true, encoding: 'utf8' }) : [];
+  return paths
+    .filter((path) => path.endsWith('.js.map'))
+    .map((path) => ({
+      file: join(folder, path.slice(0, -'.map'.length)),
+      map: JSON.parse(readFileSync(join(folder, path), 'utf8')) as SourceMapPayload,
+    }));
+}
 
-  function write(path: string, text: string): string {
-    const file = join(folder, 'node_modules/@coterie/one', path);
-    mkdirSync(dirname(file), { recursive: true });
-    writeFileSync(file, text);
-    return file;
-  }
-
-  beforeEach(() => {
-    folder = temporaryFolder('coterie-bundles-');
-    write('package.json', '{ "type": "module", "exports": "./dist/index.js" }');
-    write('dist/index.js', "export const from = 'module';");
-    write('dist/bundle/index.js', "export { from } from './chunk.js';");
-    write('dist/bundle/chunk.js', "export const from = 'bundle';");
-    write('dist/bundle/entries.json', '{ "index.js": "index.js" }');
-  });
-  afterEach(() => rmSync(folder, { recursive: true }));
-
-  it('gives the same instance by name, by path and to CommonJS', () => {
-    write('plugin.cjs', "exports.from = require('@coterie/one').from;");
-    const program = `${byName};
-      for (const path of ['dist/index.js', 'plugin.cjs'])
-        console.log((await import('./node_modules/@coterie/one/' + path)).from);`;
-    assert.deepEqual(output(program, folder).split('\n'), [BEST, BEST, BEST]);
-  });
-
-  it('ignores a bundle that is older than the modules', () => {
-    write('dist/.tsbuildinfo', '');
-    utimesSync(join(folder, 'node_modules/@coterie/one/dist/bundle/entries.json'), 1, 1);
-    assert.equal(output(byName, folder), 'module');
-  });
-
-  it('ignores a bundle that is not complete', () => {
-    write('dist/bundle/entries.json', '');
-    assert.equal(output(byName, folder), 'module');
-  });
-
-  it('leaves the modules to source maps and to preloaded code', () => {
-    assert.equal(output(byName, folder, ['--enable-source-maps']), 'module');
-    assert.equal(output(byName, folder, [], '--import=node:os'), 'module');
-  });
-});
+/** Counts from 0, as source maps and the inspector do. */
+function lineOf(source: string, text: string): number {
+  return readFileSync(join(packages, source), 'utf8')
+    .split('\n')
+    .findIndex((line) => line.includes(text));
+}
 
 describe('The bundles of the packages', function () {
   this.timeout(120_000);
-  // For those who have only run tsc.
-  before(() => void execFileSync(process.execPath, [join(packages, '../scripts/build/bundles.mjs')]));
+  const failure = `import { defineEngine } from 'coterie/sdk/define';
+    try { defineEngine({}); } catch ({ stack }) { console.log(stack); }`;
 
   it('export what the modules export, with the same names of classes and functions', () => {
     const entries = readdirSync(packages).flatMap((name) => {
-      const list = join(packages, name, 'dist/bundle/entries.json');
-      const paths = existsSync(list) ? Object.keys(JSON.parse(readFileSync(list, 'utf8')) as object) : [];
-      return paths.filter((path) => path !== 'worker.js').map((path) => `./${name}/dist/${path}`);
+      const json = readFileSync(join(packages, name, 'package.json'), 'utf8');
+      const named = json.match(/(?<="\.\/)dist\/bundle\/[^"]+\.js/g) ?? [];
+      const commands = chunksOf(name).flatMap(({ file }) => (file.includes('/commands/') ? file : []));
+      return [...named.map((path) => join(packages, name, path)), ...commands];
     });
     assert.ok(entries.length > 100);
     const program = `for (const entry of ${JSON.stringify(entries)})
       for (const [name, value] of Object.entries(await import(entry)))
-        console.log(entry, name, typeof value === 'function' ? value.name : typeof value);`;
-    assert.equal(output(`useBundles(); ${program}`, packages), output(program, packages));
+        console.log(name, typeof value === 'function' ? value.name : typeof value);`;
+    assert.equal(
+      output(program),
+      output(program.replaceAll('/dist/bundle/', '/dist/'), '-C', 'coterie-modules'),
+    );
   });
 
-  // A module beside its bundle would be a second instance of its classes.
-  it('are all that a member, its plugins and the commands load after the first files', () => {
-    const member = `import { useBundles } from '${loader}';
-      useBundles();
-      const [member] = await (await import('@coterie/member')).join.local(1);
-      await member.close();`;
-    const first =
-      /\/(bundles|tiering|heap|threads|user-without-entry|modules\/(record|record-hooks|log|replay))\.js$/;
-    for (const args of [
-      ['--input-type=module', '-e', member],
-      ['core/bin/coteried.js', '-v'],
-      ['cli/bin/coterie.js', '--help'],
-    ]) {
-      const { status, stderr } = spawnSync(process.execPath, args, {
-        cwd: packages,
-        env: { ...env, NODE_DEBUG: 'esm' },
-        encoding: 'utf8',
-        maxBuffer: 2 ** 28,
-      });
-      assert.equal(status, 0);
-      const loaded =
-        stderr.match(/(?<=Translating StandardModule )\S+\/packages\/[\w-]+\/dist\/\S+\.js/g) ?? [];
-      const modules = loaded.filter(
-        (url) => !/\/(bundle|create-coterie|testkit)\//.test(url) && !first.test(url),
-      );
-      assert.ok(loaded.length > 20);
-      assert.equal(modules.length === 0, BEST === 'bundle', modules.join('\n'));
+  it("have each of Coterie's modules once, except the constants that the HTTP client shares with its server", () => {
+    const sources = readdirSync(packages)
+      .flatMap(chunksOf)
+      .flatMap(({ file, map }) => map.sources.map((source) => join(file, '..', source)))
+      .filter((source) => source.startsWith(packages) && !source.includes('/node_modules/'));
+    const twice = sources.filter((source, at) => sources.indexOf(source) < at);
+    assert.deepEqual(twice, [join(packages, 'http/src/client/protocol.ts')]);
+  });
+
+  it('give the same instance by each name, and to CommonJS', () => {
+    const program = `const require = process.getBuiltinModule('node:module').createRequire(process.cwd() + '/');
+      const classes = [];
+      for (const name of ['coterie', 'coterie/sdk', '@coterie/sdk', '@coterie/contract'])
+        classes.push(require(name).CoterieError, (await import(name)).CoterieError);
+      console.log([...new Set(classes)].map(({ name }) => name).join());`;
+    assert.equal(output(program), 'CoterieError');
+  });
+
+  it('have an HTTP client that imports nothing, for pages', () => {
+    const client = new URL(output("console.log(import.meta.resolve('@coterie/http/client'))"));
+    assert.doesNotMatch(readFileSync(client, 'utf8'), /^(import|export .* from)\b|getBuiltinModule/m);
+  });
+
+  it("share metadata with a program's own reflect-metadata, whichever is loaded first", () => {
+    const names = ['reflect-metadata', 'coterie/sdk'];
+    for (const [first, second] of [names, names.toReversed()]) {
+      const program = `await import('${first}');
+        class Service {}
+        Reflect.defineMetadata('key', 'kept', Service);
+        await import('${second}');
+        console.log(Reflect.getMetadata('key', Service));`;
+      assert.equal(output(program), 'kept');
     }
   });
 
+  it('have the licences of the libraries in them', () => {
+    const text = readFileSync(join(packages, 'define/dist/bundle/third-party-licenses.txt'), 'utf8');
+    assert.ok(text.includes(readFileSync(join(ROOT, 'node_modules/devalue/LICENSE'), 'utf8')));
+  });
+
   it('name the function and the package in a stack trace', () => {
-    const program = `useBundles();
-      const { defineEngine } = await import('@coterie/sdk/define');
-      try { defineEngine({}); } catch ({ stack }) { console.log(stack); }`;
-    const place = BEST === 'bundle' ? 'bundle/' : 'define-engine';
-    assert.match(output(program, packages), new RegExp(`at defineEngine \\(.*/define/dist/${place}`));
+    assert.match(output(failure), /at defineEngine \(.*\/define\/dist\/bundle\//);
+  });
+
+  it('name the line of the TypeScript source with --enable-source-maps', () => {
+    const line = lineOf('define/src/define-engine.ts', ' = versionOf(') + 1;
+    assert.match(
+      output(failure, '--enable-source-maps'),
+      new RegExp(`/define/src/define-engine\\.ts:${line}:`),
+    );
+  });
+
+  it('pause at a breakpoint in the TypeScript source, and show its variables', () => {
+    // The build rewrites the imports of this module, so its position passes through three maps.
+    const source = 'contract/src/system/make-folder.ts';
+    const wanted = lineOf(source, 'function makeFolderSync(') + 1;
+    const isSource = (path = ''): boolean => path.endsWith('/make-folder.ts');
+    const { file, map } = chunksOf('contract').find((chunk) => chunk.map.sources.some(isSource))!;
+    assert.equal(
+      map.sourcesContent[map.sources.findIndex(isSource)],
+      readFileSync(join(packages, source), 'utf8'),
+    );
+    const positions = new SourceMap(map);
+    const lineNumber = readFileSync(file, 'utf8')
+      .split('\n')
+      .findIndex(({ length }, line) => {
+        const { originalSource, originalLine } = positions.findEntry(line, length) as SourceMapping;
+        return isSource(originalSource) && originalLine === wanted;
+      });
+    const program = `const session = new (await import('node:inspector')).Session();
+      session.connect();
+      session.post('Debugger.enable');
+      session.post('Debugger.setBreakpointByUrl', ${JSON.stringify({ url: pathToFileURL(file), lineNumber })});
+      session.on('Debugger.paused', ({ params: { callFrames: [{ callFrameId, functionName }] } }) =>
+        session.post('Debugger.evaluateOnCallFrame', { callFrameId, expression: 'path' }, (_, { result }) =>
+          console.log(functionName, result.value)));
+      (await import('@coterie/sdk/internal')).makeFolderSync('packages');`;
+    assert.equal(output(program), 'makeFolderSync packages');
   });
 });
