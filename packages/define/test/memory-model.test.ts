@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { Prng } from '@coterie/testkit/simulation';
-import { canHold, capacityOf, queryHeapMib, threadsPerPool } from '../dist/storage/memory-model.js';
+import { canHold, capacityOf, threadsPerPool } from '../dist/storage/memory-model.js';
 import { DEFAULT_MAX_BYTES, Quota } from '../dist/storage/quota.js';
 import { writeLine } from '../dist/storage/keyspace.js';
 import { PagedStore } from '../dist/storage/paged-store.js';
@@ -27,12 +27,6 @@ describe('the memory of a node', () => {
     assert.deepEqual(empty, [2, 4, 8, 8]);
     const filling = [0.5, 1].map((share) => threadsPerPool(node(1024), share * capacityOf(node(1024))));
     assert.deepEqual(filling, [4, 2]);
-  });
-
-  it('limits the heap of a query thread only where the default would not fit', () => {
-    const heapIn = (container: number) =>
-      queryHeapMib({ heapBytes: 256 * MIB, processBytes: container * MIB });
-    assert.deepEqual([128, 256, 512].map(heapIn), [64, 80, undefined]);
   });
 
   it('has room for the keys of a day at 20 calls a second, with the defaults', () => {

@@ -19,7 +19,8 @@ import { Subscription } from './feed-subscription.js';
  */
 const RESUBSCRIBE_MS = 5000;
 /** A thread of the program saves a short query two thread switches. Below this rate, that is not worth its memory. */
-const BUSY_QUERIES_PER_SECOND = 20;
+const BUSY_QUERIES = 20;
+const BUSY_WINDOW_MS = 10_000;
 const TO_THE_NODE: Evaluation = { outcome: undefined };
 
 interface Attached {
@@ -35,7 +36,7 @@ export class ProgramReads implements LocalReads {
   /** The queries that wait for the subscription. Undefined unless one is being set up. */
   private waiting: (() => void)[] | undefined;
   private retryAt = 0;
-  /** Counts the short queries of one second, while they go to the node. */
+  /** Counts the short queries of one window, while they go to the node. */
   private rate = { until: 0, count: 0 };
   private runner: QueryRunner | undefined;
   private isRunning = false;
@@ -79,7 +80,7 @@ export class ProgramReads implements LocalReads {
     const lane = attached.lanes?.[isLong ? 1 : 0];
     if (lane === undefined || lane.failure !== undefined || isDebuggerAttached()) return done(undefined);
     if (isLong || lane.hasLoaded) return lane.run([job]);
-    if (this.countQuery() === BUSY_QUERIES_PER_SECOND) lane.load();
+    if (this.countQuery() === BUSY_QUERIES) lane.load();
     done(undefined);
   }
 
@@ -90,7 +91,7 @@ export class ProgramReads implements LocalReads {
 
   private countQuery(): number {
     const now = performance.now();
-    if (now >= this.rate.until) this.rate = { until: now + 1000, count: 0 };
+    if (now >= this.rate.until) this.rate = { until: now + BUSY_WINDOW_MS, count: 0 };
     return ++this.rate.count;
   }
 
@@ -172,9 +173,9 @@ const shared = new WeakMap<Open, Map<Version, { readonly reads: ProgramReads; cl
 const pools = new WeakMap<Open, Map<string, Pools>>();
 
 /** The members of a process share no threads, because each has its own version of the code. */
-function poolsOf(open: Open, { id, heapMib, threads }: SharedLimits): Pools {
+function poolsOf(open: Open, { id, processBytes, threads }: SharedLimits): Pools {
   const ofMember = pools.get(open) ?? new Map<string, Pools>();
-  const own = ofMember.get(id) ?? queryPools({ heapMib, threads: () => Atomics.load(threads, 0) });
+  const own = ofMember.get(id) ?? queryPools({ processBytes, threads: () => Atomics.load(threads, 0) });
   pools.set(open, ofMember.set(id, own));
   return own;
 }

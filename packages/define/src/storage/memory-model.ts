@@ -22,7 +22,6 @@ const POOLS = 4;
 /** One engine can stall a thread, so the others need a second one. */
 const MIN_POOL_THREADS = 2;
 const MAX_POOL_THREADS = 8;
-const MIN_QUERY_HEAP_BYTES = 64 * MIB_BYTES;
 
 /** The bytes up to which the engines of a node may grow, and still get through every peak. */
 export function capacityOf({ heapBytes, processBytes }: MemoryLimits): number {
@@ -52,16 +51,6 @@ export function threadsPerPool({ processBytes }: MemoryLimits, heldBytes: number
   const spareBytes = processBytes - PROCESS_BASE_BYTES - PROCESS_PEAK_FACTOR * heldBytes;
   const threads = Math.floor(spareBytes / (POOLS * THREAD_BYTES));
   return Math.max(MIN_POOL_THREADS, Math.min(MAX_POOL_THREADS, threads));
-}
-
-/**
- * The heap of a query thread where the default would not fit into the container, so that a query exhausts it before
- * the kernel kills the node. Otherwise undefined.
- */
-export function queryHeapMib({ heapBytes, processBytes }: MemoryLimits): number | undefined {
-  const spareBytes = processBytes - PROCESS_BASE_BYTES - MIN_POOL_THREADS * THREAD_BYTES;
-  const bytes = Math.max(MIN_QUERY_HEAP_BYTES, spareBytes);
-  return bytes < heapBytes ? Math.floor(bytes / MIB_BYTES) : undefined;
 }
 
 export function inMib(bytes: number): string {

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { setFlagsFromString } from 'node:v8';
 import { BroadcastChannel } from 'node:worker_threads';
 import { codeOrigin } from '@coterie/contract/host';
 import { temporaryFolder, until } from '@coterie/test-support';
@@ -72,9 +73,13 @@ describe('a pool of two query threads', function () {
   this.timeout(2 * PATIENCE_MS);
   let folder: string;
 
+  // It applies to new threads only.
+  before(() => setFlagsFromString('--max-old-space-size=96'));
+  after(() => setFlagsFromString('--max-old-space-size=0'));
+
   beforeEach(() => {
     folder = temporaryFolder('coterie-pool-');
-    pool = new QueryPool({ threads: () => 2, heapMib: 96 }, false);
+    pool = new QueryPool({ threads: () => 2, processBytes: Infinity }, false);
   });
 
   afterEach(() => {

@@ -36,7 +36,7 @@ describe('query threads that are all stuck in native code', function () {
         report: (report) => reports.push(report),
         loadEnded: () => assert.fail('the engine has not loaded'),
       },
-      new QueryPool({ threads: () => 2, heapMib: undefined }, false),
+      new QueryPool({ threads: () => 2, processBytes: Infinity }, false),
     );
     const ask = (limitMs: number, ...call: unknown[]): Promise<QueryOutcome | undefined> =>
       new Promise((resolve) =>

@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { systemMemory, type NodeMemory } from '@coterie/contract/host';
-import { heldBytesOf, queryHeapMib, threadsPerPool } from '../../storage/memory-model.js';
+import { heldBytesOf, threadsPerPool } from '../../storage/memory-model.js';
 import type { SharedLimits } from '../../workers/queries/feed-protocol.js';
 import { queryPools, type Pools } from '../../workers/queries/query-pool.js';
 
@@ -12,9 +12,9 @@ export class NodePools {
   readonly limits: SharedLimits;
 
   private constructor(private readonly memory: NodeMemory) {
-    const heapMib = queryHeapMib(memory);
-    this.limits = { id: randomUUID(), heapMib, threads: new Int32Array(new SharedArrayBuffer(4)) };
-    this.pools = queryPools({ heapMib, threads: () => this.updateLimit() });
+    const { processBytes } = memory;
+    this.limits = { id: randomUUID(), processBytes, threads: new Int32Array(new SharedArrayBuffer(4)) };
+    this.pools = queryPools({ processBytes, threads: () => this.updateLimit() });
   }
 
   /** @param memory undefined if the host is of a release without that port */

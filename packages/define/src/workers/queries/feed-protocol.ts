@@ -7,7 +7,7 @@ export interface SharedLimits {
   readonly id: string;
   /** One word, which the node keeps up to date. */
   readonly threads: Int32Array;
-  readonly heapMib: number | undefined;
+  readonly processBytes: number;
 }
 
 /** A message from a node to a program in its process. The program sends reports back. */

@@ -7,7 +7,7 @@ import { TICK_MS } from './thread-watchdog.js';
 /** Commands and short queries get the CPU first. */
 const LONG_NICE = 10;
 /** A thread is stalled when its request has taken this long. Other engines then get another thread. */
-const STALLED_BATCH_MS = 25;
+const STALLED_BATCH_MS = 50;
 const STALLED_IMPORT_MS = 500;
 /** If engines have had to wait at this many ticks in a row, the pool grows up to the number of cores. */
 const CONTENDED_TICKS = 4;
@@ -21,8 +21,7 @@ const IDLE_SWEEPS = 30;
 export interface PoolLimits {
   /** At least 2. */
   threads(): number;
-  /** Undefined for the default of Node.js. */
-  readonly heapMib: number | undefined;
+  readonly processBytes: number;
 }
 
 /** An engine, as the pool sees it. */
@@ -148,7 +147,8 @@ export class QueryPool {
   }
 
   private start(tenant: PoolTenant): void {
-    const options = { code: tenant.code, nice: this.isLong ? LONG_NICE : 0, heapMib: this.limits.heapMib };
+    const { processBytes } = this.limits;
+    const options = { code: tenant.code, nice: this.isLong ? LONG_NICE : 0, processBytes };
     let thread: Thread;
     try {
       thread = new QueryThread(options, (notify, imported) =>

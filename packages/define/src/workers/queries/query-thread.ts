@@ -4,6 +4,7 @@ import { describe } from '../../handlers/invocation.js';
 import type { HeldView, Job, Report } from '../../handlers/query-job.js';
 import type { Arena } from '../../storage/memory/arena.js';
 import { LAUNCHER, type LoadedCode } from '../launch.js';
+import { MemoryWatchdog } from './memory-watchdog.js';
 import {
   NOT_BEGUN,
   PROGRESS_BYTES,
@@ -55,7 +56,7 @@ export interface Tenant {
 export interface ThreadOptions {
   readonly code: LoadedCode;
   readonly nice: number;
-  readonly heapMib: number | undefined;
+  readonly processBytes: number;
 }
 
 /** The arena of an engine that the thread has, and how many of its chunks. */
@@ -74,27 +75,31 @@ export class QueryThread<T extends Tenant> {
   private readonly worker: Worker;
   private readonly progress = new Int32Array(new SharedArrayBuffer(PROGRESS_BYTES));
   private readonly deadline = systemTimers.timer(() => this.failImport('its import does not end'));
-  private readonly watchdog = new ThreadWatchdog(
-    systemTimers,
-    this.progress,
-    (position) => this.limitOf(position),
-    (position, isComputing) => this.fail(position, undefined, isComputing),
-  );
+  private readonly watchdog: ThreadWatchdog;
 
   /**
    * @param settled called when a request or the thread has ended. It must call `notify`, which tells the tenants.
    * @throws Error if the system or the permission model refuses
    */
   constructor(
-    { code, nice, heapMib }: ThreadOptions,
+    { code, nice, processBytes }: ThreadOptions,
     private readonly settled: (notify: () => void, imported?: T) => void,
   ) {
     const { progress } = this;
+    this.watchdog = new ThreadWatchdog(
+      systemTimers,
+      progress,
+      new MemoryWatchdog(systemTimers, progress, processBytes, () =>
+        this.fail(positionOf(progress), 'the node was about to run out of memory', true),
+      ),
+      (position) => this.limitOf(position),
+      (position, isComputing) => this.fail(position, undefined, isComputing),
+    );
     this.worker = new Worker(new URL(`data:text/javascript,${encodeURIComponent(BOOTSTRAP)}`), {
       workerData: { main: code.mains.queries, modules: code.modules, progress, nice } satisfies ThreadData,
       name: 'coterie queries',
       // Rows die young, so a larger nursery would only take memory.
-      resourceLimits: { maxYoungGenerationSizeMb: 12, maxOldGenerationSizeMb: heapMib },
+      resourceLimits: { maxYoungGenerationSizeMb: 12 },
       // A thread refuses some flags of its process, such as --input-type.
       execArgv: process.execArgv.some((flag) => flag.startsWith('--input-type')) ? [] : undefined,
     });

@@ -1,12 +1,10 @@
-import { readFileSync } from 'node:fs';
-import { attempt, type Timer, type Timers } from '@coterie/contract';
+import type { Timer, Timers } from '@coterie/contract';
 import { EXCEEDED_SHARE, MAX_BLOCKED_FACTOR } from '../../handlers/time-limit/time-limit.js';
+import type { MemoryWatchdog } from './memory-watchdog.js';
 import { ENGINE, FINISHED, NO_ENGINE, RUNNING, THREAD_ID } from './protocol.js';
+import { stateOf, usageOf, type Usage } from './thread-statistics.js';
 
 export const TICK_MS = 25;
-
-/** From the scheduler's statistics: how long a thread has run, and how long it has waited for a core. */
-type Usage = readonly [cpuMs: number, starvedMs: number];
 
 /** The values of `ENGINE` and `RUNNING`. */
 export interface Position {
@@ -30,9 +28,11 @@ export class ThreadWatchdog {
   private readonly timer: Timer;
   private seen: (Position & { readonly since: Usage; ticks: number }) | undefined;
 
+  /** @param memory runs from the first tick on */
   constructor(
     timers: Timers,
     private readonly progress: Int32Array,
+    private readonly memory: MemoryWatchdog,
     private readonly limitOf: (position: Position) => number,
     private readonly exceeded: (position: Position, isComputing: boolean) => void,
   ) {
@@ -47,6 +47,7 @@ export class ThreadWatchdog {
     this.seen = this.cpuMs = undefined;
     this.busyMs = 0;
     this.timer.stop();
+    this.memory.stop();
   }
 
   private tick(): void {
@@ -55,9 +56,10 @@ export class ThreadWatchdog {
     if (position.job === FINISHED) return;
     this.timer.start(TICK_MS);
     if (position.engine === NO_ENGINE) return;
+    this.memory.start();
     const usage = usageOf(progress[THREAD_ID]!);
     // The statistics lack a wait for a core that is still going on.
-    const isBlocked = usage[0] === 0 || !isRunnable(progress[THREAD_ID]!);
+    const isBlocked = usage[0] === 0 || !stateOf(progress[THREAD_ID]!).isRunnable;
     this.busyMs += isBlocked ? TICK_MS : usage[0] - (this.cpuMs ?? usage[0]);
     this.cpuMs = usage[0];
     // This thread may have been paused between the readings, and then `usage` includes later work.
@@ -75,17 +77,4 @@ export class ThreadWatchdog {
 
 function isSame(a: Position, b: Position): boolean {
   return a.engine === b.engine && a.job === b.job;
-}
-
-function read(thread: number, file: string): string {
-  return attempt(() => readFileSync(`/proc/self/task/${thread}/${file}`, 'latin1')) ?? '';
-}
-
-function usageOf(thread: number): Usage {
-  const [cpu = 0, starved = 0] = read(thread, 'schedstat').split(' ').map(Number);
-  return [cpu / 1e6, starved / 1e6];
-}
-
-function isRunnable(thread: number): boolean {
-  return read(thread, 'stat').includes(') R ');
 }
