@@ -1,6 +1,6 @@
 import { CsError, empty, type DatabaseChange, type DatabaseValue, type Infer } from '@coterie/sdk';
 import {
-  Channel,
+  type Channel,
   Connections,
   leavable,
   type Connection,
@@ -9,11 +9,8 @@ import {
 } from '@coterie/sdk/client';
 import { read, written } from './answers.js';
 import * as lib from './client-wire.js';
-import { CHANGE_EVENT, MapNumber, MapRequest, TrackFlag } from './client-wire.js';
-
-const SERVICE = 0;
-/** The size in bytes of the longest value (icmap), with the NUL of a string. */
-const MAX_VALUE_BYTES = 16 * 1024 + 1;
+import { CHANGE_EVENT, type MapNumber, MapRequest, TrackFlag } from './client-wire.js';
+import { getValue, openMap } from './map-channel.js';
 
 export interface ConfdbClientOptions extends DaemonOptions {
   /**
@@ -54,19 +51,12 @@ export class ConfdbClient implements AsyncDisposable {
     ...daemon
   }: ConfdbClientOptions = {}): Promise<ConfdbClient> {
     const connections = new Connections(daemon);
-    const prepare = async (connection: Connection): Promise<undefined> => {
-      if (map !== 'icmap')
-        await connection.call(MapRequest.selectMap, lib.SelectMap, { map: MapNumber[map] }, empty);
-    };
-    const service = { service: SERVICE, requests: MapRequest, plugin: '@coterie/engine-confdb', prepare };
-    return new ConfdbClient(connections, await Channel.open(connections, service, signal));
+    return new ConfdbClient(connections, await openMap(connections, map, signal));
   }
 
   /** Returns the value of a key; undefined if there is no such key. */
-  async get(key: string): Promise<DatabaseValue | undefined> {
-    const answer = this.channel.ask(MapRequest.get, lib.Get, { key, length: MAX_VALUE_BYTES }, lib.Value);
-    const found = await unless(undefined, [CsError.NOT_EXIST], answer);
-    return found && read(found.type, found.value, key);
+  get(key: string): Promise<DatabaseValue | undefined> {
+    return getValue(this.channel, key);
   }
 
   async set(key: string, value: DatabaseValue): Promise<void> {

@@ -1,5 +1,11 @@
-import type { DatabaseValue } from '@coterie/sdk';
-import { ConfdbClient } from '../client.js';
+import { CsError, empty, type DatabaseValue } from '@coterie/sdk';
+import { Connections, unless, type Channel } from '@coterie/sdk/client';
+import { Handle, Item, Key, MapRequest } from '../client-wire.js';
+import { getValue, openMap } from '../map-channel.js';
+
+/** The requests of one round trip. `ConfdbClient.iterate` takes two round trips for each key. */
+const BATCH = 16;
+const PIPELINED = { pipelined: true };
 
 /** Reads all keys with these prefixes from the daemon's database, which keeps `stats.` in a separate map. */
 export async function readKeys(
@@ -10,10 +16,29 @@ export async function readKeys(
   for (const statistics of [false, true]) {
     const wanted = prefixes.filter((prefix) => prefix.startsWith('stats.') === statistics);
     if (wanted.length === 0) continue;
-    await using database = await ConfdbClient.connect({ runDir, map: statistics ? 'stats' : 'icmap' });
-    for (const prefix of wanted) {
-      for await (const { key, value } of database.iterate(prefix)) keys.set(key, value);
+    const connections = new Connections({ runDir });
+    try {
+      const channel = await openMap(connections, statistics ? 'stats' : 'icmap');
+      for (const prefix of wanted) await readInto(keys, channel, prefix);
+    } finally {
+      await connections.close();
     }
   }
   return keys;
+}
+
+async function readInto(keys: Map<string, DatabaseValue>, channel: Channel, prefix: string): Promise<void> {
+  const connection = await channel.connected();
+  const iterator = await connection.call(MapRequest.iterate, Key, { key: prefix }, Handle);
+  const next = async (): Promise<{ key: string; value: DatabaseValue | undefined } | undefined> => {
+    const answer = connection.call(MapRequest.next, Handle, iterator, Item, PIPELINED);
+    const item = await unless(undefined, [CsError.NO_SECTIONS], answer);
+    return item && { key: item.key, value: await getValue(channel, item.key, PIPELINED) };
+  };
+  for (;;) {
+    const entries = await Promise.all(Array.from({ length: BATCH }, next));
+    for (const entry of entries) if (entry?.value) keys.set(entry.key, entry.value);
+    if (entries.includes(undefined)) break;
+  }
+  await connection.call(MapRequest.endIteration, Handle, iterator, empty);
 }
