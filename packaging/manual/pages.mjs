@@ -31,9 +31,9 @@ async function commandPage() {
     heading('Synopsis'),
     paragraph('`coterie` COMMAND [ARGUMENTS] [FLAGS]'),
     heading('Description'),
-    below('packages/cli/README.md', '@coterie/cli', 1),
+    below('docs/reference/cli.md', 'The command line', 1),
     heading('Which daemon'),
-    below('packages/cli/README.md', 'Which daemon'),
+    below('docs/reference/cli.md', 'Which daemon'),
     heading('Commands'),
     ...commands.flatMap(commandSection),
     ...Object.keys(groups)
@@ -43,7 +43,7 @@ async function commandPage() {
         ...members(group).map(([flag, text]) => entry(flag, text)),
       ]),
     heading('Exit status'),
-    table('packages/cli/README.md', 'Exit code'),
+    table('docs/reference/cli.md', 'Exit code'),
     seeAlso('coteried(8)', 'coterie.conf(5)'),
   ];
 }

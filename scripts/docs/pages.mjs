@@ -9,6 +9,7 @@ import { catalogue } from '@coterie/metrics';
 import { errors } from '@coterie/sdk';
 import { knownBugsPage } from '../../test/dist-test/simulation/known-bugs/page.js';
 import { apiReports } from '../../docs/tools/api-report.mjs';
+import { commandsPage } from './commands.mjs';
 import { fillIn } from './fill-in.mjs';
 import { sections } from './settings.mjs';
 import { simulationParts } from './simulation-parts.mjs';
@@ -17,6 +18,7 @@ import { scenarioTexts } from '../../test/dist-test/simulation/scenarios/scenari
 
 const root = join(import.meta.dirname, '../..');
 const scenarios = await scenarioTexts();
+const commands = await commandsPage(table);
 
 /** The text of each page with generated parts, by its path. */
 export function pages() {
@@ -27,6 +29,7 @@ export function pages() {
       'settings',
       settings(),
     ),
+    'docs/reference/commands.md': commands,
     'docs/reference/monitoring.md': fillIn(text('docs/reference/monitoring.md'), 'metrics', metrics()),
     'docs/internals/verification.md': simulationParts(
       text('docs/internals/verification.md'),

@@ -205,16 +205,17 @@ describe('The usage of each command', () => {
   });
 });
 
-describe('The README', () => {
+describe('The manual', () => {
   it('names every command', async function () {
     this.timeout(120_000);
-    const path = (name: string) => fileURLToPath(new URL(`../../${name}`, import.meta.url));
-    const readme = readFileSync(path('README.md'), 'utf8');
+    const path = (name: string) => fileURLToPath(new URL(`../../../../${name}`, import.meta.url));
+    const pages = ['docs/reference/commands.md', 'docs/reference/cli.md'];
+    const manual = pages.map((page) => readFileSync(path(page), 'utf8')).join('');
     const { commandIDs } = await Config.load(await discovery([]));
     const commands = commandIDs.map((id) => id.replace(':', ' '));
     assert.ok(commands.length > 20);
     assert.deepEqual(
-      commands.filter((command) => !new RegExp(`\\b${command}\\b`).test(readme)),
+      commands.filter((command) => !new RegExp(`\\b${command}\\b`).test(manual)),
       [],
     );
   });
