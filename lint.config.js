@@ -44,8 +44,8 @@ const plugins = /^(\{engine,ipc,store\}-\*|transport-\*|metrics)$/;
 
 /** A plugin of ours can do only what anybody's can. */
 const noInternal = {
-  regex: '^@coterie/(?:sdk|contract)/internal$',
-  message: 'Plugins use the public entry points of the SDK.',
+  regex: '^@coterie/[^/]+/internal$',
+  message: 'Plugins use only public entry points.',
 };
 /** Libraries for plugins and programs, which are held to the same rule. */
 const unprivileged = ['define', 'http', 'udp-sockets'];

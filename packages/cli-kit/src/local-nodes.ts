@@ -39,7 +39,10 @@ export function runningMembers(): readonly LocalNode[] {
   return members ?? [];
 }
 
-/** The pid file alone does not tell: a killed daemon leaves it behind, and a starting one has not written it yet. */
+/**
+ * Whether the process of the node with this run folder is alive. The pid file alone does not tell: a killed daemon
+ * leaves it behind, and a starting one has not written it yet.
+ */
 export function isRunning(runDir: string): boolean {
   const pid = pidOf(runDir);
   return pid > 0 && isAlive(pid);

@@ -8,7 +8,7 @@ import { Replicated, ReplicatedMap } from './replicated-map.js';
 export const plugin = definePlugin({
   engines: [CmapEngine, ObjectsEngine, ClusterMapEngine],
   provides: [
-    { token: Replicated, useClass: ReplicatedMap, scope: 'plugin' },
+    provide(Replicated, { useClass: ReplicatedMap, scope: 'plugin' }),
     provide(ClusterMap, { useClass: ClusterMapService }),
   ],
 });

@@ -1,4 +1,4 @@
-import { Votes, definePlugin } from '@coterie/sdk';
+import { Votes, definePlugin, provide } from '@coterie/sdk';
 import { Primary, PrimaryComponent } from './primary.js';
 import { QuorumEngine } from './quorum.js';
 import { CountedVotes } from './vote-count.js';
@@ -8,7 +8,7 @@ import { YkdEngine } from './ykd-engine.js';
 export const plugin = definePlugin({
   engines: [QuorumEngine, VotequorumEngine, YkdEngine],
   provides: [
-    { token: Primary, useClass: PrimaryComponent, scope: 'plugin' },
-    { token: Votes, useClass: CountedVotes, scope: 'daemon' },
+    provide(Primary, { useClass: PrimaryComponent, scope: 'plugin' }),
+    provide(Votes, { useClass: CountedVotes }),
   ],
 });

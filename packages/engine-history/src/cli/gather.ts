@@ -1,5 +1,4 @@
-import { paint, printable, unlessHung } from '@coterie/cli-kit';
-import { isRunning, runningCluster } from '@coterie/cli-kit/internal';
+import { isRunning, paint, printable, runningCluster, unlessHung } from '@coterie/cli-kit';
 import { CoterieError } from '@coterie/sdk';
 import type { NodeHistory } from '@coterie/sdk/history';
 import { HistoryClient } from '../client.js';

@@ -1,7 +1,6 @@
 import { existsSync, readFileSync, readdirSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import { Flags } from '@coterie/cli-kit';
-import { machineService, runningCluster } from '@coterie/cli-kit/internal';
+import { Flags, machineService, runningCluster } from '@coterie/cli-kit';
 import { CoterieError } from '@coterie/sdk';
 import { defaultStateDir } from '@coterie/sdk/client';
 import { HISTORY_FOLDER, historyFiles, readHistory, type NodeHistory } from '@coterie/sdk/history';

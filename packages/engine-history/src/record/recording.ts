@@ -6,6 +6,7 @@ import {
   Storage,
   definePlugin,
   inject,
+  provide,
   token,
   type FrontEnd,
   type KeptLines,
@@ -65,7 +66,7 @@ class Recording implements FrontEnd {
 export const recording = definePlugin({
   frontEnds: [Recording],
   provides: [
-    { token: Own, useClass: OwnStore, scope: 'plugin' },
-    { token: History, useClass: HistoryReader, scope: 'daemon' },
+    provide(Own, { useClass: OwnStore, scope: 'plugin' }),
+    provide(History, { useClass: HistoryReader }),
   ],
 });

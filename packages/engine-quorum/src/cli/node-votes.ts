@@ -1,4 +1,4 @@
-import { readKeys } from '@coterie/engine-confdb/internal';
+import { readKeys } from '@coterie/engine-confdb/client';
 import type { QuorumClient, VoteInfo } from '../client.js';
 
 export type NodeVotes = Pick<VoteInfo, 'nodeId' | 'votes'> & {
