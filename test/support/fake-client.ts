@@ -14,7 +14,8 @@ export interface Frame {
 export class FakeClient implements Client {
   readonly pid = 1;
   readonly gid = 0;
-  state: unknown;
+  /** Only the engine uses it. With this type, the fake fits any `Client<State>`. */
+  state!: never;
   readonly behind = false;
   private readonly frames: Frame[] = [];
 

@@ -66,12 +66,12 @@ export class CmapEngine implements Engine {
     this.sync.start();
   }
 
-  onConnect(client: Client): void {
+  onConnect(client: Client<Session>): void {
     client.state = new Session(this.maps[MapNumber.icmap] as KeyMap);
   }
 
-  onDisconnect(client: Client): void {
-    sessionOf(client).close();
+  onDisconnect(client: Client<Session>): void {
+    client.state.close();
   }
 
   @Delivery(ANNOUNCE, Announcement)
@@ -80,19 +80,19 @@ export class CmapEngine implements Engine {
   }
 
   @Request(MapRequest.set, lib.Set)
-  set({ key, type, value: bytes }: Infer<typeof lib.Set>, client: Client): void {
+  set({ key, type, value: bytes }: Infer<typeof lib.Set>, client: Client<Session>): void {
     const value = valueFromBytes(type, bytes);
     change(client, MapRequest.set, key, value && { kind: 'set', key, value });
   }
 
   @Request(MapRequest.delete, lib.Key)
-  delete({ key }: Infer<typeof lib.Key>, client: Client): void {
+  delete({ key }: Infer<typeof lib.Key>, client: Client<Session>): void {
     change(client, MapRequest.delete, key, { kind: 'delete', key });
   }
 
   /** Sets or deletes a key if it has the value that the client expects. corosync does not have this request. */
   @Request(MapRequest.exchange, lib.Exchange)
-  exchange({ key, ...request }: Infer<typeof lib.Exchange>, client: Client): void {
+  exchange({ key, ...request }: Infer<typeof lib.Exchange>, client: Client<Session>): void {
     const value = valueFromBytes(request.type, request.value);
     const expected = valueFromBytes(request.expectedType, request.expected);
     const valid = (request.type === 0 || value) && (request.expectedType === 0 || expected);
@@ -100,8 +100,8 @@ export class CmapEngine implements Engine {
   }
 
   @Request(MapRequest.get, lib.Get, { readOnly: true, essential: true, unmonitoredIf: isReadiness })
-  get({ key, length: room }: Infer<typeof lib.Get>, client: Client): void {
-    const stored = sessionOf(client).map.get(key);
+  get({ key, length: room }: Infer<typeof lib.Get>, client: Client<Session>): void {
+    const stored = client.state.map.get(key);
     if (!stored) return client.respond(MapRequest.get, CsError.NOT_EXIST);
     const bytes = valueToBytes(stored);
     if (room > 0 && room < bytes.length) return client.respond(MapRequest.get, CsError.INVALID_PARAM);
@@ -111,20 +111,20 @@ export class CmapEngine implements Engine {
   }
 
   @Request(MapRequest.adjust, lib.Adjust)
-  adjust({ key, step }: Infer<typeof lib.Adjust>, client: Client): void {
+  adjust({ key, step }: Infer<typeof lib.Adjust>, client: Client<Session>): void {
     change(client, MapRequest.adjust, key, { kind: 'adjust', key, step });
   }
 
   @Request(MapRequest.iterate, lib.Key, { readOnly: true, essential: true })
-  iterate({ key: prefix }: Infer<typeof lib.Key>, client: Client): void {
-    const handle = sessionOf(client).iterate(prefix);
+  iterate({ key: prefix }: Infer<typeof lib.Key>, client: Client<Session>): void {
+    const handle = client.state.iterate(prefix);
     if (handle === undefined) return client.respond(MapRequest.iterate, CsError.NO_RESOURCES);
     client.respond(MapRequest.iterate, CsError.OK, lib.Handle, { handle });
   }
 
   @Request(MapRequest.next, lib.Handle, { readOnly: true, essential: true })
-  next({ handle }: Infer<typeof lib.Handle>, client: Client): void {
-    const session = sessionOf(client);
+  next({ handle }: Infer<typeof lib.Handle>, client: Client<Session>): void {
+    const session = client.state;
     const key = session.next(handle);
     if (key === undefined) return client.respond(MapRequest.next, CsError.BAD_HANDLE);
     const value = key === null ? undefined : session.map.get(key);
@@ -134,16 +134,16 @@ export class CmapEngine implements Engine {
   }
 
   @Request(MapRequest.endIteration, lib.Handle, { readOnly: true, essential: true })
-  endIteration({ handle }: Infer<typeof lib.Handle>, client: Client): void {
-    const known = sessionOf(client).endIteration(handle);
+  endIteration({ handle }: Infer<typeof lib.Handle>, client: Client<Session>): void {
+    const known = client.state.endIteration(handle);
     client.respond(MapRequest.endIteration, known ? CsError.OK : CsError.BAD_HANDLE);
   }
 
   /** An empty key stands for all keys. */
   @Request(MapRequest.track, lib.Track, { readOnly: true, essential: true, unmonitoredIf: isReadiness })
-  track({ key, flags, handle: clientHandle }: Infer<typeof lib.Track>, client: Client): void {
+  track({ key, flags, handle: clientHandle }: Infer<typeof lib.Track>, client: Client<Session>): void {
     if ((flags & ~ALL_FLAGS) !== 0) return client.respond(MapRequest.track, CsError.INVALID_PARAM);
-    const session = sessionOf(client);
+    const session = client.state;
     const prefix = (flags & TrackFlag.prefix) !== 0;
     if (!session.map.trackable(flags)) return client.respond(MapRequest.track, CsError.NOT_SUPPORTED);
     const handle = session.track(clientHandle, () =>
@@ -154,16 +154,16 @@ export class CmapEngine implements Engine {
   }
 
   @Request(MapRequest.endTracking, lib.Handle, { readOnly: true, essential: true })
-  endTracking({ handle }: Infer<typeof lib.Handle>, client: Client): void {
-    const clientHandle = sessionOf(client).endTracking(handle);
+  endTracking({ handle }: Infer<typeof lib.Handle>, client: Client<Session>): void {
+    const clientHandle = client.state.endTracking(handle);
     if (clientHandle === undefined) return client.respond(MapRequest.endTracking, CsError.BAD_HANDLE);
     client.respond(MapRequest.endTracking, CsError.OK, lib.ClientHandle, { handle: clientHandle });
   }
 
   /** Selects a map. This fails while iterators or trackers of the current map are open. */
   @Request(MapRequest.selectMap, lib.SelectMap, { readOnly: true, essential: true })
-  selectMap({ map }: Infer<typeof lib.SelectMap>, client: Client): void {
-    const session = sessionOf(client);
+  selectMap({ map }: Infer<typeof lib.SelectMap>, client: Client<Session>): void {
+    const session = client.state;
     if (!session.idle) return client.respond(SELECT_MAP_RESPONSE, CsError.BUSY);
     const selected = this.maps[map];
     if (selected === undefined) return client.respond(SELECT_MAP_RESPONSE, CsError.NOT_EXIST);
@@ -172,19 +172,15 @@ export class CmapEngine implements Engine {
   }
 }
 
-function sessionOf(client: Client): Session {
-  return client.state as Session;
-}
-
 /** Reports a read-only key before an invalid value (undefined), as cmap.c does. */
-function change(client: Client, response: number, key: string, wanted: Change | undefined): void {
-  const { map } = sessionOf(client);
+function change(client: Client<Session>, response: number, key: string, wanted: Change | undefined): void {
+  const { map } = client.state;
   if (!map.writable(key, client)) return client.respond(response, CsError.ACCESS);
   if (wanted === undefined) return client.respond(response, CsError.INVALID_PARAM);
   map.change(wanted, (error) => client.respond(response, error));
 }
 
-function notify(client: Client, handle: bigint, flags: number, change: DatabaseChange): void {
+function notify(client: Client<Session>, handle: bigint, flags: number, change: DatabaseChange): void {
   const event = TrackFlag[change.kind];
   if ((flags & event) === 0) return;
   const { key, old, value } = change;

@@ -18,7 +18,7 @@ import { valueToBytes } from './value-bytes.js';
 const RELOAD = 'config.reload_in_progress';
 
 interface Tracker {
-  readonly client: Client;
+  readonly client: Client<{ readonly readsText: boolean }>;
   readonly object: TreeObject;
   readonly recursive: boolean;
   /** corosync 1.4 reports no value of a deleted key, and nothing below a destroyed object. */
@@ -36,8 +36,6 @@ export class ObjectTrackers {
     private readonly database: Database,
     private readonly map: KeyMap,
     private readonly tree: ObjectTree,
-    /** Whether the client wants the values of the file as text. */
-    private readonly readsText: (client: Client) => boolean,
   ) {}
 
   of(client: Client): number {
@@ -111,7 +109,7 @@ export class ObjectTrackers {
     for (const { client, asVersion14 } of this.concerned(object)) {
       if (asVersion14 && kind === 'delete' && this.isBeingDestroyed(object)) continue;
       const stored = asVersion14 ? value : (value ?? old);
-      const shown = stored && this.readsText(client) ? asText(key, stored) : stored;
+      const shown = stored && client.state.readsText ? asText(key, stored) : stored;
       client.dispatch(ObjectsEvent.key, KeyEvent, event(shown));
     }
   }

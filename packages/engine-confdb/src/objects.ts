@@ -61,27 +61,22 @@ export class ObjectsEngine implements Engine {
   ) {
     this.map = new Configuration(database, replicated, refusals);
     this.tree = new ObjectTree(this.map);
-    this.trackers = new ObjectTrackers(
-      database,
-      this.map,
-      this.tree,
-      (client) => sessionOf(client).readsText,
-    );
+    this.trackers = new ObjectTrackers(database, this.map, this.tree);
   }
 
-  onConnect(client: Client): void {
+  onConnect(client: Client<Session>): void {
     client.state = new Session();
     this.clients++;
     this.trackers.begin();
   }
 
-  onDisconnect(client: Client): void {
+  onDisconnect(client: Client<Session>): void {
     this.trackers.remove(client);
     if (--this.clients === 0) this.trackers.end();
   }
 
   @Request(ObjectsRequest.create, lib.NameIn)
-  create({ object: parent, name }: Infer<typeof lib.NameIn>, client: Client): void {
+  create({ object: parent, name }: Infer<typeof lib.NameIn>, client: Client<Session>): void {
     const above = this.tree.find(parent);
     const allowed = above && this.map.writable(this.tree.key(above, name) ?? '', client);
     const created = allowed ? this.tree.create(above, name) : undefined;
@@ -91,7 +86,7 @@ export class ObjectsEngine implements Engine {
   }
 
   @Request(ObjectsRequest.destroy, lib.ObjectHandle)
-  destroy({ object: handle }: Infer<typeof lib.ObjectHandle>, client: Client): void {
+  destroy({ object: handle }: Infer<typeof lib.ObjectHandle>, client: Client<Session>): void {
     const object = this.tree.find(handle);
     const keys = object ? this.tree.allKeys(object.path) : [];
     if (!object || handle === lib.ROOT || !keys.every((key) => this.map.writable(key, client))) {
@@ -115,18 +110,18 @@ export class ObjectsEngine implements Engine {
   }
 
   @Request(ObjectsRequest.search, lib.NameIn, { readOnly: true })
-  search({ object: parent, name }: Infer<typeof lib.NameIn>, client: Client): void {
+  search({ object: parent, name }: Infer<typeof lib.NameIn>, client: Client<Session>): void {
     const above = this.tree.find(parent);
     if (!above) return client.respond(ObjectsRequest.search, CsError.ACCESS);
     const found = this.tree.children(above).filter((object) => name === '' || object.name === name);
-    const search = sessionOf(client).start(found);
+    const search = client.state.start(found);
     if (search === undefined) return client.respond(ObjectsRequest.search, CsError.NO_RESOURCES);
     client.respond(ObjectsRequest.search, CsError.OK, lib.Search, { search });
   }
 
   @Request(ObjectsRequest.next, lib.Search, { readOnly: true })
-  next({ search }: Infer<typeof lib.Search>, client: Client): void {
-    const objects = sessionOf(client).searches.get(search);
+  next({ search }: Infer<typeof lib.Search>, client: Client<Session>): void {
+    const objects = client.state.searches.get(search);
     let next = objects?.shift();
     while (next && !this.tree.find(next.handle)) next = objects?.shift();
     if (!next) return client.respond(ObjectsRequest.next, CsError.ACCESS);
@@ -134,13 +129,13 @@ export class ObjectsEngine implements Engine {
   }
 
   @Request(ObjectsRequest.endSearch, lib.Search, { readOnly: true })
-  endSearch({ search }: Infer<typeof lib.Search>, client: Client): void {
-    const ended = sessionOf(client).searches.delete(search);
+  endSearch({ search }: Infer<typeof lib.Search>, client: Client<Session>): void {
+    const ended = client.state.searches.delete(search);
     client.respond(ObjectsRequest.endSearch, ended ? CsError.OK : CsError.ACCESS);
   }
 
   @Request(ObjectsRequest.describe, lib.ObjectHandle, { readOnly: true })
-  describe({ object: handle }: Infer<typeof lib.ObjectHandle>, client: Client): void {
+  describe({ object: handle }: Infer<typeof lib.ObjectHandle>, client: Client<Session>): void {
     const object = this.tree.find(handle);
     if (!object) return client.respond(ObjectsRequest.describe, CsError.ACCESS);
     const described = { parent: this.tree.parent(object).handle, name: object.name };
@@ -148,7 +143,7 @@ export class ObjectsEngine implements Engine {
   }
 
   @Request(ObjectsRequest.set, lib.SetIn)
-  set({ object, name, type, replace, value: bytes }: Infer<typeof lib.SetIn>, client: Client): void {
+  set({ object, name, type, replace, value: bytes }: Infer<typeof lib.SetIn>, client: Client<Session>): void {
     const key = this.keyOf(object, name);
     if (key === undefined) return client.respond(ObjectsRequest.set, CsError.ACCESS);
     const value = replace === 0 ? valueFromBytes(type, bytes) : this.replacement(client, key, bytes);
@@ -156,7 +151,7 @@ export class ObjectsEngine implements Engine {
   }
 
   @Request(ObjectsRequest.get, lib.NameIn, { readOnly: true })
-  get({ object, name }: Infer<typeof lib.NameIn>, client: Client): void {
+  get({ object, name }: Infer<typeof lib.NameIn>, client: Client<Session>): void {
     const stored = this.shown(client, object, name);
     if (!stored) return client.respond(ObjectsRequest.get, CsError.ACCESS);
     const answer = { type: stored.type, value: valueToBytes(stored) };
@@ -164,13 +159,13 @@ export class ObjectsEngine implements Engine {
   }
 
   @Request(ObjectsRequest.delete, lib.NameIn)
-  delete({ object, name }: Infer<typeof lib.NameIn>, client: Client): void {
+  delete({ object, name }: Infer<typeof lib.NameIn>, client: Client<Session>): void {
     const key = this.keyOf(object, name);
     this.change(client, ObjectsRequest.delete, key === undefined ? undefined : { kind: 'delete', key });
   }
 
   @Request(ObjectsRequest.adjust, lib.AdjustIn)
-  adjust({ object, name, step }: Infer<typeof lib.AdjustIn>, client: Client): void {
+  adjust({ object, name, step }: Infer<typeof lib.AdjustIn>, client: Client<Session>): void {
     const key = this.keyOf(object, name);
     if (key === undefined) return client.respond(ObjectsRequest.adjust, CsError.ACCESS);
     if (!this.map.writable(key, client)) return client.respond(ObjectsRequest.adjust, CsError.ACCESS);
@@ -185,7 +180,7 @@ export class ObjectsEngine implements Engine {
   }
 
   @Request(ObjectsRequest.keyAt, lib.KeyAt, { readOnly: true })
-  keyAt({ object: handle, position }: Infer<typeof lib.KeyAt>, client: Client): void {
+  keyAt({ object: handle, position }: Infer<typeof lib.KeyAt>, client: Client<Session>): void {
     const object = this.tree.find(handle);
     const name = object && this.tree.keys(object)[position];
     const stored = name === undefined ? undefined : this.shown(client, handle, name);
@@ -195,7 +190,7 @@ export class ObjectsEngine implements Engine {
   }
 
   @Request(ObjectsRequest.track, lib.TrackObject, { readOnly: true })
-  track({ object: handle, recursive }: Infer<typeof lib.TrackObject>, client: Client): void {
+  track({ object: handle, recursive }: Infer<typeof lib.TrackObject>, client: Client<Session>): void {
     const object = this.tree.find(handle);
     if (!object) return client.respond(ObjectsRequest.track, CsError.ACCESS);
     if (this.trackers.of(client) >= MAX_TRACKERS) {
@@ -211,13 +206,13 @@ export class ObjectsEngine implements Engine {
   }
 
   @Request(ObjectsRequest.endTracking, lib.Nothing, { readOnly: true })
-  endTracking(_: unknown, client: Client): void {
+  endTracking(_: unknown, client: Client<Session>): void {
     this.trackers.remove(client);
     client.respond(ObjectsRequest.endTracking, CsError.OK);
   }
 
   @Request(ObjectsRequest.reload, lib.Nothing)
-  reload(_: unknown, client: Client): void {
+  reload(_: unknown, client: Client<Session>): void {
     const answer = (errors: readonly string[]) => {
       const [text = ''] = errors;
       const error = errors.length > 0 ? CsError.ACCESS : CsError.OK;
@@ -231,25 +226,25 @@ export class ObjectsEngine implements Engine {
   }
 
   @Request(ObjectsRequest.readText, lib.Nothing, { readOnly: true })
-  readText(_: unknown, client: Client): void {
-    sessionOf(client).readsText = true;
+  readText(_: unknown, client: Client<Session>): void {
+    client.state.readsText = true;
     client.respond(ObjectsRequest.readText, CsError.OK);
   }
 
   /**
    * Returns the new value of a key that keeps its type, or undefined if there is no such key or the bytes do not fit.
    */
-  private replacement(client: Client, key: string, bytes: Uint8Array): DatabaseValue | undefined {
+  private replacement(client: Client<Session>, key: string, bytes: Uint8Array): DatabaseValue | undefined {
     const old = this.map.get(key);
     if (old === undefined) return undefined;
-    return sessionOf(client).readsText ? fromText(key, old, bytes) : valueFromBytes(old.type, bytes);
+    return client.state.readsText ? fromText(key, old, bytes) : valueFromBytes(old.type, bytes);
   }
 
   /** Returns the value in the form that this client wants. */
-  private shown(client: Client, handle: bigint, name: string): DatabaseValue | undefined {
+  private shown(client: Client<Session>, handle: bigint, name: string): DatabaseValue | undefined {
     const key = this.keyOf(handle, name);
     const stored = key === undefined ? undefined : this.map.get(key);
-    return stored && sessionOf(client).readsText ? asText(key!, stored) : stored;
+    return stored && client.state.readsText ? asText(key!, stored) : stored;
   }
 
   private keyOf(handle: bigint, name: string): string | undefined {
@@ -258,7 +253,7 @@ export class ObjectsEngine implements Engine {
   }
 
   /** Makes a change if the client is allowed to. */
-  private change(client: Client, id: number, change: Change | undefined): void {
+  private change(client: Client<Session>, id: number, change: Change | undefined): void {
     if (!change || !this.map.writable(change.key, client)) return client.respond(id, CsError.ACCESS);
     this.map.change(change, (error) => client.respond(id, shownError(error)));
   }
@@ -269,10 +264,6 @@ function shownError(error: CsError): CsError {
   return error === CsError.OK || error === CsError.TRY_AGAIN || error === CsError.TIMEOUT
     ? error
     : CsError.ACCESS;
-}
-
-function sessionOf(client: Client): Session {
-  return client.state as Session;
 }
 
 /**

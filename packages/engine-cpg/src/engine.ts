@@ -102,12 +102,12 @@ export class CpgEngine implements Engine {
     this.refused = counters.counter('mcast_refused');
   }
 
-  onConnect(client: Client): void {
+  onConnect(client: Client<Connection>): void {
     client.state = new Connection(client, this.files);
   }
 
-  onDisconnect(client: Client): void {
-    const connection = connectionOf(client);
+  onDisconnect(client: Client<Connection>): void {
+    const connection = client.state;
     connection.buffers.freeAll();
     this.depart(connection);
   }
@@ -117,8 +117,8 @@ export class CpgEngine implements Engine {
   }
 
   @Request(ClientRequest.JOIN, Join, { flowControl: true })
-  join(request: Infer<typeof Join>, client: Client): void {
-    const connection = connectionOf(client);
+  join(request: Infer<typeof Join>, client: Client<Connection>): void {
+    const connection = client.state;
     const group = nameOf(request.group);
     const { pid, flags } = request;
     let error: CsError;
@@ -154,8 +154,8 @@ export class CpgEngine implements Engine {
 
   /** Ignores the pid of the request. After a fork it differs from that of the member. */
   @Request(ClientRequest.LEAVE, Leave, { flowControl: true })
-  leave(request: Infer<typeof Leave>, client: Client): void {
-    const connection = connectionOf(client);
+  leave(request: Infer<typeof Leave>, client: Client<Connection>): void {
+    const connection = client.state;
     let error: CsError = CsError.NOT_EXIST;
     if (connection.state === 'joining') error = CsError.BUSY;
     else if (connection.state === 'joined' && connection.group === nameOf(request.group)) {
@@ -167,8 +167,8 @@ export class CpgEngine implements Engine {
   }
 
   @Request(ClientRequest.MCAST, McastRequest, { flowControl: true, oneWay: true, zeroCopy: true })
-  mcast(request: Infer<typeof McastRequest>, client: Client): void {
-    const connection = connectionOf(client);
+  mcast(request: Infer<typeof McastRequest>, client: Client<Connection>): void {
+    const connection = client.state;
     const { data, guarantee } = request;
     const allowed = connection.member && data.length <= MAX_MESSAGE;
     if (!allowed || !this.send(connection, data, guarantee)) this.refused.value++;
@@ -200,8 +200,8 @@ export class CpgEngine implements Engine {
     zeroCopy: true,
     paced: ({ type }) => type === Fragment.FIRST,
   })
-  partialMcast(request: Infer<typeof PartialMcastRequest>, client: Client): void {
-    const connection = connectionOf(client);
+  partialMcast(request: Infer<typeof PartialMcastRequest>, client: Client<Connection>): void {
+    const connection = client.state;
     let error = connection.fragment(request);
     if (error === CsError.OK) {
       const { group, pid } = connection;
@@ -217,7 +217,7 @@ export class CpgEngine implements Engine {
   }
 
   @Request(ClientRequest.MEMBERSHIP, MembershipRequest, { readOnly: true })
-  membership(request: Infer<typeof MembershipRequest>, client: Client): void {
+  membership(request: Infer<typeof MembershipRequest>, client: Client<Connection>): void {
     const group = nameOf(request.group);
     const processes = group === undefined ? [] : (this.groups.find(group)?.processes ?? []);
     const members = processes.slice(0, MAX_MEMBERS).map(addressOf);
@@ -225,15 +225,15 @@ export class CpgEngine implements Engine {
   }
 
   @Request(ClientRequest.LOCAL_GET, empty, { readOnly: true })
-  localGet(_: undefined, client: Client): void {
+  localGet(_: undefined, client: Client<Connection>): void {
     const { nodeId } = this.cluster;
     client.respond(ClientResponse.LOCAL_GET, CsError.OK, LocalGetResponse, { nodeId });
   }
 
   @Request(ClientRequest.ITERATION_INITIALIZE, IterationRequest, { readOnly: true })
-  iterationInitialize(request: Infer<typeof IterationRequest>, client: Client): void {
+  iterationInitialize(request: Infer<typeof IterationRequest>, client: Client<Connection>): void {
     const items = itemsOf(this.groups, request.type, nameOf(request.group));
-    const handle = items && connectionOf(client).iterations.begin(items);
+    const handle = items && client.state.iterations.begin(items);
     if (handle === undefined) {
       const error = items === undefined ? CsError.INVALID_PARAM : CsError.NO_RESOURCES;
       client.respond(ClientResponse.ITERATION_INITIALIZE, error, IterationHandle, { handle: 0n });
@@ -243,8 +243,8 @@ export class CpgEngine implements Engine {
   }
 
   @Request(ClientRequest.ITERATION_NEXT, IterationHandle, { readOnly: true })
-  iterationNext({ handle }: Infer<typeof IterationHandle>, client: Client): void {
-    const next = connectionOf(client).iterations.next(handle);
+  iterationNext({ handle }: Infer<typeof IterationHandle>, client: Client<Connection>): void {
+    const next = client.state.iterations.next(handle);
     const error = next === undefined ? CsError.BAD_HANDLE : next.done ? CsError.NO_SECTIONS : CsError.OK;
     // libcpg reads all fields even if there is an error.
     const item = next?.value ?? { group: '', nodeId: 0, pid: 0 };
@@ -252,16 +252,16 @@ export class CpgEngine implements Engine {
   }
 
   @Request(ClientRequest.ITERATION_FINALIZE, IterationHandle, { readOnly: true })
-  iterationFinalize({ handle }: Infer<typeof IterationHandle>, client: Client): void {
-    const ended = connectionOf(client).iterations.end(handle);
+  iterationFinalize({ handle }: Infer<typeof IterationHandle>, client: Client<Connection>): void {
+    const ended = client.state.iterations.end(handle);
     client.respond(ClientResponse.ITERATION_FINALIZE, ended ? CsError.OK : CsError.BAD_HANDLE);
   }
 
   /** Programs that may only read are in no group, but libcpg ends every connection with this request. */
   @Request(ClientRequest.FINALIZE, empty, { flowControl: true, readOnly: true })
-  finalize(_: undefined, client: Client): void {
+  finalize(_: undefined, client: Client<Connection>): void {
     client.respond(ClientResponse.FINALIZE, CsError.OK);
-    this.depart(connectionOf(client));
+    this.depart(client.state);
   }
 
   /**
@@ -269,18 +269,18 @@ export class CpgEngine implements Engine {
    * response.
    */
   @Request(ClientRequest.ZERO_COPY_ALLOCATE, ZeroCopyAllocate)
-  zeroCopyAllocate({ path }: Infer<typeof ZeroCopyAllocate>, client: Client): void {
-    client.respond(ClientResponse.JOIN, connectionOf(client).buffers.allocate(path, client.uid));
+  zeroCopyAllocate({ path }: Infer<typeof ZeroCopyAllocate>, client: Client<Connection>): void {
+    client.respond(ClientResponse.JOIN, client.state.buffers.allocate(path, client.uid));
   }
 
   @Request(ClientRequest.ZERO_COPY_FREE, ZeroCopyFree)
-  zeroCopyFree({ handle }: Infer<typeof ZeroCopyFree>, client: Client): void {
-    client.respond(ClientResponse.JOIN, connectionOf(client).buffers.free(handle));
+  zeroCopyFree({ handle }: Infer<typeof ZeroCopyFree>, client: Client<Connection>): void {
+    client.respond(ClientResponse.JOIN, client.state.buffers.free(handle));
   }
 
   @Request(ClientRequest.ZERO_COPY_EXECUTE, ZeroCopyExecute, { flowControl: true, paced: () => true })
-  zeroCopyExecute({ handle }: Infer<typeof ZeroCopyExecute>, client: Client): void {
-    client.respond(ClientResponse.MCAST, this.sendShared(connectionOf(client), handle));
+  zeroCopyExecute({ handle }: Infer<typeof ZeroCopyExecute>, client: Client<Connection>): void {
+    client.respond(ClientResponse.MCAST, this.sendShared(client.state, handle));
   }
 
   private sendShared(connection: Connection, handle: bigint): CsError {
@@ -383,8 +383,4 @@ export class CpgEngine implements Engine {
     connection.state = 'left';
     if (member) this.departures.add(group, pid);
   }
-}
-
-function connectionOf(client: Client): Connection {
-  return client.state as Connection;
 }

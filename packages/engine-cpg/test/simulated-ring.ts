@@ -93,12 +93,12 @@ export class SimulatedNode {
 
   attach(client: Client): void {
     this.clients.add(client);
-    this.engine.onConnect(client);
+    this.engine.onConnect(client as Client<never>);
   }
 
   detach(client: Client): void {
     this.clients.delete(client);
-    this.engine.onDisconnect(client);
+    this.engine.onDisconnect(client as Client<never>);
   }
 
   /** Passes a request to the engine as the executive does. Returns `busy` if the executive would make it wait. */

@@ -1,5 +1,5 @@
 import type { Infer, NodeId, Outbox } from '@coterie/sdk';
-import type { Shelf } from './shelf.js';
+import type { LocalLines } from './local-lines.js';
 import { Answer, HistoryMessage, type Question } from './wire.js';
 
 /** Bytes of a page: the ring carries it in one or two turns of the token. */
@@ -13,7 +13,7 @@ export class Answers {
 
   constructor(
     private readonly outbox: Outbox,
-    private readonly shelf: Shelf,
+    private readonly localLines: LocalLines,
   ) {}
 
   to(asker: NodeId, question: Infer<typeof Question>): void {
@@ -25,7 +25,7 @@ export class Answers {
     this.reading = true;
     for (const [asker, { number, query }] of this.asked) {
       this.asked.delete(asker);
-      const { error, lines } = await this.shelf.read(query, PAGE);
+      const { error, lines } = await this.localLines.read(query, PAGE);
       this.outbox.send(HistoryMessage.answer, Answer, { asker, number, error, lines });
     }
     this.reading = false;

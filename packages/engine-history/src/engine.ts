@@ -25,7 +25,7 @@ import { pluginLines } from './plugin-lines.js';
 import { ProblemExchange } from './problem-exchange.js';
 import { Questions } from './questions.js';
 import { RollCall } from './roll-call.js';
-import { Shelf } from './shelf.js';
+import { LocalLines } from './local-lines.js';
 import {
   Answer,
   HistoryMessage,
@@ -60,9 +60,9 @@ export class HistoryEngine implements Engine {
     @inject(Database, { optional: true }) database?: Database,
   ) {
     this.roll = new RollCall(cluster, outbox, timers);
-    const shelf = new Shelf([history, recentLog, database && pluginLines(database)], clock, log);
-    this.questions = new Questions(cluster, outbox, shelf, timers);
-    this.answers = new Answers(outbox, shelf);
+    const localLines = new LocalLines([history, recentLog, database && pluginLines(database)], clock, log);
+    this.questions = new Questions(cluster, outbox, localLines, timers);
+    this.answers = new Answers(outbox, localLines);
     this.problems = database && new ProblemExchange(cluster.nodeId, database, outbox, timers);
   }
 

@@ -7,7 +7,7 @@ import {
   type Timer,
   type Timers,
 } from '@coterie/sdk';
-import type { Shelf } from './shelf.js';
+import type { LocalLines } from './local-lines.js';
 import { HistoryMessage, HistoryRequest, Lines, Question, type LinesQuery } from './wire.js';
 
 /** Milliseconds that a node has for a page. */
@@ -30,7 +30,7 @@ export class Questions {
   constructor(
     private readonly cluster: Cluster,
     private readonly outbox: Outbox,
-    private readonly shelf: Shelf,
+    private readonly localLines: LocalLines,
     timers: Timers,
   ) {
     this.timer = timers.timer(() => this.end(CsError.TIMEOUT));
@@ -80,7 +80,7 @@ export class Questions {
   private async send(query: LinesQuery, number: number): Promise<void> {
     const { nodeId } = this.cluster;
     if (query.node !== nodeId) return this.outbox.send(HistoryMessage.question, Question, { number, query });
-    const { error, lines } = await this.shelf.read(query, PAGE);
+    const { error, lines } = await this.localLines.read(query, PAGE);
     this.answered(nodeId, number, error, lines);
   }
 

@@ -3,7 +3,7 @@ import type { Claim } from './lock-table.js';
 import { Denied, DeniedReason, Flag, Granted, LockEvent, Lost, LostReason, Wanted } from './wire.js';
 
 /** What a program of this node wants, and what it was told. */
-interface Wish {
+interface LockRequest {
   readonly name: string;
   readonly flags: number;
   /** The program's turn has come, according to this node. */
@@ -14,8 +14,8 @@ interface Wish {
   told: bigint | undefined;
 }
 
-/** The wishes of one program, by their numbers. */
-class Wishes extends Map<number, Wish> {
+/** The requests of one program, by their numbers. */
+class LockRequests extends Map<number, LockRequest> {
   /** The highest number that the program has used. */
   last = 0;
 
@@ -56,53 +56,53 @@ export class Programs {
 
   /** The number of locks that the program has or waits for. */
   size(client: Client): number {
-    return wishesOf(client)?.size ?? 0;
+    return requestsOf(client)?.size ?? 0;
   }
 
   /** Returns the session of the program. Returns undefined if it has used this number before, or a higher one. */
   add(client: Client, number: number, name: string, flags: number): Session | undefined {
-    const wishes = wishesOf(client) ?? new Wishes(this.sessions.of(client));
-    client.state = wishes;
-    if (number <= wishes.last) return undefined;
-    wishes.last = number;
-    wishes.set(number, { name, flags, claim: undefined, agreed: false, told: undefined });
-    return wishes.owner;
+    const requests = requestsOf(client) ?? new LockRequests(this.sessions.of(client));
+    client.state = requests;
+    if (number <= requests.last) return undefined;
+    requests.last = number;
+    requests.set(number, { name, flags, claim: undefined, agreed: false, told: undefined });
+    return requests.owner;
   }
 
   /** Releases a lock, or withdraws the request for it. Returns undefined if there is no such request. */
   release(client: Client, number: number, keep: boolean): GivenUp | undefined {
-    const wishes = wishesOf(client);
-    const wish = wishes?.get(number);
-    if (wishes === undefined || wish === undefined) return undefined;
-    wishes.delete(number);
-    return { owner: wishes.owner, number, name: wish.name, keep };
+    const requests = requestsOf(client);
+    const request = requests?.get(number);
+    if (requests === undefined || request === undefined) return undefined;
+    requests.delete(number);
+    return { owner: requests.owner, number, name: request.name, keep };
   }
 
   /** A program may be told later that it has the lock: see {@link agreed}. */
   granted(claim: Claim): void {
-    const wish = this.find(claim)?.wish;
-    if (wish !== undefined) wish.claim = claim;
+    const request = this.find(claim)?.request;
+    if (request !== undefined) request.claim = claim;
   }
 
   /** All members know about the grant. */
   agreed(claim: Claim): void {
     const found = this.find(claim);
     if (found === undefined) return;
-    found.wish.agreed = true;
-    this.tell(found.client, claim.number, found.wish);
+    found.request.agreed = true;
+    this.tell(found.client, claim.number, found.request);
   }
 
   /** All members know about all grants. */
   agreedAll(): void {
-    for (const [client, number, wish] of this.wishes()) {
-      wish.agreed = wish.claim !== undefined;
-      this.tell(client, number, wish);
+    for (const [client, number, request] of this.requests()) {
+      request.agreed = request.claim !== undefined;
+      this.tell(client, number, request);
     }
   }
 
   /** This partition has quorum again, or a lock-delay is over. */
   tellAll(): void {
-    for (const [client, number, wish] of this.wishes()) this.tell(client, number, wish);
+    for (const [client, number, request] of this.requests()) this.tell(client, number, request);
   }
 
   denied(claim: Claim, reason: number): void {
@@ -117,7 +117,7 @@ export class Programs {
 
   wanted(holder: Claim, { mode, signal }: Claim): void {
     const found = this.find(holder);
-    if (found?.wish.told !== undefined)
+    if (found?.request.told !== undefined)
       found.client.dispatch(LockEvent.wanted, Wanted, { number: holder.number, signal, mode });
   }
 
@@ -127,7 +127,7 @@ export class Programs {
    */
   giveUp(): readonly GivenUp[] {
     const all: GivenUp[] = [];
-    for (const [client, number, { name, flags, told }, owner] of this.wishes()) {
+    for (const [client, number, { name, flags, told }, owner] of this.requests()) {
       const had = told !== undefined;
       if (had) this.lose(client, number, LostReason.noQuorum);
       else if ((flags & Flag.ifAvailable) !== 0) this.deny(client, number, DeniedReason.noQuorum);
@@ -137,11 +137,11 @@ export class Programs {
     return all;
   }
 
-  private tell(client: Client, number: number, wish: Wish): void {
-    const { claim, agreed, told, name } = wish;
+  private tell(client: Client, number: number, request: LockRequest): void {
+    const { claim, agreed, told, name } = request;
     if (claim === undefined || !agreed || told === claim.fence || !this.counts(name)) return;
     const { fence } = claim;
-    wish.told = fence;
+    request.told = fence;
     if (told !== undefined) return void client.dispatch(LockEvent.renumbered, Granted, { number, fence });
     this.grants.value++;
     client.dispatch(LockEvent.granted, Granted, { number, fence });
@@ -150,32 +150,32 @@ export class Programs {
   }
 
   private deny(client: Client, number: number, reason: number): void {
-    wishesOf(client)?.delete(number);
+    requestsOf(client)?.delete(number);
     client.dispatch(LockEvent.denied, Denied, { number, reason });
   }
 
   private lose(client: Client, number: number, reason: number): void {
     this.losses.value++;
-    wishesOf(client)?.delete(number);
+    requestsOf(client)?.delete(number);
     client.dispatch(LockEvent.lost, Lost, { number, reason });
   }
 
-  private find({ owner, number }: Claim): { client: Client; wish: Wish } | undefined {
+  private find({ owner, number }: Claim): { client: Client; request: LockRequest } | undefined {
     const client = this.sessions.client(owner);
-    const wish = client && wishesOf(client)?.get(number);
-    return client === undefined || wish === undefined ? undefined : { client, wish };
+    const request = client && requestsOf(client)?.get(number);
+    return client === undefined || request === undefined ? undefined : { client, request };
   }
 
   /** A copy, because a program can be disconnected when it is told something. */
-  private wishes(): (readonly [Client, number, Wish, Session])[] {
+  private requests(): (readonly [Client, number, LockRequest, Session])[] {
     return [...this.clients].flatMap((client) => {
-      const wishes = wishesOf(client);
-      if (wishes === undefined) return [];
-      return Array.from(wishes, ([number, wish]) => [client, number, wish, wishes.owner] as const);
+      const requests = requestsOf(client);
+      if (requests === undefined) return [];
+      return Array.from(requests, ([number, request]) => [client, number, request, requests.owner] as const);
     });
   }
 }
 
-function wishesOf({ state }: Client): Wishes | undefined {
-  return state as Wishes | undefined;
+function requestsOf({ state }: Client): LockRequests | undefined {
+  return state as LockRequests | undefined;
 }

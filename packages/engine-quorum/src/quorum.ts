@@ -66,7 +66,7 @@ export class QuorumEngine implements Engine {
 
   constructor(
     @inject(Cluster) private readonly cluster: Cluster,
-    @inject(Clients) private readonly clients: Clients,
+    @inject(Clients) private readonly clients: Clients<Tracker>,
     @inject(Database) private readonly database: Database,
     @inject(QuorumControl) private readonly control: QuorumControl,
     @inject(Primary) private readonly primary: PrimaryComponent,
@@ -93,19 +93,19 @@ export class QuorumEngine implements Engine {
     } else if (this.primary.explain === undefined) this.control.onSet(() => this.followProvider());
   }
 
-  onConnect(client: Client): void {
-    client.state = { model: 0, tracking: false } satisfies Tracker;
+  onConnect(client: Client<Tracker>): void {
+    client.state = { model: 0, tracking: false };
   }
 
   @Request(QuorumRequest.quorate, empty, { readOnly: true, essential: true })
-  quorate(_: undefined, client: Client): void {
+  quorate(_: undefined, client: Client<Tracker>): void {
     const quorate = this.primary.verdict.quorate ? 1 : 0;
     client.respond(QuorumResponse.quorate, CsError.OK, Quorate, { quorate });
   }
 
   @Request(QuorumRequest.trackStart, TrackFlags, { readOnly: true, essential: true })
-  trackStart({ flags }: Infer<typeof TrackFlags>, client: Client): void {
-    const tracker = trackerOf(client);
+  trackStart({ flags }: Infer<typeof TrackFlags>, client: Client<Tracker>): void {
+    const tracker = client.state;
     if (flags & (Track.current | Track.changes)) {
       if (tracker.model === 1) this.sendNodelist(client, [], []);
       this.sendVerdict(client);
@@ -117,27 +117,27 @@ export class QuorumEngine implements Engine {
 
   /** Clients that do not track anything get OK too, as in corosync. */
   @Request(QuorumRequest.trackStop, empty, { readOnly: true, essential: true })
-  trackStop(_: undefined, client: Client): void {
-    trackerOf(client).tracking = false;
+  trackStop(_: undefined, client: Client<Tracker>): void {
+    client.state.tracking = false;
     client.respond(QuorumResponse.trackStop, CsError.OK);
   }
 
   @Request(QuorumRequest.type, empty, { readOnly: true, essential: true })
-  type(_: undefined, client: Client): void {
+  type(_: undefined, client: Client<Tracker>): void {
     client.respond(QuorumResponse.type, CsError.OK, ProviderType, { type: this.hasProvider ? 1 : 0 });
   }
 
   @Request(QuorumRequest.modelType, Model, { readOnly: true, essential: true })
-  modelType({ model }: Infer<typeof Model>, client: Client): void {
+  modelType({ model }: Infer<typeof Model>, client: Client<Tracker>): void {
     const type = this.hasProvider ? 1 : 0;
     const known = model === 0 || model === 1;
-    if (known) trackerOf(client).model = model;
+    if (known) client.state.model = model;
     const error = known ? CsError.OK : CsError.INVALID_PARAM;
     client.respond(QuorumResponse.modelType, error, ProviderType, { type });
   }
 
   @Request(QuorumRequest.explain, empty, { readOnly: true, essential: true })
-  explain(_: undefined, client: Client): void {
+  explain(_: undefined, client: Client<Tracker>): void {
     const { quorate } = this.primary.verdict;
     const reason = this.hasProvider
       ? this.control.reason
@@ -189,7 +189,7 @@ export class QuorumEngine implements Engine {
     this.isNodelistPending = false;
     this.settled = this.members;
     for (const client of this.clients) {
-      const { tracking, model } = trackerOf(client);
+      const { tracking, model } = client.state;
       if (tracking && model === 1) this.sendNodelist(client, this.joined, this.left);
     }
   }
@@ -198,14 +198,14 @@ export class QuorumEngine implements Engine {
     // A loss of quorum does not wait for the synchronisation, but its node list must still come first.
     if (sameRing(this.primary.verdict.ring, this.ring)) this.broadcastNodelist();
     for (const client of this.clients) {
-      if (trackerOf(client).tracking) this.sendVerdict(client);
+      if (client.state.tracking) this.sendVerdict(client);
     }
   }
 
-  private sendVerdict(client: Client): void {
+  private sendVerdict(client: Client<Tracker>): void {
     const { quorate, ring, members } = this.primary.verdict;
     const flag = quorate ? 1 : 0;
-    if (trackerOf(client).model === 0) {
+    if (client.state.model === 0) {
       const { sequence } = ring;
       client.dispatch(QuorumEvent.notification, Notification, { quorate: flag, sequence, members });
     } else {
@@ -213,12 +213,8 @@ export class QuorumEngine implements Engine {
     }
   }
 
-  private sendNodelist(client: Client, joined: readonly NodeId[], left: readonly NodeId[]): void {
+  private sendNodelist(client: Client<Tracker>, joined: readonly NodeId[], left: readonly NodeId[]): void {
     const { ring, members } = this;
     client.dispatch(QuorumEvent.nodelist, NodelistNotification, { ring, members, joined, left });
   }
-}
-
-function trackerOf(client: Client): Tracker {
-  return client.state as Tracker;
 }

@@ -13,7 +13,7 @@ export class VoteTrackers {
   private sentStates = '';
 
   constructor(
-    private readonly clients: Clients,
+    private readonly clients: Clients<bigint | undefined>,
     private readonly votes: Votes,
     private readonly primary: Pick<PrimaryComponent, 'verdict'>,
     private readonly deviceRegistered: () => boolean,
@@ -82,6 +82,6 @@ export class VoteTrackers {
   }
 
   private *trackers(): Generator<[Client, bigint]> {
-    for (const client of this.clients) if (this.isTracking(client)) yield [client, client.state as bigint];
+    for (const client of this.clients) if (client.state !== undefined) yield [client, client.state];
   }
 }

@@ -82,7 +82,7 @@ export class VotequorumEngine implements Engine {
 
   constructor(
     @inject(Cluster) private readonly cluster: Cluster,
-    @inject(Clients) clients: Clients,
+    @inject(Clients) clients: Clients<bigint | undefined>,
     @inject(Database) private readonly database: Database,
     @inject(Nodelist) private readonly nodelist: Nodelist,
     @inject(Storage) private readonly storage: Storage,

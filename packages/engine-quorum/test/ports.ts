@@ -214,7 +214,7 @@ export class FakeClients implements Clients {
   dispatch<T>(id: number, codec: Codec<T>, value: T): void {
     for (const client of this.all) client.dispatch(id, codec, value);
   }
-  [Symbol.iterator](): Iterator<Client> {
-    return this.all[Symbol.iterator]();
+  [Symbol.iterator](): Iterator<Client<never>> {
+    return this.all.values() as Iterator<Client<never>>;
   }
 }

@@ -16,7 +16,7 @@ export function serve(lab: Lab, nodeId: number): Promise<StreamServer> {
       if (service === undefined || (service === 'votequorum' && !node.votequorum.active)) return false;
       services.set(client, service);
       node.clients[service].add(client);
-      node[service].onConnect(client);
+      node[service].onConnect(client as Client<never>);
       return true;
     },
     request(client, id, body) {

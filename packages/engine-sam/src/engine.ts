@@ -34,7 +34,7 @@ import { SpawnQueue } from './daemon/spawn-queue.js';
 import { Survivors } from './daemon/survivors.js';
 import { Ledger } from './ledger.js';
 import { QuorumLease } from './quorum-lease.js';
-import { Registrations } from './registrations.js';
+import { Registrations, type ClientState } from './registrations.js';
 import { Announcement, Ended, Heartbeat, Move, RingMessage } from './singleton/ring-messages.js';
 import { Singletons } from './singleton/singletons.js';
 
@@ -52,7 +52,7 @@ export class SamEngine implements Engine {
 
   constructor(
     @inject(Cluster) private readonly cluster: Cluster,
-    @inject(Clients) clients: Clients,
+    @inject(Clients) clients: Clients<ClientState>,
     @inject(Config) private readonly config: Config<SamSection>,
     @inject(Database) private readonly database: Database,
     @inject(Processes) processes: Processes,
@@ -116,12 +116,12 @@ export class SamEngine implements Engine {
     this.singletons.onSynchronised();
   }
 
-  onDisconnect(client: Client): void {
+  onDisconnect(client: Client<ClientState>): void {
     this.registrations.disconnected(client);
   }
 
   @Request(SamRequest.register, lib.Register)
-  register(registration: Infer<typeof lib.Register>, client: Client): void {
+  register(registration: Infer<typeof lib.Register>, client: Client<ClientState>): void {
     const error = this.registrations.register(client, registration);
     if (error !== CsError.OK) return client.respond(SamRequest.register, error);
     const quorate = this.cluster.quorate ? 1 : 0;
@@ -129,7 +129,7 @@ export class SamEngine implements Engine {
   }
 
   @Request(SamRequest.report, lib.Report)
-  report(report: Infer<typeof lib.Report>, client: Client): void {
+  report(report: Infer<typeof lib.Report>, client: Client<ClientState>): void {
     client.respond(SamRequest.report, this.registrations.report(client, report));
   }
 

@@ -25,10 +25,12 @@ interface Registration {
   warned: { readonly restarts: number; readonly at: number };
 }
 
+export type ClientState = Registration | undefined;
+
 /** The programs of this node that other processes supervise and report on. */
 export class Registrations {
   constructor(
-    private readonly clients: Clients,
+    private readonly clients: Clients<ClientState>,
     private readonly ledger: Ledger,
     private readonly clock: Clock,
     private readonly log: Logger,
@@ -38,7 +40,7 @@ export class Registrations {
    * Registers a program. The answer is EXIST if this connection, or another one for the same process, has done so
    * before.
    */
-  register(client: Client, { pid, recovery, interval, name }: Infer<typeof Register>): CsError {
+  register(client: Client<ClientState>, { pid, recovery, interval, name }: Infer<typeof Register>): CsError {
     const policy = recoveries[recovery];
     if (policy === undefined || pid === 0 || !fitsDatabase(name)) return CsError.INVALID_PARAM;
     const id = `${pid}`;
@@ -50,12 +52,12 @@ export class Registrations {
       pollPeriod: BigInt(interval),
       stoppers: new Set(),
       warned: { restarts: 0, at: -Infinity },
-    } satisfies Registration;
+    };
     return CsError.OK;
   }
 
-  report(client: Client, { state, over, heard, ...rest }: Infer<typeof Report>): CsError {
-    const registration = registrationOf(client);
+  report(client: Client<ClientState>, { state, over, heard, ...rest }: Infer<typeof Report>): CsError {
+    const registration = client.state;
     const recorded = states[state];
     if (registration === undefined) return CsError.BAD_HANDLE;
     if (recorded === undefined || !fitsDatabase(rest.reason)) return CsError.INVALID_PARAM;
@@ -77,9 +79,9 @@ export class Registrations {
   }
 
   /** The supervisor has disconnected, so the state of its program is no longer known. */
-  disconnected(client: Client): void {
-    for (const other of this.clients) registrationOf(other)?.stoppers.delete(client);
-    const registration = registrationOf(client);
+  disconnected(client: Client<ClientState>): void {
+    for (const other of this.clients) other.state?.stoppers.delete(client);
+    const registration = client.state;
     if (registration === undefined) return;
     if (this.ledger.has(registration.id)) {
       this.ledger.state(registration.id, 'failed', 'its supervisor disconnected unexpectedly');
@@ -95,14 +97,14 @@ export class Registrations {
   stop(id: string, asker: Client): boolean {
     const supervisor = this.find(id);
     if (supervisor === undefined) return false;
-    registrationOf(supervisor)?.stoppers.add(asker);
+    supervisor.state?.stoppers.add(asker);
     supervisor.dispatch(SamEvent.stop, empty, undefined);
     return true;
   }
 
   quorum(quorate: boolean): void {
     for (const client of this.clients) {
-      if (registrationOf(client) !== undefined) {
+      if (client.state !== undefined) {
         client.dispatch(SamEvent.quorum, Quorum, { quorate: quorate ? 1 : 0 });
       }
     }
@@ -119,8 +121,8 @@ export class Registrations {
     this.log.warn(`${title(registration)}: ${reason}; restarting (restart ${restarts})`);
   }
 
-  private find(id: string): Client | undefined {
-    for (const client of this.clients) if (registrationOf(client)?.id === id) return client;
+  private find(id: string): Client<ClientState> | undefined {
+    for (const client of this.clients) if (client.state?.id === id) return client;
     return undefined;
   }
 }
@@ -132,10 +134,6 @@ function title({ name, id }: Registration): string {
 /** The database does not accept text with a NUL. */
 function fitsDatabase(text: string): boolean {
   return !text.includes('\0');
-}
-
-function registrationOf(client: Client): Registration | undefined {
-  return client.state as Registration | undefined;
 }
 
 function answer(stoppers: Set<Client>, error: CsError): void {

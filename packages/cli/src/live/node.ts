@@ -4,7 +4,7 @@ import { readVotes } from '@coterie/engine-quorum/internal';
 import { formatRing, type DatabaseValue } from '@coterie/sdk';
 import { isClockGauge } from '../status/clock-errors.js';
 import { SETTINGS, snapshot, type Snapshot } from '../status/snapshot.js';
-import { Bell } from './bell.js';
+import { Notifier } from './notifier.js';
 
 const STATISTICS = 'stats.';
 /** The counters that a snapshot has. */
@@ -22,9 +22,9 @@ const RESTLESS = /\.([rt]x|latency_us)$/;
  */
 export class LiveNode implements AsyncDisposable {
   /** Rings when something has changed. */
-  readonly changed = new Bell();
+  readonly changed = new Notifier();
   /** Rings when the daemon has refreshed its statistics. */
-  readonly counted = new Bell();
+  readonly counted = new Notifier();
   /** All settings, and the statistics as of the last {@link read}. */
   readonly keys = new Map<string, DatabaseValue>();
   private state: QuorumState | undefined;
@@ -117,13 +117,13 @@ export class LiveNode implements AsyncDisposable {
     for (const prefix of SETTINGS) this.take(await database.track(prefix, { prefix: true }));
     // For statistics, the daemon reports only the keys that appear and disappear.
     this.take(await statistics.track(STATISTICS, { prefix: true }));
-    this.listen(await statistics.track(PULSE), () => this.counted.ring());
+    this.listen(await statistics.track(PULSE), () => this.counted.notify());
     for (const prefix of SETTINGS)
       for await (const { key, value } of database.iterate(prefix)) this.keys.set(key, value);
     for await (const { key, value } of statistics.iterate(STATISTICS)) this.keys.set(key, value);
     this.listen(this.quorum.watch(), (state) => {
       this.state = state;
-      this.changed.ring();
+      this.changed.notify();
     });
     while (this.state === undefined && this.loss === undefined) await this.changed.wait(TIMEOUT_MS);
   }
@@ -132,7 +132,7 @@ export class LiveNode implements AsyncDisposable {
     this.listen(changes, ({ key, value }) => {
       if (value === undefined) this.keys.delete(key);
       else this.keys.set(key, value);
-      if (!key.startsWith(STATISTICS) && !RESTLESS.test(key)) this.changed.ring();
+      if (!key.startsWith(STATISTICS) && !RESTLESS.test(key)) this.changed.notify();
     });
   }
 
@@ -147,7 +147,7 @@ export class LiveNode implements AsyncDisposable {
   }
 
   private wake(): void {
-    this.changed.ring();
-    this.counted.ring();
+    this.changed.notify();
+    this.counted.notify();
   }
 }

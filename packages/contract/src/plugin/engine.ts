@@ -50,6 +50,7 @@ export interface Engine {
   onView?(view: ViewChange): void;
   /** Called when all members agree again on the new ring. Requests and messages resume from now on. */
   onSynchronised?(): void;
+  /** Called when a client has connected, before its first request. */
   onConnect?(client: Client): void;
   /** Called when a client's connection has ended. The engine can no longer answer `client`. */
   onDisconnect?(client: Client): void;
@@ -108,7 +109,7 @@ export interface RequestOptions<T = never> {
   readonly oneWay?: boolean;
   /**
    * Decides whether a request that needs room is throttled while the client is slow to read. Default: `oneWay`
-   * requests do. A client that waits for an answer may be unable to read anything else until it has it.
+   * requests are. A client that waits for an answer may be unable to read anything else until it has it.
    */
   readonly paced?: (request: T) => boolean;
   /**
@@ -209,7 +210,7 @@ export function ServiceEngine(identity: EngineOptions) {
  * cannot decode a request, the executive answers with INVALID_PARAM and does not call the method.
  */
 export function Request<T>(id: number, codec: Codec<T>, options: RequestOptions<T> = {}) {
-  return <M extends (request: T, client: Client) => void>(
+  return <M extends (request: T, client: Client<never>) => void>(
     prototype: object,
     method: string | symbol,
     _: TypedPropertyDescriptor<M>,

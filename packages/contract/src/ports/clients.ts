@@ -2,8 +2,11 @@ import type { Codec } from '../codec/codec.js';
 import type { CsError } from '../diagnostics/cs-error.js';
 import { token } from './token.js';
 
-/** One connection of a local program to one engine. */
-export interface Client {
+/**
+ * One connection of a local program to one engine.
+ * @typeParam State the type of `state`. Include `undefined` unless `onConnect` sets it.
+ */
+export interface Client<State = unknown> {
   /** A u32 that is unique among this daemon's connections, and never reused. */
   readonly id: number;
   /** The id of the client's process, or -1 if the operating system does not report it. */
@@ -15,7 +18,7 @@ export interface Client {
   /** Whether the client has 4 MiB or more of unread data. An engine may refuse requests that would add to it. */
   readonly behind: boolean;
   /** The engine keeps its state for this connection here. */
-  state: unknown;
+  state: State;
   /**
    * Answers the request that is being handled, or an earlier one: header {id, size, error}, then value, then tail.
    */
@@ -31,7 +34,7 @@ export interface Client {
 }
 
 /** The connected clients of this engine on this node. */
-export interface Clients extends Iterable<Client> {
+export interface Clients<State = unknown> extends Iterable<Client<State>> {
   readonly size: number;
   /** Sends an event to every client. */
   dispatch<T>(id: number, codec: Codec<T>, value: T, tail?: Uint8Array): void;

@@ -142,7 +142,7 @@ export class Synchronisation {
    * For each service that corosync does not have, the members that took part in its last activation. All others have
    * missed something.
    */
-  private readonly lastSpeakers = new Map<number, readonly NodeId[]>();
+  private readonly lastParticipants = new Map<number, readonly NodeId[]>();
   private transitional: readonly NodeId[] = [];
   /**
    * Whether all members of the last ring offered {@link EXECUTIVE}, so that each message was delivered to all of them
@@ -287,7 +287,7 @@ export class Synchronisation {
   private companions(running: RunningEngine, members: readonly NodeId[]): NodeId[] {
     const transitional = this.transitional.filter((node) => members.includes(node));
     if (!isForeign(running)) return transitional;
-    const last = this.lastSpeakers.get(running.identity.service) ?? [];
+    const last = this.lastParticipants.get(running.identity.service) ?? [];
     const { active, doubtful } = running.participation;
     if (doubtful) return [this.me];
     return active ? transitional.filter((node) => last.includes(node)) : [];
@@ -448,7 +448,7 @@ export class Synchronisation {
     if (running === undefined || sync === undefined) return ABSENT;
     const speakers = round.speakers.get(service) ?? [];
     if (!round.pending.has(running)) {
-      return { process: () => 'done', activate: () => void this.lastSpeakers.set(service, speakers) };
+      return { process: () => 'done', activate: () => void this.lastParticipants.set(service, speakers) };
     }
     return {
       process: () =>
@@ -457,7 +457,7 @@ export class Synchronisation {
           : running.guard.runReplicated('sync.process', () => sync.process(), 'done'),
       activate: () => {
         if (!round.pending.delete(running)) return;
-        this.lastSpeakers.set(service, speakers);
+        this.lastParticipants.set(service, speakers);
         running.participation.active = true;
         running.participation.doubtful = false;
         running.guard.runReplicated('sync.activate', () => sync.activate(), undefined);

@@ -90,7 +90,7 @@ describe('what a node notes in its history', () => {
     );
   });
 
-  it('has nothing behind the end of the daemon', () => {
+  it('records nothing after the daemon has stopped', () => {
     recorder.follow({ kind: 'end', how: 'asked', why: 'SIGTERM' });
     newRing([1]);
     assert.equal(records.at(-1)?.kind, 'end');

@@ -10,7 +10,7 @@ export interface Wish {
   readonly mode: LockMode;
 }
 
-/** The maximum number of wishes that a lock remembers for {@link Lock.wanted}. */
+/** The maximum number of waiters that a lock remembers for {@link Lock.wanted}. */
 const MAX_WAITERS = 100;
 
 /** What a lock needs of its connection. */
@@ -26,7 +26,7 @@ export interface LockOwner {
  */
 export class Lock implements AsyncDisposable {
   private readonly losing = new AbortController();
-  private readonly wishes: Wish[] = [];
+  private readonly waiters: Wish[] = [];
   private readonly feeds = new Set<AsyncQueue<Wish>>();
   private released: Promise<void> | undefined;
 
@@ -69,7 +69,7 @@ export class Lock implements AsyncDisposable {
    */
   wanted(): AsyncIterableIterator<Wish, undefined> {
     const feed = new AsyncQueue<Wish>();
-    for (const wish of this.wishes) feed.push(wish, MAX_WAITERS);
+    for (const waiter of this.waiters) feed.push(waiter, MAX_WAITERS);
     if (this.released !== undefined || this.signal.aborted) feed.end();
     else this.feeds.add(feed);
     return feed;
@@ -92,10 +92,10 @@ export class Lock implements AsyncDisposable {
   }
 
   /** @internal Another program waits for the lock. */
-  want(wish: Wish): void {
-    this.wishes.push(wish);
-    if (this.wishes.length > MAX_WAITERS) this.wishes.shift();
-    for (const feed of this.feeds) feed.push(wish, MAX_WAITERS);
+  want(waiter: Wish): void {
+    this.waiters.push(waiter);
+    if (this.waiters.length > MAX_WAITERS) this.waiters.shift();
+    for (const feed of this.feeds) feed.push(waiter, MAX_WAITERS);
   }
 
   /** @internal The program no longer has the lock. */

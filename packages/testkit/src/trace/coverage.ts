@@ -54,7 +54,7 @@ interface Confined {
 const onlyGather = ['gather'] as const;
 const stoppedByCommit =
   'started by gather only, stopped by commit, through which every way out of gather goes';
-const ownState = 'the cause names the state that it is of';
+const ownState = 'each of these causes belongs to one state';
 const confined: readonly Confined[] = [
   {
     event: 'timer: token retransmit',
@@ -92,16 +92,28 @@ const confined: readonly Confined[] = [
   {
     event: `change: ${gatherReasons.failedToReceive}`,
     states: ['operational', 'recovery'],
-    why: 'only a token tells; gather and commit take none',
+    why: 'a node detects this when it handles the regular token, which it ignores in gather and commit',
   },
   {
     event: `change: ${gatherReasons.joinInRecovery}`,
     states: ['gather', 'recovery'],
     why: 'a join heard in recovery, which may have led back to gather already',
   },
-  { event: `change: ${stateReasons.commit}`, states: onlyGather, why: 'the way into commit' },
-  { event: `change: ${stateReasons.recovery}`, states: ['commit'], why: 'the way into recovery' },
-  { event: `change: ${stateReasons.operational}`, states: ['recovery'], why: 'the way into operational' },
+  {
+    event: `change: ${stateReasons.commit}`,
+    states: onlyGather,
+    why: 'this is the transition from gather to commit',
+  },
+  {
+    event: `change: ${stateReasons.recovery}`,
+    states: ['commit'],
+    why: 'this is the transition from commit to recovery',
+  },
+  {
+    event: `change: ${stateReasons.operational}`,
+    states: ['recovery'],
+    why: 'this is the transition from recovery to operational',
+  },
 ];
 
 /** Returns why the event can never occur in the state, or undefined if it can. */

@@ -6,7 +6,7 @@ export type Found = { readonly error: CsError; readonly lines: Lines };
 const nothing: Lines = { time: 0, begin: 0, end: 0, text: new Uint8Array() };
 
 /** The lines that this node keeps. */
-export class Shelf {
+export class LocalLines {
   constructor(
     private readonly kept: readonly [
       history: KeptLines | undefined,

@@ -1,14 +1,14 @@
 /** Wakes one waiter. */
-export class Bell {
-  private rung = false;
+export class Notifier {
+  private notified = false;
   private wake: () => void = () => undefined;
 
-  ring(): void {
-    this.rung = true;
+  notify(): void {
+    this.notified = true;
     this.wake();
   }
 
-  /** Resolves at the next ring, or after this many milliseconds. */
+  /** Resolves at the next notification, or after this many milliseconds. */
   async next(milliseconds: number): Promise<void> {
     let timer: NodeJS.Timeout | undefined;
     await new Promise<void>((resolve) => {
@@ -16,12 +16,12 @@ export class Bell {
       timer = setTimeout(resolve, milliseconds);
     });
     clearTimeout(timer);
-    this.rung = false;
+    this.notified = false;
   }
 
-  /** As {@link next}, but does not wait if the bell has rung since the last wait. */
+  /** As {@link next}, but does not wait if there was a notification since the last wait. */
   async wait(milliseconds: number): Promise<void> {
-    if (!this.rung) return this.next(milliseconds);
-    this.rung = false;
+    if (!this.notified) return this.next(milliseconds);
+    this.notified = false;
   }
 }
