@@ -1,6 +1,6 @@
 /*
  * Durable writes of Coterie and of etcd, in turns on one machine and one disk: three nodes of each on 127.0.0.1. The
- * writers are in this process, with one connection to each node. Prints tables for docs/reference/performance.md.
+ * writers are in this process, with one connection to each node.
  *
  * usage: npm run bench -- durable [--etcd PATH --folder DIR --seconds 5 --rounds 3 --sizes 10,100 --before CHECKOUT]
  */

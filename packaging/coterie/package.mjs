@@ -1,6 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { copyFileSync, cpSync, existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
-import { basename, dirname, join } from 'node:path';
+import { dirname, join } from 'node:path';
+import { shippedDocuments } from '../../scripts/build/documents.mjs';
 import { progress } from '../progress.mjs';
 import { installation } from './installation.mjs';
 
@@ -39,10 +40,8 @@ work in one cluster.`,
 
     cpSync(join(import.meta.dirname, 'files'), folder, { recursive: true });
     // Messages cite these pages by their paths below this folder.
-    cpSync(join(packaging, '../docs'), join(folder, 'usr/share/doc/coterie/docs'), {
-      recursive: true,
-      filter: (path) => basename(path) !== 'tools',
-    });
+    for (const path of shippedDocuments())
+      place(join(packaging, '..', path), join(folder, 'usr/share/doc/coterie', path));
     place(join(packaging, 'coterie.service'), join(folder, 'usr/lib/systemd/system/coterie.service'));
     progress('writing the manual and the shell completion');
     execFileSync(process.execPath, [join(packaging, 'manual.mjs'), folder], { stdio: 'inherit' });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { chmodSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdirSync, writeFileSync } from 'node:fs';
 import { type Server, createServer } from 'node:net';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
@@ -10,6 +10,7 @@ import { CLibraries } from '@coterie/test-support/c/libraries';
 import type { Cluster } from '@coterie/test-support/cluster/cluster';
 import { following, runBeside } from '@coterie/test-support/cluster/twins';
 import { endRing, startRing } from '@coterie/test-support/cluster/with-ring';
+import { programsIn } from '@coterie/test-support/manual/program-page';
 
 const PATIENCE = 20_000;
 const LARGEST = 4096;
@@ -53,10 +54,9 @@ describeWith(['gcc', 'make', 'setpriv'].map(program), 'libcoterie', function () 
       assert.deepEqual([code, stdout, stderr], [0, 'ok\n', '']);
     });
 
-    it('works as its README shows', async () => {
-      const readme = readFileSync(join(ROOT, 'packages/c-client/README.md'), 'utf8');
+    it('works as the manual shows', async () => {
       const source = join(libraries.folder, 'add.c');
-      writeFileSync(source, /^```c\n([^]*?)^```$/m.exec(readme)![1]!);
+      writeFileSync(source, programsIn('c').get('add.c')!);
       const add = libraries.compileFile(source, 'add', '-lcoterie');
       const program = following(cluster, 1, on(add, '5'));
       await untilNone(

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describeWith, program, ROOT, untilNone } from '@coterie/test-support';
@@ -14,7 +14,7 @@ interface Example {
   readonly ends: boolean;
 }
 
-/** The programs in the README of each package, in the order of the page. */
+/** The programs on the page of each engine, in the order of the page. */
 const examples: Record<string, readonly Example[]> = {
   'engine-cfg': [{ prints: [/^1 \[.*\] \[.*\] \[\]$/m, /^in force everywhere$/m], ends: true }],
   'engine-confdb': [
@@ -44,19 +44,22 @@ const examples: Record<string, readonly Example[]> = {
   'engine-sam': [{ prints: [/^instance 1 /m], ends: true }],
 };
 
-/** Returns the code blocks in the README of a package. Each is a module. */
+/** Returns the code blocks on the page of an engine. Each is a module. */
 function blocksOf(name: string): string[] {
-  const page = readFileSync(join(ROOT, 'packages', name, 'README.md'), 'utf8');
+  const page = readFileSync(join(ROOT, 'docs/reference', `${name}.md`), 'utf8');
   return Array.from(page.matchAll(/^```ts\n([^]*?)^```$/gm), ([, code]) => code!);
 }
 
-describeWith([program('setpriv')], 'the examples in the READMEs of the engines', function () {
+describeWith([program('setpriv')], 'the examples on the pages of the engines', function () {
   this.timeout(120_000);
   let folder: string;
 
   before(() => {
     folder = mkdtempSync(join(tmpdir(), 'coterie-readmes-'));
-    symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'));
+    mkdirSync(join(folder, 'node_modules'));
+    symlinkSync(ROOT, join(folder, 'node_modules/coterie'));
+    for (const name of ['@types', 'typescript'])
+      symlinkSync(join(ROOT, 'node_modules', name), join(folder, 'node_modules', name));
     for (const name of Object.keys(examples))
       blocksOf(name).forEach((code, i) => writeFileSync(join(folder, `${name}-${i}.ts`), code));
     const compilerOptions = {
@@ -76,7 +79,7 @@ describeWith([program('setpriv')], 'the examples in the READMEs of the engines',
     rmSync(folder, { recursive: true, force: true });
   });
 
-  it('print what the READMEs promise', async () => {
+  it('print what the pages promise', async () => {
     await withRing({ nodes: 1 }, async (cluster) => {
       const { runDir } = cluster.node(1);
       for (const [name, programs] of Object.entries(examples)) {

@@ -4,7 +4,7 @@ import { ROOT } from '@coterie/test-support';
 
 /** What is taken from the release: its tests, and the manual and the examples that they run. */
 const KEPT = ['test', 'docs', 'examples', 'README.md'];
-const PACKAGE_TESTS = ['test', 'dist-test'];
+const KEPT_IN_PACKAGES = ['test', 'dist-test', 'README.md'];
 /** These copy the files of a package, and so depend on its layout. */
 const OF_LAYOUT = /two-copies/;
 const IMPORT = /from '([^']+)'/g;
@@ -21,7 +21,7 @@ export function overlay(release: string, folder: string): void {
       if (![...kept, ...skipped].includes(name)) copy(ROOT, join(path, name));
   };
   fill('.', KEPT, ['.git', 'bench', 'build', 'node_modules', 'packages']);
-  for (const name of readdirSync(join(ROOT, 'packages'))) fill(join('packages', name), PACKAGE_TESTS);
+  for (const name of readdirSync(join(ROOT, 'packages'))) fill(join('packages', name), KEPT_IN_PACKAGES);
   for (const name of readdirSync(join(ROOT, 'node_modules'))) {
     const path = join('node_modules', name);
     // The links to the project's own packages are relative, and so lead into the copy.

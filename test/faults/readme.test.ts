@@ -18,10 +18,14 @@ describeScenarios('The README', [
         node.machine.must('bash', '-ec', `cd "$0"; ${line}`, ROOT);
       await site.boot();
       await node.stop();
+      const ringSequence = async (): Promise<number> =>
+        Number(await type('od -An -tu8 /var/lib/corosync/ringid_2'));
+      const ofCorosync = await ringSequence();
       for (const line of commands.slice(0, -1)) await type(line);
       node.startClient();
       await site.formed();
       await site.delivers();
+      assert.ok((await ringSequence()) > ofCorosync, "the daemon continues corosync's state");
       assert.match(await type(commands.at(-1)!), /node1[^]*node2 \(local\)[^]*node3/);
       assert.equal((await node.coterie('status')).code, 0);
     },

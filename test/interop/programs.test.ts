@@ -17,7 +17,7 @@ const headers = ['cfg', 'cmap', 'cpg', 'quorum', 'sam'].map((name) =>
 );
 const needs = [root, ...['cc', 'gcc', 'make', 'ip', 'nsenter', 'setpriv'].map(program), ...headers];
 
-describeWith(needs, 'the programs in C of docs/reference/programs.md', function () {
+describeWith(needs, 'the programs in C of docs/reference/c.md', function () {
   this.timeout(120_000);
   const folder = mkdtempSync(join(tmpdir(), 'coterie-c-programs-'));
   const running: Background[] = [];

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { dirname, join, normalize } from 'node:path';
+import { pathToFileURL } from 'node:url';
 import { ROOT } from '@coterie/test-support';
 import { parts } from '@coterie/test-support/manual/manual';
 import { files, text } from '@coterie/test-support/sources';
@@ -10,6 +11,7 @@ import MarkdownIt from 'markdown-it';
 const pages = files(/\.md$/).filter((path) => !path.startsWith('templates/'));
 
 const markdown = new MarkdownIt();
+const parsed = new Map<string, ReturnType<MarkdownIt['parse']>>();
 
 describe('The pages', function () {
   this.timeout(60_000);
@@ -22,6 +24,21 @@ describe('The pages', function () {
     );
     assert.ok(pages.length > 20);
     assert.deepEqual(broken, []);
+  });
+
+  it('link only shipped files if they are shipped themselves', async () => {
+    const script = pathToFileURL(join(ROOT, 'scripts/build/documents.mjs')).href;
+    const shipped = ((await import(script)) as { shippedDocuments(): string[] }).shippedDocuments();
+    const present = new Set([...shipped, ...shipped.map(dirname)]);
+    const dead = pages
+      .filter((page) => present.has(page))
+      .flatMap((page) =>
+        linksOf(page)
+          .filter((link) => !present.has(join(dirname(page), link.split('#')[0]!)))
+          .map((link) => `${page}: ${link}`),
+      );
+    assert.ok(present.has('docs/start/tutorial.md') && !present.has('docs/tools'));
+    assert.deepEqual(dead, []);
   });
 
   it('are all reached from the README', () => {
@@ -118,5 +135,6 @@ function anchor(heading: string): string {
 }
 
 function tokensOf(page: string): ReturnType<MarkdownIt['parse']> {
-  return markdown.parse(text(page), {});
+  if (!parsed.has(page)) parsed.set(page, markdown.parse(text(page), {}));
+  return parsed.get(page)!;
 }

@@ -1,4 +1,7 @@
-/** The packet with which members without a daemon exchange their addresses (README.md). It is always sealed. */
+/**
+ * The packet with which members without a daemon exchange their addresses (docs/internals/protocol.md#greetings). It is
+ * always sealed.
+ */
 import { isIP } from 'node:net';
 import type { NodeId } from '@coterie/sdk';
 import { GREETING_HEADER, PacketKind, senderOf, VERSION } from './packet.js';

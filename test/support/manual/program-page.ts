@@ -2,18 +2,19 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ROOT } from '../index.js';
 
-/** Returns the files of one language in docs/reference/programs.md, by the names in their first lines. */
+/** Returns the files of one language on its page, by the names in their first lines. */
 export function programsIn(language: 'ts' | 'js' | 'c'): ReadonlyMap<string, string> {
-  const blocks = page().matchAll(/^```(ts|js|c)\n(?:\/\/|\/\*) (\S+).*\n[^]*?^```$/gm);
+  const blocks = page(language).matchAll(/^```(ts|js|c)\n(?:\/\/|\/\*) (\S+).*\n[^]*?^```$/gm);
   const wanted = Array.from(blocks).filter(([, of]) => of === language);
   return new Map(wanted.map(([block, of, name]) => [name!, block.slice(of!.length + 4, -3)]));
 }
 
 /** The commands of the page that compile its C programs. */
 export function compilerCalls(): readonly string[] {
-  return page().match(/^cc .*$/gm) ?? [];
+  return page('c').match(/^cc .*$/gm) ?? [];
 }
 
-function page(): string {
-  return readFileSync(join(ROOT, 'docs/reference/programs.md'), 'utf8');
+function page(language: string): string {
+  const path = language === 'c' ? 'docs/reference/c.md' : 'docs/reference/programs.md';
+  return readFileSync(join(ROOT, path), 'utf8');
 }

@@ -128,11 +128,11 @@ describe('a Node program that registers', function () {
     }
   });
 
-  it('can be the one in the README', async () => {
-    const readme = readFileSync(join(import.meta.dirname, '../..', 'README.md'), 'utf8');
-    const [, example] = /```ts\n([^]*?)```/.exec(readme)!;
+  it('can be the one in the manual', async () => {
+    const page = readFileSync(join(import.meta.dirname, '../../../../docs/reference/engine-sam.md'), 'utf8');
+    const [, example] = /```ts\n([^]*?)```/.exec(page)!;
     const file = join(import.meta.dirname, '../programs', 'readme-example.js');
-    writeFileSync(file, example!);
+    writeFileSync(file, example!.replace("'coterie'", "'@coterie/engine-sam/client'"));
     const env = { ...process.env, COTERIE_RUN_DIR: daemon.runDir };
     const { stdout } = await promisify(execFile)(process.execPath, [file], { env });
     assert.equal(stdout, 'instance 1 undefined\n');
