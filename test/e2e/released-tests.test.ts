@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { describeWith, program, ROOT, temporaryFolder } from '@coterie/test-support';
 import { RELEASES, releasedProject } from '@coterie/test-support/projects/released';
 import { releases } from '@coterie/test-support/projects/releases';
-import { compiled, overlay, publicTests } from './released-tests.js';
+import { compiled, isRepeated, overlay, publicTests } from './released-tests.js';
 
 /** The tests of the previous release that have to fail now, each with the wrong result that it demands. */
 const DIFFERENCES = JSON.parse(
@@ -38,7 +38,7 @@ describeWith([program('setpriv')], 'The unchanged tests of the previous release'
 
   for (const [part, pattern] of Object.entries(PARTS))
     it(`pass on this build, apart from listed corrections: ${part}`, async () => {
-      const files = publicTests(folder).filter((file) => pattern.test(file));
+      const files = publicTests(folder).filter((file) => pattern.test(file) && !isRepeated(folder, file));
       const output = join(folder, 'report.json');
       const args = [
         '--exit',

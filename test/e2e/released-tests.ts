@@ -38,9 +38,7 @@ export function publicTests(folder: string): string[] {
   const packages = readdirSync(join(folder, 'packages')).map((name) => join('packages', name, 'test'));
   const sources = ['test', 'examples', ...packages]
     .filter((path) => existsSync(join(folder, path)))
-    .flatMap((path) =>
-      readdirSync(join(folder, path), { recursive: true, encoding: 'utf8' }).map((name) => join(path, name)),
-    );
+    .flatMap((path) => filesBelow(folder, path));
   const isPublic = (file: string, seen = new Set<string>()): boolean => {
     if (seen.has(file) || !existsSync(join(folder, file))) return true;
     seen.add(file);
@@ -58,6 +56,28 @@ export function publicTests(folder: string): string[] {
       !file.includes('/test/simulation/') &&
       !OF_LAYOUT.test(file) &&
       isPublic(file),
+  );
+}
+
+/**
+ * Whether the suite `e2e` runs the same test already: a package's test with real processes, of which neither the file, the
+ * package's test helpers, its README nor the harness's programs have changed since the release.
+ */
+export function isRepeated(folder: string, file: string): boolean {
+  const tests = /^(packages\/[^/]+\/test)\/processes\//.exec(file)?.[1];
+  if (tests === undefined) return false;
+  const helpers = [tests, 'test/support/members']
+    .flatMap((path) => filesBelow(folder, path))
+    .filter((path) => /(?<!\.test)\.[cm]?[jt]s$/.test(path));
+  return [file, join(tests, '../README.md'), ...helpers].every(
+    (path) =>
+      existsSync(join(ROOT, path)) && readFileSync(join(ROOT, path)).equals(readFileSync(join(folder, path))),
+  );
+}
+
+function filesBelow(folder: string, path: string): string[] {
+  return readdirSync(join(folder, path), { recursive: true, encoding: 'utf8' }).map((name) =>
+    join(path, name),
   );
 }
 

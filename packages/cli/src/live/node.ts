@@ -21,9 +21,9 @@ const RESTLESS = /\.([rt]x|latency_us)$/;
  * statistics: to read all keys each second would take time from the ring.
  */
 export class LiveNode implements AsyncDisposable {
-  /** Rings when something has changed. */
+  /** Notifies when something has changed. */
   readonly changed = new Notifier();
-  /** Rings when the daemon has refreshed its statistics. */
+  /** Notifies when the daemon has refreshed its statistics. */
   readonly counted = new Notifier();
   /** All settings, and the statistics as of the last {@link read}. */
   readonly keys = new Map<string, DatabaseValue>();
