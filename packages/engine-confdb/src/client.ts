@@ -12,6 +12,8 @@ import * as lib from './client-wire.js';
 import { CHANGE_EVENT, type MapNumber, MapRequest, TrackFlag } from './client-wire.js';
 import { getValue, openMap } from './map-channel.js';
 
+export { readKeys } from './read-keys.js';
+
 export interface ConfdbClientOptions extends DaemonOptions {
   /**
    * The map to use. `icmap` is the default and has everything but the statistics. `stats` has the statistics. `cluster`

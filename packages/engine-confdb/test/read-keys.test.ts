@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { value } from '@coterie/sdk';
-import { readKeys } from '../dist/cli/read-keys.js';
+import { readKeys } from '../dist/read-keys.js';
 import { FakeNode } from './ports.js';
 import { serve } from './serve.js';
 

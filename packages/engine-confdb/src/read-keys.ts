@@ -1,7 +1,7 @@
 import { CsError, empty, type DatabaseValue } from '@coterie/sdk';
 import { Connections, unless, type Channel } from '@coterie/sdk/client';
-import { Handle, Item, Key, MapRequest } from '../client-wire.js';
-import { getValue, openMap } from '../map-channel.js';
+import { Handle, Item, Key, MapRequest } from './client-wire.js';
+import { getValue, openMap } from './map-channel.js';
 
 /** The requests of one round trip. `ConfdbClient.iterate` takes two round trips for each key. */
 const BATCH = 16;
