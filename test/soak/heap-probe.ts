@@ -1,6 +1,5 @@
 /**
  * Measures the heap from inside. The engine's module starts it, so it runs in each thread and child process that runs the engine.
- * A preloaded module would not do: `--import` turns the product's bundles off.
  */
 import { existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
