@@ -4,14 +4,15 @@ import { processMemory, stateOf } from './thread-statistics.js';
 
 const MIB_BYTES = 1024 * 1024;
 const RESERVE_BYTES = 32 * MIB_BYTES;
-/** More than the young generation, which any query may fill. */
-const MIN_GROWTH_BYTES = 16 * MIB_BYTES;
+/** Any query may fill the young generation. The allowance shrinks as the reserve is used up. */
+const ALLOWANCE_BYTES = 16 * MIB_BYTES;
+const MIN_ALLOWANCE_BYTES = 4 * MIB_BYTES;
 /** The samples are close enough for a thread that allocates this fast. */
 const BYTES_PER_MS = 4 * MIB_BYTES;
 const MIN_INTERVAL_MS = 4;
 
 /**
- * Notices a request that is about to fill the node's container. There the kernel would kill the process, with all
+ * Notices a query that is about to fill the node's container. There the kernel would kill the process, with all
  * engines, long before the thread has reached the limit of its heap.
  */
 export class MemoryWatchdog {
@@ -48,7 +49,8 @@ export class MemoryWatchdog {
     const freeBytes = this.limitBytes - RESERVE_BYTES - now.bytes;
     this.last = now;
     this.grownBytes = Math.max(0, this.grownBytes + Math.min(growth, share * growth));
-    if (freeBytes < 0 && growth > 0 && share > 0.5 && this.grownBytes >= MIN_GROWTH_BYTES) this.exceeded();
+    const isGreedy = this.grownBytes >= Math.max(MIN_ALLOWANCE_BYTES, ALLOWANCE_BYTES + freeBytes);
+    if (freeBytes < 0 && growth > 0 && share > 0.5 && isGreedy) this.exceeded();
     else this.timer.start(Math.max(MIN_INTERVAL_MS, freeBytes / BYTES_PER_MS));
   }
 }

@@ -21,6 +21,7 @@ const BOOTSTRAP = `import { workerData } from 'node:worker_threads'; await (${LA
 const IMPORT_TIMEOUT_MS = 30_000;
 /** The time limit of a callback that an engine has left behind, while it delays another engine. */
 const CALLBACK_LIMIT_MS = 100;
+export const OUT_OF_MEMORY = 'the node was about to run out of memory';
 
 export interface Batch {
   readonly jobs: readonly Job[];
@@ -90,7 +91,7 @@ export class QueryThread<T extends Tenant> {
       systemTimers,
       progress,
       new MemoryWatchdog(systemTimers, progress, processBytes, () =>
-        this.fail(positionOf(progress), 'the node was about to run out of memory', true),
+        this.fail(positionOf(progress), OUT_OF_MEMORY, true),
       ),
       (position) => this.limitOf(position),
       (position, isComputing) => this.fail(position, undefined, isComputing),

@@ -16,7 +16,7 @@ import type { LoadedCode } from '../launch.js';
 import { LoadRetry } from '../load-retry.js';
 import { NO_ENGINE, type Results } from './protocol.js';
 import type { PoolTenant, QueryPool } from './query-pool.js';
-import type { Batch, Fault } from './query-thread.js';
+import { OUT_OF_MEMORY, type Batch, type Fault } from './query-thread.js';
 
 const MAX_BATCH_JOBS = 256;
 const MAX_BATCH_CHARS = 1024 * 1024;
@@ -24,6 +24,8 @@ const EXIT_TIMEOUT_MS = 20_000;
 const SUSPECT_MS = 10 * 60_000;
 /** Collecting the garbage of other engines can use up a time limit of this length. */
 const MAX_GC_PAUSE_MS = 1000;
+/** V8 keeps the heap of an ended thread for 8 s. Meanwhile each repetition of the query would add to it. */
+const MEMORY_BACKOFF_MS = 10_000;
 const MAX_STUCK_THREADS = 4;
 /**
  * A query's leftover callbacks may end each thread before it takes the next order. After this many such ends,
@@ -63,6 +65,7 @@ export class ThreadLane implements Lane, PoolTenant {
   private isStopped = false;
   private origin: CodeOrigin | undefined;
   private readonly suspicion: Timer;
+  private readonly backoff: Timer;
   /** Runs while all waiting users are over their rate. */
   private readonly throttle: Timer;
   private readonly retry: LoadRetry;
@@ -72,6 +75,7 @@ export class ThreadLane implements Lane, PoolTenant {
     private readonly pool: QueryPool,
   ) {
     this.suspicion = owner.timers.timer(() => undefined);
+    this.backoff = owner.timers.timer(() => this.proceed());
     this.throttle = owner.timers.timer(() => this.proceed());
     this.retry = new LoadRetry(owner.timers, () => this.load());
   }
@@ -109,7 +113,7 @@ export class ThreadLane implements Lane, PoolTenant {
   /** Returns the jobs that have no result. */
   stop(): Job[] {
     this.isStopped = true;
-    for (const timer of [this.retry, this.throttle, this.suspicion]) timer.stop();
+    for (const timer of [this.retry, this.throttle, this.backoff, this.suspicion]) timer.stop();
     return this.withdraw();
   }
 
@@ -168,6 +172,7 @@ export class ThreadLane implements Lane, PoolTenant {
   faulted(fault: Fault): void {
     this.asOwner(() => {
       this.suspicion.start(SUSPECT_MS);
+      if (fault.reason === OUT_OF_MEMORY) this.backoff.start(MEMORY_BACKOFF_MS);
       this.stuckThreads++;
       void fault.exited.then(() => this.stuckThreads--);
       if (fault.during === 'batch') this.failBatch(fault);
@@ -196,7 +201,7 @@ export class ThreadLane implements Lane, PoolTenant {
   }
 
   private proceed(): void {
-    if (this.underway !== undefined || this.queue.isEmpty) return;
+    if (this.underway !== undefined || this.queue.isEmpty || this.backoff.running) return;
     const { delayMs } = this.queue;
     if (delayMs > 0) this.throttle.start(delayMs);
     else this.load();

@@ -28,7 +28,7 @@ export class ThreadWatchdog {
   private readonly timer: Timer;
   private seen: (Position & { readonly since: Usage; ticks: number }) | undefined;
 
-  /** @param memory runs from the first tick on */
+  /** @param memory runs from the first tick that finds a query */
   constructor(
     timers: Timers,
     private readonly progress: Int32Array,
@@ -56,7 +56,7 @@ export class ThreadWatchdog {
     if (position.job === FINISHED) return;
     this.timer.start(TICK_MS);
     if (position.engine === NO_ENGINE) return;
-    this.memory.start();
+    if (position.job > 0) this.memory.start();
     const usage = usageOf(progress[THREAD_ID]!);
     // The statistics lack a wait for a core that is still going on.
     const isBlocked = usage[0] === 0 || !stateOf(progress[THREAD_ID]!).isRunnable;
