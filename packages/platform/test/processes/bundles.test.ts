@@ -4,7 +4,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { SourceMap, type SourceMapPayload, type SourceMapping } from 'node:module';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { ROOT } from '@coterie/test-support';
+import { ROOT, temporaryFolder } from '@coterie/test-support';
 
 const packages = join(ROOT, 'packages');
 
@@ -104,6 +104,18 @@ describe('The bundles of the packages', function () {
       output(failure, '--enable-source-maps'),
       new RegExp(`/define/src/define-engine\\.ts:${line}:`),
     );
+  });
+
+  // c8 matches `include` with the URLs of a bundle's sources, and counts a source that does not match as covered.
+  it('show code that has not run in the coverage of its source', () => {
+    const folder = temporaryFolder('coterie-coverage-');
+    const c8 = ['node_modules/c8/bin/c8.js', '-r', 'json-summary', '-o', folder, '--temp-directory', folder];
+    execFileSync(process.execPath, [...c8, process.execPath, 'dist/sdk/index.js'], { cwd: ROOT });
+    const summary = JSON.parse(readFileSync(join(folder, 'coverage-summary.json'), 'utf8')) as Record<
+      string,
+      { lines: { pct: number } }
+    >;
+    assert.ok(summary[join(packages, 'contract/src/system/make-folder.ts')]!.lines.pct < 50);
   });
 
   it('pause at a breakpoint in the TypeScript source, and show its variables', () => {
