@@ -1,5 +1,4 @@
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
+import { besideLoops } from '@coterie/test-support/cluster/busy-loops';
 import { EtcdCluster } from './etcd-cluster.js';
 import { median, percentiles, print, printTable, type Percentiles } from './report.js';
 import { Ring, type Kind, type Network, type Programs } from './ring.js';
@@ -53,7 +52,7 @@ export async function measureLightLoad(
           for (const age of ['fresh', 'warm'] as const) {
             if (age === 'warm') await Promise.resolve(warmUp()).then(() => paced(SETTLING));
             const { p50, p90, p99 } = percentiles(
-              await besideLoops(machine === 'busy' ? BUSY_LOOPS : 0, () => paced(count)),
+              await besideLoops({ count: machine === 'busy' ? BUSY_LOOPS : 0 }, () => paced(count)),
             );
             print(`${kind}, ${age}, ${machine}: round trip p50 ${p50} p90 ${p90} p99 ${p99} us`);
             trips.push({ kind, machine, age, p50, p90, p99 });
@@ -92,20 +91,4 @@ export async function measureLightLoad(
     rows,
   );
   return trips;
-}
-
-async function besideLoops<T>(count: number, measure: () => Promise<T>): Promise<T> {
-  const loops = Array.from({ length: count }, () =>
-    spawn('setpriv', ['--pdeathsig', 'KILL', 'sh', '-c', 'echo; while :; do :; done'], {
-      stdio: ['ignore', 'pipe', 'inherit'],
-    }),
-  );
-  const gone = loops.map((loop) => once(loop, 'exit'));
-  try {
-    await Promise.all(loops.map((loop) => once(loop.stdout, 'data')));
-    return await measure();
-  } finally {
-    for (const loop of loops) loop.kill('SIGKILL');
-    await Promise.all(gone);
-  }
 }

@@ -148,7 +148,7 @@ system {
   }
 
   /** Runs the C client on a node, while other clients run. */
-  async client(node: number, ...args: string[]): Promise<Pick<Measured, 'messages' | 'seconds'>> {
+  async client(node: number, ...args: string[]): Promise<Omit<Measured, 'cpu'>> {
     const enter = ['-m', '-n', '-t', `${this.daemons[node - 1]!.pid}`, '--', this.programs.client];
     const { stdout } = await promisify(execFile)('nsenter', [...enter, ...args], { timeout: 90_000 });
     return JSON.parse(stdout) as Measured;
@@ -158,6 +158,11 @@ system {
     await killAll(this.daemons);
     await this.hosts.dispose();
     rmSync(this.folder, { recursive: true, force: true });
+  }
+
+  /** The process ids of the daemons, in the order of their nodes. */
+  get pids(): number[] {
+    return this.daemons.map(({ pid }) => pid!);
   }
 
   /** The process id of the daemon of node 1. */

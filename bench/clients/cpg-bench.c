@@ -3,7 +3,7 @@
  * output. Sender and receiver are one process; what counts is what has come back in the agreed order.
  *
  * usage: cpg-bench throughput SIZE SECONDS | cpg-bench latency|paced|sparse SIZE COUNT | cpg-bench whole NODES SECONDS
- *        cpg-bench stall SIZE PID | cpg-bench receive WARM_UP SECONDS
+ *        cpg-bench stall SIZE PID | cpg-bench receive WARM_UP SECONDS | cpg-bench open RATE SECONDS
  * build: cc -O2 -o cpg-bench cpg-bench.c -lcpg
  *
  * Prints one line of JSON: {"messages":N,"seconds":S} or {"microseconds":[...]}; "whole" waits until the ring has so
@@ -11,9 +11,13 @@
  * node, and prints {"seconds":S}: the longest time between two deliveries until the ring works without that node.
  * "receive" sends nothing, and counts the messages of other programs after WARM_UP seconds.
  * "sparse" pauses for 500 ms after each round trip.
+ * "open" is an open loop: it sends RATE messages of 64 bytes a second, and times each from the moment at which it was
+ * due. So a stall counts for every message that it delays. It runs under SCHED_RR, to measure only the daemons.
  */
+#define _GNU_SOURCE
 #include <corosync/cpg.h>
 #include <poll.h>
+#include <sched.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -117,6 +121,28 @@ static void latency(void *data, size_t size, long count, useconds_t pause)
 	printf("]}\n");
 }
 
+static void open_loop(double rate, double seconds)
+{
+	char data[64] = "";
+	unsigned long count = rate * seconds, sent = 0, timed = 0;
+	struct pollfd p = {.events = POLLIN};
+	cpg_fd_get(handle, &p.fd);
+	if (sched_setscheduler(0, SCHED_RR, &(struct sched_param){.sched_priority = 10}) != 0)
+		fail("sched_setscheduler", 0);
+	printf("{\"microseconds\":[");
+	for (double start = now(); timed < count;) {
+		while (sent < count && start + sent / rate <= now() && send_one(data, sizeof data))
+			sent++;
+		double left = start + sent / rate - now();
+		long long pause = (left > 0 ? left : 0.001) * 1e9;
+		if (ppoll(&p, 1, &(struct timespec){pause / 1000000000, pause % 1000000000}, NULL) > 0)
+			cpg_dispatch(handle, CS_DISPATCH_ALL);
+		for (; timed < delivered; timed++)
+			printf("%s%.1f", timed == 0 ? "" : ",", (now() - start - timed / rate) * 1e6);
+	}
+	printf("]}\n");
+}
+
 static void stall(void *data, size_t size, pid_t victim)
 {
 	const int before = 200, after = 200;
@@ -190,6 +216,8 @@ int main(int argc, char **argv)
 		whole(strtoul(argv[2], NULL, 10), atof(argv[3]));
 	else if (strcmp(argv[1], "receive") == 0)
 		receive(atof(argv[2]), atof(argv[3]));
+	else if (strcmp(argv[1], "open") == 0)
+		open_loop(atof(argv[2]), atof(argv[3]));
 	else if (strcmp(argv[1], "stall") == 0)
 		stall(data, size, atoi(argv[3]));
 	else if (strcmp(argv[1], "sparse") == 0)

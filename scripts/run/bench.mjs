@@ -4,7 +4,7 @@ import { runNamed } from './run-named.mjs';
 const program = (name) => ['node', `bench/dist/${name}.js`];
 const PLAIN = [
   ...['side-by-side', 'checkpoints', 'conditions', 'define', 'durable', 'fresh', 'http', 'locks', 'member'],
-  ...['metrics', 'reads', 'sam', 'sealing', 'slow-link', 'start', 'steps', 'transactions'],
+  ...['busy-host', 'metrics', 'reads', 'sam', 'sealing', 'slow-link', 'start', 'steps', 'transactions'],
 ];
 
 process.exitCode = await runNamed({
