@@ -16,5 +16,6 @@ describe('idle visits', () => {
     assert.equal(visits.count[0], 0);
     receive(PacketType.orfToken, 5);
     assert.equal(visits.count[0], 5);
+    assert.equal(visits.count[1], 45, 'all packets');
   });
 });

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { readFileSync } from 'node:fs';
-import { describeWith, program, root } from '@coterie/test-support';
+import { readFileSync, rmSync } from 'node:fs';
+import { describeWith, program, root, temporaryFolder } from '@coterie/test-support';
 
 const realtime = new URL('../../dist/processes/realtime.js', import.meta.url).href;
 /** The policies of sched(7). */
@@ -15,7 +15,7 @@ function command(code: string, prefix: readonly string[]): string[] {
   const source = `
     import { spawnSync } from 'node:child_process';
     import { once } from 'node:events';
-    import { readFileSync, readdirSync } from 'node:fs';
+    import { readFileSync, readdirSync, writeFileSync } from 'node:fs';
     import { getPriority, setPriority } from 'node:os';
     import { setTimeout as delay } from 'node:timers/promises';
     import { Worker } from 'node:worker_threads';
@@ -144,3 +144,82 @@ describeWith(
     }).timeout(30_000);
   },
 );
+
+describeWith([root, program('prlimit'), program('unshare')], 'SCHED_RR on a busy host', function () {
+  this.timeout(30_000);
+
+  /** Runs code in a process that handles packets. It has its own /proc/loadavg, so the real load does not matter. */
+  function runBusy(code: string): unknown[] {
+    const folder = temporaryFolder('coterie-realtime-');
+    const mount = ': >"$0" && mount --bind "$0" /proc/loadavg && exec "$@"';
+    const prelude = `setPriority(-20);
+      const runnable = (count) => writeFileSync('/proc/loadavg', '0.00 0.00 0.00 ' + count + '/99999 1');
+      runnable(9999);
+      const ring = {};
+      takeRealtime(ring);
+      const turn = async (busy, idle) => {
+        for (const end = performance.now() + busy; performance.now() < end; ) ring.count[1]++;
+        if (idle > 0) await delay(idle);
+      };
+      const shares = async (turns, busy, idle, ...ids) => {
+        const counts = ids.map(() => 0);
+        for (let i = 0; i < turns; i++) {
+          await turn(busy, idle);
+          ids.forEach((id, at) => (counts[at] += Number(policy(id) === ${RR})));
+        }
+        return counts.map((count) => count / turns);
+      };
+      while (others().includes(${OTHER})) await turn(1, 5);`;
+    try {
+      return run(prelude + code, 'unshare', '--mount', 'sh', '-c', mount, `${folder}/loadavg`);
+    } finally {
+      rmSync(folder, { recursive: true });
+    }
+  }
+
+  it('is for all threads but not for child processes, until the host is idle again', () => {
+    const code = `
+      const child = policyIn(spawnSync('cat', ['/proc/self/stat'], { encoding: 'latin1' }).stdout);
+      runnable(1);
+      while (others().includes(${RR})) await turn(2, 2);
+      await promoted();
+      print(child, others().filter((one) => one !== ${OTHER}));`;
+    assert.deepEqual(runBusy(code), [OTHER, [FIFO]]);
+  });
+
+  it('lasts through a burst, and at 40 % of the time without idle visits', () => {
+    const [share] = runBusy('await turn(150, 0); print(...(await shares(100, 2, 3, process.pid)));');
+    assert.equal(share, 1);
+  });
+
+  it('is limited to two thirds of the time under saturation', () => {
+    const code = `while (policy() === ${RR}) await turn(1, 0);
+      let realtime = 0;
+      const start = performance.now();
+      while (performance.now() < start + 1000) realtime += (await shares(1, 1, 0, process.pid))[0];
+      print(realtime / (performance.now() - start));`;
+    const [share] = runBusy(code) as [number];
+    assert(share > 0.25 && share < 0.75, `real-time for ${share} of the time`);
+  });
+
+  it('ends for all threads in an endless loop', () => {
+    const code = `const before = cpu();
+      while (policy() === ${RR});
+      print(cpu() - before, others().filter((one) => one !== ${OTHER}));`;
+    const [spent, realtime] = runBusy(code) as [number, number[]];
+    assert(spent < 500, `${spent} ms of CPU time`);
+    assert.deepEqual(realtime, [FIFO]);
+  });
+
+  it('ends for another thread that loops, and lasts for the main thread', () => {
+    const code = `
+      const source = "require('worker_threads').parentPort.postMessage(require('fs').readlinkSync('/proc/thread-self')); for (;;);";
+      const worker = new Worker(source, { eval: true, execArgv: [] });
+      const id = (await once(worker, 'message'))[0].split('/').at(-1);
+      print(...(await shares(150, 0.1, 5, process.pid, id)));
+      await worker.terminate();`;
+    const [main, looping] = runBusy(code) as [number, number];
+    assert.equal(main, 1);
+    assert(looping < 0.3, `real-time in ${looping} of the samples`);
+  });
+});
