@@ -20,6 +20,7 @@ const nodelist = section({
           'Number of the node, which no other node has. With knet it is required, and at most 65535. Default: a number that is made from the IPv4 address.',
         ),
         name: text('Name of the node. It is required if there are several links.'),
+        datacenterid: text('corosync-qdevice looks this setting up. Coterie does not use it.'),
         quorum_votes: whole('uint32', 'How many votes the node has.', { default: 1 }),
       },
       {
@@ -160,8 +161,6 @@ const logging = section({
   ),
 });
 
-const OWN_PROCESS = 'the service manager decides about the process';
-
 const system = section({
   qb_ipc_type: choice(
     ['native', 'shm', 'socket'],
@@ -170,14 +169,14 @@ const system = section({
   ),
   sched_rr: choice(
     ['yes', 'no'],
-    'Whether the daemon runs before other programs: with the nice value -10, and at light load with SCHED_RR for its main thread. Default yes. It needs CAP_SYS_NICE, and a nice value that the daemon was started with takes precedence.',
+    'Whether the daemon runs before other programs: with the nice value -10, and with SCHED_RR within a budget. Default yes. It needs CAP_SYS_NICE, and a nice value that the daemon was started with takes precedence.',
   ),
   priority: text(
     'The nice value of the daemon, with sched_rr: no. max stands for the lowest one, and min for the highest.',
   ),
-  move_to_root_cgroup: unused(
-    choice(['yes', 'no', 'auto'], 'Whether corosync moves to the root control group.'),
-    OWN_PROCESS,
+  move_to_root_cgroup: choice(
+    ['yes', 'no', 'auto'],
+    'Whether the daemon moves to the root cgroup, because its own has no real-time budget. auto: only if SCHED_RR is refused. Default no, whereas corosync has auto.',
   ),
   allow_knet_handle_fallback: unused(
     choice(['yes', 'no'], 'Whether corosync starts if socket buffers are small.'),

@@ -116,7 +116,9 @@ const INSTEAD_OF_RINGS = 'the links of transport knet take the place of redundan
 /** The settings of older versions, which links have replaced. */
 const rings: Record<string, SectionSchema> = {
   vsftype: unused(text('Membership filter of corosync 1.'), 'it was for corosync 1'),
-  rrp_mode: unused(text('Redundant rings of corosync 2.'), INSTEAD_OF_RINGS),
+  rrp_mode: text(
+    `dlm_controld reads this setting, and by default uses SCTP instead of TCP for any value but none. Coterie does not use it: ${INSTEAD_OF_RINGS}.`,
+  ),
   ...Object.fromEntries(
     [
       ...['rrp_token_expired_timeout', 'rrp_problem_count_timeout', 'rrp_problem_count_threshold'],

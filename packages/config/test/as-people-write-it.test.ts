@@ -43,7 +43,7 @@ describe('corosync.conf as people write and save it', () => {
   });
 
   it('names the settings of versions before, and the one that was probably meant', () => {
-    const old = totemWith('vsftype: none', 'rrp_mode: passive', 'tokenn: 1000') + nodelist(own);
+    const old = totemWith('vsftype: none', 'rrp_problem_count_timeout: 2000', 'tokenn: 1000') + nodelist(own);
     const logging = 'logging {\nlogger_subsys {\nsubsys: AMF\ntags: enter|leave\n}\n}\n';
     assert.deepEqual(problemsOf(old + logging), [
       '6 W IGNORED',
