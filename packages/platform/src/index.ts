@@ -10,6 +10,7 @@ export { IdleVisits } from './processes/idle-visits.js';
 export { lockCode } from './processes/lock-code.js';
 export { takePriority } from './processes/priority.js';
 export { takeRealtime } from './processes/realtime.js';
+export { moveToRootCgroup } from './processes/root-cgroup.js';
 export { systemProcesses } from './processes/processes.js';
 export { systemdNotifier } from './processes/service-manager.js';
 export { systemRandom } from './random.js';

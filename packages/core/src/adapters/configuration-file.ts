@@ -45,6 +45,10 @@ export class DaemonConfigurationFile implements ConfigurationFile {
   /** Sets the executive to reload. */
   attach(executive: Executive): void {
     this.executive = executive;
+    // `coterie doctor` checks the same file for the same node.
+    const { config, node } = this.line;
+    executive.database.set('runtime.daemon.config_file', value.string(config));
+    if (node !== undefined) executive.database.set('runtime.daemon.node', value.string(node));
     this.showKey();
   }
 

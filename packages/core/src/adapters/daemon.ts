@@ -7,7 +7,6 @@ import { defaultStateDir, LOOP } from '@coterie/contract/internal';
 import {
   closeOnExec,
   FileStorage,
-  IdleVisits,
   importAsPlugin,
   lockCode,
   Logging,
@@ -22,8 +21,6 @@ import {
   systemRandom,
   SystemSupervisor,
   SystemTimers,
-  takePriority,
-  takeRealtime,
   TraceFile,
   UnixListener,
 } from '@coterie/platform';
@@ -47,6 +44,7 @@ import { publishVersion, readPlugins } from './installation.js';
 import { followLogging } from './logging-keys.js';
 import { packageFiles } from './package-files.js';
 import { rehearse } from './rehearsal.js';
+import { Scheduling } from './scheduling.js';
 import { SelfCheck } from './self-check.js';
 
 /** Setting either key has the effect of SIGUSR2 (fplay_key_change_notify_fn in main.c). */
@@ -170,14 +168,14 @@ class Daemon {
    * that engine.
    */
   async run(): Promise<ExitCode | 'again'> {
-    this.prioritize(() => takePriority(this.configuration.system.nice ?? 0));
+    const scheduling = new Scheduling(this.configuration, this.log);
+    scheduling.setNiceValue();
     closeOnExec(this.log);
     const { logs } = this.logging;
     const { plugins, warnings, importTimes } = await load(this.plan);
     for (const { message, code } of warnings) this.log.warn(message, { code });
     const configuration = await settleNetmtu(this.configuration, plugins, timers);
     const file = new DaemonConfigurationFile(this.line, this.plan, configuration, this.logging);
-    const idleVisits = new IdleVisits();
     const executive = new Executive(configuration, plugins, {
       clock: systemClock,
       timers,
@@ -193,7 +191,7 @@ class Daemon {
       listener: new UnixListener(join(this.line.runDir, SOCKET_NAME), logs('ipc')),
       uid: process.getuid?.() ?? -1,
       processName,
-      observer: this.trace ?? idleVisits,
+      observer: scheduling.observer(this.trace),
       supervisor: new SystemSupervisor(
         this.log,
         this.plan.order.filter(isSupervised).map((each) => codeOf(each, packageFiles)),
@@ -221,9 +219,10 @@ class Daemon {
 
     const supervisor = systemdNotifier(process.env, this.log);
     void executive.ready.then(async () => {
-      if (configuration.section('system').sched_rr !== 'no') this.prioritize(() => takeRealtime(idleVisits));
       void this.lockCode(executive.database);
+      // This comes first: it starts a child, which systemd hears only from within the unit's cgroup.
       supervisor.ready();
+      scheduling.setPolicy(executive.database);
       await reportToParent({ ready: true });
     });
     const ending = await executive.ended;
@@ -234,15 +233,6 @@ class Daemon {
     supervisor.stopping();
     rmSync(pidFile, { force: true });
     return this.finish(ending);
-  }
-
-  /** On a busy machine, the token would wait for other programs. */
-  private prioritize(take: () => void): void {
-    try {
-      take();
-    } catch (error) {
-      this.log.debug(`this daemon cannot raise its priority: ${(error as Error).message}`);
-    }
   }
 
   /** Called when the engines have loaded their native parts. */

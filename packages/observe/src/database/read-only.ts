@@ -1,12 +1,13 @@
 /**
  * Clients may not write any key with one of these prefixes (icmap_set_ro_access in main.c, cfg.c, totemconfig.c).
- * corosync has no `readers.`, `runtime.ring.` or `runtime.state.`.
+ * corosync has no `readers.`, `runtime.daemon.`, `runtime.ring.` or `runtime.state.`.
  */
 export const readOnlyPrefixes: readonly string[] = [
   'internal_configuration.',
   'nodelist.',
   'readers.',
   'runtime.config.',
+  'runtime.daemon.',
   'runtime.ring.',
   'runtime.services.',
   'runtime.state.',
