@@ -1,9 +1,10 @@
 import { resolve } from 'node:path';
 import { DaemonCommand, type Examined, type Finding, paint, printable, unlessHung } from '@coterie/cli-kit';
 import { machineService, outputWritten, withCause } from '@coterie/cli-kit/internal';
-import type { Configuration } from '@coterie/config';
+import type { Configuration, Problem } from '@coterie/config';
 import type { PluginPlan } from '@coterie/core';
 import { CoterieError } from '@coterie/sdk';
+import { defaultRunDir } from '@coterie/sdk/client';
 import { describeError } from '@coterie/sdk/host';
 import { defaultStateDir } from '@coterie/sdk/internal';
 import { Flags } from '@oclif/core';
@@ -11,6 +12,7 @@ import { withOwnAddresses } from '../doctor/addresses.js';
 import * as checks from '../doctor/checks.js';
 import { checkClusterPlugins } from '../doctor/cluster-plugins.js';
 import { configurationOf } from '../doctor/configuration-file.js';
+import { checkDeadDaemon } from '../doctor/dead-daemon.js';
 import { checkLinks } from '../doctor/links.js';
 import { thisMachine } from '../doctor/machine.js';
 import { checkKey, checkStateFolder } from '../doctor/node-files.js';
@@ -22,7 +24,7 @@ import { findings } from '../status/findings.js';
 import { nodeTable } from '../status/node-table.js';
 import { readStatusKeys } from '../status/read-status-keys.js';
 import { lacksPlugin, ringStatus } from '../status/ring.js';
-import { snapshot, type LinkStatus, type Snapshot } from '../status/snapshot.js';
+import { snapshot, type Keys, type LinkStatus, type Snapshot } from '../status/snapshot.js';
 
 const OF_A_RUNNING_DAEMON: readonly string[] = [
   'COTERIE_E_CLIENT_TIMEOUT',
@@ -38,13 +40,13 @@ interface Result {
 export default class Doctor extends DaemonCommand {
   static override summary = 'Diagnose the plugins, configuration, machine and daemon, and suggest fixes';
   static override description =
-    'Checks the installed plugins, corosync.conf, the key, the state folder, this machine (MTU, multicast, socket buffers, shared memory, clock, firewall) and the daemon, and runs the checks that plugins bring. For a member, it checks the machine and the running node. Exit code 1: there are errors.';
+    'Checks the installed plugins, corosync.conf, the key, the state folder, this machine (MTU, multicast, socket buffers, shared memory, clock, firewall) and the daemon, and runs the checks that plugins bring. For a member, it checks the machine and the running node. Exit code 1: there are errors, such as a daemon that has died.';
   static override enableJsonFlag = true;
   static override flags = {
     config: Flags.string({
       char: 'c',
       summary:
-        'Configuration file; default: that of the project, of its development cluster, or of this machine',
+        'Configuration file; default: that of the project, of its development cluster, of the running daemon, or of this machine',
       helpValue: 'FILE',
     }),
     name: Flags.string({
@@ -59,9 +61,9 @@ export default class Doctor extends DaemonCommand {
     const { flags } = await this.parse(Doctor);
     const project = pluginProject(flags.project);
     const examined: Examined[] = [];
-    const examine = (area: string, found: readonly Finding[]): void => {
+    const examine = (area: string, found: readonly Finding[], shown = found): void => {
       examined.push({ area, findings: found });
-      this.show(area, found);
+      this.show(area, shown);
     };
 
     const runDir = this.runDir(flags);
@@ -89,9 +91,9 @@ export default class Doctor extends DaemonCommand {
 
     const { file, node } = flags.config
       ? { file: resolve(flags.config) }
-      : configurationOf(project, flags.node);
-    const { configuration, found } = await readFile(file, project, plan, flags.name ?? node);
-    examine(file, found);
+      : configurationOf(project, flags.node, daemon.keys);
+    const { configuration, found, shown } = await readFile(file, project, plan, flags.name ?? node);
+    examine(file, found, shown);
     if (configuration !== undefined) {
       examine('MTU', checks.checkMtu(configuration, thisMachine));
       if (configuration.transportSettings.knet !== undefined)
@@ -111,9 +113,14 @@ export default class Doctor extends DaemonCommand {
     examine('socket buffers', checks.checkBuffers(thisMachine));
     examine('shared memory', checks.checkSharedMemory(thisMachine));
     examine('clock', checks.checkClock(thisMachine));
-    if (daemon.now !== undefined) examine('locked memory', checks.checkLockedCode(daemon.unlocked));
-    if (configuration !== undefined && daemon.key !== undefined)
-      examine('key', await checkKey(configuration, daemon.key));
+    if (daemon.keys !== undefined) {
+      const text = (name: string): string | undefined => daemon.keys?.get(name)?.value.toString();
+      examine('locked memory', checks.checkLockedCode(text('runtime.memory.unlocked')));
+      examine('priority', checks.checkRealtime(text('runtime.daemon.realtime_refused')));
+      const key = text('runtime.ring.key_fingerprint');
+      if (configuration !== undefined && key !== undefined)
+        examine('key', await checkKey(configuration, key));
+    }
     if (configuration !== undefined && daemon.now === undefined) {
       const folder = configuration.system.stateDir ?? machineService()?.stateDir ?? defaultStateDir();
       examine('state folder', await checkStateFolder(folder));
@@ -142,17 +149,12 @@ export default class Doctor extends DaemonCommand {
   }
 }
 
-async function readDaemon(
-  runDir: string,
-): Promise<{ now?: Snapshot; key?: string | undefined; unlocked?: string | undefined; found: Finding[] }> {
+async function readDaemon(runDir: string): Promise<{ now?: Snapshot; keys?: Keys; found: Finding[] }> {
   try {
     return await unlessHung(runDir, async () => {
       const keys = await readStatusKeys(runDir);
       const now = snapshot(keys, await ringStatus(runDir, keys));
-      const [key, unlocked] = ['runtime.ring.key_fingerprint', 'runtime.memory.unlocked'].map((name) =>
-        keys.get(name)?.value.toString(),
-      );
-      return { now, key, unlocked, found: findings(now) };
+      return { now, keys, found: findings(now) };
     });
   } catch (thrown) {
     const error = withCause(thrown, runDir);
@@ -170,8 +172,18 @@ async function readDaemon(
       };
     if (OF_A_RUNNING_DAEMON.includes(error.code))
       return { found: [{ severity: 'error', what, hint: remedyOf(error.code) }] };
-    return { found: [{ severity: 'warning', what, hint: 'Start coteried on this machine.' }] };
+    if (error.code !== 'COTERIE_E_CLIENT_ABSENT')
+      return { found: [{ severity: 'warning', what, hint: remedyOf(error.code) }] };
+    const dead = checkDeadDaemon(runDir, unitOf(runDir), thisMachine);
+    return { found: [dead ?? { severity: 'warning', what, hint: 'Start coteried on this machine.' }] };
   }
+}
+
+function unitOf(runDir: string): string | undefined {
+  const service = machineService();
+  // While the system's daemon has no socket, the commands of other users than root fall back on their own run folder.
+  const isDefault = runDir === defaultRunDir() && !process.env['COTERIE_RUN_DIR'];
+  return isDefault || runDir === service?.runDir ? service?.unit : undefined;
 }
 
 async function readFile(
@@ -179,7 +191,7 @@ async function readFile(
   project: string,
   plan: PluginPlan,
   node: string | undefined,
-): Promise<{ configuration: Configuration | undefined; found: Finding[] }> {
+): Promise<{ configuration: Configuration | undefined; found: Finding[]; shown?: Finding[] }> {
   // "--help" imports every command, and would be slow with the executive.
   const { formatProblem, readConfiguration } = await import('@coterie/config');
   try {
@@ -189,12 +201,18 @@ async function readFile(
       what: formatProblem(problem),
       hint: remedyOf(problem.code),
     }));
-    return { configuration: configuration && (await withOwnAddresses(configuration)), found };
+    const shown = problems.map((problem, i) => ({ ...found[i]!, what: withinFile(problem, file) }));
+    return { configuration: configuration && (await withOwnAddresses(configuration)), found, shown };
   } catch (error) {
     if (!(error instanceof CoterieError)) throw error;
     const found: Finding = { severity: 'error', what: error.message, hint: remedyOf(error.code) };
     return { configuration: undefined, found: [found] };
   }
+}
+
+/** Describes a problem for a line that already has its severity and the path of the checked file. */
+function withinFile({ file, line, message, code }: Problem, checked: string): string {
+  return `${file === checked ? '' : `${file}: `}${line > 0 ? `line ${line}: ` : ''}${message} [${code}]`;
 }
 
 function remedyOf(code: string): string {

@@ -12,7 +12,7 @@ import {
 import { release, tmpdir } from 'node:os';
 import { basename, join, resolve } from 'node:path';
 import { promisify } from 'node:util';
-import { DaemonCommand, printable } from '@coterie/cli-kit';
+import { DaemonCommand, printable, unlessHung } from '@coterie/cli-kit';
 import { historyFilesAt, stateDir, stateFolders } from '@coterie/engine-history/internal/cli';
 import { CoterieError } from '@coterie/sdk';
 import { Args, Flags } from '@oclif/core';
@@ -20,6 +20,7 @@ import { makeFolderSync } from '@coterie/sdk/internal';
 import { configurationOf } from '../doctor/configuration-file.js';
 import { pluginProject } from '../plugins/project.js';
 import { cleaned, withoutSecrets } from '../report/configuration.js';
+import { readStatusKeys } from '../status/read-status-keys.js';
 
 const run = promisify(execFile);
 
@@ -54,11 +55,14 @@ export default class Report extends DaemonCommand {
     const { args, flags } = await this.parse(Report);
     const file = resolve(args.file);
     if (existsSync(file)) throw new CoterieError('COTERIE_E_USAGE', `${file} already exists`);
-    const found = configurationOf(pluginProject(), flags.node);
+    const runDir = this.runDir(flags);
+    // status.json has the reason if the daemon does not answer.
+    const keys = await unlessHung(runDir, () => readStatusKeys(runDir)).catch(() => undefined);
+    const found = configurationOf(pluginProject(), flags.node, keys);
     const config = flags.config ?? found.file;
     const name = flags.config === undefined && found.node !== undefined ? ['--name', found.node] : [];
     const { text, secrets } = await this.configuration(config);
-    const where = ['--run-dir', this.runDir(flags)];
+    const where = ['--run-dir', runDir];
     const parts: Record<string, string> = {
       'versions.json': this.versions(),
       'corosync.conf': text,

@@ -102,6 +102,18 @@ export function checkLockedCode(failure: string | undefined): Finding[] {
   ];
 }
 
+/** @param refusal why the daemon does not run under SCHED_RR, although it has asked for that */
+export function checkRealtime(refusal: string | undefined): Finding[] {
+  if (refusal === undefined) return [];
+  return [
+    {
+      severity: 'warning',
+      what: `The daemon has no real-time priority (${refusal}): on a busy host it delays the token, and may be evicted. [COTERIE_W_REALTIME]`,
+      hint: 'Set LimitRTPRIO=2 in its unit, or give it CAP_SYS_NICE (Docker: --cap-add SYS_NICE), and restart it. If its cgroup has no real-time budget, set system.move_to_root_cgroup.',
+    },
+  ];
+}
+
 /** The ring does not need a common time, but a person who compares the logs of two nodes does. */
 export function checkClock(machine: Machine): Finding[] {
   if (machine.ask('timedatectl', 'show', '--property=NTPSynchronized', '--value') !== 'no') return [];
