@@ -23,10 +23,19 @@ struct LeakyBucket {
   void Add(Nanoseconds used, Nanoseconds allowed) { level = std::max<Nanoseconds>(0, level + used - allowed); }
 };
 
-/** No budget allows more than this in the long run. */
-constexpr Nanoseconds LargestShare(Nanoseconds period) { return period * 2 / 3; }
+/** The loop may be runnable for one part in so many. Three daemons that pass a token without a pause each have a third. */
+constexpr int kLoopShare = 4;
+/**
+ * Each idle visit of the token adds this. They take most of the time at light load, where real-time priority helps. Under heavy load
+ * there are none, and it would cost throughput: the loop would preempt its clients after each message.
+ */
+constexpr Nanoseconds kIdleVisit = 150000;
 
-/** The budget on a host with CPU time to spare. There, a real-time loop under heavy load only preempts its own clients. */
+constexpr Nanoseconds Allowed(const Usage& usage) {
+  return std::min(usage.period / kLoopShare + usage.idle_visits * kIdleVisit, usage.period * 2 / 3);
+}
+
+/** The budget on a host with CPU time to spare, where a demotion does no harm, and that of a loop which is stuck. */
 class LightLoadBudget {
  public:
   /** The backoff before a demoted loop is looked at again. It doubles while demotions follow each other within a second. */
@@ -55,15 +64,7 @@ class LightLoadBudget {
   }
 
  private:
-  /** The loop may be runnable for one part in so many. Three daemons that pass a token without a pause each have a third. */
-  static constexpr int kShare = 4;
-  /** Each idle visit of the token adds this. They take most of the time at light load, and under heavy load there are none. */
-  static constexpr Nanoseconds kIdleVisit = 150000;
   static constexpr Nanoseconds kBurst = 25 * kMillisecond;
-
-  static Nanoseconds Allowed(const Usage& usage) {
-    return std::min(usage.period / kShare + usage.idle_visits * kIdleVisit, LargestShare(usage.period));
-  }
 
   bool light_ = true;
   LeakyBucket excess_;
@@ -73,18 +74,31 @@ class LightLoadBudget {
   Nanoseconds backoff_ = 0;
 };
 
-/** The budget of all threads together on a busy host. There, each demotion stalls the ring, so there is no backoff. */
+/**
+ * The budget of all threads together on a busy host. It guarantees the loop its share: a demoted loop that gets less is promoted
+ * without a backoff, and one that gets more stays demoted.
+ */
 class BusyHostBudget {
  public:
   bool AllowsLoop() const { return excess_.level <= kBurst; }
   bool AllowsHelpers() const { return excess_.level <= kBurst - kLoopReserve; }
 
-  void Charge(Nanoseconds realtime, Nanoseconds period) { excess_.Add(realtime, LargestShare(period)); }
+  /** `helpers` is their CPU time under SCHED_RR. */
+  void Charge(const Usage& usage, Nanoseconds helpers) {
+    // A demoted loop runs up no debt, which would delay its promotion once it starves.
+    const Nanoseconds ceiling = AllowsLoop() ? INT64_MAX : std::max(excess_.level, kBurst + kHysteresis);
+    // On one core, the loop waits while its helpers run. That time counts once.
+    excess_.Add(usage.cpu + std::max(usage.waiting, helpers), Allowed(usage));
+    excess_.level = std::min(excess_.level, ceiling);
+  }
 
  private:
   /** Enough for a membership change in code that is not yet compiled, or for a full garbage collection. */
   static constexpr Nanoseconds kBurst = 250 * kMillisecond;
-  static constexpr Nanoseconds kLoopReserve = 25 * kMillisecond;
+  /** The helpers are demoted so much earlier than the loop. */
+  static constexpr Nanoseconds kLoopReserve = 16 * kMillisecond;
+  /** Divided by the loop's share, this is how long a demoted loop may starve. */
+  static constexpr Nanoseconds kHysteresis = 12 * kMillisecond;
 
   LeakyBucket excess_;
 };

@@ -225,9 +225,9 @@ class Guard {
     const Nanoseconds period = now.time - last_.time, cpu = now.cpu - last_.cpu;
     // The kernel adds a wait when it ends, so most of it may be from before the promotion.
     const Nanoseconds waiting = loop_.realtime ? std::min(now.waiting - last_.waiting, period - cpu) : 0;
-    light_load_.Charge({period, cpu, waiting, now.idle_visits - last_.idle_visits});
-    // On one core, the loop waits while its helpers run. That time counts once.
-    busy_host_.Charge((loop_.realtime ? cpu : 0) + std::max(waiting, helpers_.Charge(period)), period);
+    const Usage usage{period, cpu, waiting, now.idle_visits - last_.idle_visits};
+    light_load_.Charge(usage);
+    busy_host_.Charge(usage, helpers_.Charge(period));
     since_packet_ = now.packets == last_.packets ? since_packet_ + cpu : 0;
     last_ = now;
   }

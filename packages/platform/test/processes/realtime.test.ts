@@ -187,19 +187,21 @@ describeWith([root, program('prlimit'), program('unshare')], 'SCHED_RR on a busy
     assert.deepEqual(runBusy(code), [OTHER, [FIFO]]);
   });
 
-  it('lasts through a burst, and at 40 % of the time without idle visits', () => {
-    const [share] = runBusy('await turn(150, 0); print(...(await shares(100, 2, 3, process.pid)));');
-    assert.equal(share, 1);
+  it('lasts through a burst of 150 ms', () => {
+    assert.deepEqual(runBusy('print(...(await shares(150, 1, 0, process.pid)));'), [1]);
   });
 
-  it('is limited to two thirds of the time under saturation', () => {
+  it('is limited under saturation, and returns without a backoff once the thread gets less than its share', () => {
     const code = `while (policy() === ${RR}) await turn(1, 0);
       let realtime = 0;
       const start = performance.now();
       while (performance.now() < start + 1000) realtime += (await shares(1, 1, 0, process.pid))[0];
-      print(realtime / (performance.now() - start));`;
-    const [share] = runBusy(code) as [number];
-    assert(share > 0.25 && share < 0.75, `real-time for ${share} of the time`);
+      const share = realtime / (performance.now() - start);
+      await delay(150);
+      print(share, policy());`;
+    const [share, policy] = runBusy(code) as [number, number];
+    assert(share < 1 / 3, `real-time for ${share} of the time`);
+    assert.equal(policy, RR);
   });
 
   it('ends for all threads in an endless loop', () => {
