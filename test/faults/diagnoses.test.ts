@@ -64,6 +64,8 @@ describeScenarios('Diagnoses of real faults', [
       await site.hosts.cable(2, 0).cut();
       const cut = await shows(site, node, 'status', /^The link at \S+ is down: .* no carrier[^]*Not quorate/);
       assert.doesNotMatch(cut.split(/^Ring /m)[0]!, /nodes? ?[13]/i);
+      const why = await shows(site, node, 'why', /^node2 lost its network[^]*no carrier/m);
+      assert.doesNotMatch(why, /stopped responding/);
       await site.logs(2, /warning .*not in the primary component/);
       await site.logs(1, /warning .*lost link 0 to node 2/);
       await site.logs(1, /warning .*members lost .*: 2$/m);

@@ -50,7 +50,8 @@ export interface Witnesses {
 export function diagnose(own: NodeId, witnesses: Witnesses, subject: Subject | undefined): Finding[] {
   const { whole: witness, near, since } = witnesses;
   const key = keyMismatch(since);
-  const ofNodes = nodeFaults(key, [near, witness]);
+  const isolation = subject?.isolation();
+  const ofNodes = [...nodeFaults(key, [near, witness]), ...(isolation ? [isolation] : [])];
   const paths = troubledPaths(witness);
   const ofPaths = pathFaults(witness, paths, nodesOf(ofNodes));
   const byJoins = witness.nodes.every((node) =>
@@ -75,6 +76,7 @@ export function diagnose(own: NodeId, witnesses: Witnesses, subject: Subject | u
       ? key
       : undefined) ??
     subject.nodeFault() ??
+    isolation ??
     ofPaths.findings.find((found) => subject.fits(found)) ??
     otherFault(subject.witness) ??
     unknown(
@@ -106,7 +108,12 @@ function withUnexplained(
   const gone = unaccounted(own, witness, named).filter((node) => !dropsOthers || !witness.knows(node));
   const open = [...ofPaths.unexplained, ...gone];
   const rest = open.filter((node) => !nodesOf(ofNodes).includes(node));
-  return rest.length === 0 ? findings : [...findings, unknown(witness, rest)];
+  if (rest.length === 0) return findings;
+  const silent = unknown(witness, rest);
+  const isIsolated = ofNodes.some(({ cause, nodes }) => cause === 'cut' && nodes.includes(own));
+  if (!isIsolated || silent.nodes.length === 0) return [...findings, silent];
+  const summary = `Without its network, ${witness.name(own)} could not tell the state of ${witness.list(silent.nodes)}.`;
+  return [...findings, { ...silent, summary, evidence: [] }];
 }
 
 /** One fault for each node that has any, by the order of the witnesses and then of the rules. */

@@ -1,6 +1,7 @@
 import type { NodeId } from '@coterie/sdk';
 import type { HistoryRecord, NodeHistory } from '@coterie/sdk/history';
 import { isGrowth, type Change, type Incident } from './changes.js';
+import { isolated } from './isolation.js';
 import { crashed, ended, reportedDead, saidGoodbye, slowDisk, stalled, withdrew } from './node-faults.js';
 import type { Cause, Finding } from './verdict.js';
 import { Witness } from './witness.js';
@@ -49,7 +50,7 @@ export class Subject {
 
   /** The fault of a node that has made the change. */
   nodeFault(): Finding | undefined {
-    const { left, members, at } = this.change;
+    const { left, at } = this.change;
     const atBreak = this.between(this.broke - SLACK, at + SLACK);
     // A slow disk shows while a ring is installed, and breaks that ring.
     const onRing = this.between(this.installed - SLACK, at + SLACK);
@@ -66,15 +67,20 @@ export class Subject {
       (node: NodeId) => (gone.length > 0 ? this.crash(node) : undefined),
       pauses,
     ];
-    // A node with a fault of its own loses all others, if only for a moment.
-    const lostAll = members.every(
-      (node) => node === this.own || !this.before.at(-1)?.members.includes(node) || left.includes(node),
-    );
     const found = [
       ...rules.flatMap((rule) => suspects.map((node) => rule(node))),
-      lostAll ? (withdrew(onRing, this.own) ?? pauses(this.own)) : undefined,
+      this.lostAll ? (withdrew(onRing, this.own) ?? pauses(this.own)) : undefined,
     ];
     return found.find((finding) => finding !== undefined);
+  }
+
+  /** The node that has made the change by losing its own interfaces. */
+  isolation(): Finding | undefined {
+    const { witness, change } = this;
+    return this.histories
+      .filter(({ node }) => (node === this.own ? this.lostAll : change.left.includes(node)))
+      .map((history) => isolated(witness, history, this.broke))
+      .find((finding) => finding !== undefined);
   }
 
   /** Can this fault of the network or of the settings have made the change? */
@@ -88,6 +94,14 @@ export class Subject {
     const joins = (blamed.length > 0 ? blamed : left).map((node) => this.joinedAt(node));
     const since = cause === 'cut' || cause === 'key' ? Math.min(this.installed, ...joins) : this.broke;
     return Math.max(...times) >= since - (cause === 'key' ? 0 : PING_SLACK);
+  }
+
+  /** A node with a fault of its own loses all others, if only for a moment. */
+  private get lostAll(): boolean {
+    const { left, members } = this.change;
+    return members.every(
+      (node) => node === this.own || !this.before.at(-1)?.members.includes(node) || left.includes(node),
+    );
   }
 
   private crash(node: NodeId): Finding | undefined {
