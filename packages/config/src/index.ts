@@ -7,6 +7,7 @@ export { isHostName } from './address.js';
 export { settingsByCapabilities, transportNamed } from './capabilities.js';
 export type * from './configuration.js';
 export { parseCorosyncConf, type Section } from './corosync-conf.js';
+export { didYouMean } from './did-you-mean.js';
 export { declarationsOf, type Installed } from './installed.js';
 export { keyFileOf } from './key.js';
 export { followTiming } from './live-timing.js';

@@ -4,6 +4,8 @@ import type { LoadInput, SectionSchema } from './configuration.js';
 /** The installed plugins. None of their code has run. */
 export interface Installed {
   readonly found: readonly { readonly manifest: Manifest; readonly schema: SectionSchema | undefined }[];
+  /** Whether an error, which the caller reports, may have kept a plugin out of `found`. */
+  readonly isIncomplete?: boolean;
 }
 
 /** What the plugins declare about the configuration. */

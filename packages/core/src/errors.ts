@@ -16,6 +16,21 @@ export const errors = declareErrors({
     remedy:
       'Choose one in "providers": a daemon has that below "coterie" in its package.json, and a member in the options of join.',
   },
+  COTERIE_W_PLUGIN_VERSION: {
+    meaning:
+      'A plugin or a project depends on another version of a plugin than the one that runs. A node runs one version of each.',
+    remedy:
+      'Install a version that suits all in the project itself; a member also names it in "engines". If there is none, update a dependent.',
+  },
+  COTERIE_W_PLUGIN_REPLACE: {
+    meaning: 'A key of "replace" is no installed plugin, so the entry replaces nothing.',
+    remedy: 'Write the name of the package that must not run, or remove the entry.',
+  },
+  COTERIE_W_PACKAGE_JSON: {
+    meaning: 'A key or a plugin in a package.json has no effect. The node starts without it.',
+    remedy:
+      'Correct what the message names. If a daemon has plugins outside of "dependencies" on purpose, set coterie.plugins to "dependencies".',
+  },
   COTERIE_W_LIMIT: {
     meaning:
       'The node has refused a request or a connection for one of its limits. It logs each limit at most once a minute, with the total of its refusals.',

@@ -101,7 +101,7 @@ export class MemberNode {
     );
     const lacksSdk = plan.problems.filter(({ code }) => code === 'COTERIE_W_SDK_MISSING');
     if (problems.length > 0)
-      throw refused([...problems, ...lacksSdk].map(({ message }) => message).join('\n'));
+      throw refused([...problems, ...lacksSdk, ...plan.warnings].map(({ message }) => message).join('\n'));
     const recentLog = new RecentLines(systemClock);
     const logs = logsTo((level, line, { subsystem, code }) => {
       const message = configuration.secrets.redactor.text(line);
@@ -112,7 +112,7 @@ export class MemberNode {
       const apart = code === SESSIONS_ENDED_CODE;
       outsideOfEngines(() => log(apart ? 'info' : level, message));
     });
-    for (const { message, code } of warnings) logs('main').warn(message, { code });
+    for (const { message, code } of [...plan.warnings, ...warnings]) logs('main').warn(message, { code });
     const folder = options.folder && folderOf(options, options.folder, node);
     if (folder) refuseIgnoredData(options.folder!, folder, configuration.local.nodeId);
     // Only a member with a folder opens LevelDB.

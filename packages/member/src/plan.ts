@@ -9,7 +9,9 @@ import {
   type ListedPackage,
   type PluginPackage,
   type PluginPlan,
+  type PluginProblem,
 } from '@coterie/core';
+import { choicesOf } from '@coterie/core/project';
 import { importPlugin, recordingImport } from '@coterie/platform/modules';
 import type { MemberConfiguration } from './configuration.js';
 import { definitionsOf } from './local-engines.js';
@@ -30,6 +32,8 @@ const ENGINES = [
 ];
 
 export interface MemberPlan extends PluginPlan {
+  /** The problems for the log. */
+  readonly warnings: readonly PluginProblem[];
   /** Where the code of the supervised plugins is. */
   readonly code: readonly ReturnType<typeof codeOf>[];
   /** Gives the module of a plugin's entry. */
@@ -71,9 +75,13 @@ export async function planOf({
   // and schemas.
   const definitions = localPackagesOf(imported, packages);
   const local = definitions.map(({ packageName, manifest }) => listed(packageName, manifest));
-  const plan = planPlugins([own, ...packages, ...local], sdk, packageFiles, choices);
+  const plan = planPlugins([own, ...packages, ...local], sdk, packageFiles, choices, from);
   const errors = plan.problems.filter(({ severity }) => severity === 'error');
-  if (errors.length > 0) throw refused(errors.map(({ message }) => message).join('\n'));
+  // A copy of the SDK only matters once an import fails.
+  const warnings = plan.problems.filter(
+    ({ severity, code }) => severity === 'warning' && !code.startsWith('COTERIE_W_SDK_'),
+  );
+  if (errors.length > 0) throw refused([...errors, ...warnings].map(({ message }) => message).join('\n'));
   const defined = new Map(definitions.map((each) => [each.packageName, each]));
   const unmask = (found: PluginPackage): PluginPackage => {
     const definition = defined.get(found.packageName);
@@ -85,6 +93,7 @@ export async function planOf({
     found: plan.found.map(unmask),
     order: plan.order.map(unmask),
     problems: plan.problems,
+    warnings: [...warnings, ...unreplaced(from, plan)],
     choices,
     code: plan.order.filter(isSupervised).map((found) => {
       const definition = defined.get(found.packageName);
@@ -92,4 +101,17 @@ export async function planOf({
     }),
     importModule: async (entry) => defined.get(entry) ?? (await importPlugin(entry, plan.order)),
   };
+}
+
+/** Warns of the plugins that run although the program's package.json replaces them. */
+function unreplaced(project: string, { order }: PluginPlan): PluginProblem[] {
+  const { replace } = choicesOf(project, packageFiles).choices;
+  return order
+    .filter(({ packageName }) => Object.hasOwn(replace, packageName))
+    .map(({ packageName }) => ({
+      code: 'COTERIE_W_PACKAGE_JSON',
+      severity: 'warning',
+      packageName,
+      message: `${join(project, 'package.json')}: coterie.replace is only for daemons, so this member runs ${packageName}. Give "replace" to join.`,
+    }));
 }

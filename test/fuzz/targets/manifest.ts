@@ -92,7 +92,7 @@ export const manifest: Target = decoder({
       realpath: (path) => (files.has(path) || path === folder ? path : undefined),
     });
     const failed = problems.some(({ severity }) => severity === 'error');
-    assert.ok(problems.every(({ code }) => code in errors));
+    assert.ok(problems.every(({ code }) => code in errors || code === 'COTERIE_W_PACKAGE_JSON'));
     assert.ok(
       order.every(({ directory, entry }) => !failed && directory === folder && entry.startsWith(folder)),
     );

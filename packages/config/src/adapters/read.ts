@@ -12,6 +12,9 @@ import { type HostOptions, readHost } from './host.js';
 import { readKeyFile } from './key-file.js';
 import { settingSources } from './setting-sources.js';
 
+/** The problems that say that no plugin has a transport or a section. */
+const NO_PLUGIN = new Set(['COTERIE_E_CONFIG_TRANSPORT', 'COTERIE_W_CONFIG_UNOWNED']);
+
 /** The places of the configuration and of the plugins. */
 export interface Place {
   /** Path of corosync.conf. */
@@ -49,7 +52,7 @@ export async function readConfiguration(
     ...(place.node === undefined ? {} : { node: place.node }),
   };
   const keyFile = keyFileOf(sources);
-  return loadConfiguration({
+  const loaded = loadConfiguration({
     ...sources,
     strict,
     withholds,
@@ -59,6 +62,8 @@ export async function readConfiguration(
     // Read it last, so that the key is not in memory while names are resolved.
     ...(keyFile === undefined ? {} : { key: readKeyFile(keyFile) }),
   });
+  if (!plan.isIncomplete) return loaded;
+  return { ...loaded, problems: loaded.problems.filter(({ code }) => !NO_PLUGIN.has(code)) };
 }
 
 /** The text of a configuration file, whatever it was saved as. */

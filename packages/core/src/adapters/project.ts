@@ -4,12 +4,14 @@ import { addedProject, findProject } from '../plugins/installed.js';
 import { packageFiles } from './package-files.js';
 
 export { choicesOf, isChoice, type PluginChoices } from '../plugins/choices.js';
+export { exportOf } from '../plugins/exported.js';
 export {
   addedProject,
   findPackage,
   installedPackages,
   readPackageJson,
   type InstalledPackage,
+  whyUnreadable,
 } from '../plugins/installed.js';
 export { packageFiles };
 

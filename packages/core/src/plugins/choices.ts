@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { addedProject, readPackageJson } from './installed.js';
-import { objectOrEmpty } from './json.js';
+import { isObject, objectOrEmpty } from './json.js';
 import type { PackageFiles, PluginProblem } from './plugin-package.js';
 
 /** What only the owner of a daemon may decide. A project has it in the key `coterie` of its package.json. */
@@ -40,6 +40,5 @@ export function choicesOf(
 }
 
 export function isChoice(value: unknown): value is Readonly<Record<string, string>> {
-  const isObject = typeof value === 'object' && value !== null && !Array.isArray(value);
-  return isObject && Object.values(value).every((name) => typeof name === 'string');
+  return isObject(value) && Object.values(value).every((name) => typeof name === 'string');
 }

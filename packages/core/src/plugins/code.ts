@@ -4,14 +4,16 @@ import { findPackage, neededBy, readPackageJson } from './installed.js';
 import { objectOrEmpty } from './json.js';
 import type { PackageFiles, PluginPackage } from './plugin-package.js';
 
-const OWN_PACKAGE = /^(@coterie\/|coterie$)/;
+export function isOwnPackage(name: string): boolean {
+  return name === 'coterie' || name.startsWith('@coterie/');
+}
 
 /** A daemon with only Coterie's plugins pays for no supervisor, and no node can continue after its transport has failed. */
 export function isSupervised({
   packageName,
   manifest,
 }: Pick<PluginPackage, 'packageName' | 'manifest'>): boolean {
-  return manifest.kind === 'service' || (!OWN_PACKAGE.test(packageName) && manifest.kind !== 'transport');
+  return manifest.kind === 'service' || (!isOwnPackage(packageName) && manifest.kind !== 'transport');
 }
 
 export function codeOf({ manifest, directory }: PluginPackage, files: PackageFiles): PluginCode {
@@ -20,11 +22,11 @@ export function codeOf({ manifest, directory }: PluginPackage, files: PackageFil
 }
 
 /** The folders of all direct and indirect dependencies, except through other plugins. */
-function librariesOf(directory: string, files: PackageFiles): string[] {
+export function librariesOf(directory: string, files: PackageFiles): string[] {
   const found = new Set([directory]);
   for (const from of found)
     for (const name of neededBy(from, files)) {
-      const folder = OWN_PACKAGE.test(name) ? undefined : findPackage(name, from, files);
+      const folder = isOwnPackage(name) ? undefined : findPackage(name, from, files);
       if (folder === undefined || found.has(folder)) continue;
       if (objectOrEmpty(readPackageJson(folder, files)?.coterie)['manifest'] === undefined) found.add(folder);
     }

@@ -1,7 +1,8 @@
-import { isAbsolute, join, relative, resolve } from 'node:path';
+import { isAbsolute, relative, resolve } from 'node:path';
 import { compileSchema, totemSchemaFor, type SectionSchema } from '@coterie/config';
 import type { Manifest } from '@coterie/contract/manifest';
 import type { PluginChoices } from './choices.js';
+import { missingManifest } from './ignored-packages.js';
 import {
   findPackage,
   type InstalledPackage,
@@ -9,6 +10,7 @@ import {
   type ListedPackage,
   neededBy,
   readPackageJson,
+  whyUnreadable,
 } from './installed.js';
 import { objectOrEmpty, parseJson } from './json.js';
 import { readManifest } from './manifest.js';
@@ -39,6 +41,8 @@ export function discover(
     const report: Report = (code, message) => problems.push(problemOf(found.packageName, code, message));
     const plugin = readPackage(found, files, report);
     if (plugin !== undefined) plugins.push(plugin);
+    else if (found.json && found.json.coterie === undefined)
+      problems.push(...missingManifest(found.directory, found.json));
   };
   for (const found of installedPackages(project, files)) {
     if (Object.hasOwn(replace, found.packageName ?? '')) continue;
@@ -104,7 +108,7 @@ function readPackage(
   report: Report,
 ): PluginPackage | undefined {
   if (json === undefined) {
-    report('COTERIE_E_MANIFEST', `${join(directory, 'package.json')} is not a JSON object`);
+    report('COTERIE_E_MANIFEST', whyUnreadable(directory, files));
     return undefined;
   }
   if (json.coterie === undefined) return undefined;

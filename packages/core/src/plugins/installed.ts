@@ -1,6 +1,7 @@
 import { dirname, join, resolve } from 'node:path';
 import { attempt } from '@coterie/contract/internal';
-import { objectOrEmpty, parseJson } from './json.js';
+import { describeInvalid } from './json-syntax.js';
+import { isObject, objectOrEmpty, parseJson } from './json.js';
 import type { PackageFiles, PluginProblem } from './plugin-package.js';
 
 /** A dependency of a project. Nothing of it has been checked. */
@@ -24,6 +25,9 @@ export interface PackageJson {
   readonly version?: unknown;
   readonly dependencies?: unknown;
   readonly peerDependencies?: unknown;
+  readonly optionalDependencies?: unknown;
+  readonly devDependencies?: unknown;
+  readonly keywords?: unknown;
   /** Marks a package that has no code, and exports that of the package with this name. */
   readonly aliasOf?: unknown;
   readonly coterie?: unknown;
@@ -70,11 +74,9 @@ export function* installedPackages(
 }
 
 function* installedIn(project: string, files: PackageFiles): Generator<InstalledPackage | PluginProblem> {
-  const text = files.readFile(join(project, 'package.json'));
-  const own = text === undefined ? undefined : parse(text);
+  const own = readPackageJson(project, files);
   if (own === undefined) {
-    const what = text === undefined ? 'does not exist' : 'is not a JSON object';
-    const message = `${join(project, 'package.json')} ${what}.`;
+    const message = `${whyUnreadable(project, files)}.`;
     yield { code: 'COTERIE_E_PROJECT', severity: 'error', packageName: undefined, message };
     return;
   }
@@ -129,6 +131,14 @@ export function readPackageJson(directory: string, files: PackageFiles): Package
   return parse(files.readFile(join(directory, 'package.json')) ?? '');
 }
 
+/** Says why {@link readPackageJson} has returned undefined. */
+export function whyUnreadable(directory: string, files: PackageFiles): string {
+  const file = join(directory, 'package.json');
+  const text = files.readFile(file);
+  if (text !== undefined) return `${file} ${describeInvalid(text)}`;
+  return `${file} ${files.realpath(file) === undefined ? 'does not exist' : 'cannot be read'}`;
+}
+
 function dependencies(json: PackageJson): string[] {
   return Object.keys(objectOrEmpty(json.dependencies)).sort();
 }
@@ -167,5 +177,5 @@ function* upwards(start: string): Generator<string> {
 
 function parse(text: string): PackageJson | undefined {
   const json = attempt(() => parseJson(text));
-  return typeof json === 'object' && json !== null && !Array.isArray(json) ? json : undefined;
+  return isObject(json) ? json : undefined;
 }

@@ -2,6 +2,7 @@ import { CoterieError, type Clock, type Plugin, type Timers } from '@coterie/con
 import { engineIdentity } from '@coterie/contract/host';
 import type { PluginChoices } from './choices.js';
 import { isSupervised } from './code.js';
+import { exportOf } from './exported.js';
 import { parameterProblems } from './parameters.js';
 import type { LoadedPlugin, PluginPackage, PluginProblem } from './plugin-package.js';
 import { describeThrown } from './thrown.js';
@@ -93,7 +94,7 @@ function checkPlugin(
   { manifest, entry }: PluginPackage,
   report: Report,
 ): Plugin | undefined {
-  const plugin = (module as { plugin?: Partial<Plugin> } | null)?.plugin;
+  const plugin = exportOf(module, 'plugin') as Partial<Plugin> | undefined;
   if (plugin?.$type !== '@coterie/plugin') {
     report('COTERIE_E_PLUGIN_EXPORT', `${entry} does not export a "plugin" made by definePlugin`);
     return undefined;
