@@ -10,5 +10,13 @@ WORKDIR /etc/coterie/plugins
 COPY *.tgz ./
 RUN npm install --omit=dev ./*.tgz
 
+# Each is a list of NAME=PACKAGE, separated by blanks: see "Choose and replace" in docs/building/plugins.md.
+ARG REPLACE
+ARG PROVIDERS
+RUN set -ef; choose() { key=$1; shift; for pair; do case $pair in \
+      ?*=?*) npm pkg set "coterie.$key[${pair%%=*}]=${pair#*=}" ;; \
+      *) echo "$key: $pair is not NAME=PACKAGE" >&2; exit 1 ;; \
+    esac; done; }; choose replace $REPLACE; choose providers $PROVIDERS
+
 FROM base
 COPY --from=plugins /etc/coterie/plugins /etc/coterie/plugins

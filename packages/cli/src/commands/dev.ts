@@ -10,6 +10,7 @@ import { DevCluster, type DevPlan } from '../dev/dev-cluster.js';
 import type { NodeProcess } from '../dev/node-process.js';
 import { reservePorts } from '../dev/ports.js';
 import { Demo } from '../dev/demo.js';
+import { checkPackageJson } from '../plugins/package-json.js';
 import { planOf, pluginProject } from '../plugins/project.js';
 import { usage } from '../usage.js';
 
@@ -66,6 +67,7 @@ export default class Dev extends Command {
     const { compositionOf } = await import('../dev/composition.js');
     const project = projectAt(process.cwd());
     const folder = args.folder === undefined ? project : projectIn(args.folder);
+    checkPackageJson(folder);
     const composition = compositionOf(folder, workFolder(project), flags.watch);
     const { nodes, links, encrypt } = flags;
     const isPlain = links === 1 && !encrypt;

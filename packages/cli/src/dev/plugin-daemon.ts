@@ -1,7 +1,8 @@
-import { readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { findPackage, packageFiles } from '@coterie/core';
-import { makeFolderSync, attempt } from '@coterie/sdk/internal';
+import { readPackageJson } from '@coterie/core/project';
+import { makeFolderSync } from '@coterie/sdk/internal';
 
 /** What a daemon has around a plugin under development, as far as it is installed. */
 const AROUND = [
@@ -34,8 +35,7 @@ export interface PackageJson {
 
 /** Empty if the folder has none that can be read: npm or the daemon says what is wrong with it. */
 export function packageJsonIn(folder: string): PackageJson {
-  const file = join(folder, 'package.json');
-  return attempt(() => JSON.parse(readFileSync(file, 'utf8')) as PackageJson | null) ?? {};
+  return (readPackageJson(folder, packageFiles) ?? {}) as PackageJson;
 }
 
 export function isPlugin(folder: string): boolean {

@@ -3,6 +3,7 @@ import { pathToFileURL } from 'node:url';
 import { type DoctorCheck, type DoctorContext, type Examined, type Finding } from '@coterie/cli-kit';
 import type { Configuration } from '@coterie/config';
 import type { PluginPlan } from '@coterie/core';
+import { exportOf } from '@coterie/core/project';
 import type { CoterieError } from '@coterie/sdk';
 import { describeError } from '@coterie/sdk/host';
 import { load } from '../discovery.js';
@@ -55,7 +56,7 @@ export async function checkCommands(project: string): Promise<Finding[]> {
 }
 
 async function runCheck(file: string, context: DoctorContext): Promise<readonly Examined[]> {
-  const { check } = (await import(pathToFileURL(file).href)) as { check?: DoctorCheck };
+  const check = exportOf(await import(pathToFileURL(file).href), 'check') as DoctorCheck | undefined;
   if (typeof check !== 'function') throw new Error(`${file} does not export a function "check"`);
   const examined = await check(context);
   if (Array.isArray(examined) && examined.every(isExamined)) return examined;

@@ -3,7 +3,9 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { Command } from '@coterie/cli-kit';
 import { projectAt } from '@coterie/cli-kit/internal';
+import { exportOf, packageFiles, readPackageJson } from '@coterie/core/project';
 import { attempt } from '@coterie/sdk/internal';
+import { checkPackageJson } from '../../plugins/package-json.js';
 import { usage } from '../../usage.js';
 
 const SCHEMA = './config.schema.json';
@@ -21,11 +23,12 @@ export default class GenerateManifest extends Command {
     await this.parse(GenerateManifest);
     const folder = projectAt(process.cwd());
     const file = join(folder, 'package.json');
-    const json = read(file) as PackageJson | undefined;
+    checkPackageJson(folder);
+    const json = readPackageJson(folder, packageFiles) as PackageJson | undefined;
     const entry = json?.coterie?.entry;
     if (entry === undefined) throw usage(`${file} has no coterie.entry: run this in the folder of an engine`);
     const { isEngineDefinition } = await import('@coterie/sdk/define');
-    const { plugin } = (await import(pathToFileURL(join(folder, entry)).href)) as { plugin?: unknown };
+    const plugin = exportOf(await import(pathToFileURL(join(folder, entry)).href), 'plugin');
     if (!isEngineDefinition(plugin)) throw usage(`${entry} does not export a "plugin" made by defineEngine`);
     const { manifest, schema } = plugin;
     if (schema !== undefined) update(join(folder, SCHEMA), schema);

@@ -1,7 +1,8 @@
 import { Command } from '@coterie/cli-kit';
 import { projectAt } from '@coterie/cli-kit/internal';
 import { Args } from '@oclif/core';
-import { upgradeProject } from 'create-coterie';
+import { reviewUnitFiles, upgradeProject } from 'create-coterie';
+import { checkPackageJson } from '../../plugins/package-json.js';
 
 export default class GenerateUpgrade extends Command {
   static override summary = 'Move a generated project to the release of this command';
@@ -15,9 +16,11 @@ export default class GenerateUpgrade extends Command {
   async run(): Promise<void> {
     const { args } = await this.parse(GenerateUpgrade);
     const folder = args.folder ?? projectAt(process.cwd());
+    checkPackageJson(folder);
     const { version, tarballs } = upgradeProject(folder);
     this.log(
       `${folder} has Coterie ${version}, in ${tarballs} tarballs. Commit vendor/, package.json and the lock file.`,
     );
+    for (const report of reviewUnitFiles(folder)) this.log(report);
   }
 }
