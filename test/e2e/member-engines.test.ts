@@ -89,6 +89,29 @@ describe('Members with engines from local modules', function () {
     }
   });
 
+  it('move to the thread of the program only under a test runner, and only if no thread is chosen', async () => {
+    const guard = `if (!globalThis.loader) throw new Error('no loader');\n`;
+    writeFileSync(join(app.folder, 'tally.mjs'), guard + TALLY);
+    const members = onPorts(await freePorts(1));
+    const attempt = (more: object = {}): string =>
+      `try { ${joiningWith('[tally]', { members, ...more })}
+        console.log('outcome', await member.use(tally).add(2));
+        await member.close();
+      } catch (error) { console.log('outcome', error.code, error.message); }`;
+    const program = app.start(`globalThis.loader = true;
+      const { tally } = await import('./tally.mjs');
+      ${attempt()} process.env.VITEST = 'true'; ${attempt({ thread: 'worker' })} ${attempt()}`);
+    await program.says(/(^outcome[^]*){3}/m);
+    assert.equal(await program.ended(), 0, program.said);
+    assert.deepEqual(program.all(/^outcome (\w+)/gm), [
+      'COTERIE_E_MEMBER_OPTIONS',
+      'COTERIE_E_MEMBER_OPTIONS',
+      '2',
+    ]);
+    assert.match(program.said, /no loader\n.*set thread: 'program'/);
+    assert.match(program.said, /COTERIE_W_MEMBER_THREAD: .*no loader/);
+  });
+
   async function replica(imports: string, engines: string, options: object): Promise<MemberProgram> {
     const program = app.start(imports + joiningWith(engines, options) + PROMPT);
     await program.says(/^joined$/m);

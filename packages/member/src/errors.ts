@@ -39,6 +39,12 @@ export const errors = declareErrors({
       'The event loop of the program was blocked for longer than stallTimeout, so its locks were released.',
     remedy: 'Move long computations to a worker thread, or raise stallTimeout.',
   },
+  COTERIE_W_MEMBER_THREAD: {
+    meaning:
+      "Under Vitest or Jest, the member's thread could not load an engine. So the node, its queries and its actions run in the test's thread, and stallTimeout has no effect.",
+    remedy:
+      "Set thread: 'program' in tests to turn the warning off. To test with threads, import the compiled engine.",
+  },
   COTERIE_W_MEMBER_TOKEN: {
     meaning:
       'The ring has formed again without a change, beside a node that does not advertise its token timeout, as corosync does not. The timeouts may differ.',

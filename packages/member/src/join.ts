@@ -2,10 +2,10 @@ import { hostname, networkInterfaces } from 'node:os';
 import { join as path } from 'node:path';
 import { workerData } from 'node:worker_threads';
 import { CoterieError } from '@coterie/sdk';
-import { configurationOf } from './configuration.js';
+import { configurationOf, type MemberConfiguration } from './configuration.js';
 import { ended } from './ended.js';
 import { LOCALHOST, freePorts } from './free-ports.js';
-import { lacks, needsOwnModule } from './local-engines.js';
+import { lacks, localEnginesOf, needsOwnModule } from './local-engines.js';
 import { attention } from './log.js';
 import { Member } from './member.js';
 import { optionWarnings } from './option-warnings.js';
@@ -13,6 +13,7 @@ import type { Host } from './nodelist.js';
 import type { DiscoverOptions, JoinOptions } from './options.js';
 import { refuseBundle } from './refuse-bundle.js';
 import { startInWorker } from './node-in-worker.js';
+import { mayRunInTestThread, testThreadWarning } from './test-runner.js';
 import type { ThreadData } from './thread.js';
 
 /**
@@ -27,7 +28,7 @@ export function join(options: JoinOptions | DiscoverOptions): Promise<Member> {
 }
 
 async function joinAs(role: 'program' | 'test', options: JoinOptions | DiscoverOptions): Promise<Member> {
-  const { thread = 'worker', signal, log = attention } = options;
+  const { signal, log = attention } = options;
   signal?.throwIfAborted();
   if (process.platform === 'win32')
     throw new CoterieError(
@@ -39,6 +40,25 @@ async function joinAs(role: 'program' | 'test', options: JoinOptions | DiscoverO
     throw needsOwnModule('the module of an engine');
   const configuration = { ...configurationOf(options, thisHost(), process.cwd()), isTest: role === 'test' };
   for (const warning of optionWarnings(options)) log('warn', warning);
+  try {
+    return await startMember(configuration, options);
+  } catch (error) {
+    if (!mayRunInTestThread(error, options)) throw error;
+    const inTest = { ...options, thread: 'program' } as const;
+    const member = await startMember(
+      { ...configuration, localEngines: localEnginesOf(inTest), isTest: true },
+      inTest,
+    );
+    log('warn', testThreadWarning(error));
+    return member;
+  }
+}
+
+async function startMember(
+  configuration: MemberConfiguration,
+  options: JoinOptions | DiscoverOptions,
+): Promise<Member> {
+  const { thread = 'worker', signal, log = attention } = options;
   // A program with a thread for its member does not load the executive a second time.
   const start = thread === 'worker' ? startInWorker : await importStartInProgram();
   signal?.throwIfAborted();

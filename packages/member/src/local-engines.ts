@@ -7,6 +7,11 @@ import { describePlugin, isServicePlugin } from './local-services.js';
 import type { JoinOptions } from './options.js';
 import { refused } from './refused.js';
 
+const WITHOUT_TOOLS =
+  "The member's thread imports modules without your bundler or test runner. If this one needs such a tool, compile it separately " +
+  `and list its URL in "engines", or list the definition and set thread: 'program'. ` +
+  'See docs/reference/member-reference.md#frameworks-and-test-runners.';
+
 /** Where the thread of a member finds definitions: functions cannot go to another thread. */
 interface EngineModule {
   readonly url: string;
@@ -60,7 +65,7 @@ export async function definitionsOf(engines: readonly LocalEngine[]): Promise<re
 
 export function needsOwnModule(what: string, kind = 'engine'): Error {
   return refused(
-    `the thread of the member has to import ${what}, and would run the program again: export the ${kind} from a module of its own. With a bundler, see docs/reference/member-reference.md#bundlers-and-bun`,
+    `the thread of the member has to import ${what}, and would run the program again: export the ${kind} from a module of its own, or set thread: 'program'. With a bundler, see docs/reference/member-reference.md#bundlers-and-bun`,
   );
 }
 
@@ -71,7 +76,9 @@ function importable(url: string | undefined, what: string, kind: string): string
 
 async function read({ url, only }: EngineModule): Promise<readonly Definition[]> {
   const exported = (await import(url).catch((error: unknown) => {
-    throw refused(`importing ${url} failed: ${error instanceof Error ? error.message : String(error)}`);
+    throw refused(
+      `importing ${url} failed: ${error instanceof Error ? error.message : String(error)}\n${WITHOUT_TOOLS}`,
+    );
   })) as { default?: unknown };
   // Node.js does not find all names that a CommonJS module exports.
   const values = [
@@ -88,7 +95,7 @@ async function read({ url, only }: EngineModule): Promise<readonly Definition[]>
   throw refused(
     only === undefined
       ? `${url} exports no engine from defineEngine, and no services from definePlugin`
-      : `${url} defines the engine ${only.name}, but does not export it: export it, or list the URL of a module that does`,
+      : `${url} defines the engine ${only.name}, but does not export it: export it, or list the URL of a module that does.\n${WITHOUT_TOOLS}`,
   );
 }
 
@@ -96,7 +103,7 @@ function select(plugins: readonly Plugin[], description: string, url: string): P
   const [found, another] = plugins.filter((each) => describePlugin(each) === description);
   if (found === undefined)
     throw refused(
-      `${url} defines ${description}, but does not export it: export it, or list the URL of a module that does`,
+      `${url} defines ${description}, but does not export it: export it, or list the URL of a module that does.\n${WITHOUT_TOOLS}`,
     );
   if (another !== undefined)
     throw refused(
