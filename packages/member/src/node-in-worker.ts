@@ -1,3 +1,4 @@
+import { fileURLToPath } from 'node:url';
 import { Worker, type MessagePort } from 'node:worker_threads';
 import { CoterieError, type ErrorCode } from '@coterie/sdk';
 import { shareInspectorPort } from '@coterie/sdk/internal';
@@ -12,7 +13,8 @@ import type { FromThread, ThreadData, ToThread } from './thread.js';
 export function startInWorker(options: MemberConfiguration, log: Log, joined: () => void): NodeHandle {
   shareInspectorPort();
   const running = new SharedArrayBuffer(4);
-  const worker = new Worker(new URL('./worker-main.js', import.meta.url), {
+  // A bundler would follow a literal URL, and fail on the executive before `refuseBundle` can explain.
+  const worker = new Worker(fileURLToPath(new URL('./worker-main.js', import.meta.url).href), {
     workerData: { isCoterieMember: true, options, running } satisfies ThreadData,
     name: 'coterie member',
     // From Node.js 24 on it would grow to 192 MB, and take longer to collect.
