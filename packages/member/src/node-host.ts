@@ -183,11 +183,9 @@ export class NodeHost {
   ): Promise<void> {
     const { options } = this;
     const nodes = discovery?.nodes ?? options.nodes;
-    // Secondaries do not load the executive.
-    const [{ MemberNode }, { PortListener }] = await Promise.all([
-      import('./node.js'),
-      import('./port-listener.js'),
-    ]);
+    // Secondaries do not load the executive. Jest on Node.js 20 fails to link concurrent imports that share a module.
+    const { MemberNode } = await import('./node.js');
+    const { PortListener } = await import('./port-listener.js');
     const listener = new PortListener(runFolder && join(runFolder, SOCKET_NAME), {
       warn: (message) => this.log('warn', message),
       error: (message) => this.log('error', message),
