@@ -1,5 +1,6 @@
 /* The entry for loaders without the condition "module-sync", such as Jest's. Its own error does not name the flag. */
 try {
+  // oxlint-disable-next-line typescript/no-require-imports -- the failure of an import cannot be caught
   module.exports = require('./index.js') as unknown;
 } catch (cause) {
   const { code, name } = cause as NodeJS.ErrnoException;
