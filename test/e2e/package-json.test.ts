@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { freeUdpPort } from '@coterie/test-support';
 import { joining, MemberProject } from '@coterie/test-support/members/member-program';
 import { text } from '@coterie/test-support/sources';
@@ -32,11 +32,12 @@ describe('The package.json of a real project with CommonJS plugins', function ()
     writeFileSync(join(app, path), typeof content === 'string' ? content : JSON.stringify(content));
   }
 
-  function install(name: string, needs: object = {}): void {
+  function install(path: string, needs: object = {}, version = '1.0.0'): void {
+    const name = basename(path);
     const coterie = { manifest: 1, kind: 'service', name, entry: './plugin.js', sdk: '^0.1.0' };
-    write(`node_modules/${name}/package.json`, { name, version: '1.0.0', dependencies: needs, coterie });
+    write(`node_modules/${path}/package.json`, { name, version, dependencies: needs, coterie });
     write(
-      `node_modules/${name}/plugin.js`,
+      `node_modules/${path}/plugin.js`,
       `const { definePlugin, provide, token } = require('@coterie/sdk');
       const plugin = definePlugin({ provides: [provide(token('${name}'), { useValue: 1 })] });
       module.exports = { Token: token('${name}'), plugin };`,
@@ -54,7 +55,8 @@ describe('The package.json of a real project with CommonJS plugins', function ()
     outer = new MemberProject();
     app = join(outer.folder, 'app');
     write('corosync.conf', CONFIGURATION);
-    install('tax');
+    install('tax', {}, '1.4.2');
+    install('billing/node_modules/tax');
     install('billing', { tax: '^1.0.0' });
     install('shop', { tax: '^1.4.0' });
   });

@@ -47,9 +47,15 @@ export function checkVersions(
         requirementsOf(plugin, library),
       ),
     ),
-    ...projects
-      .flatMap((directory) => requirementsOf({ packageName: `the project ${directory}`, directory }))
-      .filter(({ plugin }) => foreign.includes(plugin)),
+    ...projects.flatMap((directory) =>
+      requirementsOf({ packageName: `the project ${directory}`, directory })
+        .filter(({ plugin }) => foreign.includes(plugin))
+        // Whether a project's own copy fits is for its package manager to say: it may be linked or overridden.
+        .filter(
+          (each) =>
+            isMet(each) || findPackage(each.plugin.packageName, directory, files) !== each.plugin.directory,
+        ),
+    ),
   ];
   const met = requirements.filter(isMet);
   return requirements.filter((each) => !isMet(each)).map((unmet) => describe(unmet, met));
@@ -91,7 +97,7 @@ function describe(
   const askers = others.map((other) => `; ${other.dependent} asks for ${other.range}`).join('');
   const remedy =
     conflict === undefined
-      ? `Install "${packageName}@${range}" in the project itself, whose version takes precedence`
+      ? `Install "${packageName}@${range}" in the project itself, whose version takes precedence; a member also names it in "engines"`
       : `No version suits both: update ${conflict.dependent} or ${dependent}, so that they agree on one`;
   const message = `${who} needs ${packageName} ${range}, but gets ${version} (${directory})${askers}. ${remedy}`;
   return warningOf(dependent, 'COTERIE_W_PLUGIN_VERSION', message);
