@@ -60,9 +60,10 @@ const { dirname, isAbsolute } = process.getBuiltinModule('node:path');
 const { pathToFileURL } = process.getBuiltinModule('node:url');
 
 const [major = 0, minor = 0, patch = 0] = process.versions.node.split('.').map(Number);
-/** In earlier versions, a synchronous `load` hook breaks imported CommonJS, and asynchronous loaders. */
+/** In earlier versions, a synchronous `load` hook breaks imported CommonJS, and asynchronous loaders. Bun has none. */
 export const HAS_SYNC_HOOKS =
-  major > 25 || 100 * minor + patch >= ({ 22: 22_03, 24: 12_00, 25: 2_00 }[major] ?? Infinity);
+  Module.registerHooks !== undefined &&
+  (major > 25 || 100 * minor + patch >= ({ 22: 22_03, 24: 12_00, 25: 2_00 }[major] ?? Infinity));
 
 export function isRequire({ conditions = [] }: { readonly conditions?: Iterable<string> }): boolean {
   return [...conditions].includes('require');
