@@ -19,7 +19,7 @@ export const errors = declareErrors({
   },
   COTERIE_E_CALL_FATAL: {
     meaning:
-      'The call may have ended a node, so it was tried in a child process, and has ended that too. Nothing has changed.',
+      'The call may have ended a node, so it was tried in a child process, and has ended that too. Or a query has ended its thread, as by running out of memory. Nothing has changed.',
     remedy:
       'Do not repeat it. Find what the handler allocates or calls with these arguments, and bound them with a schema.',
   },
