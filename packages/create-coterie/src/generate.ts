@@ -1,13 +1,16 @@
 import { existsSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { basename, dirname, join, relative } from 'node:path';
 import { CoterieError } from '@coterie/sdk';
 import { makeFolderSync } from '@coterie/sdk/internal';
+import { ALIAS, pinOwnPackages, sourcesOf, usesRegistry } from './install/own-packages.js';
+import { PackageManager } from './install/package-manager.js';
+import { workspaceOf, type Workspace } from './install/workspace.js';
 import { writeKey } from './key-file.js';
-import { withLocalPackages } from './local-packages.js';
+import { withLocalPackages, type LocalPackage } from './local-packages.js';
 import { pack } from './pack.js';
 import { KEY, decide, type Project, type Wishes } from './project.js';
 import { shellWord } from './shell-word.js';
-import { filesOf } from './templates.js';
+import { filesOf, type File } from './templates.js';
 
 export interface Choices extends Wishes {
   /** Only list the files, and write nothing. */
@@ -30,8 +33,14 @@ export interface Generated {
  */
 export function generate(choices: Choices, from: string): Generated {
   const project = decide(choices, from);
-  const { files, tarballs } = withLocalPackages(filesOf(project));
   const { directory, encrypt } = project;
+  const workspace = workspaceOf(directory);
+  const manager = new PackageManager(workspace.root);
+  const root = relative(directory, workspace.root);
+  const isShared = root !== '' && !usesRegistry(workspace);
+  const vendored = withLocalPackages(filesOf(project), undefined, isShared ? root : '');
+  const files = manager.name === 'pnpm' ? vendored.files : vendored.files.map((file) => hoisted(file, root));
+  const tarballs = isShared ? missingIn(workspace, vendored.tarballs) : vendored.tarballs;
   const paths = [...files.map(({ path }) => path), ...tarballs.keys(), ...(encrypt ? [KEY] : [])].sort();
   const there = paths.filter((path) => existsSync(join(directory, path)));
   if (there.length > 0) {
@@ -49,20 +58,42 @@ export function generate(choices: Choices, from: string): Generated {
     for (const { path, text } of files) write(path, text);
     for (const [path, local] of tarballs) write(path, pack(local));
     if (encrypt) writeKey(join(directory, KEY));
+    if (isShared) pinOwnPackages(workspaceOf(directory), manager);
   }
-  return { project, files: paths, next: next(choices, project) };
+  return { project, files: paths, next: next(choices, project, manager.name) };
 }
 
-function next({ directory }: Wishes, { kind, name }: Project): string[] {
-  const last = kind === 'daemon' ? 'npm run dev' : 'npm test';
-  return [`cd ${shellWord(directory ?? name)}`, 'npm install', last];
+/** In a workspace, npm and yarn install programs in the root. */
+function hoisted(file: File, root: string): File {
+  if (root === '' || !file.path.endsWith('.service')) return file;
+  return { ...file, text: file.text.replaceAll(' ./node_modules/', ` ${root}/node_modules/`) };
+}
+
+/** The projects of a workspace share their tarballs. @throws CoterieError COTERIE_E_PROJECT if it has other ones */
+function missingIn(
+  workspace: Workspace,
+  tarballs: ReadonlyMap<string, LocalPackage>,
+): ReadonlyMap<string, LocalPackage> {
+  const sources = sourcesOf(workspace);
+  for (const [path, { json }] of tarballs) {
+    const other = sources.get(json.name);
+    if (other === undefined || ALIAS.test(other) || basename(other) === basename(path)) continue;
+    const message = `this workspace has another release of Coterie (${other}): run "coterie generate upgrade" in its project first`;
+    throw new CoterieError('COTERIE_E_PROJECT', message);
+  }
+  return new Map([...tarballs].filter(([path]) => !existsSync(join(workspace.project, path))));
+}
+
+function next({ directory }: Wishes, { kind, name }: Project, manager: string): string[] {
+  const last = kind === 'daemon' ? 'run dev' : 'test';
+  return [`cd ${shellWord(directory ?? name)}`, `${manager} install`, `${manager} ${last}`];
 }
 
 /** Lists the files that were written, and the next commands for the user. */
 export function describe({ project, files, next }: Generated, dryRun: boolean): string {
   const shown = new Set(
     files.map((path) =>
-      path.startsWith('vendor/') ? 'vendor/ (the packages of Coterie: commit them too)' : path,
+      path.endsWith('.tgz') ? `${dirname(path)}/ (the packages of Coterie: commit them too)` : path,
     ),
   );
   const list = [...shown].map((path) => `  ${path}`).join('\n');

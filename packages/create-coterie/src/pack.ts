@@ -4,6 +4,7 @@ import { gzipSync } from 'node:zlib';
 import { Header } from 'tar/header';
 import { globSync } from 'tinyglobby';
 import type { LocalPackage } from './local-packages.js';
+import { textOfJson } from './package-json.js';
 import { TEMPLATES } from './templates.js';
 
 const BLOCK_BYTES = 512;
@@ -15,7 +16,17 @@ const BLOCK_BYTES = 512;
 export function pack({ path, json }: LocalPackage): Buffer {
   const own = filesIn(path, ['package.json', ...(json.files ?? []), '!templates'], '');
   const templates = json.name === 'create-coterie' ? filesIn(TEMPLATES, ['**'], 'templates/') : [];
-  return tarballOf([...own, ...templates]);
+  return tarballOf([...own.map((file) => withScopedGenerator(file, json)), ...templates]);
+}
+
+/**
+ * npm looks up the dependencies of a tarball before it sees that the project has them, and a project can disable the
+ * registry only for a scope. The project's create-coterie satisfies this alias, because npm compares only the version.
+ */
+function withScopedGenerator(file: PackedFile, json: LocalPackage['json']): PackedFile {
+  if (file.path !== 'package.json' || json.dependencies?.['create-coterie'] === undefined) return file;
+  const dependencies = { ...json.dependencies, 'create-coterie': `npm:@coterie/create@${json.version}` };
+  return { ...file, data: Buffer.from(textOfJson({ ...json, dependencies })) };
 }
 
 export interface PackedFile {

@@ -1,5 +1,5 @@
 import { readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, relative, resolve } from 'node:path';
 import { CoterieError } from '@coterie/sdk';
 
 export type Dependencies = Record<string, string>;
@@ -9,10 +9,14 @@ export interface PackageJson {
   readonly version: string;
   readonly files?: readonly string[];
   readonly exports?: Readonly<Record<string, unknown>>;
+  readonly workspaces?: unknown;
+  readonly packageManager?: string;
+  coterie?: { replace?: Record<string, string>; providers?: Record<string, string> };
   dependencies?: Dependencies;
   optionalDependencies?: Dependencies;
   devDependencies?: Dependencies;
   overrides?: Record<string, unknown>;
+  resolutions?: Record<string, unknown>;
 }
 
 /** @throws CoterieError COTERIE_E_PROJECT */
@@ -31,6 +35,29 @@ export function textOfJson(json: object): string {
   return `${JSON.stringify(json, undefined, 2)}\n`;
 }
 
-export function writePackageJson(folder: string, json: object): void {
-  writeFileSync(join(folder, 'package.json'), textOfJson(json));
+/** Keeps the indentation, and leaves an unchanged file alone. */
+export function editPackageJson(folder: string, edit: (json: PackageJson) => void): void {
+  const file = join(folder, 'package.json');
+  const json = readPackageJson(folder);
+  const before = JSON.stringify(json);
+  edit(json);
+  for (const key of ['overrides', 'resolutions'] as const)
+    if (Object.keys(json[key] ?? {}).length === 0) delete json[key];
+  if (JSON.stringify(json) === before) return;
+  const indentation = /^[ \t]+/m.exec(readFileSync(file, 'utf8'))?.[0] ?? 2;
+  writeFileSync(file, `${JSON.stringify(json, undefined, indentation)}\n`);
+}
+
+export function dependenciesOf(json: PackageJson): Dependencies {
+  return { ...json.devDependencies, ...json.optionalDependencies, ...json.dependencies };
+}
+
+/** The absolute path of a local dependency of the package in `folder`; undefined for any other. */
+export function pathOf(spec: string | undefined, folder: string): string | undefined {
+  const path = /^(?:file:|link:|portal:|(?=\.{0,2}\/))(.+)/.exec(spec ?? '')?.[1];
+  return path === undefined ? undefined : resolve(folder, path);
+}
+
+export function specOf(path: string, folder: string): string {
+  return `file:${relative(folder, path)}`;
 }

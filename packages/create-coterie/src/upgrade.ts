@@ -1,57 +1,70 @@
-import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { dirname, join, relative, resolve } from 'node:path';
 import { CoterieError } from '@coterie/sdk';
-import { vendor } from './local-packages.js';
+import { changeProject, type ChangeOptions } from './install/change.js';
+import { isWithin, remove } from './install/files.js';
+import { HOST, OWN_NAME } from './install/own-packages.js';
+import type { Workspace } from './install/workspace.js';
+import { vendor, type LocalPackage } from './local-packages.js';
 import { pack } from './pack.js';
-import { readPackageJson, textOfJson, writePackageJson, type PackageJson } from './package-json.js';
-import { installPackages } from './package-manager.js';
+import { dependenciesOf, editPackageJson, pathOf, readPackageJson, textOfJson } from './package-json.js';
 
-const OWN_PACKAGE = /^(@coterie\/[a-z-]+|create-coterie)$/;
-const OWN_TARBALL = /^file:(?:\.\/)?(vendor\/(?:create-)?coterie-[\w.-]+\.tgz)$/;
+const OWN_TARBALL = /\/vendor\/(create-)?coterie-[\w.-]+\.tgz$/;
 
 /**
- * Replaces the tarballs of Coterie in a generated project by those of this release, and installs them.
- * @throws CoterieError COTERIE_E_PROJECT, COTERIE_E_INSTALL
+ * Replaces the tarballs of Coterie in a generated project by those of this release, and installs them. The projects of
+ * a workspace share these packages, so all of them move.
+ * @throws CoterieError COTERIE_E_PROJECT, COTERIE_E_INSTALL. Nothing has changed then
  */
-export function upgradeProject(folder: string): { version: string; tarballs: number } {
-  const json = readPackageJson(folder);
-  const before = tarballsOf(json);
-  if (before.size === 0) {
+export function upgradeProject(
+  folder: string,
+  options: ChangeOptions = {},
+): { version: string; tarballs: number } {
+  if (tarballsOf(resolve(folder)).length === 0) {
     const message = `${folder} has no tarballs of Coterie in vendor/: upgrade it with its package manager`;
     throw new CoterieError('COTERIE_E_PROJECT', message);
   }
-  // All are packed first: this command may run from the project's own node_modules.
-  const packed = [...vendor(json)].map(([path, local]) => ({
-    path,
-    version: local.json.version,
-    bytes: pack(local),
-  }));
-  for (const { path, bytes } of packed) writeFileSync(join(folder, path), bytes);
-  writePackageJson(folder, json);
-  const after = new Set(tarballsOf(json).values());
-  for (const path of before.values()) if (!after.has(path)) rmSync(join(folder, path), { force: true });
-  forget(folder, [...before.keys()]);
-  installPackages(folder);
-  return { version: packed[0]!.version, tarballs: packed.length };
+  return changeProject(folder, options, (copy, run) => {
+    const projects = copy.packages.filter((each) => tarballsOf(each).length > 0);
+    const before = projects.flatMap(tarballsOf);
+    const packed = new Map<string, LocalPackage>();
+    for (const project of projects)
+      editPackageJson(project, (json) => {
+        // Those of a project that has moved into the workspace would name deleted files.
+        for (const { name } of before) delete json.resolutions?.[name];
+        for (const [path, local] of vendor(json, relative(project, copy.root)))
+          packed.set(join(project, path), local);
+      });
+    const after = new Set(projects.flatMap(tarballsOf).map(({ path }) => path));
+    for (const { path } of before) if (!after.has(path) && isWithin(copy.root, path)) remove(path);
+    for (const [path, local] of packed) {
+      mkdirSync(dirname(path), { recursive: true });
+      writeFileSync(path, pack(local));
+    }
+    forget(
+      copy,
+      before.map(({ name }) => name),
+    );
+    run('install');
+    return { version: [...packed.values()][0]!.json.version, tarballs: packed.size };
+  });
 }
 
-/** The paths of Coterie's tarballs, by package. */
-function tarballsOf({ dependencies, devDependencies }: PackageJson): Map<string, string> {
-  return new Map(
-    Object.entries({ ...devDependencies, ...dependencies }).flatMap(([name, spec]) => {
-      const path = OWN_PACKAGE.test(name) ? OWN_TARBALL.exec(spec)?.[1] : undefined;
-      return path === undefined ? [] : [[name, path] as const];
-    }),
-  );
+function tarballsOf(project: string): { name: string; path: string }[] {
+  return Object.entries(dependenciesOf(readPackageJson(project)))
+    .map(([name, spec]) => ({ name, path: pathOf(spec, project) ?? '' }))
+    .filter(({ name, path }) => OWN_NAME.test(name) && name !== HOST && OWN_TARBALL.test(path));
 }
 
-/** npm would keep a package whose version is the same, and ask the registry for what a locked one depends on. */
-function forget(folder: string, names: readonly string[]): void {
-  for (const name of [...names, '.package-lock.json'])
-    rmSync(join(folder, 'node_modules', name), { recursive: true, force: true });
-  const file = join(folder, 'package-lock.json');
+/** npm would keep a package whose version is the same. */
+function forget({ root, packages }: Workspace, names: readonly string[]): void {
+  if (!['package-lock.json', 'node_modules/.package-lock.json'].some((file) => existsSync(join(root, file))))
+    return;
+  const paths = packages.flatMap((folder) => names.map((name) => join(folder, 'node_modules', name)));
+  for (const path of [...paths, join(root, 'node_modules/.package-lock.json')]) remove(path);
+  const file = join(root, 'package-lock.json');
   if (!existsSync(file)) return;
   const lock = JSON.parse(readFileSync(file, 'utf8')) as { packages?: Record<string, unknown> };
-  for (const name of names) delete lock.packages?.[`node_modules/${name}`];
+  for (const path of paths) delete lock.packages?.[relative(root, path)];
   writeFileSync(file, textOfJson(lock));
 }

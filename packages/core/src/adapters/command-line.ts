@@ -1,4 +1,4 @@
-import { resolve } from 'node:path';
+import { dirname, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import type { Place } from '@coterie/config';
 import { CoterieError } from '@coterie/contract';
@@ -33,7 +33,13 @@ export interface CommandLine extends Place {
 /** @throws CoterieError COTERIE_E_USAGE, COTERIE_E_PROJECT */
 export function parseCommandLine(args: readonly string[], program: string): CommandLine {
   const { values } = parse(args);
-  const project = values.project ?? projectOf(program);
+  if ('pnp' in process.versions && values.project === undefined && !values.help && !values.version) {
+    throw new CoterieError(
+      'COTERIE_E_PROJECT',
+      `Plug'n'Play has no node_modules, where plugins have to be: set "nodeLinker: node-modules" in .yarnrc.yml, and run "yarn install"`,
+    );
+  }
+  const project = values.project ?? projectOf(program, [dirname(values.config), '.']);
   if (project === undefined) {
     throw new CoterieError(
       'COTERIE_E_PROJECT',

@@ -1,40 +1,34 @@
 import { existsSync } from 'node:fs';
-import { join, resolve } from 'node:path';
-import { Args, Command } from '@coterie/cli-kit';
-import { addedProject, packageFiles } from '@coterie/core/project';
-import { installPackages, writeAliases } from 'create-coterie';
-import { installedPlugins } from '../../plugins/installed.js';
-import { showProblems } from '../../plugins/problems.js';
-import { planOf, pluginProject, projectFlag } from '../../plugins/project.js';
-import { usage } from '../../usage.js';
+import { resolve } from 'node:path';
+import { Args, Flags } from '@coterie/cli-kit';
+import { addPlugins } from 'create-coterie';
+import { ChangeCommand, changeFlags } from '../../plugins/change-command.js';
 
-export default class AddPlugins extends Command {
+export default class AddPlugins extends ChangeCommand {
   static override summary = 'Install or upgrade plugins, and check them';
   static override description =
-    'Runs the package manager in the project at or above the current folder, or in /etc/coterie/plugins for the system package. A project with the package coterie first gets aliases in vendor/, through which plugins import its SDK. Restart the node afterwards. Exit code 1: a daemon would not start.';
+    'Changes the project at or above the current folder, or /etc/coterie/plugins for the system package. Its package manager runs in a copy, which replaces the installation only if it passes the checks of "coteried -t". A project with the package coterie also gets aliases in vendor/, through which plugins import its SDK. Restart the node afterwards. Exit code 1: the installation has failed or a daemon would not start, and nothing has changed.';
   static override examples = [
     '<%= config.bin %> plugins add @acme/tracing',
     '<%= config.bin %> plugins add ./stock-0.1.0.tgz',
+    '<%= config.bin %> plugins add @acme/quorum --replace @coterie/engine-quorum',
   ];
-  static override strict = false;
   static override args = {
     plugins: Args.string({ description: 'Names, with or without a version, or tarballs', required: true }),
   };
-  static override flags = { project: projectFlag() };
+  static override flags = {
+    ...changeFlags,
+    replace: Flags.string({ summary: 'Plugin that the first added one replaces', helpValue: 'PACKAGE' }),
+  };
+  protected readonly isRepair = false;
 
   async run(): Promise<void> {
     const { argv, flags } = await this.parse(AddPlugins);
-    const project = pluginProject(flags.project);
-    const folder = addedProject(project, packageFiles) ?? project;
-    if (!existsSync(join(folder, 'package.json')) || folder.includes('/node_modules/'))
-      throw usage(
-        'there is no package.json at or above this folder: run this in a project, or name one with --project',
-      );
     const wanted = (argv as string[]).map((each) =>
       /^\.|\.tgz$/.test(each) && existsSync(each) ? resolve(each) : each,
     );
-    writeAliases(folder);
-    installPackages(folder, wanted);
-    showProblems((await installedPlugins(await planOf(project))).problems, (line) => this.log(line));
+    this.change(flags, (folder, options) =>
+      addPlugins(folder, wanted, { ...options, replace: flags.replace }),
+    );
   }
 }

@@ -5,43 +5,64 @@
  */
 import { existsSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { makeFolderSync } from '@coterie/sdk/client';
-import { tarballOf } from './pack.js';
-import { readPackageJson, textOfJson, writePackageJson } from './package-json.js';
-
-const HOST = 'coterie';
-const ALIAS = /^file:(vendor\/alias-[\w.-]+\.tgz)$/;
+import { tarballOf } from '../pack.js';
+import {
+  dependenciesOf,
+  editPackageJson,
+  pathOf,
+  readPackageJson,
+  specOf,
+  textOfJson,
+} from '../package-json.js';
+import { isWithin } from './files.js';
+import { ALIAS, dropNpmOverrides, HOST, pinOwnPackages, sourcesOf } from './own-packages.js';
+import { PackageManager } from './package-manager.js';
+import { workspaceOf, type Workspace } from './workspace.js';
 
 /**
  * Writes the aliases into `vendor/` of a project that depends on `coterie`, and lists them. It leaves other projects
  * alone.
  */
 export function writeAliases(project: string): void {
+  const workspace = workspaceOf(resolve(project));
+  if (!addAliases(workspace)) return;
+  dropNpmOverrides(workspace);
+  pinOwnPackages(workspace, new PackageManager(workspace.root));
+}
+
+/** Returns false if the project needs none. */
+export function addAliases(workspace: Workspace): boolean {
+  const { root, project } = workspace;
   const json = readPackageJson(project);
-  const list = [json.dependencies, json.devDependencies].find((each) => each?.[HOST] !== undefined);
+  const list = (['dependencies', 'devDependencies'] as const).find((key) => json[key]?.[HOST] !== undefined);
   const host = list && hostOf(project);
-  if (list === undefined || host === undefined) return;
+  if (list === undefined || host === undefined) return false;
   const { version } = readPackageJson(host);
   const sdkParts = readdirSync(join(host, 'dist/sdk')).flatMap(
     (file) => /^(?!index\.)(.+)\.js$/.exec(file)?.[1] ?? [],
   );
-  makeFolderSync(join(project, 'vendor'));
+  const sources = sourcesOf(workspace);
   for (const [name, parts] of Object.entries({ sdk: sdkParts, 'cli-kit': [] })) {
-    const given = { ...json.devDependencies, ...json.dependencies }[`@coterie/${name}`];
-    const before = ALIAS.exec(given ?? '')?.[1];
+    const packageName = `@coterie/${name}`;
+    const given = dependenciesOf(json)[packageName];
+    const before = pathOf(given, project) ?? '';
     // The project has the real package.
-    if (given !== undefined && before === undefined) continue;
+    if (given !== undefined && !ALIAS.test(before)) continue;
+    const shared = sources.get(packageName);
     // A folder would be linked, and npm does not update a plugin whose peer is a link.
-    const path = `vendor/alias-${name}-${version}.tgz`;
+    const path = shared && !ALIAS.test(shared) ? shared : join(root, `vendor/alias-${name}-${version}.tgz`);
+    makeFolderSync(join(root, 'vendor'));
     // The lock file has its checksum.
-    if (!existsSync(join(project, path))) writeFileSync(join(project, path), aliasOf(name, version, parts));
-    if (before !== undefined && before !== path) rmSync(join(project, before), { force: true });
-    // npm asks the registry for the peers of an indirect dependency, even if it has them. Overrides spare bundled
-    // packages.
-    (json.overrides ??= {})[`@coterie/${name}`] = list[`@coterie/${name}`] = `file:${path}`;
+    if (ALIAS.test(path) && !existsSync(path)) writeFileSync(path, aliasOf(name, version, parts));
+    if (before !== '' && before !== path && isWithin(root, before)) rmSync(before, { force: true });
+    editPackageJson(project, (edited) => {
+      const spec = (edited[list]![packageName] = specOf(path, project));
+      if (edited.overrides?.[packageName] !== undefined) edited.overrides[packageName] = spec;
+    });
   }
-  writePackageJson(project, json);
+  return true;
 }
 
 function hostOf(project: string): string | undefined {

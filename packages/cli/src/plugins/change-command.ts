@@ -1,0 +1,110 @@
+import { existsSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { Command, Flags, paint, printable } from '@coterie/cli-kit';
+import { addedProject, packageFiles, readPackageJson } from '@coterie/core/project';
+import { CoterieError } from '@coterie/sdk';
+import type { Candidate, ChangeOptions } from 'create-coterie';
+import { configurationOf } from '../doctor/configuration-file.js';
+import { usage } from '../usage.js';
+import type { InstalledProblem } from './installed.js';
+import { showProblems } from './problems.js';
+import { pluginProject, projectFlag } from './project.js';
+import { pluginProblems, testDaemon } from './start-check.js';
+
+/** The exit code of coteried for an error of its plugins. */
+const EXIT_PLUGINS = 4;
+
+export const changeFlags = {
+  project: projectFlag(),
+  config: Flags.file({
+    summary: "Configuration to check the plugins with; default: the project's, or that of this machine",
+    helpValue: 'FILE',
+    exists: true,
+  }),
+  'ignore-scripts': Flags.boolean({ summary: 'Do not run the install scripts of packages' }),
+};
+
+interface ChangeFlags {
+  readonly project: string | undefined;
+  readonly config: string | undefined;
+  readonly 'ignore-scripts': boolean;
+}
+
+/** Changes the plugins of a project, unless a daemon would not start with them. */
+export abstract class ChangeCommand extends Command {
+  static override strict = false;
+  /** Whether the command may change a project whose plugins have errors both before and afterwards. */
+  protected abstract readonly isRepair: boolean;
+
+  protected change(flags: ChangeFlags, apply: (folder: string, options: ChangeOptions) => void): void {
+    const project = pluginProject(flags.project);
+    const folder = addedProject(project, packageFiles) ?? project;
+    if (!existsSync(join(folder, 'package.json')) || folder.includes('/node_modules/'))
+      throw usage(
+        'there is no package.json at or above this folder: run this in a project, or name one with --project',
+      );
+    const file = flags.config === undefined ? configurationFor(project) : resolve(flags.config);
+    apply(folder, {
+      ignoreScripts: flags['ignore-scripts'],
+      check: (candidate) => {
+        const changed = folder === project ? candidate.folder : withAdded(project, candidate);
+        if (!this.accepts(project, changed, file, (line) => this.log(candidate.unstaged(line))))
+          throw new CoterieError('COTERIE_E_CHANGE_REFUSED', 'a daemon would not start after this change');
+      },
+    });
+  }
+
+  private accepts(
+    before: string,
+    after: string,
+    file: string | undefined,
+    print: (line: string) => void,
+  ): boolean {
+    const problems = pluginProblems(after);
+    showProblems(problems, print);
+    if (hasError(problems)) return this.isRepair && hasError(pluginProblems(before)) && this.warnOfErrors();
+    if (file === undefined) return true;
+    const { status, output } = testDaemon(after, file);
+    if (status === 0) return true;
+    for (const line of output.split('\n')) print(printable(line));
+    if ((status === EXIT_PLUGINS && !this.isRepair) || testDaemon(before, file).status === 0) return false;
+    if (status === EXIT_PLUGINS) return this.warnOfErrors();
+    // For example, a clone lacks the key, and a shell lacks the secrets of the unit.
+    print(
+      paint.warn(
+        `warning: ${file} fails here without this change too, so the plugins were checked without it`,
+      ),
+    );
+    return true;
+  }
+
+  private warnOfErrors(): true {
+    this.log(
+      paint.warn('warning: the plugins had errors before, so the change is made although some remain'),
+    );
+    process.exitCode = 1;
+    return true;
+  }
+}
+
+function hasError(problems: readonly InstalledProblem[]): boolean {
+  return problems.some(({ severity }) => severity === 'error');
+}
+
+/** The configuration of the machine says nothing about a program with a member. */
+function configurationFor(project: string): string | undefined {
+  const isDaemon = '@coterie/core' in Object(readPackageJson(project, packageFiles)?.dependencies);
+  const file = isDaemon ? configurationOf(project).file : join(project, 'corosync.conf');
+  return existsSync(file) ? file : undefined;
+}
+
+/** Returns a stand-in for the project of a system package, to which the candidate is added. */
+function withAdded(project: string, { folder }: Candidate): string {
+  const standIn = join(folder, '.coterie-host');
+  const json = readPackageJson(project, packageFiles);
+  const coterie = { ...(json?.coterie as object), project: folder };
+  mkdirSync(standIn);
+  writeFileSync(join(standIn, 'package.json'), JSON.stringify({ ...json, coterie }));
+  symlinkSync(join(project, 'node_modules'), join(standIn, 'node_modules'));
+  return standIn;
+}

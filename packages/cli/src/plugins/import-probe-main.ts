@@ -1,0 +1,33 @@
+/** Imports the plugins of the project in the first argument as a daemon does, and writes their problems to descriptor 3. */
+import { writeFileSync } from 'node:fs';
+import { pathToFileURL } from 'node:url';
+import {
+  loadPlugins,
+  packageFiles,
+  planPlugins,
+  systemClock,
+  SystemTimers,
+  type HostSdk,
+} from '@coterie/core';
+import { installedPlugins } from './installed.js';
+
+const [project, sdk] = process.argv.slice(2) as [string, string];
+// A daemon survives the errors of work that a plugin's import has started.
+process.on('uncaughtException', (error) => console.error(error));
+const plan = planPlugins(project, JSON.parse(sdk) as HostSdk, packageFiles);
+const loaded = await loadPlugins(
+  plan.order,
+  {
+    importModule: (path) => import(pathToFileURL(path).href),
+    timers: new SystemTimers(systemClock),
+    clock: systemClock,
+  },
+  plan.order.length > 0 ? plan.choices?.providers : {},
+);
+const { problems } = await installedPlugins({
+  ...plan,
+  problems: [...plan.problems, ...loaded.problems, ...loaded.warnings],
+});
+writeFileSync(3, JSON.stringify(problems));
+// A plugin may have left a timer or a socket, and process.exit can hang (nodejs/node#54918).
+process.kill(process.pid, 'SIGKILL');

@@ -1,0 +1,11 @@
+{
+  "variables": { "source_hash%": "unknown" },
+  "targets": [
+    {
+      "target_name": "create-coterie",
+      "sources": ["addon.cc"],
+      "defines": ["NAPI_VERSION=9", "SOURCE_HASH=<(source_hash)"],
+      "cflags_cc": ["-std=c++17", "-Wall", "-Wextra", "-fvisibility=hidden"]
+    }
+  ]
+}

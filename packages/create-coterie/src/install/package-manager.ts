@@ -1,0 +1,144 @@
+import { spawnSync } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { CoterieError } from '@coterie/sdk';
+import { attempt } from '@coterie/sdk/internal';
+import satisfies from 'semver/functions/satisfies.js';
+import '../errors.js';
+import { readPackageJson } from '../package-json.js';
+import type { Workspace } from './workspace.js';
+
+export type Verb = 'install' | 'add' | 'remove';
+type Name = 'npm' | 'pnpm' | 'yarn';
+
+/** Yarn from version 2 on is "berry", and has other flags and settings. */
+type Dialect = Name | 'berry';
+
+const FILES: readonly (readonly [file: string, manager: Name])[] = [
+  ['pnpm-lock.yaml', 'pnpm'],
+  ['yarn.lock', 'yarn'],
+  ['package-lock.json', 'npm'],
+  ['pnpm-workspace.yaml', 'pnpm'],
+  ['.yarnrc.yml', 'yarn'],
+];
+
+const IGNORE_SCRIPTS: Readonly<Record<Dialect, string>> = {
+  npm: '--ignore-scripts',
+  pnpm: '--config.ignore-scripts=true',
+  yarn: '--ignore-scripts',
+  berry: '--mode=skip-build',
+};
+
+const WITHOUT_PNP: Readonly<Partial<Record<Dialect, string>>> = {
+  pnpm: 'remove the setting "node-linker=pnp"',
+  yarn: 'remove "installConfig.pnp" from package.json',
+  berry: 'set "nodeLinker: node-modules" in .yarnrc.yml',
+};
+
+export interface RunOptions {
+  readonly ignoreScripts?: boolean | undefined;
+  /** The descriptor of `lockFolder`, which the package manager inherits. */
+  readonly lock: number;
+}
+
+/** The package manager that a workspace names in `packageManager`, or whose files it has. */
+export class PackageManager {
+  readonly name: Name;
+  private version: string | undefined;
+
+  constructor(private readonly root: string) {
+    const named = /^(npm|pnpm|yarn)@/.exec(attempt(() => readPackageJson(root).packageManager) ?? '');
+    this.name = (named?.[1] as Name | undefined) ?? FILES.find(([file]) => this.has(file))?.[1] ?? 'npm';
+  }
+
+  get dialect(): Dialect {
+    return this.name === 'yarn' && this.hasVersion('>=2') ? 'berry' : this.name;
+  }
+
+  hasVersion(range: string): boolean {
+    this.version ??= this.ask('--version');
+    return satisfies(this.version, range, { includePrerelease: true });
+  }
+
+  /** @throws CoterieError COTERIE_E_PROJECT */
+  refusePlugAndPlay(): void {
+    const remedy = WITHOUT_PNP[this.dialect];
+    const isUsed =
+      this.dialect === 'berry'
+        ? this.ask('config', 'get', 'nodeLinker') === 'pnp'
+        : this.has('.pnp.js') || this.has('.pnp.cjs');
+    if (remedy === undefined || !isUsed) return;
+    const message = `${this.root} uses Plug'n'Play, but plugins have to be in node_modules: ${remedy}, and run "${this.name} install"`;
+    throw new CoterieError('COTERIE_E_PROJECT', message);
+  }
+
+  /** @throws CoterieError COTERIE_E_INSTALL */
+  run(
+    { project }: Workspace,
+    verb: Verb,
+    args: readonly string[],
+    { ignoreScripts, lock }: RunOptions,
+  ): void {
+    const isNpm = this.name === 'npm';
+    const command = isNpm && verb === 'add' ? 'install' : verb;
+    const flags = [...this.flags(verb), ...(ignoreScripts ? [IGNORE_SCRIPTS[this.dialect]] : [])];
+    const { status, error, output } = spawnSync(this.name, [command, ...flags, ...args], {
+      cwd: project,
+      env: { ...process.env, PWD: project, YARN_ENABLE_IMMUTABLE_INSTALLS: 'false' },
+      stdio: ['inherit', 'inherit', isNpm ? 'pipe' : 'inherit', lock],
+      encoding: 'utf8',
+      maxBuffer: Infinity,
+    });
+    const warnings = output?.[2] ?? '';
+    process.stderr.write(warnings);
+    const reason = error?.message ?? reasonIn(warnings, status);
+    if (status === 0 && reason === undefined) return;
+    const message = `"${this.name} ${command}" has failed in ${project}${reason ? `: ${reason}` : ''}`;
+    throw new CoterieError('COTERIE_E_INSTALL', message);
+  }
+
+  private flags(verb: Verb): string[] {
+    switch (this.dialect) {
+      case 'npm':
+        // An audit would send the names of all packages to the registry.
+        return ['--no-audit', '--loglevel=warn'];
+      case 'pnpm':
+        return [
+          this.has('pnpm-workspace.yaml')
+            ? '--config.ignore-workspace-root-check=true'
+            : '--ignore-workspace',
+          ...(verb === 'install' ? ['--no-frozen-lockfile'] : []),
+        ];
+      case 'yarn':
+        return verb === 'install' ? [] : ['--ignore-workspace-root-check'];
+      case 'berry':
+        return [];
+    }
+  }
+
+  private has(file: string): boolean {
+    return existsSync(join(this.root, file));
+  }
+
+  private ask(...args: string[]): string {
+    const { status, error, stdout, stderr } = spawnSync(this.name, args, {
+      cwd: this.root,
+      encoding: 'utf8',
+    });
+    if (status === 0) return stdout.trim();
+    const reason = error?.message ?? (stdout + stderr).trim();
+    throw new CoterieError(
+      'COTERIE_E_INSTALL',
+      `"${this.name} ${args.join(' ')}" has failed in ${this.root}: ${reason}`,
+    );
+  }
+}
+
+function reasonIn(warnings: string, status: number | null): string | undefined {
+  // npm only warns of a file that it could not unpack, and exits with 0.
+  const unwritten = /TAR_ENTRY_ERROR (ENOSPC|EDQUOT|EIO|EFBIG)/.exec(warnings)?.[1];
+  if (unwritten !== undefined) return `it could not write all files (${unwritten})`;
+  return status !== 0 && warnings.includes('ERR_INVALID_URL')
+    ? 'a package probably needs one of @coterie that this project lacks, or has in another version'
+    : undefined;
+}

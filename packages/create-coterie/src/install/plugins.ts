@@ -1,0 +1,115 @@
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { CoterieError } from '@coterie/sdk';
+import { dependenciesOf, editPackageJson, readPackageJson } from '../package-json.js';
+import { addAliases } from './aliases.js';
+import { changeProject, type ChangeOptions } from './change.js';
+import { ancestors } from './files.js';
+import { HOST, OWN_NAME, sourcesOf, usesRegistry } from './own-packages.js';
+import { requestOf, type Request } from './requests.js';
+import type { Workspace } from './workspace.js';
+
+export interface AddOptions extends ChangeOptions {
+  /** The plugin that the first of the added ones replaces. */
+  readonly replace?: string | undefined;
+}
+
+/** Installs a project's dependencies and these further ones. @throws CoterieError COTERIE_E_INSTALL */
+export function installPackages(folder: string, packages: readonly string[] = []): void {
+  const requests = packages.map((each) => requestOf(each, folder));
+  const args = requests.map(({ arg }) => arg);
+  changeProject(folder, {}, (_, run) => run(args.length > 0 ? 'add' : 'install', args), pathsOf(requests));
+}
+
+/** Installs or upgrades plugins, all or none. @throws CoterieError COTERIE_E_INSTALL, COTERIE_E_NOT_A_PLUGIN */
+export function addPlugins(folder: string, plugins: readonly string[], options: AddOptions = {}): void {
+  const requests = plugins.map((each) => requestOf(each, folder));
+  changeProject(
+    folder,
+    options,
+    (copy, run) => {
+      const { project } = copy;
+      addAliases(copy);
+      const before = dependenciesOf(readPackageJson(project));
+      const own = requests.filter(
+        ({ name = '', arg }) => OWN_NAME.test(name) && !arg.includes(':') && !usesRegistry(copy),
+      );
+      for (const { name } of own) moveOwn(copy, name!, 'dependencies');
+      const args = requests.filter((each) => !own.includes(each)).map(({ arg }) => arg);
+      run(args.length > 0 ? 'add' : 'install', args);
+
+      const after = dependenciesOf(readPackageJson(project));
+      const changed = Object.keys(after).filter(
+        (name) => !OWN_NAME.test(name) && after[name] !== before[name],
+      );
+      const names = requests.filter(({ arg }) => !arg.startsWith('-')).flatMap(({ name }) => name ?? changed);
+      for (const name of names) refuseOtherThanPlugin(project, name);
+      const { replace } = options;
+      if (replace !== undefined)
+        editPackageJson(
+          project,
+          (json) => void (((json.coterie ??= {}).replace ??= {})[replace] = names[0]!),
+        );
+    },
+    pathsOf(requests),
+  );
+}
+
+/**
+ * Removes plugins, all or none, with the entries of `replace` and `providers` that choose them.
+ * @throws CoterieError COTERIE_E_INSTALL, COTERIE_E_NOT_A_PLUGIN
+ */
+export function removePlugins(folder: string, names: readonly string[], options: ChangeOptions = {}): void {
+  changeProject(folder, options, (copy, run) => {
+    const { project } = copy;
+    editPackageJson(project, ({ dependencies, optionalDependencies, coterie }) => {
+      for (const name of names) {
+        if (!Object.hasOwn({ ...dependencies, ...optionalDependencies }, name)) throw unlisted(project, name);
+        if (name === HOST) throw notAPlugin(`${name} is the host of the plugins`);
+        if (OWN_NAME.test(name)) refuseOtherThanPlugin(project, name);
+      }
+      for (const choices of [coterie?.replace ?? {}, coterie?.providers ?? {}])
+        for (const [key, chosen] of Object.entries(choices)) if (names.includes(chosen)) delete choices[key];
+    });
+    const sources = sourcesOf(copy);
+    for (const name of names) if (sources.has(name)) moveOwn(copy, name, 'devDependencies');
+    const others = names.filter((name) => !sources.has(name));
+    run(others.length > 0 ? 'remove' : 'install', others);
+  });
+}
+
+/** Others import the clients of our plugins, and no registry has them. So one that must not run stays installed. */
+function moveOwn({ project }: Workspace, name: string, list: 'dependencies' | 'devDependencies'): void {
+  editPackageJson(project, (json) => {
+    const spec = dependenciesOf(json)[name];
+    if (spec === undefined)
+      throw new CoterieError('COTERIE_E_INSTALL', `${name} is in no registry: name its tarball`);
+    delete json.dependencies?.[name];
+    delete json.devDependencies?.[name];
+    (json[list] ??= {})[name] = spec;
+  });
+}
+
+function refuseOtherThanPlugin(project: string, name: string): void {
+  const json = readPackageJson(project);
+  // A member names its plugins itself, wherever package.json lists them.
+  const listed = HOST in dependenciesOf(json) ? dependenciesOf(json) : json.dependencies;
+  if (listed?.[name] === undefined) throw unlisted(project, name);
+  const installed = [project, ...ancestors(project)]
+    .map((folder) => join(folder, 'node_modules', name))
+    .find((path) => existsSync(path));
+  if (installed === undefined || readPackageJson(installed).coterie === undefined)
+    throw notAPlugin(`${name} is no plugin: its package.json has no key "coterie"`);
+}
+
+function unlisted(project: string, name: string): CoterieError {
+  return notAPlugin(`${name} is not in "dependencies" of ${join(project, 'package.json')}`);
+}
+
+function notAPlugin(message: string): CoterieError {
+  return new CoterieError('COTERIE_E_NOT_A_PLUGIN', message);
+}
+
+function pathsOf(requests: readonly Request[]): string[] {
+  return requests.flatMap(({ path }) => path ?? []);
+}
