@@ -50,14 +50,15 @@ work in one cluster.`,
 };
 
 function keepNativePartsFor(platform, project) {
-  const packages = join(project, 'node_modules/@coterie');
-  for (const name of readdirSync(packages)) {
+  const packages = join(project, 'node_modules');
+  const scoped = readdirSync(join(packages, '@coterie')).map((name) => `@coterie/${name}`);
+  for (const name of [...scoped, 'create-coterie']) {
     const prebuilds = join(packages, name, 'native/prebuilds');
     if (!existsSync(prebuilds)) continue;
     for (const other of readdirSync(prebuilds))
       if (other !== platform) rmSync(join(prebuilds, other), { recursive: true });
     if (readdirSync(prebuilds).length === 0)
-      console.error(`@coterie/${name} has no native part for ${platform}: the daemon will run without it.`);
+      console.error(`${name} has no native part for ${platform}: the daemon will run without it.`);
   }
   const level = join(project, 'node_modules/classic-level');
   for (const other of readdirSync(join(level, 'prebuilds')))

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { appendFileSync, cpSync } from 'node:fs';
+import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describeWith } from '@coterie/test-support';
 import { Workshop } from '@coterie/test-support/projects/workshop';
@@ -13,7 +13,6 @@ const MAKE_NEXT_RELEASE = `dpkg-deb --raw-extract "$0" /tmp/next
 sed -i 's/^Version: .*/&+next/' /tmp/next/DEBIAN/control
 dpkg-deb -Znone --build /tmp/next /mnt/next.deb`;
 
-const NPM = ['node', '/mnt/npm/bin/npm-cli.js', '--prefix', '/etc/coterie/plugins', '--offline'];
 const APT = ['apt-get', '-qq', '-y', '--no-install-recommends'];
 
 describeWith(needs, 'The Debian package', function () {
@@ -35,7 +34,7 @@ describeWith(needs, 'The Debian package', function () {
       system.run('systemctl', 'show', '--value', '--property=Id', 'corosync');
 
     it('is installed while no systemd runs, and starts with the system', async () => {
-      system.prepare(...APT, 'install', file);
+      system.prepare(...APT, 'install', file, 'npm');
       await system.boot();
       await isReady(system);
       assert.equal(corosyncUnit(), 'coterie-as-corosync.service\n');
@@ -60,10 +59,8 @@ describeWith(needs, 'The Debian package', function () {
     it('runs plugins that an administrator has added', async () => {
       const given = join(system.folder, 'mnt');
       packExample('counter', given);
-      // Debian's npm comes in some hundred packages.
-      const modules = execFileSync('npm', ['root', '--global'], { encoding: 'utf8' }).trim();
-      cpSync(join(modules, 'npm'), join(given, 'npm'), { recursive: true });
-      system.run(...NPM, 'install', '/mnt/acme-counter-0.1.0.tgz');
+      assert.equal(system.run('npm', '--version'), '9.2.0\n');
+      system.run('coterie', 'plugins', 'add', '/mnt/acme-counter-0.1.0.tgz');
       system.run('systemctl', 'restart', 'coterie');
       await isReady(system);
       assert.match(system.run('coterie', 'plugins'), /^counter +engine /m);
@@ -79,7 +76,7 @@ describeWith(needs, 'The Debian package', function () {
             cwd,
             stdio: 'pipe',
           });
-          system.run(...NPM, 'install', `/mnt/${name}-0.1.0.tgz`);
+          system.run('coterie', 'plugins', 'add', `/mnt/${name}-0.1.0.tgz`);
         }
       } finally {
         workshop.remove();
@@ -89,7 +86,7 @@ describeWith(needs, 'The Debian package', function () {
       assert.equal(system.run('coterie', 'call', 'short', 'take', 'a', '1', '60000'), 'true\n');
       system.run('coterie', 'low-level', 'say', 'hello');
       // They have state in memory, whose loss the next restart would report.
-      system.run(...NPM, 'uninstall', 'short', 'low-level');
+      system.run('coterie', 'plugins', 'remove', 'short', 'low-level');
     });
 
     it('keeps changes of the configuration when it is upgraded, and restarts the daemon', async () => {

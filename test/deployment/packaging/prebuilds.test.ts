@@ -16,6 +16,7 @@ describeWith([program('readelf')], 'The prebuilt native part', () => {
   it('is there for some packages', () => {
     assert.deepEqual(packages, [
       'contract',
+      'create-coterie',
       'ipc-qb',
       'platform',
       'transport-ib',

@@ -81,6 +81,17 @@ export class LocalRegistry {
     return this;
   }
 
+  /** Publishes a tarball with this package.json, without npm. */
+  add(json: { readonly name: string; readonly version: string }, tarball: Buffer): void {
+    const { name, version } = json;
+    this.publish(name, {
+      name,
+      versions: { [version]: { ...json, dist: { tarball: '' } } },
+      'dist-tags': { latest: version },
+      _attachments: { tarball: { data: tarball.toString('base64') } },
+    });
+  }
+
   stop(): void {
     this.server.close();
     this.server.closeAllConnections();
@@ -96,7 +107,7 @@ export class LocalRegistry {
     else if (tarball !== undefined) response.end(tarball);
     else if (packument !== undefined) response.end(JSON.stringify(packument));
     // Requests for packages of this project and of its tutorial must not reach the other registry.
-    else if (/^(@coterie\/|@acme\/|(create-coterie|limiter)$)/.test(path)) response.writeHead(404).end('{}');
+    else if (/^(@coterie\/|@acme\/|(coterie|create-coterie|limiter)$)/.test(path)) response.writeHead(404).end('{}');
     else response.writeHead(302, { location: new URL(request.url!.slice(1), this.elsewhere).href }).end();
   }
 

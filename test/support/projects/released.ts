@@ -5,7 +5,7 @@ import { promisify } from 'node:util';
 import { ROOT } from '../index.js';
 import { pinsOf, readPin, releases, type Release } from './releases.js';
 
-function commitOf(release: Release): string {
+export function commitOf(release: Release): string {
   if (release.commit !== undefined) return release.commit;
   const args = ['log', '--diff-filter=A', '--format=%h', '--', join(pinsOf(release), 'stored.json')];
   return execFileSync('git', args, { cwd: ROOT, encoding: 'utf8' }).trim().split('\n').at(-1)!;

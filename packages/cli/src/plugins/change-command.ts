@@ -7,6 +7,7 @@ import type { Candidate, ChangeOptions } from 'create-coterie';
 import { configurationOf } from '../doctor/configuration-file.js';
 import { usage } from '../usage.js';
 import type { InstalledProblem } from './installed.js';
+import { checkPackageJson } from './package-json.js';
 import { showProblems } from './problems.js';
 import { pluginProject, projectFlag } from './project.js';
 import { pluginProblems, testDaemon } from './start-check.js';
@@ -43,6 +44,7 @@ export abstract class ChangeCommand extends Command {
       throw usage(
         'there is no package.json at or above this folder: run this in a project, or name one with --project',
       );
+    checkPackageJson(folder);
     const file = flags.config === undefined ? configurationFor(project) : resolve(flags.config);
     apply(folder, {
       ignoreScripts: flags['ignore-scripts'],

@@ -1,4 +1,4 @@
-import { Command } from '@coterie/cli-kit';
+import { Command, Flags } from '@coterie/cli-kit';
 import { projectAt } from '@coterie/cli-kit/internal';
 import { Args } from '@oclif/core';
 import { reviewUnitFiles, upgradeProject } from 'create-coterie';
@@ -12,12 +12,15 @@ export default class GenerateUpgrade extends Command {
   static override args = {
     folder: Args.string({ description: 'Folder of the project; default: the current project' }),
   };
+  static override flags = {
+    'ignore-scripts': Flags.boolean({ summary: 'Do not run the install scripts of packages' }),
+  };
 
   async run(): Promise<void> {
-    const { args } = await this.parse(GenerateUpgrade);
+    const { args, flags } = await this.parse(GenerateUpgrade);
     const folder = args.folder ?? projectAt(process.cwd());
     checkPackageJson(folder);
-    const { version, tarballs } = upgradeProject(folder);
+    const { version, tarballs } = upgradeProject(folder, { ignoreScripts: flags['ignore-scripts'] });
     this.log(
       `${folder} has Coterie ${version}, in ${tarballs} tarballs. Commit vendor/, package.json and the lock file.`,
     );

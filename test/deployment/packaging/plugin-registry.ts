@@ -1,0 +1,123 @@
+import { execFileSync } from 'node:child_process';
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { readPlugins } from '@coterie/core';
+import { ROOT, temporaryFolder } from '@coterie/test-support';
+import { LocalRegistry } from '@coterie/test-support/projects/registry';
+
+export const COTERIE = `node ${join(ROOT, 'packages/cli/bin/coterie.js')}`;
+
+/** Debian 12 and 13 have npm 9.2.0. */
+export const MANAGERS = {
+  'npm 9.2': { spec: 'npm@9.2.0', name: 'npm', frozen: 'npm ci --dry-run' },
+  'npm 11': { spec: 'npm@11', name: 'npm', frozen: 'npm ci --dry-run' },
+  pnpm: { spec: 'pnpm@10', name: 'pnpm', frozen: 'pnpm install --frozen-lockfile' },
+  'yarn 1': { spec: 'yarn@1', name: 'yarn', frozen: 'yarn install --frozen-lockfile' },
+  'yarn 4': { spec: '@yarnpkg/cli-dist@4', name: 'yarn', frozen: 'yarn install --immutable' },
+} as const;
+export type Manager = keyof typeof MANAGERS;
+
+const SDK = { '@coterie/sdk': '^0.1.0' };
+
+/** A registry on loopback with small plugins, and the real package managers, which share their caches among tests. */
+export class PluginRegistry {
+  readonly folder = temporaryFolder('coterie-plugins-');
+  private readonly registry = new LocalRegistry(this.folder);
+
+  /** The names of Coterie that a package manager has asked for. */
+  get ownRequests(): string[] {
+    return [...this.registry.requested].filter((name) => name.includes('coterie'));
+  }
+
+  async start(): Promise<this> {
+    await this.registry.start();
+    this.publish('library', '1.0.0', { coterie: undefined, peerDependencies: {} }, '');
+    // npm looks up an indirect peer, and pnpm and yarn a dependency, even if the project has the package.
+    this.publish('peer', '1.0.0');
+    this.publish('dependent', '1.0.0', { dependencies: SDK, peerDependencies: {} });
+    const dependencies = { '@acme/peer': '1', '@acme/dependent': '1' };
+    const importing = `import '@acme/library';\n${pluginCode('tax')}`;
+    this.publish('tax', '1.0.0', { dependencies: { ...dependencies, '@acme/library': '1' } }, importing);
+    // This version has lost the dependency that it imports.
+    this.publish('tax', '2.0.0', { dependencies }, importing);
+    this.publish('tax', '3.0.0', { dependencies });
+    return this;
+  }
+
+  stop(): void {
+    this.registry.stop();
+    rmSync(this.folder, { recursive: true });
+  }
+
+  /** Publishes the service `@acme/NAME`, and returns the path of its tarball. */
+  publish(name: string, version: string, keys: object = {}, code: string = pluginCode(name)): string {
+    const coterie = { manifest: 1, kind: 'service', name, entry: './index.js', sdk: '^0.1.0' };
+    const json = { name: `@acme/${name}`, version, type: 'module', main: 'index.js', peerDependencies: SDK, coterie, ...keys };
+    const tarball = join(this.folder, `${name}-${version}.tgz`);
+    mkdirSync(join(this.folder, 'package'), { recursive: true });
+    writeFileSync(join(this.folder, 'package/package.json'), JSON.stringify(json));
+    writeFileSync(join(this.folder, 'package/index.js'), code);
+    execFileSync('tar', ['czf', tarball, '-C', this.folder, 'package']);
+    this.registry.add(json, readFileSync(tarball));
+    return tarball;
+  }
+
+  /** Runs commands with this package manager in the PATH. @throws Error with all their output */
+  async type(manager: Manager, folder: string, ...commands: readonly string[]): Promise<string> {
+    const { url } = this.registry;
+    const settings = [
+      `PATH=${binOf(manager)}:$PATH npm_config_prefer_offline=true NODE_COMPILE_CACHE=${this.folder}/v8`,
+      `XDG_CACHE_HOME=${this.folder}/xdg XDG_DATA_HOME=${this.folder}/xdg XDG_STATE_HOME=${this.folder}/xdg`,
+      manager === 'yarn 4'
+        ? `YARN_NPM_REGISTRY_SERVER=${url} YARN_UNSAFE_HTTP_WHITELIST=127.0.0.1 YARN_ENABLE_TELEMETRY=0 YARN_NPM_MINIMAL_AGE_GATE=0`
+        : `YARN_REGISTRY=${url} YARN_DISABLE_SELF_UPDATE_CHECK=true`,
+    ];
+    try {
+      return await this.registry.type(folder, [`exec </dev/null; unset CI; export ${settings.join(' ')}`, ...commands].join('\n'));
+    } catch (cause) {
+      const { stdout, stderr, code } = cause as { stdout: string; stderr: string; code: number };
+      throw new Error(`exit code ${code} in ${folder}:\n${stdout}${stderr}`, { cause });
+    }
+  }
+}
+
+export function pluginCode(name: string, provider: string = 'useValue: 1'): string {
+  return `import { definePlugin, provide, token } from '@coterie/sdk';
+export const plugin = definePlugin({ provides: [provide(token('@acme/${name}/Service'), { ${provider} })] });`;
+}
+
+/** The plugins of the registry that a project's daemon would start, with their major versions. */
+export function pluginsOf(project: string): string[] {
+  const added = readPlugins({ project }).order.filter(({ packageName }) => packageName.startsWith('@acme/'));
+  return added.map(({ manifest, version }) => `${manifest.name}@${version[0]}`).sort();
+}
+
+export function configuration(port: number): string {
+  return `totem {\nversion: 2\ntransport: udpu\ncrypto_cipher: none\n}\nlogging {\nto_syslog: no\n}
+nodelist {\nnode {\nnodeid: 1\nring0_addr: 127.0.0.1\nring0_port: ${port}\n}\n}\n`;
+}
+
+/** Fills a folder with a daemon that, like the system package, has its further plugins in `plugins`. */
+export function writeSystem(folder: string, plugins: string): void {
+  const dependencies = { '@coterie/core': '*', '@coterie/transport-udp': '*' };
+  const shipped = readFileSync(join(ROOT, 'packaging/coterie/files/etc/coterie/plugins/package.json'), 'utf8');
+  mkdirSync(plugins);
+  symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'));
+  writeFileSync(join(folder, 'package.json'), JSON.stringify({ dependencies, coterie: { project: plugins } }));
+  writeFileSync(join(plugins, 'package.json'), shipped.replaceAll('/usr/lib/coterie/node_modules/@coterie', join(ROOT, 'packages')));
+}
+
+/** Installs a package manager once for this clone. */
+function binOf(manager: Manager): string {
+  const { spec } = MANAGERS[manager];
+  const tools = join(ROOT, 'build/package-managers');
+  const folder = join(tools, spec.replace('/', '-'));
+  if (!existsSync(folder)) {
+    mkdirSync(tools, { recursive: true });
+    const draft = mkdtempSync(`${folder}-`);
+    execFileSync('npm', ['install', '--prefix', draft, '--ignore-scripts', '--no-audit', spec], { stdio: 'pipe' });
+    if (existsSync(folder)) rmSync(draft, { recursive: true });
+    else renameSync(draft, folder);
+  }
+  return join(folder, 'node_modules/.bin');
+}
