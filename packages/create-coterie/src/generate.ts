@@ -58,9 +58,9 @@ export function generate(choices: Choices, from: string): Generated {
     for (const { path, text } of files) write(path, text);
     for (const [path, local] of tarballs) write(path, pack(local));
     if (encrypt) writeKey(join(directory, KEY));
-    if (isShared) pinOwnPackages(workspaceOf(directory), manager);
+    if (isShared || (root === '' && manager.name !== 'npm')) pinOwnPackages(workspaceOf(directory), manager);
   }
-  return { project, files: paths, next: next(choices, project, manager.name) };
+  return { project, files: paths, next: next(choices, project, manager.name, root) };
 }
 
 /** In a workspace, npm and yarn install programs in the root. */
@@ -84,9 +84,11 @@ function missingIn(
   return new Map([...tarballs].filter(([path]) => !existsSync(join(workspace.project, path))));
 }
 
-function next({ directory }: Wishes, { kind, name }: Project, manager: string): string[] {
+function next({ directory }: Wishes, { kind, name }: Project, manager: string, root: string): string[] {
   const last = kind === 'daemon' ? 'run dev' : 'test';
-  return [`cd ${shellWord(directory ?? name)}`, `${manager} install`, `${manager} ${last}`];
+  // Yarn 1 finds the tarballs of a workspace only from its root.
+  const install = manager === 'yarn' && root !== '' ? `yarn --cwd ${root} install` : `${manager} install`;
+  return [`cd ${shellWord(directory ?? name)}`, install, `${manager} ${last}`];
 }
 
 /** Lists the files that were written, and the next commands for the user. */

@@ -33,7 +33,8 @@ export function reviewUnitFiles(folder: string): string[] {
 function settingsIn(file: string): string[] {
   const lines = readFileSync(file, 'utf8')
     .split('\n')
-    .map((line) => line.trim())
+    // In a workspace, the program is in the root.
+    .map((line) => line.trim().replace(/ (\.\.\/)+node_modules\//, ' ./node_modules/'))
     .filter((line) => !/^[#;]/.test(line));
   const settings: string[] = [];
   let section = '';

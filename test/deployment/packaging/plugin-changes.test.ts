@@ -5,26 +5,18 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, writeFil
 import { join } from 'node:path';
 import { describeWith, freeUdpPort, ROOT, root, until } from '@coterie/test-support';
 import { MemberProgram } from '@coterie/test-support/members/member-program';
-import { configuration, COTERIE, pluginCode, PluginRegistry, pluginsOf, writeSystem } from './plugin-registry.js';
+import {
+  configuration,
+  COTERIE,
+  pluginCode,
+  PluginRegistry,
+  pluginsOf,
+  writeSystem,
+} from './plugin-registry.js';
 
 const COTERIED = join(ROOT, 'packages/core/bin/coteried.js');
 const OLD = ['dependent@1', 'peer@1', 'tax@1'];
 const ENTRIES = ['.npmrc', 'node_modules', 'package-lock.json', 'package.json'];
-
-/** For `node --import`: kills the command after the first call that matches $KILL_AT. */
-const KILL = `import child from 'node:child_process';
-import fs from 'node:fs';
-import { syncBuiltinESMExports } from 'node:module';
-process.env.COMMAND_PID = process.pid;
-for (const [module, name] of [[fs, 'copyFileSync'], [fs, 'symlinkSync'], [fs, 'renameSync'], [child, 'spawnSync']]) {
-  const original = module[name];
-  module[name] = (...args) => {
-    const result = original(...args);
-    if (new RegExp(process.env.KILL_AT).test([name, ...args].join(' '))) process.kill(process.pid, 'SIGKILL');
-    return result;
-  };
-}
-syncBuiltinESMExports();`;
 
 describe("A change of a system package's plugins with npm 9.2", function () {
   this.timeout(600_000);
@@ -45,7 +37,10 @@ describe("A change of a system package's plugins with npm 9.2", function () {
   }
 
   async function assertStartsWith(expected: readonly string[]): Promise<void> {
-    assert.equal(await type(`node ${COTERIED} -t -c corosync.conf --project . 2>&1`), `${host}/corosync.conf: no errors\n`);
+    assert.equal(
+      await type(`node ${COTERIED} -t -c corosync.conf --project . 2>&1`),
+      `${host}/corosync.conf: no errors\n`,
+    );
     assert.deepEqual(pluginsOf(host), expected.toSorted());
   }
 
@@ -54,19 +49,32 @@ describe("A change of a system package's plugins with npm 9.2", function () {
     registry.publish('extra', '1.0.0');
     registry.publish('script', '1.0.0', { scripts: { postinstall: 'exit 1' } });
     registry.publish('exiting', '1.0.0', {}, 'process.exit(0);');
-    registry.publish('injecting', '1.0.0', {}, pluginCode('injecting', "inject: { extra: token('@acme/extra/Service') }, useFactory: () => 1"));
+    registry.publish(
+      'injecting',
+      '1.0.0',
+      {},
+      pluginCode('injecting', "inject: { extra: token('@acme/extra/Service') }, useFactory: () => 1"),
+    );
     await install(join(registry.folder, 'plugins'));
   });
   afterEach(() => assert.deepEqual(registry.ownRequests, []));
   after(() => registry.stop());
 
   for (const [what, words, error] of [
-    ['an upgrade whose import only the old set has', 'add @acme/extra @acme/tax@2', /library[^]*COTERIE_E_PLUGIN_IMPORT/],
+    [
+      'an upgrade whose import only the old set has',
+      'add @acme/extra @acme/tax@2',
+      /library[^]*COTERIE_E_PLUGIN_IMPORT/,
+    ],
     ['a package that is no plugin', 'add @acme/library', /COTERIE_E_NOT_A_PLUGIN/],
     ['a failing install script', 'add @acme/script', /COTERIE_E_INSTALL/],
     ['an import that exits with 0', 'add @acme/exiting', /ended early/],
     ['a token without a provider', 'add @acme/injecting', /extra\/Service[^]*COTERIE_E_CHANGE_REFUSED/],
-    ['the removal of an unlisted package', 'remove @acme/tax @acme/typo', /COTERIE_E_NOT_A_PLUGIN: @acme\/typo/],
+    [
+      'the removal of an unlisted package',
+      'remove @acme/tax @acme/typo',
+      /COTERIE_E_NOT_A_PLUGIN: @acme\/typo/,
+    ],
   ] as const)
     it(`changes no file for ${what}`, async () => {
       const before = await checksums();
@@ -83,12 +91,20 @@ describe("A change of a system package's plugins with npm 9.2", function () {
 
   it('waits for another one, and leaves a running daemon alone', async () => {
     const [begun, log] = [join(host, 'begun'), join(host, 'second.log')];
-    registry.publish('slow', '1.0.0', { scripts: { postinstall: `touch ${begun}; timeout 120 sh -c 'until grep -qs Waiting ${log}; do sleep 0.1; done'` } });
+    registry.publish('slow', '1.0.0', {
+      scripts: {
+        postinstall: `touch ${begun}; timeout 120 sh -c 'until grep -qs Waiting ${log}; do sleep 0.1; done'`,
+      },
+    });
     const args = ['-f', '-c', 'corosync.conf', '--project', '.', '--run-dir', 'run', '--state-dir', 'state'];
     const daemon = new MemberProgram(spawn(process.execPath, [COTERIED, ...args], { cwd: host }));
     try {
       await daemon.says(/ring \S+: members 1/);
-      const second = until(() => existsSync(begun), () => 'the install script runs', 120_000).then(() => change(`add @acme/extra 2>${log}`));
+      const second = until(
+        () => existsSync(begun),
+        () => 'the install script runs',
+        120_000,
+      ).then(() => change(`add @acme/extra 2>${log}`));
       await Promise.all([change('add @acme/slow'), second]);
       await assertStartsWith([...OLD, 'extra@1', 'slow@1']);
     } finally {
@@ -99,16 +115,16 @@ describe("A change of a system package's plugins with npm 9.2", function () {
 
   it('removes broken plugins one by one', async () => {
     await change('add @acme/extra @acme/injecting');
-    for (const name of ['extra', 'injecting']) writeFileSync(join(plugins, 'node_modules/@acme', name, 'index.js'), '{');
+    for (const name of ['extra', 'injecting'])
+      writeFileSync(join(plugins, 'node_modules/@acme', name, 'index.js'), '{');
     await assert.rejects(change('remove @acme/extra'), /the change is made/);
     await change('remove @acme/injecting');
   });
 
   it('leaves the old or the new set after SIGKILL in each phase, and the next one cleans up', async () => {
     await install(join(registry.folder, 'killed'));
-    writeFileSync(join(host, 'kill.mjs'), KILL);
-    const killed = (step: string, words: string): Promise<void> =>
-      assert.rejects(type(`KILL_AT='${step}' ${COTERIE.replace(' ', ' --import ./kill.mjs ')} plugins ${words}`, 'true'), /exit code 137/);
+    const killed = (step: string, words: string): Promise<string> =>
+      type(registry.killedAt(step, `${COTERIE} plugins ${words}`));
     // This script kills the command and its npm.
     registry.publish('killer', '1.0.0', { scripts: { postinstall: 'kill -9 $COMMAND_PID $PPID' } });
     await killed('^$', 'add @acme/tax@3 @acme/killer');
@@ -126,8 +142,18 @@ describe("A change of a system package's plugins with npm 9.2", function () {
 
   it('keeps an override under npm 11 only while a plugin wants another version of the SDK', async () => {
     registry.publish('exact', '1.0.0', { dependencies: { '@coterie/sdk': '0.1.0' }, peerDependencies: {} });
-    const overridden = (): string[] => Object.keys((JSON.parse(readFileSync(join(plugins, 'package.json'), 'utf8')) as { overrides?: object }).overrides ?? {});
-    await registry.type('npm 11', host, `${COTERIE} plugins add @acme/exact`, `cd ${plugins}`, 'npm ci --dry-run');
+    const overridden = (): string[] =>
+      Object.keys(
+        (JSON.parse(readFileSync(join(plugins, 'package.json'), 'utf8')) as { overrides?: object })
+          .overrides ?? {},
+      );
+    await registry.type(
+      'npm 11',
+      host,
+      `${COTERIE} plugins add @acme/exact`,
+      `cd ${plugins}`,
+      'npm ci --dry-run',
+    );
     assert.deepEqual(overridden(), ['@coterie/sdk']);
     await registry.type('npm 11', host, `${COTERIE} plugins remove @acme/exact`);
     assert.deepEqual(overridden(), []);
@@ -140,7 +166,12 @@ describe("A change of a system package's plugins with npm 9.2", function () {
       execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=4m', 'tmpfs', disk]);
       try {
         // Cut short, this module would still load.
-        registry.publish('large', '1.0.0', {}, `${pluginCode('large')}\n// ${randomBytes(1 << 19).toString('hex')}`);
+        registry.publish(
+          'large',
+          '1.0.0',
+          {},
+          `${pluginCode('large')}\n// ${randomBytes(1 << 19).toString('hex')}`,
+        );
         await install(join(disk, 'plugins'));
         const before = await checksums();
         for (const free of ['0', '24K', '512K']) {

@@ -1,5 +1,14 @@
 import { execFileSync } from 'node:child_process';
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { readPlugins } from '@coterie/core';
 import { ROOT, temporaryFolder } from '@coterie/test-support';
@@ -18,6 +27,21 @@ export const MANAGERS = {
 export type Manager = keyof typeof MANAGERS;
 
 const SDK = { '@coterie/sdk': '^0.1.0' };
+
+/** For `node --import`: kills the command after the first call that matches $KILL_AT. */
+const KILL = `import child from 'node:child_process';
+import fs from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
+process.env.COMMAND_PID ??= process.pid;
+for (const [module, name] of [[fs, 'copyFileSync'], [fs, 'symlinkSync'], [fs, 'renameSync'], [child, 'spawnSync']]) {
+  const original = module[name];
+  module[name] = (...args) => {
+    const result = original(...args);
+    if (new RegExp(process.env.KILL_AT).test([name, ...args].join(' '))) process.kill(process.pid, 'SIGKILL');
+    return result;
+  };
+}
+syncBuiltinESMExports();`;
 
 /** A registry on loopback with small plugins, and the real package managers, which share their caches among tests. */
 export class PluginRegistry {
@@ -52,7 +76,15 @@ export class PluginRegistry {
   /** Publishes the service `@acme/NAME`, and returns the path of its tarball. */
   publish(name: string, version: string, keys: object = {}, code: string = pluginCode(name)): string {
     const coterie = { manifest: 1, kind: 'service', name, entry: './index.js', sdk: '^0.1.0' };
-    const json = { name: `@acme/${name}`, version, type: 'module', main: 'index.js', peerDependencies: SDK, coterie, ...keys };
+    const json = {
+      name: `@acme/${name}`,
+      version,
+      type: 'module',
+      main: 'index.js',
+      peerDependencies: SDK,
+      coterie,
+      ...keys,
+    };
     const tarball = join(this.folder, `${name}-${version}.tgz`);
     mkdirSync(join(this.folder, 'package'), { recursive: true });
     writeFileSync(join(this.folder, 'package/package.json'), JSON.stringify(json));
@@ -60,6 +92,13 @@ export class PluginRegistry {
     execFileSync('tar', ['czf', tarball, '-C', this.folder, 'package']);
     this.registry.add(json, readFileSync(tarball));
     return tarball;
+  }
+
+  /** Returns a line for the shell that fails unless the command is killed after this step. */
+  killedAt(step: string, command: string): string {
+    const hook = join(this.folder, 'kill.mjs');
+    writeFileSync(hook, KILL);
+    return `code=0; KILL_AT='${step}' NODE_OPTIONS=--import=${hook} ${command} || code=$?; test $code = 137`;
   }
 
   /** Runs commands with this package manager in the PATH. @throws Error with all their output */
@@ -73,7 +112,10 @@ export class PluginRegistry {
         : `YARN_REGISTRY=${url} YARN_DISABLE_SELF_UPDATE_CHECK=true`,
     ];
     try {
-      return await this.registry.type(folder, [`exec </dev/null; unset CI; export ${settings.join(' ')}`, ...commands].join('\n'));
+      return await this.registry.type(
+        folder,
+        [`exec </dev/null; unset CI; export ${settings.join(' ')}`, ...commands].join('\n'),
+      );
     } catch (cause) {
       const { stdout, stderr, code } = cause as { stdout: string; stderr: string; code: number };
       throw new Error(`exit code ${code} in ${folder}:\n${stdout}${stderr}`, { cause });
@@ -100,11 +142,20 @@ nodelist {\nnode {\nnodeid: 1\nring0_addr: 127.0.0.1\nring0_port: ${port}\n}\n}\
 /** Fills a folder with a daemon that, like the system package, has its further plugins in `plugins`. */
 export function writeSystem(folder: string, plugins: string): void {
   const dependencies = { '@coterie/core': '*', '@coterie/transport-udp': '*' };
-  const shipped = readFileSync(join(ROOT, 'packaging/coterie/files/etc/coterie/plugins/package.json'), 'utf8');
+  const shipped = readFileSync(
+    join(ROOT, 'packaging/coterie/files/etc/coterie/plugins/package.json'),
+    'utf8',
+  );
   mkdirSync(plugins);
   symlinkSync(join(ROOT, 'node_modules'), join(folder, 'node_modules'));
-  writeFileSync(join(folder, 'package.json'), JSON.stringify({ dependencies, coterie: { project: plugins } }));
-  writeFileSync(join(plugins, 'package.json'), shipped.replaceAll('/usr/lib/coterie/node_modules/@coterie', join(ROOT, 'packages')));
+  writeFileSync(
+    join(folder, 'package.json'),
+    JSON.stringify({ dependencies, coterie: { project: plugins } }),
+  );
+  writeFileSync(
+    join(plugins, 'package.json'),
+    shipped.replaceAll('/usr/lib/coterie/node_modules/@coterie', join(ROOT, 'packages')),
+  );
 }
 
 /** Installs a package manager once for this clone. */
@@ -115,7 +166,9 @@ function binOf(manager: Manager): string {
   if (!existsSync(folder)) {
     mkdirSync(tools, { recursive: true });
     const draft = mkdtempSync(`${folder}-`);
-    execFileSync('npm', ['install', '--prefix', draft, '--ignore-scripts', '--no-audit', spec], { stdio: 'pipe' });
+    execFileSync('npm', ['install', '--prefix', draft, '--ignore-scripts', '--no-audit', spec], {
+      stdio: 'pipe',
+    });
     if (existsSync(folder)) rmSync(draft, { recursive: true });
     else renameSync(draft, folder);
   }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
-import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { freeUdpPort, ROOT, temporaryFolder, until } from '@coterie/test-support';
 import { MemberProgram } from '@coterie/test-support/members/member-program';
@@ -30,11 +30,11 @@ describe('Plugins that a third party has published', function () {
   let folder: string;
   let registry: LocalRegistry;
   let publisher: Publisher;
-  const places = { daemon: '', member: '', system: '' };
+  const places = { daemon: '', member: '' };
 
   before(async () => {
     folder = temporaryFolder('coterie-published-');
-    for (const name of ['daemon', 'member', 'system'] as const) places[name] = join(folder, name);
+    for (const name of ['daemon', 'member'] as const) places[name] = join(folder, name);
     registry = await new LocalRegistry(folder).start();
     publisher = new Publisher(registry);
     await publisher.publish();
@@ -153,29 +153,6 @@ nodelist {\nnode {\nnodeid: 1\nring0_addr: 127.0.0.1\nring0_port: ${await freeUd
     );
   });
 
-  it('stay when their daemon moves from the tarballs of another release', async () => {
-    const vendor = join(places.daemon, 'vendor');
-    const tarballs = readdirSync(vendor);
-    // As in release 0.1.3, whose SDK was one package.
-    changeJson(
-      places.daemon,
-      ({ devDependencies }) => delete (devDependencies as Record<string, string>)['@coterie/define'],
-    );
-    for (const name of tarballs)
-      renameSync(join(vendor, name), join(vendor, name.replace('.tgz', '-old.tgz')));
-    rmSync(
-      join(vendor, tarballs.find((name) => name.startsWith('coterie-define-'))!.replace('.tgz', '-old.tgz')),
-    );
-    await inDaemon(
-      `sed -i '/file:vendor/s/.tgz/-old.tgz/' package.json package-lock.json\n${COTERIE} generate upgrade`,
-    );
-    assert.deepEqual(readdirSync(vendor), tarballs);
-    assert.match(
-      await inDaemon('npm ci --dry-run && coterie plugins --installed'),
-      /^greeter +service +0\.1\.1 /m,
-    );
-  });
-
   it('are removed from both', async () => {
     await inDaemon('npm uninstall @acme/guests @acme/audit @acme/quorum');
     await assert.rejects(inDaemon('coteried -t -c corosync.conf'), /@acme\/quorum.* is to replace/);
@@ -185,21 +162,6 @@ nodelist {\nnode {\nnodeid: 1\nring0_addr: 127.0.0.1\nring0_port: ${await freeUd
     await assert.rejects(
       runApp({ engines: ['@acme/guests', '@acme/audit'] }),
       /@acme\/audit is not installed/,
-    );
-  });
-
-  it('install into the folder that the system package and the image have for them', async () => {
-    const shipped = readFileSync(
-      join(ROOT, 'packaging/coterie/files/etc/coterie/plugins/package.json'),
-      'utf8',
-    );
-    mkdirSync(places.system);
-    writeFileSync(join(places.system, 'package.json'), shipped.replaceAll('/usr/lib/coterie', places.daemon));
-    changeJson(places.daemon, (json) => (json['coterie'] = { project: places.system }));
-    await inDaemon('coterie plugins add @acme/guests');
-    assert.ok(existsSync(join(places.system, 'node_modules/@acme/greeter')));
-    await withDaemon(async () =>
-      assert.equal(await inDaemon('coterie call guests welcome Bob'), 'Hello, Bob!\n'),
     );
   });
 });

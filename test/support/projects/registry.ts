@@ -107,7 +107,8 @@ export class LocalRegistry {
     else if (tarball !== undefined) response.end(tarball);
     else if (packument !== undefined) response.end(JSON.stringify(packument));
     // Requests for packages of this project and of its tutorial must not reach the other registry.
-    else if (/^(@coterie\/|@acme\/|(coterie|create-coterie|limiter)$)/.test(path)) response.writeHead(404).end('{}');
+    else if (/^(@coterie\/|@acme\/|(coterie|create-coterie|limiter)$)/.test(path))
+      response.writeHead(404).end('{}');
     else response.writeHead(302, { location: new URL(request.url!.slice(1), this.elsewhere).href }).end();
   }
 

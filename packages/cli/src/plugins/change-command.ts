@@ -33,7 +33,6 @@ interface ChangeFlags {
 
 /** Changes the plugins of a project, unless a daemon would not start with them. */
 export abstract class ChangeCommand extends Command {
-  static override strict = false;
   /** Whether the command may change a project whose plugins have errors both before and afterwards. */
   protected abstract readonly isRepair: boolean;
 

@@ -8,7 +8,15 @@
  * Both versions stay in the folder of their entry, where their relative symlinks and their imports still resolve.
  */
 import { spawnSync } from 'node:child_process';
-import { chmodSync, mkdirSync, readlinkSync, renameSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  mkdirSync,
+  readlinkSync,
+  realpathSync,
+  renameSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { basename, dirname, join, relative } from 'node:path';
 import { attempt } from '@coterie/sdk/internal';
 import { exchange } from './exchange.js';
@@ -77,7 +85,7 @@ export function settle(root: string): void {
 function redirect(path: string, index: number, work: string): void {
   const old = versionOf(path, 'old');
   const stats = lstat(path);
-  symlinkSync(relative(dirname(path), join(work, 'current', `${index}`)), old);
+  symlinkSync(relative(realpathSync(dirname(path)), join(work, 'current', `${index}`)), old);
   if (stats && exchange(path, old)) return;
   const link = join(work, 'link');
   renameSync(old, link);

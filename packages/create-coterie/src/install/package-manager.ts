@@ -7,6 +7,7 @@ import satisfies from 'semver/functions/satisfies.js';
 import '../errors.js';
 import { readPackageJson } from '../package-json.js';
 import type { Workspace } from './workspace.js';
+import { addThroughRoot, unlist } from './yarn-classic.js';
 
 export type Verb = 'install' | 'add' | 'remove';
 type Name = 'npm' | 'pnpm' | 'yarn';
@@ -73,8 +74,18 @@ export class PackageManager {
   }
 
   /** @throws CoterieError COTERIE_E_INSTALL */
-  run(
-    { project }: Workspace,
+  run(workspace: Workspace, verb: Verb, args: readonly string[], options: RunOptions): void {
+    const { root, project } = workspace;
+    if (verb !== 'install' && (this.dialect !== 'yarn' || root === project))
+      return this.spawn(project, verb, args, options);
+    if (verb === 'add')
+      addThroughRoot(workspace, args, (rebased) => this.spawn(root, verb, rebased, options));
+    else unlist(project, (name) => args.includes(name));
+    this.spawn(root, 'install', [], options);
+  }
+
+  private spawn(
+    folder: string,
     verb: Verb,
     args: readonly string[],
     { ignoreScripts, lock }: RunOptions,
@@ -83,8 +94,8 @@ export class PackageManager {
     const command = isNpm && verb === 'add' ? 'install' : verb;
     const flags = [...this.flags(verb), ...(ignoreScripts ? [IGNORE_SCRIPTS[this.dialect]] : [])];
     const { status, error, output } = spawnSync(this.name, [command, ...flags, ...args], {
-      cwd: project,
-      env: { ...process.env, PWD: project, YARN_ENABLE_IMMUTABLE_INSTALLS: 'false' },
+      cwd: folder,
+      env: { ...process.env, PWD: folder, YARN_ENABLE_IMMUTABLE_INSTALLS: 'false' },
       stdio: ['inherit', 'inherit', isNpm ? 'pipe' : 'inherit', lock],
       encoding: 'utf8',
       maxBuffer: Infinity,
@@ -93,7 +104,7 @@ export class PackageManager {
     process.stderr.write(warnings);
     const reason = error?.message ?? reasonIn(warnings, status);
     if (status === 0 && reason === undefined) return;
-    const message = `"${this.name} ${command}" has failed in ${project}${reason ? `: ${reason}` : ''}`;
+    const message = `"${this.name} ${command}" has failed in ${folder}${reason ? `: ${reason}` : ''}`;
     throw new CoterieError('COTERIE_E_INSTALL', message);
   }
 

@@ -54,7 +54,7 @@ export function withTemporaryOverrides(
   const needed = isNpm ? unsatisfiedNames(root) : [];
   const unneeded = Object.keys(specs).filter((name) => !needed.includes(name));
   setOverrides(root, manager, Object.fromEntries(unneeded.map((name) => [name, undefined])));
-  if (!isNpm) cleanLockFile(join(root, manager.name === 'pnpm' ? 'pnpm-lock.yaml' : 'yarn.lock'));
+  if (!isNpm) cleanLockFile(join(root, manager.name === 'pnpm' ? 'pnpm-lock.yaml' : 'yarn.lock'), unneeded);
 }
 
 /** How the packages of the workspace depend on each of ours, as seen from the root. */
@@ -89,14 +89,14 @@ function unsatisfiedNames(root: string): string[] {
     .map(([name]) => name);
 }
 
-function cleanLockFile(file: string): void {
+function cleanLockFile(file: string, missing: readonly string[]): void {
   const text = textOf(file);
   if (!text.includes(MISSING)) return;
   const cleaned = text.replaceAll(UNUSED_RECORD, '').replace(/^overrides:\n\n/m, '');
-  if (cleaned.includes(MISSING))
+  if (cleaned.includes(MISSING) || missing.some((name) => new RegExp(`^"?${name}@`, 'm').test(cleaned)))
     throw new CoterieError(
       'COTERIE_E_INSTALL',
-      `a package depends on ${UNSCOPED.join(' or ')}, which this project lacks: a plugin has to import @coterie/sdk instead`,
+      `a package depends on ${missing.join(' or ')}, which this project lacks: a plugin has to import @coterie/sdk instead`,
     );
   writeFileSync(file, cleaned);
 }

@@ -1,6 +1,16 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { existsSync, lstatSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  existsSync,
+  lstatSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { settle, WORK } from '../../dist/install/commit.js';
@@ -20,7 +30,9 @@ function write(root: string, side: string): void {
 }
 
 function sideOf(root: string): string {
-  const view = FILES.map((file) => (existsSync(join(root, file)) ? readFileSync(join(root, file), 'utf8') : '-')).join(' ');
+  const view = FILES.map((file) =>
+    existsSync(join(root, file)) ? readFileSync(join(root, file), 'utf8') : '-',
+  ).join(' ');
   return VIEWS[view] ?? assert.fail(`a mixture: ${view}`);
 }
 
@@ -30,7 +42,11 @@ describe('The commit of a change', function () {
   before(() => (folder = mkdtempSync(join(tmpdir(), 'coterie-commit-'))));
   after(() => rmSync(folder, { recursive: true }));
 
-  for (const [fault, isNative] of [['SIGKILL', true], ['ENOSPC', true], ['SIGKILL', false]] as const)
+  for (const [fault, isNative] of [
+    ['SIGKILL', true],
+    ['ENOSPC', true],
+    ['SIGKILL', false],
+  ] as const)
     it(`is atomic under ${fault} at each step, ${isNative ? 'even before' : 'without the native part after'} recovery`, () => {
       // There is no prebuilt part for musl.
       const env = isNative ? {} : { LIBC: 'musl' };
@@ -47,7 +63,10 @@ describe('The commit of a change', function () {
         const side = sideOf(root);
         settle(root);
         assert.equal(sideOf(root), side);
-        assert.deepEqual(readdirSync(root).sort(), ['app', 'node_modules', 'package.json', `${side}.tgz`].sort());
+        assert.deepEqual(
+          readdirSync(root).sort(),
+          ['app', 'node_modules', 'package.json', `${side}.tgz`].sort(),
+        );
         assert.deepEqual(readdirSync(join(root, 'app')), ['node_modules']);
         assert.ok(lstatSync(join(root, 'node_modules')).isDirectory());
         sides.push(side);

@@ -13,6 +13,7 @@ export default class AddPlugins extends ChangeCommand {
     '<%= config.bin %> plugins add ./stock-0.1.0.tgz',
     '<%= config.bin %> plugins add @acme/quorum --replace @coterie/engine-quorum',
   ];
+  static override strict = false;
   static override args = {
     plugins: Args.string({ description: 'Names, with or without a version, or tarballs', required: true }),
   };

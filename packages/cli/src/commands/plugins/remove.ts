@@ -7,6 +7,7 @@ export default class RemovePlugins extends ChangeCommand {
   static override description =
     'Works like "plugins add", and also deletes the entries of "replace" and "providers" that choose these plugins. Their stored data stays. Restart the node afterwards. Exit code 1: nothing has changed, or the plugins had errors before and still have some.';
   static override examples = ['<%= config.bin %> plugins remove @acme/tracing'];
+  static override strict = false;
   static override args = { plugins: Args.string({ description: 'Names of packages', required: true }) };
   static override flags = changeFlags;
   protected readonly isRepair = true;
