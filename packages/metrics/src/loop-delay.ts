@@ -13,10 +13,14 @@ export class LoopDelay {
     private readonly clock: Clock,
     timers: Timers,
   ) {
-    this.timer = timers.timer(() => {
-      this.delays.add(Math.max(0, this.clock.now() - this.due));
-      this.start();
-    });
+    this.timer = timers.timer(() => this.add(INTERVAL, this.clock.now() - this.due));
+  }
+
+  /** Takes the delay of any timer that is at least as frequent, which saves the wake-up for its own. */
+  add(intervalMs: number, delayMs: number): void {
+    if (intervalMs > INTERVAL) return;
+    this.delays.add(Math.max(0, delayMs));
+    this.start();
   }
 
   start(): void {

@@ -49,7 +49,12 @@ export class Monitor {
     this.exposition = createExposition(compatibleNames);
     this.ring = new RingRecord(clock, observations.synchronised);
     this.loop = new LoopDelay(clock, timers);
-    this.unwatch = observations.watch(this.ring);
+    this.unwatch = observations.watch({
+      tokenForwarded: () => this.ring.tokenForwarded(),
+      stateChanged: (state, reason, code) => this.ring.stateChanged(state, reason, code),
+      synchronisationEnded: () => this.ring.synchronisationEnded(),
+      delaySampled: (intervalMs, delayMs) => this.loop.add(intervalMs, delayMs),
+    });
     this.loop.start();
   }
 

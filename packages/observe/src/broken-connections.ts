@@ -46,7 +46,7 @@ export class BrokenConnections {
     const { nodeId } = this.cluster;
     const mayReport = reports.look();
     const found = this.find(links);
-    if (!mayReport) return;
+    if (!mayReport || found.length + reports.latest.size === 0) return;
     const isNew = JSON.stringify(found) !== JSON.stringify(reports.latest.get(nodeId)?.items ?? []);
     const concerned = found.length > 0 || this.all().some(({ from }) => from === nodeId);
     if (isNew || (concerned && reports.due)) reports.send(found);
@@ -80,6 +80,7 @@ export class BrokenConnections {
 
 /** The nodes that the transport reaches over none of its links. */
 function unreached(links: readonly LinkStatus[]): NodeId[] {
+  if (links.every(({ peers = [] }) => peers.every(({ up }) => up))) return [];
   const peers = links.flatMap((link) => link.peers ?? []);
   const reached = new Set(peers.filter(({ up }) => up).map(({ nodeId }) => nodeId));
   return [...new Set(peers.map(({ nodeId }) => nodeId))].filter((node) => !reached.has(node));

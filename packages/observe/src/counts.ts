@@ -17,6 +17,8 @@ export interface EngineTraffic {
   traffic(): Iterable<Traffic>;
 }
 
+type Take = (key: string, count: number) => void;
+
 export interface CountSources {
   readonly totem: Pick<Totem, 'counters'>;
   readonly transport: Pick<Transport, 'counters'>;
@@ -27,17 +29,21 @@ export interface CountSources {
 /**
  * Calls `take` with every number that the parts of the daemon have counted since its start, and with its database key.
  */
-export function eachCount(
-  { totem, transport, router, counters }: CountSources,
-  take: (key: string, count: number) => void,
-): void {
+export function eachCount(sources: CountSources, take: Take): void {
+  eachStatistic(sources, take);
+  for (const traffic of sources.router.traffic()) eachDirection(traffic, take);
+}
+
+/** The counts below `stats.`. */
+export function eachStatistic({ totem, transport, router, counters }: CountSources, take: Take): void {
   for (const [name, count] of totem.counters()) take(`stats.${name}`, count);
   for (const [name, count] of transport.counters()) take(`stats.transport.${name}`, count);
   for (const [name, counter] of counters.entries()) take(name, counter.value);
   for (const [reason, count] of Object.entries(router.dropped))
     take(`stats.service.dropped.${reason}`, count);
-  for (const { service, fn, sent, received } of router.traffic()) {
-    take(`runtime.services.${service}.${fn}.tx`, sent.value);
-    take(`runtime.services.${service}.${fn}.rx`, received.value);
-  }
+}
+
+export function eachDirection({ service, fn, sent, received }: Traffic, take: Take): void {
+  take(`runtime.services.${service}.${fn}.tx`, sent.value);
+  take(`runtime.services.${service}.${fn}.rx`, received.value);
 }

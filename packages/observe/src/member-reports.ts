@@ -55,8 +55,11 @@ export class MemberReports<T> {
   /** Call this once a second. Returns whether this node may report. */
   look(): boolean {
     const { totem, cluster } = this;
-    for (const [node, report] of this.latest) if (++report.age > EXPIRY) this.latest.delete(node);
-    this.changed();
+    for (const [node, report] of this.latest) {
+      if (++report.age <= EXPIRY) continue;
+      this.latest.delete(node);
+      this.changed();
+    }
     this.silent++;
     // Reports must not pile up in a stalled ring, and only a token that has passed a member shows that it is alive.
     const moved = totem.progress !== this.progress;

@@ -96,6 +96,10 @@ export class NodeObservations implements Observations {
     for (const watcher of this.watchers) watcher.tokenForwarded();
   }
 
+  delaySampled(intervalMs: number, delayMs: number): void {
+    for (const watcher of this.watchers) watcher.delaySampled?.(intervalMs, delayMs);
+  }
+
   emit(event: NodeEvent): void {
     if (event.kind === 'stall') this.stalls++;
     for (const listener of this.listeners) listener(event);

@@ -69,6 +69,7 @@ export class SlowPaths {
 
 /** The nodes to which even the fastest link has a long round trip. */
 function slowPaths(links: readonly LinkStatus[]): SlowPath[] {
+  if (links.every(({ peers = [] }) => peers.every(({ minLatency = 0 }) => minLatency < NOTABLE))) return [];
   const fastest = new Map<NodeId, number>();
   for (const { nodeId, up, minLatency = 0 } of links.flatMap(({ peers = [] }) => peers))
     if (up) fastest.set(nodeId, Math.min(minLatency, fastest.get(nodeId) ?? Infinity));

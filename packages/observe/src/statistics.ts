@@ -1,15 +1,9 @@
-import {
-  value,
-  type Database,
-  type LinkStatus,
-  type Timer,
-  type Timers,
-  type Transport,
-} from '@coterie/contract';
+import { value, type LinkStatus, type Timer, type Timers, type Transport } from '@coterie/contract';
 import { isDatabaseKey } from '@coterie/contract/internal';
 import type { ConnectionKeys } from './connections.js';
 import type { StallDetector } from './stall-detector.js';
-import { eachCount, type CountSources } from './counts.js';
+import { eachDirection, eachStatistic, type CountSources, type Traffic } from './counts.js';
+import type { MemoryDatabase } from './database/database.js';
 import { linkKeys } from './link-keys.js';
 import { MirroredKeys } from './mirrored-keys.js';
 
@@ -38,6 +32,7 @@ const GAUGES = new Set([
   ...U8,
 ]);
 
+const STATS = 'stats.';
 const CLEAR = 'stats.clear.';
 /** The counters that start from zero when a key below `stats.clear.` is set (stats_map_set in stats.c). */
 const clearable: ReadonlyMap<string, readonly string[]> = new Map([
@@ -49,7 +44,7 @@ const clearable: ReadonlyMap<string, readonly string[]> = new Map([
 ]);
 
 export interface StatisticsSources extends CountSources {
-  readonly database: Database;
+  readonly database: MemoryDatabase;
   readonly transport: Transport;
   readonly clients: () => number;
   readonly connections: Pick<ConnectionKeys, 'refresh' | 'clear' | 'closings'>;
@@ -58,7 +53,7 @@ export interface StatisticsSources extends CountSources {
   readonly linksSeen?: (links: readonly LinkStatus[]) => void;
 }
 
-/** Shows the daemon's counters in the database under corosync's names, once a second. */
+/** Shows the daemon's counters in the database under corosync's names, once a second while somebody reads them. */
 export class Statistics {
   private readonly timer: Timer;
   private readonly links: MirroredKeys;
@@ -66,6 +61,8 @@ export class Statistics {
   private readonly details: MirroredKeys;
   /** The numbers that are in the database, so that only changes are written. */
   private readonly shown = new Map<string, number>();
+  /** The messages of each function, in both directions, when its keys were last written. */
+  private readonly messages = new Map<Traffic, number>();
   /** The values of counters at the time when they were cleared. */
   private readonly cleared = new Map<string, number>();
 
@@ -91,19 +88,36 @@ export class Statistics {
 
   stop(): void {
     this.timer.stop();
+    // A closed transport must not be asked.
+    this.sources.database.runDeferred(STATS);
   }
 
   refresh(): void {
+    const { database, transport, linksSeen } = this.sources;
+    const links = transport.links();
+    database.updateLazily(STATS, () => this.showStatistics(), CLEAR);
+    database.updateLazily('runtime.links.', () => this.links.show(linkKeys(links)));
+    this.showTraffic();
+    linksSeen?.(links);
+  }
+
+  private showTraffic(): void {
+    for (const traffic of this.sources.router.traffic()) {
+      const messages = traffic.sent.value + traffic.received.value;
+      if (this.messages.get(traffic) === messages) continue;
+      this.messages.set(traffic, messages);
+      eachDirection(traffic, (key, count) => this.show(key, count));
+    }
+  }
+
+  private showStatistics(): void {
     const { transport, clients, connections } = this.sources;
-    eachCount(this.sources, (key, count) => this.show(key, count));
+    eachStatistic(this.sources, (key, count) => this.show(key, count));
     const stuck = (this.shown.get('stats.srp.continuous_gather') ?? 0) > MAX_CONTINUOUS_GATHER;
     this.show('stats.srp.firewall_enabled_or_nic_failure', stuck ? 1 : 0);
     this.show('stats.ipcs.global.active', clients());
     this.show('stats.ipcs.global.closed', connections.closings);
     connections.refresh();
-    const links = transport.links();
-    this.links.show(linkKeys(links));
-    this.sources.linksSeen?.(links);
     const details = Array.from(
       transport.statistics?.() ?? [],
       ([key, current]) => [`stats.${key}`, current] as const,
@@ -113,7 +127,7 @@ export class Statistics {
 
   private clear(what: string): void {
     const prefixes = clearable.get(what) ?? [];
-    this.refresh();
+    this.showStatistics();
     for (const [key, count] of this.shown) {
       if (GAUGES.has(key) || !prefixes.some((prefix) => key.startsWith(prefix))) continue;
       this.cleared.set(key, (this.cleared.get(key) ?? 0) + count);
@@ -122,6 +136,7 @@ export class Statistics {
     if (prefixes.includes('stats.transport.')) this.sources.transport.clearStatistics?.();
     if (what === 'schedmiss' || what === 'all') this.sources.stalls.clear();
     this.refresh();
+    this.sources.database.runDeferred(STATS);
   }
 
   private show(key: string, counted: number): void {

@@ -61,6 +61,33 @@ class Daemon {
   }
 }
 
+describe('statistics without a listener', () => {
+  it('are collected only for a read, and at most once a second', () => {
+    const daemon = new Daemon();
+    daemon.ring.set('srp.mcast_tx', 11);
+    daemon.time.advance(5000);
+    daemon.database.get('totem.token');
+    assert.equal(daemon.connections.refreshed, 0);
+    assert.ok(daemon.database.keys().includes('stats.srp.mcast_tx'));
+    assert.equal(daemon.get('srp.mcast_tx'), 11n);
+    assert.equal(daemon.connections.refreshed, 1);
+  });
+
+  for (const key of ['', 'stats.srp.mcast_tx'])
+    for (const method of ['track', 'onChange'])
+      it(`are collected each second after ${method}('${key}'), which gets only later changes`, () => {
+        const { database, ring, time } = new Daemon();
+        const changed: string[] = [];
+        if (method === 'track') database.track(key, true, (change) => changed.push(change.key));
+        else database.onChange([key], (keys) => changed.push(...keys));
+        time.advance(1000);
+        assert.equal(changed.length, 0);
+        ring.set('srp.mcast_tx', 11);
+        time.advance(1000);
+        assert.deepEqual(changed, ['stats.srp.mcast_tx']);
+      });
+});
+
 describe('the state of the links', () => {
   it('is in the database, with the ways to members and why one is down', () => {
     const daemon = new Daemon();

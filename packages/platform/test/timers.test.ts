@@ -57,6 +57,16 @@ describe('timers on the event loop', () => {
     assert.deepEqual(warnings, []);
   });
 
+  it('of 0 ms run out although each turn of the event loop restarts them', async () => {
+    await expiry((timer) => {
+      const restart = (): void => {
+        timer.start(0);
+        setImmediate(() => timer.running && restart());
+      };
+      restart();
+    });
+  });
+
   it('may start themselves again', async () => {
     let times = 0;
     await new Promise<void>((resolve) => {

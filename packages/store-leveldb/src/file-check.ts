@@ -24,7 +24,7 @@ export class FileCheck {
     private readonly tables: () => readonly string[],
   ) {
     this.inode = statSync(path).ino;
-    this.metadata = ['CURRENT', ...readdirSync(path).filter((name) => METADATA.test(name))];
+    this.metadata = [...new Set(['CURRENT', ...readdirSync(path).filter((name) => METADATA.test(name))])];
     this.intact();
   }
 
@@ -85,7 +85,7 @@ export class FileCheck {
     const { log } = this;
     const stats = this.stat(name);
     if (stats === undefined) return false;
-    if (log !== undefined && parseInt(name) <= parseInt(log.name)) {
+    if (log !== undefined && (name === log.name || parseInt(name) <= parseInt(log.name))) {
       if (name !== log.name || stats.ino !== log.stats.ino) return false;
       if (!this.writing && Math.sign(stats.size - log.stats.size) !== Number(written)) return false;
     }

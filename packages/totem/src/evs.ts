@@ -40,9 +40,10 @@ export interface TotemUpcalls {
    */
   joinHeard?(from: NodeId, goodbye: boolean, crashed: boolean, disk?: boolean): void;
   /**
-   * Called several times per token timeout. A timer of `interval` milliseconds has fired `paused` milliseconds late.
+   * Called several times per token timeout. A timer of `interval` milliseconds has fired `late` milliseconds late.
+   * `paused` is the same, or 0 if that is too little for a pause.
    */
-  sampled?(interval: number, paused: number): void;
+  sampled?(interval: number, paused: number, late: number): void;
   /**
    * Called when the members have lengthened the token timeout, in milliseconds, and with undefined when the configured
    * one applies again.

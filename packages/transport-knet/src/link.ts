@@ -133,8 +133,12 @@ export class Link {
     const { socket, ownAddress: address } = this;
     const { interfaces, log } = this.owner;
     if (socket === undefined || address === undefined || interfaces === undefined) return;
-    this.device = interfaces.interfaceOf(address) ?? this.device;
-    const usable = await interfaces.isUsable(address, this.family, this.device);
+    const running = interfaces.interfaceOf(address);
+    this.device = running ?? this.device;
+    // An IPv6 address is also listed while it is tentative.
+    const usable =
+      (running !== undefined && this.family === 4) ||
+      (await interfaces.isUsable(address, this.family, this.device));
     if (this.socket !== socket) return;
     if (this.tiedTo !== undefined && (interfaces.numberOf(this.device) ?? this.tiedTo) !== this.tiedTo) {
       socket.close();
@@ -206,6 +210,8 @@ export class Link {
   /** Queues a packet until {@link send}. */
   push(target: number, slab: Slab, offset: number, length: number): void {
     if (this.queue.full) this.send();
+    const { count, targets } = this.queue;
+    if (count > 0 && targets[count - 1] === target && !this.probing) this.segmentation.uses++;
     this.queue.push(target, slab, offset, length);
   }
 

@@ -172,7 +172,7 @@ export class Path implements Candidate {
     if (mtu.size < size) this.sinceShrink = 0;
     if (pinging && !mtu.isSearching && !this.loss.recent)
       this.mtuReport.settled(mtu.size, configured !== 0 && mtu.isLimited ? configured : undefined, now);
-    this.segmentation.beat(pinging);
+    this.segmentation.beat(this.segmentation.isSettled ? probing : pinging);
     return Math.min(next, mtu.due, this.loss.due);
   }
 

@@ -9,6 +9,7 @@ import { Route } from './route.js';
 /** The other members, and the current routes to them. */
 export class Peers {
   private readonly peers = new Map<NodeId, Peer>();
+  private allPaths: readonly Path[] = [];
   /**
    * The routes to all members, which frames take in turn. Undefined after {@link reroute}, until a frame needs them.
    */
@@ -30,6 +31,7 @@ export class Peers {
       else this.peers.set(member.nodeId, new Peer(member, this.sink, this.owner));
     }
     for (const peer of this.peers.values()) peer.setLinks(links);
+    this.allPaths = [...this.peers.values()].flatMap(({ paths }) => [...paths.values()]);
     this.reroute();
   }
 
@@ -41,8 +43,8 @@ export class Peers {
     return this.peers.values();
   }
 
-  *paths(): Iterable<Path> {
-    for (const { paths } of this.peers.values()) yield* paths.values();
+  paths(): readonly Path[] {
+    return this.allPaths;
   }
 
   /** Updates the paths over a link whose members have changed their order or their addresses. */

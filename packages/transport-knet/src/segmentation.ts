@@ -12,6 +12,8 @@ const PASSES = 30;
 
 /** Whether a link uses segmented sends: only while they reach all of its members. */
 export class Segmentation {
+  /** Counts the packets, other than probes, that the socket may have sent as segments. */
+  uses = 0;
   private readonly failing = new Set<NodeId>();
 
   constructor(
@@ -73,6 +75,7 @@ export class SegmentationCheck {
   private state: 'idle' | 'sent' | 'passed' | 'repeat' = 'idle';
   private misses = 0;
   private passes = 0;
+  private usesAtRound = 0;
 
   constructor(
     private readonly node: NodeId,
@@ -80,10 +83,16 @@ export class SegmentationCheck {
     private readonly sendRound: () => void,
   ) {}
 
+  /** Whether segmented sends have worked for long, and none can have been lost since the last round. */
+  get isSettled(): boolean {
+    return this.state === 'passed' && this.passes >= PASSES && this.usesAtRound === this.segmentation.uses;
+  }
+
   /** Starts a round if `regular`, or if the last one has raised a suspicion. */
   beat(regular: boolean): void {
     if (!(regular || this.state === 'repeat') || !this.segmentation.possible) return;
     this.state = 'sent';
+    this.usesAtRound = this.segmentation.uses;
     this.sendRound();
   }
 

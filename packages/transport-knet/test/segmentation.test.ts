@@ -42,6 +42,24 @@ describe('segmented sends of knet that vanish', () => {
     assert.ok(ring.nodes.every(({ logged }) => !logged.some((line) => line.endsWith('is down'))));
   });
 
+  it('are probed less often on an idle link, and noticed within a ping interval of their use', async () => {
+    const ring = await new FakeRing().settle();
+    const probesInHalfAMinute = (): number => {
+      ring.network.sent.length = 0;
+      ring.time.run(30_000);
+      return ring.network.sent.filter(({ segmented }) => segmented).length;
+    };
+    const atFirst = probesInHalfAMinute();
+    assert.ok(probesInHalfAMinute() < atFirst / 2);
+    ring.network.sent.length = 0;
+    ring.time.until(() => ring.network.sent.some(({ from, segmented }) => segmented && from === '10.0.0.1'));
+    ring.time.run(10);
+    loseSegmented(ring);
+    ring.nodes[0]!.broadcast(frame(1, 2000));
+    ring.time.run(950);
+    assert.equal(about(ring.nodes[0]!).length, 1);
+  });
+
   it('stay in use on other links, and are used again when they arrive', async () => {
     const ring = await new FakeRing({ links: 2, settings: { linkMode: 'active' } }).settle();
     const segmentedFrom = (number: number): string[] => {

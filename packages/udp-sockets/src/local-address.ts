@@ -2,7 +2,6 @@ import type { Family } from '@coterie/sdk/transport';
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
-import { readFile } from 'node:fs/promises';
 import { isIPv6, SocketAddress } from 'node:net';
 import { networkInterfaces } from 'node:os';
 
@@ -18,17 +17,12 @@ export async function isUsable(
   family: Family,
   device: string | undefined,
 ): Promise<boolean> {
-  return (device === undefined || (await isSwitchedOn(device))) && (await canBind(withZone(address), family));
+  return (device === undefined || isSwitchedOn(device)) && (await canBind(withZone(address), family));
 }
 
 /** Returns true if the state of the interface is unknown. */
-async function isSwitchedOn(device: string): Promise<boolean> {
-  try {
-    const flags = Number(await readFile(`/sys/class/net/${device}/flags`, 'utf8'));
-    return (flags & IFF_UP) !== 0;
-  } catch {
-    return true;
-  }
+function isSwitchedOn(device: string): boolean {
+  return ((attributeOf(device, 'flags') ?? IFF_UP) & IFF_UP) !== 0;
 }
 
 async function canBind(address: string | undefined, family: Family): Promise<boolean> {
@@ -49,7 +43,9 @@ async function canBind(address: string | undefined, family: Family): Promise<boo
 
 /** The address in the spelling of the system, without a scope. An IPv6 address has many spellings. */
 export function plain(address: string): string {
-  return isIPv6(address) ? new SocketAddress({ address, family: 'ipv6' }).address : address;
+  return address.includes(':') && isIPv6(address)
+    ? new SocketAddress({ address, family: 'ipv6' }).address
+    : address;
 }
 
 /**

@@ -37,6 +37,8 @@ export interface RingWatcher {
   stateChanged(state: string, reason: string, code?: GatherReason): void;
   /** Called when the engines of all members agree again. */
   synchronisationEnded(): void;
+  /** Called when the ring's check for pauses, a timer of `intervalMs`, has fired `delayMs` late. */
+  delaySampled?(intervalMs: number, delayMs: number): void;
 }
 
 /** A ring that has made no progress for a token timeout or longer. */

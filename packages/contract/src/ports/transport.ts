@@ -167,7 +167,7 @@ export interface Transport {
   addressOf?(node: NodeId, link: number): string | undefined;
   /** Dropped packets by reason, and the traffic, by name. */
   counters(): ReadonlyMap<string, number>;
-  /** Further values for the database, by their keys without `stats.`. The executive asks once a second. */
+  /** Further values for the database, by their keys without `stats.`. The executive asks up to once a second. */
   statistics?(): ReadonlyMap<string, DatabaseValue>;
   /** Resets {@link statistics} to zero. Called when a program sets `stats.clear.knet`. */
   clearStatistics?(): void;

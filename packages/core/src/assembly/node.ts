@@ -270,7 +270,8 @@ export class NodeParts {
             ...(disk && { disk }),
           }),
         stateChanged: (state, why, code) => observations.emit({ kind: 'state', state, why, code }),
-        sampled: (interval, paused) => {
+        sampled: (interval, paused, late) => {
+          observations.delaySampled(interval, late);
           this.monitor.sampled(interval, paused);
           this.progress.sampled(interval);
         },

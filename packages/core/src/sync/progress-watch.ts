@@ -57,6 +57,7 @@ export class ProgressWatch {
 
   /** Called when a synchronisation has ended, which counts as progress. */
   synchronised(): void {
+    if (this.quiet === 0) return;
     if (this.warned !== undefined)
       this.ports.log.info(`the ring makes progress again after ${Math.round(this.quiet)} ms`);
     this.quiet = this.atFault = 0;
@@ -68,7 +69,6 @@ export class ProgressWatch {
   sampled(interval: number): void {
     if (!this.running) return;
     const { totem, state, settings } = this.ports;
-    const { token, consensus, hold } = settings();
     const before = this.seen;
     const now = { progress: totem.progress, delivered: totem.delivered, ring: totem.ring.sequence };
     this.seen = now;
@@ -79,6 +79,7 @@ export class ProgressWatch {
         ? sameRing && now.delivered !== before.delivered
         : now.progress !== before.progress;
     if (moved) return this.synchronised();
+    const { token, consensus, hold } = settings();
     const wait = this.wait();
     this.quiet += interval;
     this.atFault = wait.self && sameRing ? this.atFault + interval : 0;

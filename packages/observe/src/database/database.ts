@@ -51,6 +51,8 @@ export class MemoryDatabase implements Database {
   /** Notices that wait until the listeners have returned from the one before. */
   private readonly notices: (() => void)[] = [];
   private notifying = false;
+  /** The updates of {@link updateLazily} that wait for a reader, by the prefix of their keys. */
+  private readonly deferred = new Map<string, () => void>();
   private readonly protectedKeys = new Set(readOnlyKeys);
   private readonly protectedPrefixes = new Set(readOnlyPrefixes);
 
@@ -58,6 +60,7 @@ export class MemoryDatabase implements Database {
   constructor(private readonly failed: (error: unknown) => void) {}
 
   get(key: string): DatabaseValue | undefined {
+    this.runDeferred(key);
     return this.values.get(key);
   }
 
@@ -92,7 +95,7 @@ export class MemoryDatabase implements Database {
   }
 
   adjust(key: string, step: number): Adjusted {
-    const old = this.values.get(key);
+    const old = this.get(key);
     if (old === undefined) return 'missing';
     const next = stepped(old, step);
     if (next === undefined) return 'not-integer';
@@ -101,10 +104,12 @@ export class MemoryDatabase implements Database {
   }
 
   keys(prefix = ''): string[] {
+    this.runDeferred(prefix);
     return this.sorted.startingWith(prefix);
   }
 
   track(key: string, prefix: boolean, listener: Tracker['listener']): () => void {
+    this.runDeferred(key);
     const tracker: Tracker = { key, prefix, listener, active: true };
     this.trackers.add(tracker);
     this.tracking = undefined;
@@ -128,6 +133,7 @@ export class MemoryDatabase implements Database {
   }
 
   onChange(prefixes: readonly string[], listener: Follower['listener']): () => void {
+    for (const prefix of prefixes) this.runDeferred(prefix);
     const follower: Follower = { prefixes, listener, active: true };
     this.followers = [...this.followers, follower];
     return () => {
@@ -144,6 +150,30 @@ export class MemoryDatabase implements Database {
 
   protect(key: string, prefix: boolean): void {
     (prefix ? this.protectedPrefixes : this.protectedKeys).add(key);
+  }
+
+  /**
+   * Runs an update of the keys with this prefix: now if they have a listener, and otherwise before their next read. It
+   * replaces one that has not run yet.
+   * @param except a longer prefix, whose keys the update does not change
+   */
+  updateLazily(prefix: string, update: () => void, except?: string): void {
+    const isAffected = (key: string): boolean => key !== except && overlap(prefix, key);
+    this.deferred.set(prefix, update);
+    if (
+      [...this.trackers].some(({ key }) => isAffected(key)) ||
+      this.followers.some(({ prefixes }) => prefixes.some(isAffected))
+    )
+      this.runDeferred(prefix);
+  }
+
+  /** Runs the deferred updates that may change keys with this prefix. */
+  runDeferred(wanted: string): void {
+    for (const [prefix, update] of this.deferred) {
+      if (!overlap(prefix, wanted)) continue;
+      this.deferred.delete(prefix);
+      update();
+    }
   }
 
   private changed(change: DatabaseChange): void {
@@ -186,6 +216,10 @@ export class MemoryDatabase implements Database {
       this.failed(error);
     }
   }
+}
+
+function overlap(prefix: string, other: string): boolean {
+  return prefix.startsWith(other) || other.startsWith(prefix);
 }
 
 function concerns(tracker: Tracker, key: string): boolean {

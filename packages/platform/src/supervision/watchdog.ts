@@ -19,7 +19,7 @@ const { shared, threadId, stat } = workerData as WatchdogData;
 /** User time only: a thread that is stopped, starved or waiting for swapped pages uses none. */
 function cpuTime(): number {
   if (stat === undefined) return process.cpuUsage().user / 1000;
-  const line = readFileSync(stat, 'latin1');
+  const line = readFileSync(stat, 'utf8');
   return Number(line.slice(line.lastIndexOf(')') + 2).split(' ')[11]) * TICK_MS;
 }
 

@@ -44,7 +44,8 @@ export class PauseDetector {
     const { r, interval } = this;
     const now = r.ports.clock.now();
     const elapsed = now - this.last;
-    const paused = elapsed - interval >= MIN_PAUSE_MS ? elapsed - interval : 0;
+    const late = elapsed - interval;
+    const paused = late >= MIN_PAUSE_MS ? late : 0;
     const { token, join } = r.settings;
     // Each of the old joins in the sockets would begin a membership round (corosync e448603f).
     if (elapsed > token / 2 + interval) {
@@ -56,7 +57,7 @@ export class PauseDetector {
     this.start();
     const { adaptive } = r.failureTimeout;
     adaptive.paused(paused);
-    r.upcalls.sampled?.(interval, paused);
+    r.upcalls.sampled?.(interval, paused, late);
     if (r.state === 'operational' && adaptive.isExcessive) r.upcalls.timeoutsExcessive?.();
   }
 }

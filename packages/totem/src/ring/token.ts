@@ -102,7 +102,7 @@ function noteRotation(r: RingContext, token: OrfToken): void {
  */
 function noteIdle(r: RingContext, token: OrfToken): void {
   if (token.seq === r.token.lastSeq) {
-    if (!r.timers.merge.running) r.timers.merge.start(r.settings.merge);
+    if (r.isRepresentative && !r.timers.merge.running) r.timers.merge.start(r.settings.merge);
     r.token.seqUnchanged++;
   } else {
     r.timers.merge.stop();

@@ -206,12 +206,13 @@ export class EngineClock {
   }
 
   private show(): void {
-    const { lagMs } = this;
-    const majorityTime = this.clock.read() + lagMs;
+    const { times, range } = this.walls;
+    const time = this.clock.read();
+    const majorityTime = nearestIn(range, time);
+    const lagMs = majorityTime - time;
     // Slewing and shifting correct all other differences.
     const lasts = -lagMs > MAX_SLEW_BACK_MS || (lagMs > MAX_SLEW_BACK_MS && this.outdated.length > 0);
     // A minority cannot tell a wrong clock from the downtime of the engine.
-    const { times, range } = this.walls;
     this.gauges.show(range.latest < Infinity ? times : new Map(), majorityTime, lasts ? -lagMs : 0);
   }
 }

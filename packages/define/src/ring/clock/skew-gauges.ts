@@ -29,8 +29,8 @@ export class SkewGauges {
       this.ports.Logger.warn(`its time is ${describe(engineErrorMs)} the clocks of most nodes`, {
         code: 'COTERIE_E_CLOCK_SKEW',
       });
-    for (const name of new Set([...this.shown.keys(), ...errors.keys()]))
-      this.set(name, errors.get(name) ?? 0);
+    for (const name of this.shown.keys()) if (!errors.has(name)) this.set(name, 0);
+    for (const [name, errorMs] of errors) this.set(name, errorMs);
   }
 
   private set(name: string, errorMs: number): void {

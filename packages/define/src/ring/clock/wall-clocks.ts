@@ -39,7 +39,9 @@ export class WallClocks {
   /** What each member's clock shows now. */
   get times(): Map<NodeId, number> {
     const now = this.ports.Clock.now();
-    return new Map(Array.from(this.offsets, ([node, offset]) => [node, now + offset]));
+    const times = new Map<NodeId, number>();
+    for (const [node, offset] of this.offsets) times.set(node, now + offset);
+    return times;
   }
 
   /** The voters that are not in the ring. */
