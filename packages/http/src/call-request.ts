@@ -39,12 +39,13 @@ export async function readBody(
         .on('data', take)
         .on('end', resolve)
         .on('error', () => reject(new Refusal(400, 'the body is incomplete')));
+      if (request.complete && !request.isPaused()) return;
       timer = setTimeout(
         () => reject(new Refusal(408, 'the body has not arrived', { connection: 'close' }).for(REQUEST_TIME)),
         PEER_TIMEOUT_MS,
       );
     });
-    return textOf(Buffer.concat(chunks));
+    return textOf(chunks.length === 1 ? chunks[0]! : Buffer.concat(chunks));
   } finally {
     clearTimeout(timer);
     request.off('data', take!);
@@ -144,6 +145,7 @@ export function identityOf(auth: unknown): Identity {
 /** @param inBody a key that no header can carry @throws Refusal */
 export function idempotencyOf(request: IncomingMessage, inBody: string | undefined): CallOptions | undefined {
   const { [KEY_HEADER]: header, [EXPIRES_HEADER]: expires } = request.headers;
+  if (header === undefined && expires === undefined && inBody === undefined) return undefined;
   const lines = request.rawHeaders.filter((name, at) => at % 2 === 0 && name.toLowerCase() === KEY_HEADER);
   if (lines.length + Number(inBody !== undefined) > 1)
     throw new Refusal(400, 'a call has one idempotency key');

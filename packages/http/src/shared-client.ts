@@ -19,7 +19,9 @@ export class SharedClient {
   ) {
     this.turns = new UserTurns(userWindow);
     const timeout = CALL_TIMEOUT_MS;
-    this.prompt = use(engine, daemon, { timeout, failWhenBlocked: true }).withOptions(options);
+    this.prompt = use(engine, daemon, { timeout, failWhenBlocked: true, callSites: false }).withOptions(
+      options,
+    );
     this.patient = use(engine, daemon, { timeout }).withOptions(options);
   }
 

@@ -8,6 +8,9 @@ import type { Tally } from './tally.js';
  */
 const LARGE_COMMIT_BYTES = 16 * 1024 * 1024;
 
+/** Up to this many changes, one call into LevelDB is cheaper than a chained batch. */
+const SMALL_COMMIT_CHANGES = 16;
+
 type Value = Uint8Array | (() => Uint8Array) | undefined;
 
 /** The changes of one commit. */
@@ -21,6 +24,10 @@ export class Changes {
     return this.bytes > LARGE_COMMIT_BYTES;
   }
 
+  get isSmall(): boolean {
+    return this.all.length <= SMALL_COMMIT_CHANGES && this.bytes < SLICE_BYTES;
+  }
+
   /** @param value undefined deletes the key */
   add(key: string, value: Value, bytes: number): void {
     this.all.push([key, value]);
@@ -29,6 +36,11 @@ export class Changes {
 
   keys(): Set<string> {
     return new Set(this.all.map(([key]) => key));
+  }
+
+  /** All changes at once, instead of {@link slices}. */
+  asOneSlice(): Change[] {
+    return this.all.map(([key, value]) => this.counted(key, value));
   }
 
   /** The tally has each change from its slice on. */
@@ -40,11 +52,17 @@ export class Changes {
         yield slice;
         [slice, cost] = [[], 0];
       }
-      const change: Change = [keyBytes(key), typeof given === 'function' ? given() : given];
-      this.tally.count(key, ...change);
+      const change = this.counted(key, given);
       slice.push(change);
       cost += RECORD_BYTES + (change[1]?.length ?? 0);
     }
     if (slice.length > 0) yield slice;
+  }
+
+  private counted(key: string, given: Value): Change {
+    const bytes = keyBytes(key);
+    const value = typeof given === 'function' ? given() : given;
+    this.tally.count(key, bytes, value);
+    return [bytes, value];
   }
 }

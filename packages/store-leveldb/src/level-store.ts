@@ -258,7 +258,8 @@ export class LevelStore implements DurableStore {
     const database = this.database ?? (await this.reopen());
     this.attempted++;
     if (changes.isLarge || this.isMost(changes)) return this.writeLarge(database, changes, whole);
-    await database.write(changes.slices(), this.seal, whole);
+    if (changes.isSmall && !whole) await database.writeSlice(changes.asOneSlice(), this.seal());
+    else await database.write(changes.slices(), this.seal, whole);
     return database;
   }
 

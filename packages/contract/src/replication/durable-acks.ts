@@ -92,9 +92,10 @@ export class DurableAcks {
 
   private advance(): void {
     if (this.held()) return;
+    const ahead: [NodeId, number][] = [];
+    for (const report of this.positions) if (report[1] > this.stored) ahead.push(report);
     const nodes = new Set<NodeId>();
-    for (const [node, reached] of [...this.positions].sort(([, a], [, b]) => b - a)) {
-      if (reached <= this.stored) return;
+    for (const [node, reached] of ahead.sort((a, b) => b[1] - a[1])) {
       if (!this.suffice(nodes.add(node))) continue;
       this.stored = reached;
       return this.release((waiter) => waiter.position <= reached, true);

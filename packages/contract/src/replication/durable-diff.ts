@@ -85,7 +85,7 @@ export class DurableDiff<T> {
   }
 
   /** Entries share blocks, because an ArrayBuffer for each costs more than encoding it. */
-  private encoded(codec: Codec<T>, entry: T): Uint8Array {
+  encoded<V>(codec: Codec<V>, entry: V): Uint8Array {
     const size = codec.size(entry);
     if (this.filled + size > this.block.byteLength) {
       this.block = new DataView(new ArrayBuffer(Math.max(size, BLOCK)));

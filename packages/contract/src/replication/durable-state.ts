@@ -353,11 +353,13 @@ export class DurableState<T> implements Keeper, Disk {
     const { members, decision, volatile } = this.epochs;
     // While `durable` is rolled out, a change is as durable as the members can make it.
     if (members.every((node) => nodes.has(node) || volatile.includes(node))) return true;
-    // A quorum device, or a corosync node, can make any single node quorate.
-    if (decision === undefined || decision.hasWitness || this.custody?.byMajority !== true) return false;
+    if (decision === undefined || decision.hasWitness) return false;
     // A listed member may be about to become a voter. The rules of an earlier release take the voters from each
     // nodelist.
     const counted = decision.isChecked ? members.filter((node) => decision.isVoter(node)) : members;
+    if (2 * nodes.size <= counted.length) return false;
+    // A quorum device, or a corosync node, can make any single node quorate.
+    if (this.custody?.byMajority !== true) return false;
     return most(counted, (node) => nodes.has(node)) && decision.isMajority(nodes);
   }
 

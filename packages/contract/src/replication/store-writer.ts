@@ -4,7 +4,6 @@ import type { Durability } from '../ports/durability.js';
 import type { DurableStore, StoreRecord } from '../ports/durable-stores.js';
 import { DurableDiff, type Keyed } from './durable-diff.js';
 import { HEAD_KEY, Head } from './durable-format.js';
-import { encoded } from './entry-messages.js';
 
 export const WRITE_RETRY_MS = 1000;
 
@@ -75,7 +74,7 @@ export class StoreWriter<T> {
     else this.diff.take(entries);
     const batch = this.store.batch(whole);
     yield* this.diff.fill(batch, codec);
-    batch.put(HEAD_KEY, encoded(Head, head));
+    batch.put(HEAD_KEY, this.diff.encoded(Head, head));
     batch.commit((error) => this.port.run(() => done(error)));
   }
 

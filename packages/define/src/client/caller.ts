@@ -103,6 +103,7 @@ export class Caller {
     private readonly subscriptions: Subscriptions,
     private readonly timeout: number,
     private readonly failWhenBlocked: boolean,
+    private readonly callSites: boolean,
   ) {
     this.queryNames = new Set(engine.queries);
     this.id = host.id();
@@ -118,7 +119,7 @@ export class Caller {
   call(name: string, args: readonly unknown[], options: ClientOptions): Promise<unknown> {
     const value = options.inline === true ? this.resultOf(name, args, options) : NO_VALUE;
     if (value !== NO_VALUE) return Promise.resolve(value);
-    const site = new Error();
+    const site = this.callSites ? new Error() : undefined;
     return new Promise((resolve, reject) => {
       const { commands, queries } = this;
       const {

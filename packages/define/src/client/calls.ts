@@ -83,7 +83,7 @@ export interface Call {
   readonly deadline: number;
   readonly signal: AbortSignal | undefined;
   /** Captures the stack of the call site. */
-  readonly site: Error;
+  readonly site: Error | undefined;
   /** The number of the last command that a query has to wait for. */
   readonly after: number;
   /** How often the call was sent and not refused. Above 0, a command may have taken effect. */
@@ -172,7 +172,7 @@ export function errorOf({ kind, message, name, code, data = '' }: Failure): Cote
 }
 
 function reject(call: Call, error: Error, mayHaveRun = true): void {
-  if (error instanceof CoterieError)
+  if (error instanceof CoterieError && call.site !== undefined)
     error.stack = `${error.name}: ${error.message}${String(call.site.stack).replace(/^.*/, '')}`;
   call.reject(withEffect(error, mayHaveRun && call.unresolvedSends > 0));
 }

@@ -41,6 +41,11 @@ export interface UseOptions {
    * does not delay later calls. Default false.
    */
   readonly failWhenBlocked?: boolean;
+  /**
+   * Whether the error of a call has the stack of its call site. Default true.
+   * @internal for the HTTP gateway, whose callers are elsewhere
+   */
+  readonly callSites?: boolean;
 }
 
 /** What every client has besides the commands and queries of its engine. */
@@ -89,11 +94,11 @@ export type EngineClient<D extends EngineDescription = EngineDescription> =
 export function clientOn<D extends EngineDescription>(
   engine: D,
   host: ClientHost,
-  { timeout = DEFAULT_TIMEOUT_MS, failWhenBlocked = false }: UseOptions = {},
+  { timeout = DEFAULT_TIMEOUT_MS, failWhenBlocked = false, callSites = true }: UseOptions = {},
 ): EngineClient<D> {
   if (!(timeout > 0)) throw argumentOutOfRange(`${engine.name}: a timeout of ${timeout} ms`);
   const subscriptions = new Subscriptions();
-  const caller = new Caller(engine, host, subscriptions, timeout, failWhenBlocked);
+  const caller = new Caller(engine, host, subscriptions, timeout, failWhenBlocked, callSites);
   subscriptions.changed = () => caller.subscribe();
   /** @throws TypeError or CoterieError unless the client may listen */
   const receiverOf = (name: string, { auth }: ClientOptions): Receiver | undefined => {
@@ -134,12 +139,14 @@ export function clientOn<D extends EngineDescription>(
     return engine.queries.includes(name) ? Object.assign(method, { watch }) : method;
   };
   const names = [...engine.commands, ...engine.queries];
-  const clientWith = (options: ClientOptions): object => ({
+  const clientWith = (options: ClientOptions): object => {
     // This comes first, because a definition with `state` may have a command of this name.
-    withOptions: (more: CallOptions) => clientWith({ ...options, ...checked(engine.name, more) }),
-    ...Object.fromEntries(names.map((name) => [name, methodOf(name, options)])),
-    ...baseWith(options),
-  });
+    const client: Record<string, object> = {
+      withOptions: (more: CallOptions) => clientWith({ ...options, ...checked(engine.name, more) }),
+    };
+    for (const name of names) client[name] = methodOf(name, options);
+    return Object.assign(client, baseWith(options));
+  };
   return clientWith({}) as EngineClient<D>;
 }
 

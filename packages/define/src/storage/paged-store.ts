@@ -189,7 +189,8 @@ export class PagedStore implements Keyspace {
     const { versions, reader } = this;
     const chunk = versions.arena.chunkOf(address);
     const isAscii = entry.bytes === text.length;
-    const [head, ...lines] = text.split('\n') as [string, ...string[]];
+    const lines = text.split('\n');
+    const head = lines.shift()!;
     const lsn = Number(head.slice(1));
     const dirtied: Page[] = [];
     const overfull: Page[] = [];

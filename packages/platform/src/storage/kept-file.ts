@@ -33,7 +33,7 @@ export class KeptFile {
     const bytes = this.next!;
     this.next = undefined;
     const size = await sizeOf(this.path);
-    if (size === bytes.length && size <= SECTOR) return overwrite(this.path, bytes);
+    if (size === bytes.length && size <= SECTOR) return overwrite(this.path, bytes, size);
     await overwrite(this.spare, bytes);
     const former = `${this.path}.former`;
     await rm(former, { force: true });
@@ -58,8 +58,8 @@ async function sizeOf(path: string): Promise<number | undefined> {
 }
 
 /** Gives a file new contents in the room that it already has. Makes the file if it does not exist. */
-async function overwrite(path: string, bytes: Uint8Array): Promise<void> {
-  const before = await sizeOf(path);
+async function overwrite(path: string, bytes: Uint8Array, knownSize?: number): Promise<void> {
+  const before = knownSize ?? (await sizeOf(path));
   const file = await open(path, before === undefined ? 'w' : 'r+', 0o600);
   try {
     await file.writeFile(bytes);
