@@ -1,11 +1,22 @@
+import { copyFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Product } from '../durable/cluster.js';
 import { etcdArguments, freePorts } from '../locks/etcd.js';
 import { NODES } from '../locks/service.js';
 import { AUTHORIZATION, HttpWriter } from './connections.js';
 
+/** Copies the member's program to a folder in which it imports the packages of another checkout. */
+export function copyMember(folder: string, checkout: string): void {
+  for (const file of ['member.js', 'values.js'])
+    copyFileSync(join(import.meta.dirname, file), join(folder, file));
+  writeFileSync(join(folder, 'package.json'), '{ "type": "module" }');
+  symlinkSync(join(checkout, 'node_modules'), join(folder, 'node_modules'));
+}
+
 /** Three members that serve HTTP, and etcd with its gateway. */
-export async function httpProducts(): Promise<Readonly<Record<'Coterie' | 'etcd', Product>>> {
+export async function httpProducts(
+  programs: string = import.meta.dirname,
+): Promise<Readonly<Record<'Coterie' | 'etcd', Product>>> {
   const ports = await freePorts(4 * NODES.length);
   const [ring, web] = [ports.splice(0, NODES.length), ports.splice(0, NODES.length)];
   const members = Object.fromEntries(
@@ -15,7 +26,7 @@ export async function httpProducts(): Promise<Readonly<Record<'Coterie' | 'etcd'
     Coterie: {
       command: (node, folder) => [
         process.execPath,
-        join(import.meta.dirname, 'member.js'),
+        join(programs, 'member.js'),
         JSON.stringify({ cluster: 'bench', node, members, runDir: false, folder: join(folder, `${node}`) }),
         `${web[node - 1]}`,
       ],

@@ -9,8 +9,7 @@ const PLAIN = [
 
 process.exitCode = await runNamed({
   ...Object.fromEntries(PLAIN.map((name) => [name, program(name)])),
-  // It counts the packets and threads of its namespaces.
-  cost: ['unshare', '--map-root-user', '--net', '--pid', '--fork', '--mount-proc', ...program('cost')],
+  cost: program('cost'),
   infiniband: [
     'test/deployment/infiniband/run',
     'node',
