@@ -1,7 +1,7 @@
 import { type Clock, CoterieError, type KeyChange, type KnetSettings } from '@coterie/sdk';
 import './errors.js';
 import { Packets } from './packet-list.js';
-import type { SealingSettings } from './sealing/algorithms.js';
+import { BLOCK, type SealingSettings } from './sealing/algorithms.js';
 import type { PacketList, Sealer } from './sealing/sealer.js';
 import { Spans } from './spans.js';
 
@@ -95,8 +95,10 @@ export class Keys implements KeyChange {
   /** The largest size in bytes of a packet that has at most `room` bytes when it is sealed. */
   contentOf(room: number): number {
     const { sealer } = this.current;
-    let length = room;
-    while (sealer !== undefined && length > 0 && sealer.sealedLength(length) > room) length--;
+    if (sealer === undefined) return room;
+    // The overhead varies only by the padding.
+    let length = Math.max(0, room - sealer.sealedLength(0) + BLOCK);
+    while (length > 0 && sealer.sealedLength(length) > room) length--;
     return length;
   }
 

@@ -221,12 +221,12 @@ export class LocalClientRouter implements ClientRouter {
     if (reader && !route.handler.readOnly) return this.forbidden(client, service, route);
     // Its state is not complete yet.
     if (service.running.participation.backlog !== undefined) return this.busy(client);
-    const { flowControl, oneWay, paced = () => oneWay } = route.handler;
+    const { flowControl, oneWay, paced } = route.handler;
     if (flowControl && (!this.admits(length) || this.isUndecided(service.running))) return this.busy(client);
     const decoded = decode(route.handler, bytes, offset + HEADER_BYTES, length - HEADER_BYTES);
     if (!decoded.ok) return this.invalid(client, decoded.reason, oneWay);
     if (flowControl) {
-      if (this.mustWait(client) && paced(decoded.value)) {
+      if (this.mustWait(client) && (paced === undefined ? oneWay : paced(decoded.value))) {
         // Holding the request would keep a blocking program from reading, while others continue to send to it.
         if (oneWay || !client.blocking) return this.busy(client);
         if (!client.readsBetweenMessages()) {

@@ -54,7 +54,8 @@ export class LocalClient implements Answerable, CountedConnection, Borrower {
   private written = 0;
   private read = 0;
   /** The block that the front-end returned last. It usually returns the same one. */
-  private memory = new Uint8Array(0);
+  private block: DataView | undefined;
+  private memory: Uint8Array = new Uint8Array(0);
 
   constructor(
     readonly id: number,
@@ -247,7 +248,7 @@ export class LocalClient implements Answerable, CountedConnection, Borrower {
     view.setInt32(offset + 16, error, true);
     view.setInt32(offset + 20, 0, true);
     codec?.encode(value as T, view, offset + HEADER_BYTES);
-    if (tail !== undefined) this.bytesOf(view).set(tail, view.byteOffset + offset + head);
+    if (tail !== undefined) this.bytesOf(view).set(tail, offset + head);
     this.connection.commit();
     this.written += size;
     if (kind === 'event') {
@@ -273,8 +274,9 @@ export class LocalClient implements Answerable, CountedConnection, Borrower {
     return undefined;
   }
 
-  private bytesOf({ buffer }: DataView): Uint8Array {
-    if (this.memory.buffer !== buffer) this.memory = new Uint8Array(buffer as ArrayBuffer);
+  private bytesOf(view: DataView): Uint8Array {
+    if (view !== this.block) this.memory = new Uint8Array(view.buffer, view.byteOffset);
+    this.block = view;
     return this.memory;
   }
 }
