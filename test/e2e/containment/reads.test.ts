@@ -62,6 +62,9 @@ describe('the queries of members with real threads', function () {
     ports = await freeUdpPorts(NODES.length);
     await Promise.all(NODES.map(start));
     await Promise.all(Array.from({ length: ACCOUNTS }, () => transfer(own(1))));
+    // A program gets its own query thread once it is busy.
+    const ofNode = await socket(1).thread();
+    await until(async () => (await own(1).thread()) !== ofNode, "the program's thread", PATIENCE_MS);
   });
 
   afterEach(() => Promise.all(sockets.splice(0).map((client) => client.close())));
