@@ -5,7 +5,7 @@
 import { appendFileSync, existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import validRange from 'semver/ranges/valid.js';
-import { parseDocument, type Document } from 'yaml';
+import type { Document } from 'yaml';
 import {
   dependenciesOf,
   editPackageJson,
@@ -17,6 +17,7 @@ import {
 import { textOf } from './files.js';
 import type { PackageManager } from './package-manager.js';
 import type { Workspace } from './workspace.js';
+import { yamlLibrary } from './yaml.js';
 
 export const HOST = 'coterie';
 export const OWN_NAME = /^(@coterie\/[\w-]+|(create-)?coterie)$/;
@@ -95,7 +96,10 @@ export function dropNpmOverrides(workspace: Workspace): void {
 /** Writes overrides where this package manager reads them. Undefined deletes one. */
 export function setOverrides(root: string, manager: PackageManager, specs: Partial<Dependencies>): void {
   const file = join(root, 'pnpm-workspace.yaml');
-  if (manager.name === 'pnpm' && (parseDocument(textOf(file)).has('overrides') || manager.hasVersion('>=11')))
+  if (
+    manager.name === 'pnpm' &&
+    (yamlLibrary().parseDocument(textOf(file)).has('overrides') || manager.hasVersion('>=11'))
+  )
     editYaml(file, (yaml) => {
       for (const [name, spec] of Object.entries(specs))
         if (spec === undefined) yaml.deleteIn(['overrides', name]);
@@ -128,7 +132,7 @@ function addSetting(root: string, key: string, lines: string): void {
 }
 
 function editYaml(file: string, edit: (yaml: Document) => void): void {
-  const yaml = parseDocument(textOf(file));
+  const yaml = yamlLibrary().parseDocument(textOf(file));
   const before = yaml.toString();
   edit(yaml);
   if (yaml.toString() !== before) writeFileSync(file, yaml.toString());

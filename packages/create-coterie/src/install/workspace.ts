@@ -3,9 +3,9 @@ import { dirname, join, normalize, relative } from 'node:path';
 import { attempt } from '@coterie/sdk/internal';
 import picomatch from 'picomatch';
 import { globSync } from 'tinyglobby';
-import { parse } from 'yaml';
 import { readPackageJson } from '../package-json.js';
 import { ancestors, textOf } from './files.js';
+import { yamlLibrary } from './yaml.js';
 
 /** What a package manager installs together. A project that stands alone is its own root. */
 export interface Workspace {
@@ -38,7 +38,8 @@ function includes(root: string, project: string): boolean {
 
 function patternsOf(root: string): string[] {
   const listed: unknown =
-    parse(textOf(join(root, 'pnpm-workspace.yaml'))) ?? attempt(() => readPackageJson(root).workspaces);
+    yamlLibrary().parse(textOf(join(root, 'pnpm-workspace.yaml'))) ??
+    attempt(() => readPackageJson(root).workspaces);
   const patterns = Array.isArray(listed) ? listed : (Object(listed) as { packages?: unknown }).packages;
   return Array.isArray(patterns) ? patterns.filter((pattern) => typeof pattern === 'string') : [];
 }
