@@ -1,7 +1,8 @@
 import { CoterieError } from '@coterie/sdk';
 
 /** This module, or a file of the package's own bundle. */
-const INSTALLED = /\/(dist\/refuse-bundle|(@coterie|packages)\/member[^/]*\/dist\/bundle\/[^/]+)\.js(\?.*)?$/;
+const INSTALLED =
+  /\/(dist\/refuse-bundle|([^/]*@coterie|packages)\/member[^/]*\/dist\/bundle\/[^/]+)\.js(\?.*)?$/;
 
 declare const __turbopack_context__: unknown;
 declare const __webpack_require__: unknown;

@@ -159,6 +159,43 @@ describe("A change of a system package's plugins with npm 9.2", function () {
     assert.deepEqual(overridden(), []);
   });
 
+  describeWith([root], 'with node_modules on a volume', () => {
+    it('is atomic too', async () => {
+      await install(join(registry.folder, 'mounted'));
+      const modules = join(plugins, 'node_modules');
+      execFileSync('mount', ['--bind', modules, modules]);
+      try {
+        const upgrade = `${COTERIE} plugins add @acme/tax@3 @acme/extra`;
+        await type(registry.killedAt('symlink.*current/2 ', upgrade));
+        await assertStartsWith(OLD);
+        await type(registry.killedAt('rename.*/current$', upgrade));
+        await assertStartsWith(['dependent@1', 'extra@1', 'peer@1', 'tax@3']);
+        await change('remove @acme/extra @acme/tax');
+        await change('add @acme/tax@1');
+        await assertStartsWith(OLD);
+        assert.doesNotMatch(readdirSync(modules).join(), /\.coterie-/);
+      } finally {
+        execFileSync('umount', ['--lazy', modules]);
+      }
+    });
+  });
+
+  describeWith([root], 'in a lower layer of an image', () => {
+    it('replaces node_modules, which overlayfs cannot rename', async () => {
+      await install(join(registry.folder, 'lower'));
+      const [upper, work] = ['upper-', 'work-'].map((name) => mkdtempSync(join(registry.folder, name)));
+      const layers = `lowerdir=${plugins},upperdir=${upper},workdir=${work},redirect_dir=off`;
+      execFileSync('mount', ['-t', 'overlay', '-o', layers, 'overlay', plugins]);
+      try {
+        await change('add @acme/tax@3');
+        await assertStartsWith(['dependent@1', 'peer@1', 'tax@3']);
+        assert.deepEqual(readdirSync(plugins).sort(), ENTRIES);
+      } finally {
+        execFileSync('umount', ['--lazy', plugins]);
+      }
+    });
+  });
+
   describeWith([root], 'on a full disk', () => {
     it('keeps the old set, whether the copy or the new package does not fit', async () => {
       const disk = join(registry.folder, 'disk');

@@ -14,6 +14,7 @@ import {
   readlinkSync,
   realpathSync,
   renameSync,
+  statSync,
   symlinkSync,
   writeFileSync,
 } from 'node:fs';
@@ -55,10 +56,11 @@ export function commit(root: string, staged: string, entries: readonly string[])
   renameSync(join(work, 'draft'), join(work, JOURNAL));
   for (const entry of entries) {
     mkdirSync(dirname(join(root, entry)), { recursive: true });
-    if (lstat(join(staged, entry))) renameSync(join(staged, entry), versionOf(join(root, entry), 'new'));
+    if (lstat(join(staged, entry))) renameOrCopy(join(staged, entry), versionOf(join(root, entry), 'new'));
   }
   // No package manager flushes its files, and one syncfs(2) costs less than thousands of fsyncs.
-  const { status, error, stderr } = spawnSync('sync', ['-f', root], { encoding: 'utf8' });
+  const volumes = parentsOf(paths).filter((folder) => statSync(folder).dev !== statSync(root).dev);
+  const { status, error, stderr } = spawnSync('sync', ['-f', root, ...volumes], { encoding: 'utf8' });
   if (status !== 0) throw error ?? new Error(stderr.trim());
   paths.forEach((path, index) => redirect(path, index, work));
   syncParents(paths);
@@ -76,7 +78,7 @@ export function settle(root: string): void {
     const side = readlinkSync(join(work, 'current')) === 'new' ? 'new' : 'old';
     paths.forEach((path, index) => restore(path, versionOf(path, side), deletionMark(work, index)));
     syncParents(paths);
-    for (const path of paths) for (const each of SIDES) remove(versionOf(path, each));
+    for (const path of paths) for (const each of [...SIDES, 'link'] as const) remove(versionOf(path, each));
     remove(join(work, JOURNAL));
   }
   remove(work);
@@ -87,23 +89,29 @@ function redirect(path: string, index: number, work: string): void {
   const stats = lstat(path);
   symlinkSync(relative(realpathSync(dirname(path)), join(work, 'current', `${index}`)), old);
   if (stats && exchange(path, old)) return;
-  const link = join(work, 'link');
+  const link = versionOf(path, 'link');
   renameSync(old, link);
   // A folder is missing until the next rename.
   if (stats && (stats.isDirectory() || !hardLink(path, old))) move(path, old, deletionMark(work, index));
   renameSync(link, path);
 }
 
-/** overlayfs cannot rename a folder of a lower layer. */
 function move(from: string, to: string, mark: string): void {
+  if (renameOrCopy(from, to) === 'renamed') return;
+  writeFileSync(mark, '');
+  remove(from);
+  remove(mark);
+}
+
+/** A rename cannot cross a mount point, or take a folder from a lower layer of overlayfs. */
+function renameOrCopy(from: string, to: string): 'renamed' | 'copied' {
   try {
     renameSync(from, to);
+    return 'renamed';
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'EXDEV') throw error;
     copyTree(from, to);
-    writeFileSync(mark, '');
-    remove(from);
-    remove(mark);
+    return 'copied';
   }
 }
 
@@ -123,7 +131,7 @@ function isRedirect(path: string): boolean {
   return attempt(() => readlinkSync(path))?.includes(`${WORK}/current/`) ?? false;
 }
 
-function versionOf(path: string, side: Side): string {
+function versionOf(path: string, side: Side | 'link'): string {
   return join(dirname(path), `.coterie-${side}.${basename(path)}`);
 }
 
@@ -132,6 +140,10 @@ function deletionMark(work: string, index: number): string {
   return join(work, `deleting-${index}`);
 }
 
+function parentsOf(paths: readonly string[]): string[] {
+  return [...new Set(paths.map((path) => dirname(path)))];
+}
+
 function syncParents(paths: readonly string[]): void {
-  for (const folder of new Set(paths.map((path) => dirname(path)))) if (lstat(folder)) syncFolder(folder);
+  for (const folder of parentsOf(paths)) if (lstat(folder)) syncFolder(folder);
 }

@@ -12,6 +12,7 @@ import {
   readdirSync,
   readFileSync,
   readlinkSync,
+  renameSync,
   rmSync,
   symlinkSync,
   utimesSync,
@@ -44,6 +45,16 @@ export function namesIn(folder: string): string[] {
 
 export function remove(path: string): void {
   rmSync(path, { recursive: true, force: true });
+}
+
+/** Also true for a bind mount, which has the device of its parent: rename(2) compares the mounts before it looks for the file. */
+export function isMountPoint(folder: string): boolean {
+  try {
+    renameSync(join(folder, '.coterie-probe'), join(dirname(folder), '.coterie-probe'));
+    return false;
+  } catch (error) {
+    return (error as NodeJS.ErrnoException).code === 'EXDEV';
+  }
 }
 
 export function isWithin(folder: string, path: string): boolean {

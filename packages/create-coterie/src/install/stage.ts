@@ -14,7 +14,17 @@ import { basename, dirname, isAbsolute, join, relative, resolve } from 'node:pat
 import { attempt } from '@coterie/sdk/internal';
 import { dependenciesOf, pathOf, readPackageJson, textOfJson } from '../package-json.js';
 import { WORK } from './commit.js';
-import { ancestors, copyTree, hardLink, isWithin, lstat, namesIn, remove, textOf } from './files.js';
+import {
+  ancestors,
+  copyTree,
+  hardLink,
+  isMountPoint,
+  isWithin,
+  lstat,
+  namesIn,
+  remove,
+  textOf,
+} from './files.js';
 import type { Workspace } from './workspace.js';
 
 /** What a change may write in the folder of a package. */
@@ -143,9 +153,17 @@ export class Stage {
     const edited = this.files().find((file) => differs(file, contentOf(file)));
     if (edited !== undefined) throw new Error(`another program has changed ${edited} meanwhile`);
     return [
-      ...this.inPackages(FOLDERS).filter((path) => lstat(path) ?? lstat(this.of(path))),
+      ...this.inPackages(FOLDERS)
+        .filter((path) => lstat(path) ?? lstat(this.of(path)))
+        .flatMap((path) => this.replaceable(path)),
       ...this.files().filter((file) => differs(file, contentOf(this.of(file)))),
     ].map((path) => relative(this.original.root, path));
+  }
+
+  /** A mount point, such as a container's volume, cannot be renamed. Its entries can. */
+  private replaceable(folder: string): string[] {
+    if (!lstat(folder)?.isDirectory() || !isMountPoint(folder)) return [folder];
+    return [...new Set([...namesIn(folder), ...namesIn(this.of(folder))])].map((name) => join(folder, name));
   }
 
   private of(path: string): string {
