@@ -22,7 +22,7 @@ const RESTART_DELAY = 10_000;
 export default class Dev extends Command {
   static override summary = 'Run a cluster on this machine and show it at work';
   static override description =
-    "Each node is a daemon on 127.0.0.1, with the plugins of the project at or above the current folder, or without a project with those that came with this command. In the folder of a plugin, the daemons run that plugin. The sections of engines and services in the project's corosync.conf apply. With --watch, they run the engines that the modules of any other project define and export. The cluster stays up until Ctrl-C and leaves no process behind.";
+    "Each node is a daemon on 127.0.0.1, with the plugins of the project at or above the current folder, or without a project with those that came with this command. In the folder of a plugin, the daemons run that plugin. The sections of engines and services in the project's corosync.conf apply, except quorum and sam. With --watch, they run the engines that the modules of any other project define and export. The cluster stays up until Ctrl-C and leaves no process behind.";
   static override examples = ['<%= config.bin %> dev', '<%= config.bin %> dev --watch my-engine'];
   static override args = {
     folder: Args.string({
