@@ -18,8 +18,8 @@ export const COTERIE = `node ${join(ROOT, 'packages/cli/bin/coterie.js')}`;
 
 /** Debian 12 and 13 have npm 9.2.0. */
 export const MANAGERS = {
-  'npm 9.2': { spec: 'npm@9.2.0', name: 'npm', frozen: 'npm ci --dry-run' },
-  'npm 11': { spec: 'npm@11', name: 'npm', frozen: 'npm ci --dry-run' },
+  'npm 9.2': { spec: 'npm@9.2.0', name: 'npm', frozen: 'npm ci --no-audit' },
+  'npm 11': { spec: 'npm@11', name: 'npm', frozen: 'npm ci --no-audit' },
   pnpm: { spec: 'pnpm@10', name: 'pnpm', frozen: 'pnpm install --frozen-lockfile' },
   'yarn 1': { spec: 'yarn@1', name: 'yarn', frozen: 'yarn install --frozen-lockfile' },
   'yarn 4': { spec: '@yarnpkg/cli-dist@4', name: 'yarn', frozen: 'yarn install --immutable' },

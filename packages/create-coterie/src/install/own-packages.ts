@@ -26,9 +26,10 @@ export const ALIAS = /\/vendor\/alias-[\w.-]+\.tgz$/;
 /**
  * npm looks up a package even if the project has it, and ignores the failure. This value is no URL, so that happens at
  * once and without the network. `overrides` would prevent the lookup, but npm 9.2 fails on any that is a file.
+ * Without `://`, pnpm takes the path of a tarball for the registry's usual URL, and omits it from the lock file.
  */
 export const NO_REGISTRY = `# Coterie's packages are in no registry. "Invalid URL" means that a package needs one that this project lacks.
-@coterie:registry=none
+@coterie:registry=://none
 `;
 
 /** Whether the workspace gets Coterie from a registry of its choice. */

@@ -190,7 +190,7 @@ describe('The dependencies of a new project', () => {
     for (const address of ['file:../a.tgz', 'https://releases.example/0.1.0/create-coterie-0.1.0.tgz']) {
       const files = installedFrom(address);
       assert.match(files['.npmrc']!, /^install-links=true$/m);
-      assert.match(files['.npmrc']!, /^@coterie:registry=none$/m);
+      assert.match(files['.npmrc']!, /^@coterie:registry=:\/\/none$/m);
       assert.deepEqual(JSON.parse(files['package.json']!), {
         dependencies: { '@coterie/core': 'file:vendor/coterie-core-0.1.0.tgz', other: '^1.0.0' },
         devDependencies: { '@coterie/totem': 'file:vendor/coterie-totem-0.1.0.tgz' },
