@@ -76,8 +76,10 @@ describe('Plugins and package managers:', function () {
 
         await type('coterie plugins remove --ignore-scripts @acme/local');
         assert.deepEqual(pluginsOf(project), ['dependent@1', 'peer@1', 'tax@3']);
-        // Nothing refers to the copy, and the lock file fits.
-        await type(`cd ${root}`, `if grep -rlF .coterie-change/_ .; then exit 1; fi`, frozen);
+        // Nothing refers to the copy, and a fresh clone installs from the lock file.
+        await type(`cd ${root}`, `if grep -rlF .coterie-change/_ .; then exit 1; fi`);
+        await type('rm -rf node_modules', `cd ${root}`, 'rm -rf node_modules', frozen);
+        assert.deepEqual(pluginsOf(project), ['dependent@1', 'peer@1', 'tax@3']);
       });
 
     it(`${manager}: refuses a plugin that needs a package of ours which the project lacks`, async () => {
@@ -161,10 +163,11 @@ describe('Plugins and package managers:', function () {
       type('coterie plugins remove @coterie/transport-udp'),
       /udpu[^]*COTERIE_E_CHANGE_REFUSED/,
     );
-    assert.doesNotMatch(
-      await type('coterie plugins remove @coterie/engine-sam', 'coterie plugins --installed'),
-      /^sam /m,
+    assert.match(
+      await type('coterie plugins remove @coterie/engine-sam @coterie/store-leveldb'),
+      /warning: without a store/,
     );
+    assert.doesNotMatch(await type('coterie plugins --installed'), /^sam /m);
     assert.match(
       await type('coterie plugins add @coterie/engine-sam', 'coterie plugins --installed'),
       /^sam /m,

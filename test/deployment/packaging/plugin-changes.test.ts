@@ -89,6 +89,11 @@ describe("A change of a system package's plugins with npm 9.2", function () {
     await assertStartsWith(OLD);
   });
 
+  it('says if a removed plugin stays, because another one depends on it', async () => {
+    assert.match(await change('add @acme/peer'), /Restart the node/);
+    assert.match(await change('remove @acme/peer'), /warning: @acme\/peer still runs/);
+  });
+
   it('waits for another one, and leaves a running daemon alone', async () => {
     const [begun, log] = [join(host, 'begun'), join(host, 'second.log')];
     registry.publish('slow', '1.0.0', {

@@ -10,7 +10,7 @@ import type { InstalledProblem } from './installed.js';
 import { checkPackageJson } from './package-json.js';
 import { showProblems } from './problems.js';
 import { pluginProject, projectFlag } from './project.js';
-import { pluginProblems, testDaemon } from './start-check.js';
+import { probePlugins, testDaemon, type Probed } from './start-check.js';
 
 /** The exit code of coteried for an error of its plugins. */
 const EXIT_PLUGINS = 4;
@@ -36,7 +36,11 @@ export abstract class ChangeCommand extends Command {
   /** Whether the command may change a project whose plugins have errors both before and afterwards. */
   protected abstract readonly isRepair: boolean;
 
-  protected change(flags: ChangeFlags, apply: (folder: string, options: ChangeOptions) => void): void {
+  /** Returns the plugins that the project has afterwards. */
+  protected change(
+    flags: ChangeFlags,
+    apply: (folder: string, options: ChangeOptions) => void,
+  ): Probed['plugins'] {
     const project = pluginProject(flags.project);
     const folder = addedProject(project, packageFiles) ?? project;
     if (!existsSync(join(folder, 'package.json')) || folder.includes('/node_modules/'))
@@ -45,25 +49,33 @@ export abstract class ChangeCommand extends Command {
       );
     checkPackageJson(folder);
     const file = flags.config === undefined ? configurationFor(project) : resolve(flags.config);
+    let plugins: Probed['plugins'] = [];
     apply(folder, {
       ignoreScripts: flags['ignore-scripts'],
       check: (candidate) => {
         const changed = folder === project ? candidate.folder : withAdded(project, candidate);
-        if (!this.accepts(project, changed, file, (line) => this.log(candidate.unstaged(line))))
+        const probed = probePlugins(changed);
+        plugins = probed.plugins;
+        if (
+          !this.accepts(project, changed, probed.problems, file, (line) => this.log(candidate.unstaged(line)))
+        )
           throw new CoterieError('COTERIE_E_CHANGE_REFUSED', 'a daemon would not start after this change');
       },
     });
+    this.log(`The plugins of ${folder} have changed. Restart the node to apply that.`);
+    return plugins;
   }
 
   private accepts(
     before: string,
     after: string,
+    problems: readonly InstalledProblem[],
     file: string | undefined,
     print: (line: string) => void,
   ): boolean {
-    const problems = pluginProblems(after);
     showProblems(problems, print);
-    if (hasError(problems)) return this.isRepair && hasError(pluginProblems(before)) && this.warnOfErrors();
+    if (hasError(problems))
+      return this.isRepair && hasError(probePlugins(before).problems) && this.warnOfErrors();
     if (file === undefined) return true;
     const { status, output } = testDaemon(after, file);
     if (status === 0) return true;

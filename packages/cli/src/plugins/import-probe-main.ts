@@ -1,4 +1,4 @@
-/** Imports the plugins of the project in the first argument as a daemon does, and writes their problems to descriptor 3. */
+/** Imports the plugins of the project in the first argument as a daemon does, and writes the result to descriptor 3. */
 import { writeFileSync } from 'node:fs';
 import { pathToFileURL } from 'node:url';
 import {
@@ -10,6 +10,7 @@ import {
   type HostSdk,
 } from '@coterie/core';
 import { installedPlugins } from './installed.js';
+import type { Probed } from './start-check.js';
 
 const [project, sdk] = process.argv.slice(2) as [string, string];
 // A daemon survives the errors of work that a plugin's import has started.
@@ -28,6 +29,7 @@ const { problems } = await installedPlugins({
   ...plan,
   problems: [...plan.problems, ...loaded.problems, ...loaded.warnings],
 });
-writeFileSync(3, JSON.stringify(problems));
+const plugins = plan.found.map(({ packageName, manifest }) => ({ packageName, provides: manifest.provides }));
+writeFileSync(3, JSON.stringify({ problems, plugins } satisfies Probed));
 // A plugin may have left a timer or a socket, and process.exit can hang (nodejs/node#54918).
 process.kill(process.pid, 'SIGKILL');

@@ -11,8 +11,13 @@ import type { InstalledProblem } from './installed.js';
 const CHILD = { encoding: 'utf8', timeout: 300_000, killSignal: 'SIGKILL', maxBuffer: 1 << 26 } as const;
 const PROBE = settledPath(fileURLToPath(new URL('./import-probe-main.js', import.meta.url)));
 
-/** The problems of a project's manifests and imports, which no configuration changes. */
-export function pluginProblems(project: string): InstalledProblem[] {
+export interface Probed {
+  readonly problems: readonly InstalledProblem[];
+  readonly plugins: readonly { readonly packageName: string; readonly provides: readonly string[] }[];
+}
+
+/** Finds a project's plugins, and the problems of their manifests and imports, which no configuration changes. */
+export function probePlugins(project: string): Probed {
   const directory = findPackage('@coterie/sdk', coreOf(project), packageFiles)!;
   const sdk = { directory, version: readPackageJson(directory, packageFiles)?.version };
   const { output, error, status, signal } = spawnSync(
@@ -23,10 +28,13 @@ export function pluginProblems(project: string): InstalledProblem[] {
       stdio: ['ignore', 'ignore', 'inherit', 'pipe'],
     },
   );
-  if (output?.[3]) return JSON.parse(output[3]) as InstalledProblem[];
+  if (output?.[3]) return JSON.parse(output[3]) as Probed;
   const code = 'COTERIE_E_PLUGIN_IMPORT';
   const message = `the process that imports the plugins has ended early (${error?.message ?? signal ?? `exit code ${status}`}).`;
-  return [{ code, severity: 'error', message, remedy: describeError(code)!.remedy }];
+  return {
+    problems: [{ code, severity: 'error', message, remedy: describeError(code)!.remedy }],
+    plugins: [],
+  };
 }
 
 /** Runs `coteried -t`. On a machine that is no node, it checks as the first node. */

@@ -1,6 +1,8 @@
-import { Args } from '@coterie/cli-kit';
+import { Args, paint } from '@coterie/cli-kit';
 import { removePlugins } from 'create-coterie';
 import { ChangeCommand, changeFlags } from '../../plugins/change-command.js';
+
+const STORE = '@coterie/store-leveldb';
 
 export default class RemovePlugins extends ChangeCommand {
   static override summary = 'Remove plugins, and check the others';
@@ -14,6 +16,16 @@ export default class RemovePlugins extends ChangeCommand {
 
   async run(): Promise<void> {
     const { argv, flags } = await this.parse(RemovePlugins);
-    this.change(flags, (folder, options) => removePlugins(folder, argv as string[], options));
+    const names = argv as string[];
+    const remaining = this.change(flags, (folder, options) => removePlugins(folder, names, options));
+    const warn = (text: string): void => this.log(paint.warn(`warning: ${text}`));
+    for (const { packageName } of remaining)
+      if (names.includes(packageName))
+        warn(`${packageName} still runs, because another plugin depends on it`);
+    // No manifest says whether its engine is durable.
+    if (names.includes(STORE) && !remaining.some(({ provides }) => provides.includes('store@1')))
+      warn(
+        `without a store, the node suspends each engine that has durable data. "coterie plugins add ${STORE}" undoes this`,
+      );
   }
 }
