@@ -58,9 +58,9 @@ export class Page {
   /** Adds a write to the delta: the line at this offset in the chunk of a log entry. */
   write(reader: PageReader, key: SearchKey, logEntry: number, offset: number): void {
     const delta = (this.delta ??= new PairList(this.versions));
-    const index = this.openIn(reader).writeBound(key);
-    if (reader.isWriteOf(index, key)) delta.set(index, logEntry >>> GRANULE_BITS, offset);
-    else delta.insert(index, logEntry >>> GRANULE_BITS, offset);
+    const index = this.openIn(reader).findWrite(key);
+    if (index >= 0) delta.set(index, logEntry >>> GRANULE_BITS, offset);
+    else delta.insert(~index, logEntry >>> GRANULE_BITS, offset);
   }
 
   /** Frees a page that others have replaced. The log may still refer to the page, but must not keep its memory. */

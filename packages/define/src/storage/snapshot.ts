@@ -99,8 +99,9 @@ export class Snapshot implements Keyspace {
 
   private open(place: number): PageReader {
     const leaf = this.leafAt(place >>> 8);
-    const pair = HEADER_WORDS + 2 * (place & 0xff);
-    return this.page.open(this.arena.word(leaf, pair), this.arena.word(leaf, pair + 1));
+    const { words } = this.arena.chunkOf(leaf);
+    const pair = wordOffset(leaf) + HEADER_WORDS + 2 * (place & 0xff);
+    return this.page.open(words[pair]!, words[pair + 1]!);
   }
 }
 

@@ -1,4 +1,11 @@
-import { GRANULE_BITS, GRANULE_BYTES, HEADER_BYTES, MAX_CHUNK_BYTES, type Arena } from './arena.js';
+import {
+  GRANULE_BITS,
+  GRANULE_BYTES,
+  HEADER_BYTES,
+  MAX_CHUNK_BYTES,
+  wordOffset,
+  type Arena,
+} from './arena.js';
 
 /*
  * The first word of a block has its size in granules and two flags. A free block also has its links, and its size in
@@ -95,11 +102,14 @@ export class Allocator {
     const { arena, lists } = this;
     const sizeClass = classOf(size);
     const next = lists[sizeClass]!;
-    arena.setWord(address, 0, (size << FLAG_BITS) | FREE);
-    arena.setWord(address, NEXT, next);
-    arena.setWord(address, PREVIOUS, 0);
-    arena.setWord(address + size, -1, size);
-    arena.setWord(address + size, 0, arena.word(address + size, 0) | FOLLOWS_FREE);
+    const { words } = arena.chunkOf(address);
+    const start = wordOffset(address);
+    const end = wordOffset(address + size);
+    words[start] = (size << FLAG_BITS) | FREE;
+    words[start + NEXT] = next;
+    words[start + PREVIOUS] = 0;
+    words[end - 1] = size;
+    words[end]! |= FOLLOWS_FREE;
     if (next !== 0) arena.setWord(next, PREVIOUS, address);
     lists[sizeClass] = address;
     this.filled[sizeClass >>> 5]! |= 1 << sizeClass;

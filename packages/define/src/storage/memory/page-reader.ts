@@ -30,49 +30,46 @@ export class PageReader {
 
   open(text: number, delta: number): this {
     const { words } = (this.chunk = this.arena.chunkOf(text));
-    this.lines = words[wordOffset(text) + LINES]!;
-    this.firstSlot = words[wordOffset(text) + SLOTS]!;
+    const header = wordOffset(text);
+    this.lines = words[header + LINES]!;
+    this.firstSlot = words[header + SLOTS]!;
+    const deltaHeader = wordOffset(delta);
     this.words = delta === 0 ? NO_WORDS : this.arena.chunkOf(delta).words;
-    this.firstWrite = wordOffset(delta) + HEADER_WORDS;
-    this.writes = delta === 0 ? 0 : this.words[wordOffset(delta) + COUNT]!;
+    this.firstWrite = deltaHeader + HEADER_WORDS;
+    this.writes = delta === 0 ? 0 : this.words[deltaHeader + COUNT]!;
     return this;
   }
 
   get(key: SearchKey): string | undefined {
-    const write = this.writeBound(key);
-    if (!this.isWriteOf(write, key)) return this.stored(key);
+    const write = this.findWrite(key);
+    if (write < 0) return this.stored(key);
     return valueAt(this.logOf(write).bytes, this.offsetOf(write));
   }
 
   /** Returns the key's value in the text, ignoring the delta. */
   stored(key: SearchKey): string | undefined {
-    const line = this.lineBound(key);
-    return this.isLineOf(line, key)
-      ? valueAt(this.chunk.bytes, this.slot(line), this.slot(line + 1) - 1)
-      : undefined;
+    const line = this.findLine(key);
+    return line < 0 ? undefined : valueAt(this.chunk.bytes, this.slot(line), this.slot(line + 1) - 1);
   }
 
-  /** The index of the first write whose key is not below this one. */
-  writeBound(key: SearchKey): number {
+  /** The index of the write of this key. If there is none, the complement (`~`) of its insertion point. */
+  findWrite(key: SearchKey): number {
     let low = 0;
     for (let high = this.writes; low < high;) {
       const middle = (low + high) >>> 1;
-      if (key.orderOf(this.logOf(middle), this.offsetOf(middle)) < 0) low = middle + 1;
+      const order = key.orderOf(this.logOf(middle), this.offsetOf(middle));
+      if (order === 0) return middle;
+      if (order < 0) low = middle + 1;
       else high = middle;
     }
-    return low;
-  }
-
-  isWriteOf(write: number, key: SearchKey): boolean {
-    return write < this.writes && key.orderOf(this.logOf(write), this.offsetOf(write)) === 0;
+    return ~low;
   }
 
   /** The first pair from `bound` on, or with a step of -1 the last one below it. */
   seek(bound: SearchKey, step: 1 | -1): Pair | undefined {
     const back = step < 0 ? 1 : 0;
-    const has = (index: number, count: number): boolean => index >= 0 && index < count;
-    let line = this.lineBound(bound) - back;
-    for (let write = this.writeBound(bound) - back; has(write, this.writes); write += step) {
+    let line = boundOf(this.findLine(bound)) - back;
+    for (let write = boundOf(this.findWrite(bound)) - back; has(write, this.writes); write += step) {
       const key = written.pointAt(this.logOf(write), this.offsetOf(write));
       const order = has(line, this.lines) ? step * key.orderOf(this.chunk, this.slot(line)) : 1;
       if (order < 0) break;
@@ -87,37 +84,36 @@ export class PageReader {
 
   /** The lines of the text with the delta applied, within these bounds. */
   merged(from?: SearchKey, to?: SearchKey): string {
-    const lastWrite = to === undefined ? this.writes : this.writeBound(to);
-    let line = from === undefined ? 0 : this.lineBound(from);
+    const lastWrite = to === undefined ? this.writes : boundOf(this.findWrite(to));
+    let line = from === undefined ? 0 : boundOf(this.findLine(from));
     let lines = '';
-    for (let write = from === undefined ? 0 : this.writeBound(from); write < lastWrite; write++) {
+    for (let write = from === undefined ? 0 : boundOf(this.findWrite(from)); write < lastWrite; write++) {
       const { bytes } = this.logOf(write);
       const offset = this.offsetOf(write);
       const key = written.pointAt(this.logOf(write), offset);
-      const next = this.lineBound(key, line);
+      const found = this.findLine(key, line);
+      const next = boundOf(found);
       lines += this.text(line, next);
       if (bytes[key.end] === TAB) lines += bytes.toString('utf8', offset, lineEnd(bytes, key.end) + 1);
-      line = this.isLineOf(next, key) ? next + 1 : next;
+      line = found < 0 ? next : next + 1;
     }
-    return lines + this.text(line, to === undefined ? this.lines : this.lineBound(to, line));
+    return lines + this.text(line, to === undefined ? this.lines : boundOf(this.findLine(to, line)));
   }
 
   private text(from: number, to: number): string {
     return from < to ? this.chunk.bytes.toString('utf8', this.slot(from), this.slot(to)) : '';
   }
 
-  /** The index of the first line from `low` on whose key is not below this one. */
-  private lineBound(key: SearchKey, low = 0): number {
+  /** Like {@link findWrite}, for the lines from `low` on. */
+  private findLine(key: SearchKey, low = 0): number {
     for (let high = this.lines; low < high;) {
       const middle = (low + high) >>> 1;
-      if (key.orderOf(this.chunk, this.slot(middle)) < 0) low = middle + 1;
+      const order = key.orderOf(this.chunk, this.slot(middle));
+      if (order === 0) return middle;
+      if (order < 0) low = middle + 1;
       else high = middle;
     }
-    return low;
-  }
-
-  private isLineOf(line: number, key: SearchKey): boolean {
-    return line < this.lines && key.orderOf(this.chunk, this.slot(line)) === 0;
+    return ~low;
   }
 
   private slot(line: number): number {
@@ -131,6 +127,15 @@ export class PageReader {
   private offsetOf(write: number): number {
     return this.words[this.firstWrite + 2 * write + 1]!;
   }
+}
+
+/** Turns the result of a search into the first index whose key is not below the one searched for. */
+function boundOf(found: number): number {
+  return found < 0 ? ~found : found;
+}
+
+function has(index: number, count: number): boolean {
+  return index >= 0 && index < count;
 }
 
 /** Returns undefined if the line deletes its key. */

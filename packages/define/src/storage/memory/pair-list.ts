@@ -24,10 +24,11 @@ export class PairList {
   }
 
   set(index: number, first: number, second: number): void {
-    const { arena } = this.versions;
     this.reserve(this.count);
-    arena.setWord(this.address, HEADER_WORDS + 2 * index, first);
-    arena.setWord(this.address, HEADER_WORDS + 2 * index + 1, second);
+    const { words } = this.versions.arena.chunkOf(this.address);
+    const pair = wordOffset(this.address) + HEADER_WORDS + 2 * index;
+    words[pair] = first;
+    words[pair + 1] = second;
   }
 
   insert(index: number, first: number, second: number): void {
@@ -68,7 +69,8 @@ export class PairList {
     if (address !== 0) {
       const source = versions.arena.chunkOf(address).words;
       const from = wordOffset(address);
-      for (let at = HEADER_WORDS; at < HEADER_WORDS + 2 * count; at++) words[to + at] = source[from + at]!;
+      const end = HEADER_WORDS + 2 * count;
+      for (let at = HEADER_WORDS; at < end; at++) words[to + at] = source[from + at]!;
       versions.retire(address, this.born);
     }
     this.born = versions.current;

@@ -53,9 +53,10 @@ export class SearchKey {
     )
       at += 4;
     for (;;) {
-      const x = rank(bytes[at++]!);
-      const y = rank(this.bytes[own++]!);
-      if (x !== y || x < 0) return x - y;
+      const x = bytes[at++]!;
+      const y = this.bytes[own++]!;
+      if (x !== y) return rank(x) - rank(y);
+      if (x === TAB || x === NEWLINE) return 0;
     }
   }
 
