@@ -17,12 +17,14 @@ export function countVotes(votes: Votes): VoteCount {
   const { totalVotes, highestExpected } = votes.tally();
   const members = nodes.members;
   const device = (self.flags & NodeFlag.deviceRegistered) !== 0 ? nodes.device.votes : undefined;
+  const votesByNode = new Map<number, number>();
+  for (const node of members) votesByNode.set(node.nodeId, node.votes);
   return {
     expected: self.expectedVotes,
     highestExpected,
     total: totalVotes,
     needed: quorum,
-    members: new Map(members.map(({ nodeId, votes }) => [nodeId, votes])),
+    members: votesByNode,
     device,
     byMajority: votes.rules.byMajority === true && !device && members.every((node) => node.votes <= 1),
   };

@@ -92,10 +92,12 @@ export class DurableAcks {
 
   private advance(): void {
     if (this.held()) return;
-    const ahead: [NodeId, number][] = [];
-    for (const report of this.positions) if (report[1] > this.stored) ahead.push(report);
+    const ahead: { node: NodeId; reached: number }[] = [];
+    this.positions.forEach((reached, node) => {
+      if (reached > this.stored) ahead.push({ node, reached });
+    });
     const nodes = new Set<NodeId>();
-    for (const [node, reached] of ahead.sort((a, b) => b[1] - a[1])) {
+    for (const { node, reached } of ahead.sort((a, b) => b.reached - a.reached)) {
       if (!this.suffice(nodes.add(node))) continue;
       this.stored = reached;
       return this.release((waiter) => waiter.position <= reached, true);

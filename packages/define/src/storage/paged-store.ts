@@ -194,7 +194,7 @@ export class PagedStore implements Keyspace {
     const lsn = Number(head.slice(1));
     const dirtied: Page[] = [];
     const overfull: Page[] = [];
-    let next = contentOffset(address) + Buffer.byteLength(head) + 1;
+    let next = contentOffset(address) + (isAscii ? head.length : Buffer.byteLength(head)) + 1;
     for (const line of lines) {
       const offset = next;
       next += (isAscii ? line.length : Buffer.byteLength(line)) + 1;

@@ -56,10 +56,8 @@ export class WriteSet implements Keyspace {
 
   /** Like {@link set}, for a write that does not count against the memory limit. */
   put(key: string, value: string | undefined): void {
-    const earlier = this.writes.get(key);
-    this.bytes += lineBytes(key, value ?? '') - (earlier === undefined ? 0 : lineBytes(key, earlier ?? ''));
-    if (value !== undefined && typeof earlier !== 'string') this.unsorted.push(key);
-    this.writes.set(key, value ?? null);
+    this.bytes += lineBytes(key, value ?? '');
+    this.overwrite(key, value ?? null);
   }
 
   seek(from: string, to: string, reverse = false): Pair | undefined {
@@ -84,7 +82,8 @@ export class WriteSet implements Keyspace {
 
   /** Takes over the writes of a set whose base this one is. */
   absorb(nested: WriteSet): void {
-    nested.writes.forEach((value, key) => this.put(key, value ?? undefined));
+    nested.writes.forEach((value, key) => this.overwrite(key, value));
+    this.bytes += nested.bytes;
     this.growth += nested.growth;
     this.rowGrowth += nested.rowGrowth;
     this.keyGrowth += nested.keyGrowth;
@@ -95,6 +94,14 @@ export class WriteSet implements Keyspace {
     const lines: string[] = [];
     this.writes.forEach((value, key) => lines.push(writeLine(key, value ?? undefined)));
     return lines;
+  }
+
+  /** The caller adds the size of the new line to {@link bytes}. */
+  private overwrite(key: string, value: string | null): void {
+    const earlier = this.writes.get(key);
+    if (earlier !== undefined) this.bytes -= lineBytes(key, earlier ?? '');
+    if (value !== null && typeof earlier !== 'string') this.unsorted.push(key);
+    this.writes.set(key, value);
   }
 
   private seekBase(from: string, to: string, reverse: boolean): Pair | undefined {

@@ -126,7 +126,7 @@ export class TableMachine {
     });
     const now = Math.max(this.now, step.now);
     if (groups.length + writes.length > 0) this.head.revision++;
-    this.write([...writes, ...this.takeGone(now)], now, groups.length > 0);
+    this.write(writes.concat(this.takeGone(now)), now, groups.length > 0);
     return replies;
   }
 
@@ -157,7 +157,7 @@ export class TableMachine {
 
   /** A step that changes nothing costs no write to the disk. */
   private write(own: readonly string[], now: number, headChanged = false): void {
-    const writes = [...own, ...this.rows.flush()];
+    const writes = own.concat(this.rows.flush());
     if (writes.length === 0 && this.started && !headChanged) return;
     this.head.now = now;
     writes.push(writeLine(Prefix.head, JSON.stringify(this.head)));

@@ -30,7 +30,9 @@ export class SchemaChanges {
     const { schemas, peers } = this;
     if (catalog.dropped.length > 0 || catalog.tables.some(({ clearing }) => clearing !== undefined)) return 0;
     if (nextChange(catalog, schemas, peers) !== undefined || this.isChecking(catalog)) return 0;
-    return Math.min(...tasksOf(catalog, schemas).map(({ backfill }) => backfill.retryAt ?? 0));
+    let due = Infinity;
+    for (const { backfill } of tasksOf(catalog, schemas)) due = Math.min(due, backfill.retryAt ?? 0);
+    return due;
   }
 
   /**

@@ -70,10 +70,12 @@ export class PageReader {
     const back = step < 0 ? 1 : 0;
     let line = boundOf(this.findLine(bound)) - back;
     for (let write = boundOf(this.findWrite(bound)) - back; has(write, this.writes); write += step) {
-      const key = written.pointAt(this.logOf(write), this.offsetOf(write));
+      const log = this.logOf(write);
+      const offset = this.offsetOf(write);
+      const key = written.pointAt(log, offset);
       const order = has(line, this.lines) ? step * key.orderOf(this.chunk, this.slot(line)) : 1;
       if (order < 0) break;
-      const pair = pairAt(this.logOf(write).bytes, this.offsetOf(write));
+      const pair = pairAt(log.bytes, offset);
       if (pair !== undefined) return pair;
       if (order === 0) line += step;
     }
