@@ -64,9 +64,10 @@ export class Snapshot implements Keyspace {
   private search(list: number, key: SearchKey): number {
     const { arena } = this;
     const { words } = arena.chunkOf(list);
-    const pairs = wordOffset(list) + HEADER_WORDS;
+    const header = wordOffset(list);
+    const pairs = header + HEADER_WORDS;
     let low = 0;
-    for (let high = words[wordOffset(list) + COUNT]! - 1; low < high;) {
+    for (let high = words[header + COUNT]! - 1; low < high;) {
       const middle = (low + high + 1) >>> 1;
       const text = words[pairs + 2 * middle]!;
       const chunk = arena.chunkOf(text);

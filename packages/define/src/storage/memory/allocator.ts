@@ -117,8 +117,10 @@ export class Allocator {
 
   private unlink(address: number, size: number): void {
     const { arena } = this;
-    const next = arena.word(address, NEXT);
-    const previous = arena.word(address, PREVIOUS);
+    const { words } = arena.chunkOf(address);
+    const start = wordOffset(address);
+    const next = words[start + NEXT]!;
+    const previous = words[start + PREVIOUS]!;
     if (next !== 0) arena.setWord(next, PREVIOUS, previous);
     if (previous !== 0) return arena.setWord(previous, NEXT, next);
     const sizeClass = classOf(size);

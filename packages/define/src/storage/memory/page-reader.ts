@@ -1,7 +1,7 @@
 import { HEADER_WORDS, wordOffset, type Arena, type Chunk } from './arena.js';
 import type { Pair } from '../keyspace.js';
 import { COUNT } from './pair-list.js';
-import { SearchKey, TAB, keyEnd, lineEnd } from './search-key.js';
+import { SearchKey, TAB, lineEnd } from './search-key.js';
 
 /**
  * The words in the header of a page: the number of its lines, and where its least key and its slots are in the chunk.
@@ -43,13 +43,15 @@ export class PageReader {
   get(key: SearchKey): string | undefined {
     const write = this.findWrite(key);
     if (write < 0) return this.stored(key);
-    return valueAt(this.logOf(write).bytes, this.offsetOf(write));
+    return valueAt(this.logOf(write).bytes, this.offsetOf(write) + key.length);
   }
 
   /** Returns the key's value in the text, ignoring the delta. */
   stored(key: SearchKey): string | undefined {
     const line = this.findLine(key);
-    return line < 0 ? undefined : valueAt(this.chunk.bytes, this.slot(line), this.slot(line + 1) - 1);
+    return line < 0
+      ? undefined
+      : valueAt(this.chunk.bytes, this.slot(line) + key.length, this.slot(line + 1) - 1);
   }
 
   /** The index of the write of this key. If there is none, the complement (`~`) of its insertion point. */
@@ -141,9 +143,10 @@ function has(index: number, count: number): boolean {
 }
 
 /** Returns undefined if the line deletes its key. */
-function valueAt(bytes: Buffer, at: number, end?: number): string | undefined {
-  const tab = keyEnd(bytes, at);
-  return bytes[tab] === TAB ? bytes.toString('utf8', tab + 1, end ?? lineEnd(bytes, tab)) : undefined;
+function valueAt(bytes: Buffer, keyEnd: number, end?: number): string | undefined {
+  return bytes[keyEnd] === TAB
+    ? bytes.toString('utf8', keyEnd + 1, end ?? lineEnd(bytes, keyEnd))
+    : undefined;
 }
 
 function pairAt(bytes: Buffer, at: number, end = lineEnd(bytes, at)): Pair | undefined {

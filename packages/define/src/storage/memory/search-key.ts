@@ -11,11 +11,12 @@ const SHORT_LINE_BYTES = 32;
  * A key that is compared with many lines. It is reused, so it is valid until the next {@link set} or {@link pointAt}.
  */
 export class SearchKey {
+  /** In bytes. */
+  length = 0;
   private own = bufferOf(256);
   private bytes = this.own.bytes;
   private view = this.own.view;
   private at = 0;
-  private length = 0;
 
   /** The offset after the key's last byte. */
   get end(): number {
@@ -80,7 +81,7 @@ function bufferOf(size: number): Pick<Chunk, 'bytes' | 'view'> {
 }
 
 /** The offset of the tab or the newline behind the key of this line. */
-export function keyEnd(bytes: Buffer, at: number): number {
+function keyEnd(bytes: Buffer, at: number): number {
   for (let byte; (byte = bytes[at]!) > NEWLINE || byte < TAB;) at++;
   return at;
 }
