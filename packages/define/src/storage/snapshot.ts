@@ -64,9 +64,10 @@ export class Snapshot implements Keyspace {
   private search(list: number, key: SearchKey): number {
     const { arena } = this;
     const { words } = arena.chunkOf(list);
-    const pairs = wordOffset(list) + HEADER_WORDS;
+    const header = wordOffset(list);
+    const pairs = header + HEADER_WORDS;
     let low = 0;
-    for (let high = words[wordOffset(list) + COUNT]! - 1; low < high;) {
+    for (let high = words[header + COUNT]! - 1; low < high;) {
       const middle = (low + high + 1) >>> 1;
       const text = words[pairs + 2 * middle]!;
       const chunk = arena.chunkOf(text);
@@ -99,8 +100,9 @@ export class Snapshot implements Keyspace {
 
   private open(place: number): PageReader {
     const leaf = this.leafAt(place >>> 8);
-    const pair = HEADER_WORDS + 2 * (place & 0xff);
-    return this.page.open(this.arena.word(leaf, pair), this.arena.word(leaf, pair + 1));
+    const { words } = this.arena.chunkOf(leaf);
+    const pair = wordOffset(leaf) + HEADER_WORDS + 2 * (place & 0xff);
+    return this.page.open(words[pair]!, words[pair + 1]!);
   }
 }
 

@@ -1,7 +1,7 @@
 import { HEADER_WORDS, wordOffset, type Arena, type Chunk } from './arena.js';
 import type { Pair } from '../keyspace.js';
 import { COUNT } from './pair-list.js';
-import { SearchKey, TAB, keyEnd, lineEnd } from './search-key.js';
+import { SearchKey, TAB, lineEnd } from './search-key.js';
 
 /**
  * The words in the header of a page: the number of its lines, and where its least key and its slots are in the chunk.
@@ -30,53 +30,54 @@ export class PageReader {
 
   open(text: number, delta: number): this {
     const { words } = (this.chunk = this.arena.chunkOf(text));
-    this.lines = words[wordOffset(text) + LINES]!;
-    this.firstSlot = words[wordOffset(text) + SLOTS]!;
+    const header = wordOffset(text);
+    this.lines = words[header + LINES]!;
+    this.firstSlot = words[header + SLOTS]!;
+    const deltaHeader = wordOffset(delta);
     this.words = delta === 0 ? NO_WORDS : this.arena.chunkOf(delta).words;
-    this.firstWrite = wordOffset(delta) + HEADER_WORDS;
-    this.writes = delta === 0 ? 0 : this.words[wordOffset(delta) + COUNT]!;
+    this.firstWrite = deltaHeader + HEADER_WORDS;
+    this.writes = delta === 0 ? 0 : this.words[deltaHeader + COUNT]!;
     return this;
   }
 
   get(key: SearchKey): string | undefined {
-    const write = this.writeBound(key);
-    if (!this.isWriteOf(write, key)) return this.stored(key);
-    return valueAt(this.logOf(write).bytes, this.offsetOf(write));
+    const write = this.findWrite(key);
+    if (write < 0) return this.stored(key);
+    return valueAt(this.logOf(write).bytes, this.offsetOf(write) + key.length);
   }
 
   /** Returns the key's value in the text, ignoring the delta. */
   stored(key: SearchKey): string | undefined {
-    const line = this.lineBound(key);
-    return this.isLineOf(line, key)
-      ? valueAt(this.chunk.bytes, this.slot(line), this.slot(line + 1) - 1)
-      : undefined;
+    const line = this.findLine(key);
+    return line < 0
+      ? undefined
+      : valueAt(this.chunk.bytes, this.slot(line) + key.length, this.slot(line + 1) - 1);
   }
 
-  /** The index of the first write whose key is not below this one. */
-  writeBound(key: SearchKey): number {
+  /** The index of the write of this key. If there is none, the complement (`~`) of its insertion point. */
+  findWrite(key: SearchKey): number {
     let low = 0;
     for (let high = this.writes; low < high;) {
       const middle = (low + high) >>> 1;
-      if (key.orderOf(this.logOf(middle), this.offsetOf(middle)) < 0) low = middle + 1;
+      const order = key.orderOf(this.logOf(middle), this.offsetOf(middle));
+      if (order === 0) return middle;
+      if (order < 0) low = middle + 1;
       else high = middle;
     }
-    return low;
-  }
-
-  isWriteOf(write: number, key: SearchKey): boolean {
-    return write < this.writes && key.orderOf(this.logOf(write), this.offsetOf(write)) === 0;
+    return ~low;
   }
 
   /** The first pair from `bound` on, or with a step of -1 the last one below it. */
   seek(bound: SearchKey, step: 1 | -1): Pair | undefined {
     const back = step < 0 ? 1 : 0;
-    const has = (index: number, count: number): boolean => index >= 0 && index < count;
-    let line = this.lineBound(bound) - back;
-    for (let write = this.writeBound(bound) - back; has(write, this.writes); write += step) {
-      const key = written.pointAt(this.logOf(write), this.offsetOf(write));
+    let line = boundOf(this.findLine(bound)) - back;
+    for (let write = boundOf(this.findWrite(bound)) - back; has(write, this.writes); write += step) {
+      const log = this.logOf(write);
+      const offset = this.offsetOf(write);
+      const key = written.pointAt(log, offset);
       const order = has(line, this.lines) ? step * key.orderOf(this.chunk, this.slot(line)) : 1;
       if (order < 0) break;
-      const pair = pairAt(this.logOf(write).bytes, this.offsetOf(write));
+      const pair = pairAt(log.bytes, offset);
       if (pair !== undefined) return pair;
       if (order === 0) line += step;
     }
@@ -87,37 +88,36 @@ export class PageReader {
 
   /** The lines of the text with the delta applied, within these bounds. */
   merged(from?: SearchKey, to?: SearchKey): string {
-    const lastWrite = to === undefined ? this.writes : this.writeBound(to);
-    let line = from === undefined ? 0 : this.lineBound(from);
+    const lastWrite = to === undefined ? this.writes : boundOf(this.findWrite(to));
+    let line = from === undefined ? 0 : boundOf(this.findLine(from));
     let lines = '';
-    for (let write = from === undefined ? 0 : this.writeBound(from); write < lastWrite; write++) {
+    for (let write = from === undefined ? 0 : boundOf(this.findWrite(from)); write < lastWrite; write++) {
       const { bytes } = this.logOf(write);
       const offset = this.offsetOf(write);
       const key = written.pointAt(this.logOf(write), offset);
-      const next = this.lineBound(key, line);
+      const found = this.findLine(key, line);
+      const next = boundOf(found);
       lines += this.text(line, next);
       if (bytes[key.end] === TAB) lines += bytes.toString('utf8', offset, lineEnd(bytes, key.end) + 1);
-      line = this.isLineOf(next, key) ? next + 1 : next;
+      line = found < 0 ? next : next + 1;
     }
-    return lines + this.text(line, to === undefined ? this.lines : this.lineBound(to, line));
+    return lines + this.text(line, to === undefined ? this.lines : boundOf(this.findLine(to, line)));
   }
 
   private text(from: number, to: number): string {
     return from < to ? this.chunk.bytes.toString('utf8', this.slot(from), this.slot(to)) : '';
   }
 
-  /** The index of the first line from `low` on whose key is not below this one. */
-  private lineBound(key: SearchKey, low = 0): number {
+  /** Like {@link findWrite}, for the lines from `low` on. */
+  private findLine(key: SearchKey, low = 0): number {
     for (let high = this.lines; low < high;) {
       const middle = (low + high) >>> 1;
-      if (key.orderOf(this.chunk, this.slot(middle)) < 0) low = middle + 1;
+      const order = key.orderOf(this.chunk, this.slot(middle));
+      if (order === 0) return middle;
+      if (order < 0) low = middle + 1;
       else high = middle;
     }
-    return low;
-  }
-
-  private isLineOf(line: number, key: SearchKey): boolean {
-    return line < this.lines && key.orderOf(this.chunk, this.slot(line)) === 0;
+    return ~low;
   }
 
   private slot(line: number): number {
@@ -133,10 +133,20 @@ export class PageReader {
   }
 }
 
+/** Turns the result of a search into the first index whose key is not below the one searched for. */
+function boundOf(found: number): number {
+  return found < 0 ? ~found : found;
+}
+
+function has(index: number, count: number): boolean {
+  return index >= 0 && index < count;
+}
+
 /** Returns undefined if the line deletes its key. */
-function valueAt(bytes: Buffer, at: number, end?: number): string | undefined {
-  const tab = keyEnd(bytes, at);
-  return bytes[tab] === TAB ? bytes.toString('utf8', tab + 1, end ?? lineEnd(bytes, tab)) : undefined;
+function valueAt(bytes: Buffer, keyEnd: number, end?: number): string | undefined {
+  return bytes[keyEnd] === TAB
+    ? bytes.toString('utf8', keyEnd + 1, end ?? lineEnd(bytes, keyEnd))
+    : undefined;
 }
 
 function pairAt(bytes: Buffer, at: number, end = lineEnd(bytes, at)): Pair | undefined {
