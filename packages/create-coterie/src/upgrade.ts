@@ -1,6 +1,7 @@
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
 import { CoterieError } from '@coterie/sdk';
+import { makeFolderSync } from '@coterie/sdk/client';
 import { changeProject, type ChangeOptions } from './install/change.js';
 import { isWithin, remove } from './install/files.js';
 import { HOST, OWN_NAME } from './install/own-packages.js';
@@ -38,7 +39,7 @@ export function upgradeProject(
     const after = new Set(projects.flatMap(tarballsOf).map(({ path }) => path));
     for (const { path } of before) if (!after.has(path) && isWithin(copy.root, path)) remove(path);
     for (const [path, local] of packed) {
-      mkdirSync(dirname(path), { recursive: true });
+      makeFolderSync(dirname(path));
       writeFileSync(path, pack(local));
     }
     forget(

@@ -10,7 +10,6 @@
 import { spawnSync } from 'node:child_process';
 import {
   chmodSync,
-  mkdirSync,
   readlinkSync,
   realpathSync,
   renameSync,
@@ -19,6 +18,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { basename, dirname, join, relative } from 'node:path';
+import { makeFolderSync } from '@coterie/sdk/client';
 import { attempt } from '@coterie/sdk/internal';
 import { exchange } from './exchange.js';
 import { copyTree, hardLink, isWithin, lstat, remove, syncFolder, textOf } from './files.js';
@@ -43,7 +43,7 @@ export function commit(root: string, staged: string, entries: readonly string[])
   const paths = entries.map((entry) => join(root, entry));
   for (const side of SIDES) {
     const folder = join(work, side);
-    mkdirSync(folder, { recursive: true });
+    makeFolderSync(folder);
     // The daemon may have another user.
     for (const each of [work, folder]) chmodSync(each, 0o755);
     paths.forEach((path, index) =>
@@ -55,7 +55,7 @@ export function commit(root: string, staged: string, entries: readonly string[])
   writeFileSync(join(work, 'draft'), JSON.stringify(entries), { flush: true });
   renameSync(join(work, 'draft'), join(work, JOURNAL));
   for (const entry of entries) {
-    mkdirSync(dirname(join(root, entry)), { recursive: true });
+    makeFolderSync(dirname(join(root, entry)));
     if (lstat(join(staged, entry))) renameOrCopy(join(staged, entry), versionOf(join(root, entry), 'new'));
   }
   // No package manager flushes its files, and one syncfs(2) costs less than thousands of fsyncs.

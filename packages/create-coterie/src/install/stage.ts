@@ -11,6 +11,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { basename, dirname, isAbsolute, join, relative, resolve } from 'node:path';
+import { makeFolderSync } from '@coterie/sdk/client';
 import { attempt } from '@coterie/sdk/internal';
 import { dependenciesOf, pathOf, readPackageJson, textOfJson } from '../package-json.js';
 import { WORK } from './commit.js';
@@ -89,7 +90,7 @@ export class Stage {
 
   fill(): void {
     const { root } = this.original;
-    mkdirSync(dirname(this.of(root)), { recursive: true });
+    makeFolderSync(dirname(this.of(root)));
     writeFileSync(join(root, WORK, '.gitignore'), '*\n');
     for (const file of this.files()) this.contents.set(file, contentOf(file));
     this.mirror(root, new Set([...this.contents.keys(), ...this.inPackages(FOLDERS)]), false);
@@ -113,7 +114,7 @@ export class Stage {
       if (remaining.some((folder) => existsSync(join(folder, 'node_modules', name)))) continue;
       const folder = join(root, WORK, 'node_modules', name);
       const exports = { '.': './not-installed', './*': './not-installed' };
-      mkdirSync(folder, { recursive: true });
+      makeFolderSync(folder);
       writeFileSync(join(folder, 'package.json'), textOfJson({ exports }));
     }
   }
