@@ -42,6 +42,9 @@ describeWith([program('setpriv')], 'The unchanged tests of the previous release'
       const output = join(folder, 'report.json');
       const args = [
         '--exit',
+        // This replaces the flags of .mocharc.json, so that they load the bundles, as users do.
+        '--node-option',
+        'enable-source-maps',
         '--timeout',
         '300000',
         '--reporter',

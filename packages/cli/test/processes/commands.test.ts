@@ -111,13 +111,13 @@ describe('The command line', function () {
   });
 
   it('imports only the modules that the command needs', async () => {
-    const commands = /(?<=\/dist\/(?:cli\/)?commands\/).*/;
+    const commands = /(?<=\/dist\/bundle\/(?:cli\/)?commands\/).*/;
     assert.deepEqual(await modules(['status', '--run-dir', folder], commands), ['status.js']);
     assert.deepEqual(await modules(['lock', '--run-dir', folder], commands), ['lock.js']);
     assert.deepEqual(await modules(['--version'], commands), []);
     assert.ok((await modules(['--help'], commands)).length > 20);
-    // Only the executive uses the container and Ajv.
-    const heavy = /(?<=\/node_modules\/)(tsyringe|ajv)(?=\/)/;
+    // Only the executive uses the container, which is in its chunk, and Ajv.
+    const heavy = /(?<=\/node_modules\/)(tsyringe|ajv)(?=\/)|\/core\.chunk\.js$/;
     assert.deepEqual(await modules(['--help'], heavy), []);
     assert.notDeepEqual(await modules(['config', 'check', 'none'], heavy), []);
   });

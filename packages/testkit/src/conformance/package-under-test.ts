@@ -51,7 +51,7 @@ export async function packageUnderTest(
   const found = plan.found.find(({ packageName }) => packageName === name);
   assert.ok(found, `${join(directory, 'package.json')} has no "coterie" key`);
   const { plugins, problems } = await loadPlugins([found], {
-    importModule: (path) => import(pathToFileURL(path).href),
+    importModule: (path) => import(pathToFileURL(asExported(path)).href),
     // Whoever runs the demand has a limit of time of its own.
     timers: { timer: () => ({ start: () => undefined, stop: () => undefined, running: false }) },
     clock: { now: () => 0, wall: () => 0 },
@@ -60,6 +60,12 @@ export async function packageUnderTest(
   assert.deepEqual(problems.map(describe), [], 'its code is not what its manifest says');
   assert.ok(loaded);
   return { found, loaded };
+}
+
+/** A manifest has no conditions. Where Coterie's exports lead to single modules, its bundle would be a second instance. */
+function asExported(entry: string): string {
+  const hasModules = process.execArgv.some((flag) => flag.endsWith('coterie-modules'));
+  return hasModules ? entry.replace('/dist/bundle/', '/dist/') : entry;
 }
 
 /**
