@@ -109,7 +109,7 @@ nodelist {\nnode {\nnodeid: 1\nring0_addr: 127.0.0.1\nring0_port: ${await freeUd
       const plugins = await inDaemon('coterie plugins');
       assert.match(plugins, /^quorum +engine +\S+ +@acme\/quorum /m);
       assert.match(plugins, /^@acme\/greeter\/GreeterService +greeter +guests$/m);
-      assert.match(plugins, /^@coterie\/Locks +locks +guests$/m);
+      assert.match(plugins, /^@coterie\/Locks +locks +guests sam$/m);
       assert.deepEqual(
         plugins.split('\n').filter((line) => line.length > 100),
         [],
