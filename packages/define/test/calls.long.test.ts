@@ -236,7 +236,7 @@ describe('an engine of defineEngine', () => {
     await assert.rejects(c.use(loud).crash(), { code: 'COTERIE_E_CALL_FAILED' });
     for (const { log } of c.nodes) {
       assert.ok(log.some((line) => line.endsWith('hello')));
-      assert.ok(log.some((line) => /command crash threw: TypeError[^]*calls\.test/.test(line)));
+      assert.ok(log.some((line) => /command crash threw: TypeError[^]*calls\.long\.test/.test(line)));
     }
   });
 
