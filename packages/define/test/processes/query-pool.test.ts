@@ -149,8 +149,10 @@ describe('a pool of two query threads', function () {
   it('reports uncaught errors to their engine', async () => {
     const [good, bad] = await neighbours();
     await Promise.all([bad.ask('leavesErrors'), good.ask('thread')]);
-    await until(() => bad.errors.length === 2, 'both errors', PATIENCE_MS);
-    assert.deepEqual([good.errors, bad.errors], [[], ['Error: rejected', 'Error: thrown']]);
+    // Node.js 24 emits the exception of a worker's immediate twice.
+    const distinct = (): string[] => [...new Set(bad.errors)];
+    await until(() => distinct().length === 2, 'both errors', PATIENCE_MS);
+    assert.deepEqual([good.errors, distinct()], [[], ['Error: rejected', 'Error: thrown']]);
   });
 
   for (const [mistake, error] of Object.entries({ throws: /not here/, 'never settles': /does not end/ }))
