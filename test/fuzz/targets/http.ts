@@ -94,21 +94,28 @@ export const serverEvents: Target = decoder({
   },
 });
 
+const REQUESTS = [
+  ['POST /app/put', '["a",{"b":[1]}]'],
+  ['POST /app/put', '{"args":["a",{"$":"Map","v":[[1,2]]}],"auth":{"id":"ann"},"idempotencyKey":"é"}'],
+  ['POST /app/get', '["a"]'],
+  ['GET /app/get?args=%5B%22a%22%5D', ''],
+  ['GET /app/events/said', ''],
+  ['GET /openapi.json', ''],
+  [
+    'POST /app/streams/new',
+    '{"client":"c","add":[[1,{"query":"get","args":["a"]},false],[2,{"event":"said"},true]],"remove":[]}',
+  ],
+  ['POST /app/streams/unknown', '{"client":"c","add":[],"remove":"all"}'],
+  ['DELETE /app/users/ann/streams', ''],
+] as const;
+
+function encode(line: string, fields: readonly string[], body: string): Uint8Array {
+  const head = [`${line} HTTP/1.1`, 'host: test', ...fields, `content-length: ${Buffer.byteLength(body)}`];
+  return Buffer.from(`${head.join('\r\n')}\r\n\r\n${body}`);
+}
+
 function requestOf(random: Prng): Uint8Array {
-  const [line, body] = random.pick([
-    ['POST /app/put', '["a",{"b":[1]}]'],
-    ['POST /app/put', '{"args":["a",{"$":"Map","v":[[1,2]]}],"auth":{"id":"ann"},"idempotencyKey":"é"}'],
-    ['POST /app/get', '["a"]'],
-    ['GET /app/get?args=%5B%22a%22%5D', ''],
-    ['GET /app/events/said', ''],
-    ['GET /openapi.json', ''],
-    [
-      'POST /app/streams/new',
-      '{"client":"c","add":[[1,{"query":"get","args":["a"]},false],[2,{"event":"said"},true]],"remove":[]}',
-    ],
-    ['POST /app/streams/unknown', '{"client":"c","add":[],"remove":"all"}'],
-    ['DELETE /app/users/ann/streams', ''],
-  ] as const);
+  const [line, body] = random.pick(REQUESTS);
   const optional = [
     'accept: text/event-stream',
     'content-type: application/vnd.coterie+json',
@@ -119,17 +126,13 @@ function requestOf(random: Prng): Uint8Array {
     'origin: https://other.example',
     'cookie: a=b',
   ].filter(() => random.chance(0.2));
-  const bytes = Buffer.from(damaged(random, body, 0.3));
+  const text = damaged(random, body, 0.3);
   const fields = [`authorization: Bearer ${random.pick([TOKEN, jwtOf('ann')])}`, ...optional];
-  const head = [
-    `${damaged(random, line, 0.15)} HTTP/1.1`,
-    'host: test',
-    ...fields.map((field) => damaged(random, field, 0.1)),
-  ];
-  return Buffer.concat([
-    Buffer.from(`${head.join('\r\n')}\r\ncontent-length: ${bytes.length}\r\n\r\n`),
-    bytes,
-  ]);
+  return encode(
+    damaged(random, line, 0.15),
+    fields.map((field) => damaged(random, field, 0.1)),
+    text,
+  );
 }
 
 export const httpRequests: Target = {
@@ -162,6 +165,9 @@ export const httpRequests: Target = {
       socket.destroy();
       return answer.toString();
     };
+    // The first requests to a member also compile its schemas and open its connections, whatever they contain.
+    for (const token of [TOKEN, jwtOf('ann')])
+      for (const [line, body] of REQUESTS) await send(encode(line, [`authorization: Bearer ${token}`], body));
     for (let input = source.next(requestOf); input !== undefined; input = source.next(requestOf)) {
       const began = source.now();
       const answer = await send(input);
