@@ -23,6 +23,7 @@ export class EngineCustody implements Custody, RingFollower {
   private ended = false;
   /** Cached for each nodelist, because each batch of transactions asks. */
   private voters: { readonly nodes: object; readonly ids: readonly NodeId[] } | undefined;
+  private votes: Votes | undefined;
   private handedOver: () => void = () => undefined;
   /** The custodian that hands the state over when the node leaves. */
   private leaver: Pick<Custodian, 'handOver'> | undefined;
@@ -57,7 +58,8 @@ export class EngineCustody implements Custody, RingFollower {
   }
 
   get byMajority(): boolean {
-    return this.instance.containers.provided(Votes)?.count()?.byMajority ?? false;
+    this.votes ??= this.instance.containers.provided(Votes);
+    return this.votes?.count()?.byMajority ?? false;
   }
 
   get volatile(): boolean {

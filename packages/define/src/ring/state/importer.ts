@@ -82,7 +82,7 @@ export class Importer {
     const { machine } = this.staging;
     if (phase === 'abort')
       this.failure = { message: step.reason, until: this.ports.Clock.now() + FAILURE_KEPT_MS };
-    else if (phase !== 'begin') machine.store.apply(step.writes);
+    else if (phase !== 'begin') machine.applyWrites(step.writes);
     if (phase === 'commit' || phase === 'abort') this.reset();
     else if (isOwn) this.timer.start(0);
     if (phase !== 'commit') return undefined;

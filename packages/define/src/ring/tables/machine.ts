@@ -32,6 +32,7 @@ export class TableMachine {
   private cache: {
     head?: Head;
     rows?: CallerRows;
+    catalogText?: string | undefined;
     catalog?: readonly [text: string | undefined, Catalog];
     settings?: SettingValues;
   } = {};
@@ -66,7 +67,7 @@ export class TableMachine {
   /** The catalog, which keeps its identity until it changes. */
   get catalog(): Catalog {
     const { cache, store } = this;
-    const text = store.get(Prefix.catalog);
+    const text = (cache.catalogText ??= store.get(Prefix.catalog));
     if (cache.catalog === undefined || cache.catalog[0] !== text || isOutdated(cache.catalog[1], store))
       cache.catalog = [text, readCatalog(store)];
     return cache.catalog[1];
@@ -75,6 +76,11 @@ export class TableMachine {
   load(entry: StoredText): void {
     this.store.load(entry);
     this.cache = {};
+  }
+
+  applyWrites(writes: readonly string[]): void {
+    this.store.apply(writes);
+    if (writes.some((write) => write[0] === Prefix.catalog)) this.cache.catalogText = undefined;
   }
 
   /** The rows of a table in the shapes in which they are stored. */
@@ -161,6 +167,6 @@ export class TableMachine {
     if (writes.length === 0 && this.started && !headChanged) return;
     this.head.now = now;
     writes.push(writeLine(Prefix.head, JSON.stringify(this.head)));
-    this.store.apply(writes);
+    this.applyWrites(writes);
   }
 }
