@@ -46,7 +46,6 @@ export class Batch {
   private readonly groups: CallGroup[] = [];
   private readonly answers: string[] = [];
   private readonly events: Emitted[] = [];
-  private readonly usedBytes: number;
   private knownQuota: Quota | undefined;
   private otherBytes = 0;
   private phase = { bytes: BATCH_BYTES, until: Infinity };
@@ -60,7 +59,10 @@ export class Batch {
   ) {
     this.writes = new WriteSet(machine.store);
     this.catalog = machine.catalog;
-    this.usedBytes = Number(machine.store.get(Prefix.usedBytes) ?? 0);
+  }
+
+  private get usedBytes(): number {
+    return Number(this.machine.store.get(Prefix.usedBytes) ?? 0);
   }
 
   get quota(): Quota {

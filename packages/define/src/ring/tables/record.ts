@@ -22,7 +22,13 @@ export const EMPTY_RECORD: CommitRecord = { groups: [], answers: [], events: [],
 
 export function encodeRecord({ groups, answers, events, writes }: CommitRecord): string {
   const header = JSON.stringify([groups, answers.length, events.map(([name]) => name)]);
-  return [header, ...answers, ...events.map(([, line]) => line), ...writes].join('\n');
+  return [header]
+    .concat(
+      answers,
+      events.map(([, line]) => line),
+      writes,
+    )
+    .join('\n');
 }
 
 /** Returns undefined if the record is malformed. */
