@@ -225,6 +225,19 @@ const LINES: Readonly<Record<string, () => Promise<void>>> = {
     assert.throws(() => c.restart(1), /desk.*\ba\b/s);
   },
 
+  async '`secrets`'() {
+    const more = { settings: { token: '' }, queries: { settings: ({ settings }: Context) => settings } };
+    const [open, secret] = [withMore(more), withMore({ ...more, secrets: ['token'] })];
+    const { c, install } = await withRow(open, { config: { desk: { token: 'sesame' } } });
+    const settings = (id: number): Promise<unknown> => c.use(open, id).call('settings');
+    await install(secret, [1]);
+    assert.deepEqual(await settings(2), { token: '' });
+    await install(open, [3]);
+    assert.deepEqual(await settings(2), { token: 'sesame' });
+    await install(secret, [2, 3]);
+    for (const id of c.ids) assert.deepEqual(await settings(id), { token: '' });
+  },
+
   async '`inject`, `maxBytes`, `handlerTimeout`, `queryTimeout`, `onFailure`'() {
     const gone = ({ log }: { log: Logger }): void => log.info('has a logger');
     const next = withMore({
