@@ -50,7 +50,13 @@ describe('npm version patch', function () {
       [...pins, 'releases.json'].map((path) => `test/released/${path}`),
     );
     const mocha = `node_modules/.bin/mocha --no-config --exit test/dist-test/released/stored.long.test.js -f 'release ${NEXT} '`;
-    assert.match(await release.type(release.clone, mocha), /opens from its backup[^]* 7 passing/);
+    assert.match(
+      await release.type(
+        release.clone,
+        `${mocha} >report.log || { cat report.log >&2; false; }; cat report.log`,
+      ),
+      /opens from its backup[^]* 7 passing/,
+    );
   });
 
   it('refuses versions outside the range of existing plugins, and changes nothing', async () => {

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { readFileSync, rmSync } from 'node:fs';
+import { setTimeout as delay } from 'node:timers/promises';
 import type { Member } from '@coterie/member';
 import type * as Define from '@coterie/sdk/define';
 import { freeUdpPort, temporaryFolder, until } from '@coterie/test-support';
@@ -22,6 +23,8 @@ type Keyspace = typeof import('../../../packages/define/dist/storage/keyspace.js
 
 const PATIENCE = 60_000;
 const CLOCK_STEP = 60_000;
+/** Above the interval at which an engine checks its clock. */
+const CLOCK_CHECK_MS = 1100;
 
 /**
  * Runs a member of a build twice on one folder. `stateDir` gets that folder as a crash in the second life would leave it, with
@@ -83,6 +86,12 @@ export async function writeMemberState(build: Build, stateDir: string, backupFil
       return new RegExp(`\n${Prefix.provisionalTime}(?![\ta-z])`).test(text);
     };
     if ('timeShift' in Prefix) await until(hasShifted, () => 'a shift of the time', PATIENCE);
+    // The tally checks its clock on a timer of its own, and needs one check to shift and one to confirm. No client can
+    // see that, but the timers of this thread fire in order. With a provisional time, the pin's timer would not be due.
+    for (let checks = 0; checks < 2; checks++) {
+      await delay(CLOCK_CHECK_MS);
+      await second.tally.add('stored', 0);
+    }
     await shop.arrive();
     await shop.withOptions({ idempotencyKey: 'order-1' }).pay();
   }
