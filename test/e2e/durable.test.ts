@@ -183,7 +183,10 @@ describe('durable state in real processes', function () {
     await boot();
     await at(1).call('set', 'a', 10_000);
     const store = join(stateOf(1), 'checkpoints_1.store');
-    await until(() => readdirSync(stateOf(1)).includes('checkpoints_1.commit'));
+    // The write needed only two disks. If the third has no files yet, a majority lacks them, and the cluster waits.
+    for (const node of NODES)
+      for (const name of [`checkpoints_${node}.standing`, `checkpoints_${node}.commit`])
+        await until(() => readdirSync(stateOf(node)).includes(name), name, PATIENCE);
     await killAll();
     for (const name of readdirSync(store)) truncateSync(join(store, name), 10);
     await boot();
