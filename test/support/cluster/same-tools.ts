@@ -35,10 +35,10 @@ export function comparable(
   cluster: { readonly nodes: readonly Pick<ClusterNode, 'id' | 'client'>[]; readonly folder: string },
   text: string,
 ): string {
-  // The process ids of the traffic clients vary.
+  // The process ids of the traffic clients vary. They are small, so the value of a key may have one by chance.
   for (const { id, client } of cluster.nodes) {
     const pid = client.self.split(':')[1]!;
-    text = text.replace(new RegExp(`(?<![\\d.])${pid}(?!\\d)`, 'g'), `P${id}`);
+    text = text.replace(new RegExp(`(?<![\\w.])${pid}(?!\\d)(?<!\\) = .*)`, 'g'), `P${id}`);
   }
   return (
     text
