@@ -1,6 +1,6 @@
 /**
- * Raises mocha's timeouts for the quick and long tests, and the simulations. They compute, and wait for conditions, so
- * a timeout only has to end a hang: it must not fail a test on a slow or busy machine.
+ * Raises mocha's timeouts for the quick and long tests. They compute, and wait for conditions, so a timeout only has to
+ * end a hang: it must not fail a test on a slow or busy machine.
  */
 import Mocha from 'mocha';
 

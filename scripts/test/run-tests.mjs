@@ -127,7 +127,7 @@ async function mocha({ suite, files }, title, { node, env, background, progress,
     [
       ...[node, join(root, 'node_modules', 'mocha', 'bin', 'mocha.js')],
       ...['--require', beside('seed.mjs'), '--require', beside('select.mjs')],
-      ...(PORTABLE.includes(suite) || background ? ['--require', beside('min-timeout.mjs')] : []),
+      ...(PORTABLE.includes(suite) ? ['--require', beside('min-timeout.mjs')] : []),
       // This replaces the flags of .mocharc.json, whose condition selects the unbundled modules.
       ...(files.every((file) => BUNDLED.test(file)) ? ['--node-option', 'enable-source-maps'] : []),
       ...['--reporter', beside('reporter.mjs'), '--reporter-option', `account=${file}`],
