@@ -6,6 +6,7 @@ import { lockFolder } from './lock.js';
 import { dropNpmOverrides, pinOwnPackages } from './own-packages.js';
 import { PackageManager, type Verb } from './package-manager.js';
 import { Stage } from './stage.js';
+import { lockSystemLinks } from './system-links.js';
 import { withTemporaryOverrides } from './temporary-overrides.js';
 import { workspaceOf, type Workspace } from './workspace.js';
 
@@ -52,6 +53,7 @@ export function changeProject<T>(
     dropNpmOverrides(copy);
     const result = edit(copy, (verb, args = []) => {
       pinOwnPackages(copy, manager);
+      if (manager.name === 'npm') lockSystemLinks(copy.root);
       withTemporaryOverrides(copy, manager, args, () => manager.run(copy, verb, args, { ...options, lock }));
     });
     stage.hideOldPackages();
