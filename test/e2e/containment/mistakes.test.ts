@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
-import { writeFileSync } from 'node:fs';
+import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { remote } from '@coterie/http/client';
 import { describeWith, freeTcpPort, program, until } from '@coterie/test-support';
 import { Deployment, HOSTS, NAME, NODES, PATIENCE_MS, TOKEN } from '@coterie/test-support/members/deployment';
-import { IMPORTS, MISTAKES } from './mistakes.js';
+import { IMPORTS, MISTAKES, uninterruptibleThreads } from './mistakes.js';
 
 const KINDS = ['command', 'query', 'timer', 'action'] as const;
 type Kind = (typeof KINDS)[number];
@@ -68,6 +68,8 @@ class Exercise {
         PATIENCE_MS,
       );
     } else if (await this.succeeds(key, input)) this.acknowledged.push(...(kind === 'command' ? [key] : []));
+    const threads = NODES.flatMap((node) => uninterruptibleThreads(deployment.log(node)));
+    await until(() => !threads.some(existsSync), `the end of the threads of ${key}`, PATIENCE_MS);
     const serving = await this.serving(key);
     const needed = MISTAKES[name]!.costsNode && kind !== 'action' ? 2 : 3;
     assert.ok(serving.length >= needed, `after ${key}, only the nodes ${serving} serve`);

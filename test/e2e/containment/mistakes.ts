@@ -8,8 +8,16 @@ export interface Mistake {
 export const IMPORTS = `
 import { execFileSync, spawn } from 'node:child_process';
 import { EventEmitter } from 'node:events';
-import { createReadStream, existsSync, readFileSync } from 'node:fs';
+import { createReadStream, existsSync, readFileSync, realpathSync, writeSync } from 'node:fs';
 import { connect, createServer } from 'node:net';`;
+
+/** For native code that no time limit interrupts: its node may die long after the caller has had an answer. */
+const LOG_THREAD = `writeSync(2, 'uninterruptible thread ' + realpathSync('/proc/thread-self') + '\\n');`;
+
+/** The folders in /proc of the threads that have entered such code. */
+export function uninterruptibleThreads(log: string): string[] {
+  return log.match(/(?<=uninterruptible thread )\/proc\/\d+\/task\/\d+/g) ?? [];
+}
 
 export const MISTAKES: Readonly<Record<string, Mistake>> = {
   readUndefined: { code: `return rows.get('absent').field;` },
@@ -50,7 +58,7 @@ export const MISTAKES: Readonly<Record<string, Mistake>> = {
   pollutePrototype: { code: `const target = {}; target['__proto__'].polluted = true;` },
   exit: { code: `process.exit(1);` },
   exitInCallback: { code: `setImmediate(() => process.exit(1));` },
-  allocateTooMuch: { code: `new Array(1e8).fill(0);`, costsNode: true },
+  allocateTooMuch: { code: `${LOG_THREAD} new Array(1e8).fill(0);`, costsNode: true },
   pollWithoutDelay: { code: `(async () => { for (;;) await null; })();`, costsNode: true },
   killInCallback: { code: `setImmediate(() => process.kill(process.pid, 'SIGKILL'));`, costsNode: true },
   hoard: { code: `for (const all = []; ; ) all.push(new Array(1e6).fill(0.5));`, costsNode: true },
