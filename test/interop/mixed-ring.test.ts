@@ -11,7 +11,7 @@ import { following, runBeside } from '@coterie/test-support/cluster/twins';
 const PATIENCE = 30_000;
 const needs = [
   root,
-  ...['corosync', 'corosync-quorumtool', 'gcc', 'ip', 'nsenter', 'setpriv'].map(program),
+  ...['corosync', 'corosync-cpgtool', 'corosync-quorumtool', 'gcc', 'ip', 'nsenter', 'setpriv'].map(program),
   file('/usr/include/corosync/cpg.h'),
 ];
 
@@ -33,6 +33,19 @@ describeWith(needs, 'C programs on corosync and on coteried in one ring', functi
     cluster = Cluster.create({ transport: 'udpu', token: 1000, nodes, library: 'libcpg', ...plan }, hosts);
     await cluster.start(...all);
     await cluster.agree(all, PATIENCE);
+  });
+
+  // A watcher exits when a leave makes it the only member, so those of an earlier test must have left.
+  beforeEach(async () => {
+    for (const node of all)
+      await untilNone(
+        async () => {
+          const { code, stdout, stderr } = await runBeside(cluster, node, ['corosync-cpgtool']);
+          return code === 0 && !stdout.includes('suite-watched') ? undefined : stdout + stderr;
+        },
+        `an empty group on node ${node}`,
+        PATIENCE,
+      );
   });
 
   after(async () => {
