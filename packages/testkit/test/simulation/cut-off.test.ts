@@ -231,6 +231,26 @@ for (const transport of [undefined, 'udpu', 'knet'] as const) {
       }
     });
 
+    for (const [what, options, out] of [
+      ['a majority', { nodes: 5 }, [2, 4]],
+      ['the only voter', { nodes: 3, nodelist: { 1: { quorum_votes: 0 }, 3: { quorum_votes: 0 } } }, [1, 3]],
+      ['the tie-breaker', { nodes: 4, config: { quorum: { auto_tie_breaker: 1 } } }, [3, 4]],
+    ] satisfies [string, ClusterOptions, NodeId[]][]) {
+      it(`loses quorum first if its last join declares ${what} failed, and its own ring never forms`, async () => {
+        for (let seed = 1; seed <= 4; seed++) {
+          const trial = await new Watched({ ...options, seed, ...wiring }).form(seed / 17);
+          const { world, token } = trial;
+          const { network, ids } = world;
+          for (const to of out) for (const from of ids) if (!out.includes(from)) network.cutOneWay(from, to);
+          const commits = (id: NodeId): boolean => world.node(id).state === 'commit';
+          await world.run(1.5 * token);
+          assert.ok(await world.runUntil(() => out.every(commits), token));
+          for (const id of out) network.mute(id);
+          await trial.goesOnWithout(out, `seed ${seed}`);
+        }
+      });
+    }
+
     it('loses quorum first if its disk is too slow for a new ring', async () => {
       for (const cut of [cuts['cannot send']!, cuts['is unplugged']!]) {
         const trial = await new Watched({ nodes: 3, ...wiring }).form();

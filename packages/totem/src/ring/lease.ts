@@ -43,7 +43,7 @@ export class Lease {
   private checkedAt = 0;
   /** This node forms no ring before then. */
   private heldUntil = -Infinity;
-  /** Members that were evicted in order to resign. Their leases outlast this node's next ring. */
+  /** Members that were evicted because they or this node resign. Their leases outlast this node's next ring. */
   private early = NO_LEASES;
   /** Members that this node has declared failed in this round only because another member did. */
   private adoptedLeases = NO_LEASES;
@@ -185,8 +185,16 @@ export class Lease {
   /** Called when a join has declared this node failed. Its sender is about to form a ring with `others`. */
   declaredFailed(by: NodeId, others: NodeSet): void {
     if (!this.timer.running) return;
-    if (this.r.membership.members.includes(by)) this.proposals.set(by, others);
+    if (this.r.membership.members.includes(by)) {
+      this.proposals.set(by, others);
+      if (!this.possible(others)) this.awaitResignation(by);
+    }
     if (!this.possible(this.alive)) this.resign(this.alive);
+  }
+
+  /** A member sends its evictions before it resigns, and needs up to the margin for that if its ring does not form. */
+  private awaitResignation(id: NodeId): void {
+    this.early = this.joined(this.early, { nodes: [id], until: this.r.ports.clock.now() + this.margin });
   }
 
   /**
@@ -235,7 +243,7 @@ export class Lease {
   }
 
   private check(): void {
-    const { r, alive } = this;
+    const { r, alive, margin } = this;
     const now = r.ports.clock.now();
     if (now - this.checkedAt > r.settings.token / 2) this.listensUntil = this.graceAfterPause(now);
     this.checkedAt = now;
@@ -249,7 +257,6 @@ export class Lease {
     }
     this.isQuorumImpossible = false;
     if (!this.hasEnded(now)) return;
-    const margin = MARGIN_CHECKS * this.interval;
     const graceMs = Math.max(r.settings.consensus - margin, r.settings.token + margin);
     const lost = this.silence.unreached(without(alive, [r.me]), now, graceMs);
     if (lost.length === 0 || this.possible(without(alive, lost))) return;
@@ -287,9 +294,11 @@ export class Lease {
   }
 
   private get endsAt(): number {
-    return (
-      this.confirmedAt + this.r.tokenLossTimeout + this.r.settings.consensus - MARGIN_CHECKS * this.interval
-    );
+    return this.confirmedAt + this.r.tokenLossTimeout + this.r.settings.consensus - this.margin;
+  }
+
+  private get margin(): number {
+    return MARGIN_CHECKS * this.interval;
   }
 
   /** Milliseconds between two checks. */
