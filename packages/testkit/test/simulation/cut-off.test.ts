@@ -251,6 +251,19 @@ for (const transport of [undefined, 'udpu', 'knet'] as const) {
       });
     }
 
+    // knet sends nothing on a link from which it receives nothing.
+    if (transport !== 'knet')
+      it('delays the members that it declares failed only until it has a ring of its own', async () => {
+        for (const id of [1, 2, 3]) {
+          const trial = await new Watched({ nodes: 3, ...wiring }).form();
+          const { world } = trial;
+          world.network.deafen(id);
+          assert.ok(await world.runUntil(() => trial.losses([id]) > 0));
+          const isWithout = (members: readonly NodeId[] = [id]): boolean => !members.includes(id);
+          assert.ok(await world.runUntil(() => world.nodes.some(({ view }) => isWithout(view?.members)), 20));
+        }
+      });
+
     it('loses quorum first if its disk is too slow for a new ring', async () => {
       for (const cut of [cuts['cannot send']!, cuts['is unplugged']!]) {
         const trial = await new Watched({ nodes: 3, ...wiring }).form();

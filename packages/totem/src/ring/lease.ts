@@ -43,10 +43,12 @@ export class Lease {
   private checkedAt = 0;
   /** This node forms no ring before then. */
   private heldUntil = -Infinity;
-  /** Members that were evicted because they or this node resign. Their leases outlast this node's next ring. */
+  /** Members that were evicted in order to resign. Their leases outlast this node's next ring. */
   private early = NO_LEASES;
   /** Members that this node has declared failed in this round only because another member did. */
   private adoptedLeases = NO_LEASES;
+  /** Members that have evicted this node and cannot have quorum, with the time by which they have resigned. */
+  private readonly resigning = new Map<NodeId, number>();
   /** Whether the last check found that the next ring cannot be quorate. */
   private isQuorumImpossible = false;
   private resigned = false;
@@ -141,11 +143,16 @@ export class Lease {
   }
 
   /**
-   * Whether the next ring could be quorate without members that were evicted early, and that may not have resigned yet.
+   * Whether the next ring could be quorate without members that may not have resigned yet: those that were evicted early,
+   * and those that have evicted this node.
    */
   get awaitsLeases(): boolean {
     const { nodes, until } = this.early;
-    return this.r.ports.clock.now() < until && !isSubset(nodes, this.alive) && this.possible(this.alive);
+    const now = this.r.ports.clock.now();
+    const isAwaited =
+      (now < until && !isSubset(nodes, this.alive)) ||
+      [...this.resigning].some(([id, deadline]) => now < deadline && !this.alive.includes(id));
+    return isAwaited && this.possible(this.alive);
   }
 
   /** Called when this node has lost or discarded the token. */
@@ -174,6 +181,8 @@ export class Lease {
     this.answer = undefined;
     this.movedOn.clear();
     this.proposals.clear();
+    const now = this.r.ports.clock.now();
+    for (const [id, deadline] of this.resigning) if (now >= deadline) this.resigning.delete(id);
   }
 
   /** Called when this node leaves without forming a singleton ring. It loses quorum even if it has enough votes. */
@@ -187,14 +196,18 @@ export class Lease {
     if (!this.timer.running) return;
     if (this.r.membership.members.includes(by)) {
       this.proposals.set(by, others);
-      if (!this.possible(others)) this.awaitResignation(by);
+      // It sends this join before it resigns, and needs up to the margin for that if its ring does not form.
+      if (!this.possible(others)) this.resigning.set(by, this.r.ports.clock.now() + this.margin);
     }
     if (!this.possible(this.alive)) this.resign(this.alive);
   }
 
-  /** A member sends its evictions before it resigns, and needs up to the margin for that if its ring does not form. */
-  private awaitResignation(id: NodeId): void {
-    this.early = this.joined(this.early, { nodes: [id], until: this.r.ports.clock.now() + this.margin });
+  /**
+   * Called when a node has installed another ring, and so has told its programs if that cannot be quorate. Returns whether
+   * this ends the wait for resignations.
+   */
+  foreignRingInstalled(by: NodeId, sequence: number): boolean {
+    return sequence > this.lostSequence && this.resigning.delete(by) && !this.awaitsLeases;
   }
 
   /**

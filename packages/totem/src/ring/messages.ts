@@ -7,6 +7,7 @@ import { decodeMergeDetect, encodeMergeDetect, MERGE_DETECT_SIZE } from '../wire
 import type { MergeDetect } from '../wire/merge-detect.js';
 import { seqLt } from '../wire/sequence.js';
 import type { RingContext } from './context.js';
+import { scheduleJoin } from './gather.js';
 import { union } from './node-set.js';
 import { isUnlisted } from './nodelists.js';
 import { deliver } from './operational.js';
@@ -104,13 +105,18 @@ export function receiveMergeDetect(r: RingContext, view: DataView, offset: numbe
 /** Starts a membership round that merges this ring with the sender's. */
 function detectForeignRing(
   r: RingContext,
-  { systemFrom: from, representative, ringSequence: sequence }: McastHeader | MergeDetect,
+  packet: McastHeader | MergeDetect,
   reason: 'foreignMessage' | 'foreignRing',
 ): void {
   const { membership } = r;
+  const { systemFrom: from, representative, ringSequence: sequence } = packet;
   if (isUnlisted(r.settings, from)) return r.counters.drop('foreign_unlisted');
   r.excluded.record(from, r.ports.clock.now());
   r.lease.foreignPacketReceived(from, representative, sequence);
+  const isInRecovery = 'encapsulated' in packet && packet.encapsulated === MCAST_ENCAPSULATED;
+  // With a join, the representative proposes the ring, and another node asks for the commit token that it has refused.
+  if (!isInRecovery && r.lease.foreignRingInstalled(from, sequence) && r.timers.join.running)
+    scheduleJoin(r, false);
   if (r.state === 'operational') {
     // Ring sequences only grow, so a member's packet from a lower ring is an old one that was delayed.
     if (from === r.me || (membership.members.includes(from) && sequence < r.ring.sequence)) return;
