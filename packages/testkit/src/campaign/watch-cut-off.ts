@@ -9,6 +9,7 @@ export function watchCutOff(world: SimulatedCluster): void {
   const checker = new CutOffChecker({
     cut: (from, to) => !world.network.passes(from, to, world.links),
     pausedSince: (node, at) => world.node(node).process.pausedUntil >= at,
+    hasClients: (node) => world.node(node).clients.size > 0,
   });
   world.trace.attach(checker);
 }

@@ -10,6 +10,8 @@ export interface Circumstances {
   cut(from: NodeId, to: NodeId): boolean;
   /** Whether the node's process has stalled at any time since `at`. */
   pausedSince(node: NodeId, at: number): boolean;
+  /** Whether any program is connected to the node. One that stops disconnects them first. Default: true. */
+  hasClients?(node: NodeId): boolean;
 }
 
 /** The present life of a node. */
@@ -68,6 +70,7 @@ export class CutOffChecker implements Checker {
     for (const [id, { verdict, workedAt, heard }] of this.lives) {
       if (!verdict?.quorate || members.includes(id) || verdict.ring.sequence >= ring.sequence) continue;
       if (!members.every((member) => this.circumstances.cut(id, member))) continue;
+      if (this.circumstances.hasClients?.(id) === false) continue;
       if (this.circumstances.pausedSince(id, Math.min(workedAt, event.at))) continue;
       const deafened = (member: NodeId): boolean =>
         heard.includes(member) && this.circumstances.cut(member, id);

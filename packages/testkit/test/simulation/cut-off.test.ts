@@ -85,6 +85,27 @@ const cuts: Record<string, (world: SimulatedCluster, id: NodeId) => void> = {
   },
 };
 
+describe('the checker of Q8', () => {
+  it('accepts a node that has disconnected its programs in order to stop', async () => {
+    const trial = await new Watched({ nodes: 3 }).form();
+    const { world, token } = trial;
+    const node = world.node(2);
+    const own = new QuorumProgram(world, node);
+    const other = new QuorumProgram(world, world.node(1));
+    trial.talk(2);
+    await world.run(100);
+    world.network.mute(2);
+    await world.run(2.2 * token - 80);
+    world.leave(2);
+    assert.ok(await world.runUntil(() => other.verdict?.members.length === 2));
+    assert.deepEqual(
+      [node.alive, own.verdict?.quorate, own.client.closed],
+      [true, true, 'the daemon is leaving'],
+    );
+    assert.deepEqual(world.trace.finish(), []);
+  });
+});
+
 // The simulation's own transport broadcasts, as udp does.
 for (const transport of [undefined, 'udpu', 'knet'] as const) {
   const wiring = transport === undefined ? {} : { transport };
