@@ -6,8 +6,11 @@ import type { Site } from './site.js';
 /** Milliseconds that corosync may be late: both sides act on the same timeouts there, so their order is a race. */
 const RACE = 1500;
 
-/** From now on the packets of a node vanish without an error, and it still receives. Checks who learns that first. */
-async function mute(site: Site, id: number, furtherFault?: () => Promise<void>): Promise<void> {
+/** Matches an unencrypted join whose failed list is not empty. */
+const EVICTING_JOIN = ['-p', 'udp', '-m', 'u32', '--u32', '28&0xff=3&&46&0xff=1:255'];
+
+/** Causes the fault, and checks that the node loses quorum before the others continue without it. */
+async function resignsFirst(site: Site, id: number, fault: () => Promise<unknown>): Promise<void> {
   const others = site.ids.filter((each) => each !== id);
   await site.boot();
   site.load(others);
@@ -17,10 +20,7 @@ async function mute(site: Site, id: number, furtherFault?: () => Promise<void>):
       .node(node)
       .client.lines.slice(seen[node - 1])
       .find((line) => line.kind === 'quorum' && line.quorate === quorate)?.at;
-  await site
-    .node(id)
-    .machine.must('iptables', '-w', '-t', 'mangle', '-A', 'POSTROUTING', '-o', 'eth0', '-j', 'DROP');
-  await furtherFault?.();
+  await fault();
   await site.formed(others);
   await site.until('the loss of quorum', () => (told(id, false) ? undefined : `node ${id} is quorate`));
   const late = told(id, false)! - Math.min(...others.map((node) => told(node, true)!));
@@ -31,14 +31,32 @@ async function mute(site: Site, id: number, furtherFault?: () => Promise<void>):
   await site.delivers(others);
 }
 
+/** From now on the packets of a node vanish without an error, and it still receives. */
+function mute(site: Site, id: number, furtherFault?: () => Promise<void>): Promise<void> {
+  return resignsFirst(site, id, async () => {
+    await site
+      .node(id)
+      .machine.must('iptables', '-w', '-t', 'mangle', '-A', 'POSTROUTING', '-o', 'eth0', '-j', 'DROP');
+    await furtherFault?.();
+  });
+}
+
+function dropInput(site: Site, id: number, ...match: string[]): Promise<unknown> {
+  return site.node(id).machine.must('iptables', '-w', '-A', 'INPUT', '-i', 'eth0', ...match, '-j', 'DROP');
+}
+
+function breakLink(site: Site, one: number, other: number): Promise<unknown> {
+  return Promise.all([
+    dropInput(site, one, '-s', site.hosts.address(other)),
+    dropInput(site, other, '-s', site.hosts.address(one)),
+  ]);
+}
+
 /** The pause outlasts the token timeout and ends within the lease. Nothing reaches the node any more. */
 async function pauseAndDeafen(site: Site, id: number): Promise<void> {
   const node = site.node(id);
   node.signal('SIGSTOP');
-  await Promise.all([
-    sleep(1.6 * site.token),
-    node.machine.must('iptables', '-w', '-A', 'INPUT', '-i', 'eth0', '-j', 'DROP'),
-  ]);
+  await Promise.all([sleep(1.6 * site.token), dropInput(site, id)]);
   node.signal('SIGCONT');
 }
 
@@ -64,4 +82,32 @@ describeScenarios('A node that receives but cannot send', [
     corosync: /ms late/,
     run: (site: Site) => mute(site, 1),
   })),
+]);
+
+describeScenarios('A node that still sends joins', [
+  {
+    title: 'loses quorum first if it cannot receive',
+    transport: 'udpu',
+    corosync: 'cannot',
+    run: (site) => resignsFirst(site, 3, () => dropInput(site, 3)),
+  },
+  {
+    title: 'loses quorum first if it cannot receive, and the representative is corosync',
+    transport: 'udpu',
+    corosyncOn: [1],
+    corosync: 'cannot',
+    run: (site) => resignsFirst(site, 3, () => dropInput(site, 3)),
+  },
+  {
+    title: 'loses quorum first if it has a broken link, and misses its exclusion',
+    transport: 'udpu',
+    corosync: 'cannot',
+    run: (site) =>
+      resignsFirst(site, 3, async () => {
+        // Nothing more arrives from the sender of such a join.
+        await dropInput(site, 3, ...EVICTING_JOIN, '-m', 'recent', '--set');
+        await dropInput(site, 3, '-m', 'recent', '--rcheck');
+        await breakLink(site, 2, 3);
+      }),
+  },
 ]);

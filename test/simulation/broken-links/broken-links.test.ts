@@ -10,12 +10,13 @@ const MIN_WRITING = 21;
 const RETRY = 1.5;
 
 /**
- * Here a release happens to route the token around a link that remains broken, and so keeps one more node. Whether it
+ * Here a release happens to route the token around a link that remains broken, and so keeps more nodes. Whether it
  * does depends on whose consensus timeout expires first.
  */
 const SMALLER_THAN_RELEASED: Readonly<Record<string, readonly string[]>> = {
   'vvvvn running': ['1-2 3-5'],
-  'vvvnn running': ['1-2 1-4 1-5 4-5', '1-3 2-3 4-5'],
+  'vvvnn running': ['2-4 2-5 3-4', '1-3 1-4 1-5 3-5', '1-2 1-4 1-5 4-5', '1-3 2-3 4-5'],
+  'vvnnn running': ['2-5 3-4', '2-3 2-5 3-4 3-5'],
 };
 /** Here each retry also loses a commit token, which is sent just before the joins of further nodes arrive. */
 const SLOWER_THAN_RELEASED: typeof SMALLER_THAN_RELEASED = { 'vnnnn running': ['1-3 1-4 2-3 2-5 3-5 4-5'] };
@@ -72,6 +73,6 @@ describe('With any broken links that leave a majority of the voters (v) connecte
       }
     }
     // As in SMALLER_THAN_RELEASED.
-    assert.deepEqual([...smaller], ['1-2 3-4']);
+    assert.deepEqual([...smaller], ['1-2 3-4', '1-2 3-5']);
   });
 });

@@ -285,6 +285,35 @@ for (const transport of [undefined, 'udpu', 'knet'] as const) {
         }
       });
 
+    for (const [nodes, out, unreached] of [
+      [3, 3, [2]],
+      [5, 5, [1, 4]],
+      [5, 5, [1]],
+    ] as const) {
+      const withBrokenLinks = async (): Promise<Watched> => {
+        const trial = await new Watched({ nodes, ...wiring }).form();
+        for (const id of unreached) trial.world.network.cut(out, id);
+        return trial;
+      };
+      const what = `node ${out} of ${nodes}, which does not reach ${unreached.join(' and ')}`;
+
+      it(`loses quorum first if its other links break just before its exclusion: ${what}`, async () => {
+        const rehearsal = await withBrokenLinks();
+        const start = rehearsal.world.now;
+        assert.ok(await rehearsal.world.runUntil(() => rehearsal.losses([out]) > 0));
+        const excludedAfter = rehearsal.world.now - start;
+        // It has answered, so nobody waits for its timeout.
+        await rehearsal.goesOnWithout([out], 'with its other links', 0.05);
+
+        for (const before of [5, 30, 100, 300, 1000]) {
+          const trial = await withBrokenLinks();
+          await trial.world.run(excludedAfter - before);
+          cuts['is unplugged']!(trial.world, out);
+          await trial.goesOnWithout([out], `${before} ms before`, 2.5);
+        }
+      });
+    }
+
     it('loses quorum first if its disk is too slow for a new ring', async () => {
       for (const cut of [cuts['cannot send']!, cuts['is unplugged']!]) {
         const trial = await new Watched({ nodes: 3, ...wiring }).form();

@@ -105,7 +105,10 @@ export function processJoin(r: RingContext, join: Join): void {
   const from = join.systemFrom;
   const proc = nodeSet(join.proc);
   const failed = nodeSet(join.failed);
-  if (from !== r.me) r.exclusions.refusals.record(from, join.unlisted);
+  if (from !== r.me) {
+    r.exclusions.refusals.record(from, join.unlisted);
+    r.lease.joinReceived(join);
+  }
   if (r.state === 'gather' && join.nodeId !== 0 && from !== r.me) resolveConflicts(r, join);
 
   if (sameSet(proc, membership.proc) && sameSet(failed, membership.failed)) {

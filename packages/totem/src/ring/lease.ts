@@ -1,6 +1,8 @@
 import type { NodeId, QuorumForecast, RingId, Timer } from '@coterie/contract';
+import type { Join } from '../wire/join.js';
 import type { RingContext } from './context.js';
-import { isSubset, union, without, type NodeSet } from './node-set.js';
+import { isSubset, nodeSet, union, without, type NodeSet } from './node-set.js';
+import { Resignations } from './resignations.js';
 import { Silence } from './silence.js';
 
 /**
@@ -47,8 +49,7 @@ export class Lease {
   private early = NO_LEASES;
   /** Members that this node has declared failed in this round only because another member did. */
   private adoptedLeases = NO_LEASES;
-  /** Members that have evicted this node and cannot have quorum, with the time by which they have resigned. */
-  private readonly resigning = new Map<NodeId, number>();
+  private readonly resignations = new Resignations();
   /** Whether the last check found that the next ring cannot be quorate. */
   private isQuorumImpossible = false;
   private resigned = false;
@@ -144,14 +145,13 @@ export class Lease {
 
   /**
    * Whether the next ring could be quorate without members that may not have resigned yet: those that were evicted early,
-   * and those that have evicted this node.
+   * and those that have sent joins.
    */
   get awaitsLeases(): boolean {
     const { nodes, until } = this.early;
     const now = this.r.ports.clock.now();
     const isAwaited =
-      (now < until && !isSubset(nodes, this.alive)) ||
-      [...this.resigning].some(([id, deadline]) => now < deadline && !this.alive.includes(id));
+      (now < until && !isSubset(nodes, this.alive)) || this.resignations.arePending(this.alive, now);
     return isAwaited && this.possible(this.alive);
   }
 
@@ -181,8 +181,7 @@ export class Lease {
     this.answer = undefined;
     this.movedOn.clear();
     this.proposals.clear();
-    const now = this.r.ports.clock.now();
-    for (const [id, deadline] of this.resigning) if (now >= deadline) this.resigning.delete(id);
+    this.resignations.ringInstalled(this.r.membership.members, this.r.ports.clock.now());
   }
 
   /** Called when this node leaves without forming a singleton ring. It loses quorum even if it has enough votes. */
@@ -191,14 +190,31 @@ export class Lease {
     this.resign([this.r.me]);
   }
 
+  /** Call this before the lists of another node's join are merged. An evicted node cannot prolong the wait for itself. */
+  joinReceived(join: Join): void {
+    const { membership, ports } = this.r;
+    const from = join.systemFrom;
+    const now = ports.clock.now();
+    const isCandidate =
+      this.timer.running && membership.members.includes(from) && !membership.failed.includes(from);
+    const limit = isCandidate ? Infinity : this.resignations.deadlineOf(from);
+    if (now < limit) this.resignations.expect(from, Math.min(limit, now + this.timeToResign(join)));
+  }
+
+  /** Returns for how many milliseconds the sender of this join may stay quorate if it receives nothing more. */
+  private timeToResign({ nodeId, systemFrom, proc, failed }: Join): number {
+    const { me, failureTimeout } = this.r;
+    if (nodeId === 0) return 0;
+    // It sends this join before it resigns, and needs up to the margin for that if its ring does not form.
+    if (failed.length > 0 && !this.possible(without(nodeSet(proc), nodeSet(failed)))) return this.margin;
+    // Only the nodes whose votes it still counts have to wait. One that declares itself failed leaves by itself.
+    return failed.includes(me) || failed.includes(systemFrom) ? 0 : failureTimeout.longestConsensus;
+  }
+
   /** Called when a join has declared this node failed. Its sender is about to form a ring with `others`. */
   declaredFailed(by: NodeId, others: NodeSet): void {
     if (!this.timer.running) return;
-    if (this.r.membership.members.includes(by)) {
-      this.proposals.set(by, others);
-      // It sends this join before it resigns, and needs up to the margin for that if its ring does not form.
-      if (!this.possible(others)) this.resigning.set(by, this.r.ports.clock.now() + this.margin);
-    }
+    if (this.r.membership.members.includes(by)) this.proposals.set(by, others);
     if (!this.possible(this.alive)) this.resign(this.alive);
   }
 
@@ -207,7 +223,12 @@ export class Lease {
    * this ends the wait for resignations.
    */
   foreignRingInstalled(by: NodeId, sequence: number): boolean {
-    return sequence > this.lostSequence && this.resigning.delete(by) && !this.awaitsLeases;
+    return (
+      sequence > this.lostSequence &&
+      this.resignations.delete(by) &&
+      !this.alive.includes(by) &&
+      !this.awaitsLeases
+    );
   }
 
   /**
