@@ -2,7 +2,14 @@ import type { Logger, NodeId, PacketBatch, RingId } from '@coterie/contract';
 import { SlabPool } from '@coterie/contract';
 import { EventQueue, Prng, SimulatedNetwork, SimulatedProcess } from '@coterie/testkit/simulation';
 import { createTotem } from '@coterie/totem';
-import type { Configuration, PacketObserver, RingState, TotemPorts, TotemSettings } from '@coterie/totem';
+import type {
+  Configuration,
+  PacketObserver,
+  RingState,
+  TotemPorts,
+  TotemSettings,
+  TotemUpcalls,
+} from '@coterie/totem';
 import { PacketRing } from './packet-ring.js';
 
 export { EventQueue as Schedule, Prng } from '@coterie/testkit/simulation';
@@ -90,6 +97,7 @@ export class SimulatedNode {
       missed: () => undefined,
       stateChanged: (state, reason) => world.trace(id, state, reason),
       fatal: (error) => (this.fatal = error),
+      ...world.upcalls(this),
     });
     this.totem.join('a', (from, view, offset, length) => {
       const bytes = new Uint8Array(view.buffer, view.byteOffset + offset, length);
@@ -153,6 +161,7 @@ export class SimulatedNode {
     if (kind === 'regular') {
       this.ring = ring;
       this.members = members;
+      this.world.onRing(this);
     }
     this.world.trace(this.id, kind, `${ring.representative}.${ring.sequence} [${members.join(' ')}]`);
   }
@@ -217,6 +226,9 @@ export class World {
   /** The disks that hang, with the writes that wait for them. */
   readonly hungDisks = new Map<NodeId, (() => void)[]>();
   observe: (node: NodeId) => PacketObserver | undefined = () => undefined;
+  /** Further upcalls of a node. */
+  upcalls: (node: SimulatedNode) => Partial<TotemUpcalls> = () => ({});
+  onRing: (node: SimulatedNode) => void = () => undefined;
   /** Drop a packet on its way? By sender, receiver, bytes. */
   filter: (from: NodeId, to: NodeId, bytes: Uint8Array) => boolean = () => false;
   private readonly network: SimulatedNetwork;

@@ -62,6 +62,7 @@ export function enterCommit(r: RingContext, token: CommitToken): void {
 
   timers.join.stop();
   timers.joinDelay.stop();
+  r.keepalive.start();
   r.joins.ownDue = false;
   timers.consensus.stop();
   r.ring = { representative: token.representative, sequence: token.ringSequence };

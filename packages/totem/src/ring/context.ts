@@ -22,8 +22,10 @@ import { DiskWait } from './disk-wait.js';
 import { Disturbances } from './disturbances.js';
 import { OneWayLinkDetector } from './one-way-links.js';
 import { JoinPace } from './join-pace.js';
+import { Keepalive } from './keepalive.js';
 import { LateToken } from './late-token.js';
 import { Lease } from './lease.js';
+import { MissedJoins } from './missed-joins.js';
 import type { NodeSet } from './node-set.js';
 import { Progress } from './progress.js';
 import { RingSequences } from './ring-sequences.js';
@@ -264,6 +266,7 @@ export class RingContext {
   readonly excluded = new ExcludedNodes();
   readonly exclusions = new ExclusionPolicy();
   readonly connectivity = new Connectivity(this);
+  readonly missedJoins = new MissedJoins(this);
   readonly routes = new RouteFinder();
   /** Whether the packet that is being delivered requests safe delivery. */
   deliversSafe = false;
@@ -279,6 +282,7 @@ export class RingContext {
   readonly timers: Readonly<Record<RingTimer, Timer>>;
   readonly lateToken: LateToken;
   readonly lease: Lease;
+  readonly keepalive: Keepalive;
   readonly failureTimeout: FailureTimeout;
   readonly resend = new TokenResend(this);
   readonly acks = new DirectAcks(this);
@@ -324,6 +328,7 @@ export class RingContext {
     this.failureTimeout = new FailureTimeout(this, settings);
     this.lateToken = new LateToken(this);
     this.lease = new Lease(this);
+    this.keepalive = new Keepalive(this);
     this.withdrawal = new Withdrawal(this);
     this.disk = new DiskWait(this);
   }
@@ -374,6 +379,7 @@ export class RingContext {
 
   enter(state: RingState, reason: string, code?: GatherReason): void {
     if (state === 'gather' && this.state !== 'gather') this.progress.ringEnded();
+    if (this.state === 'operational') this.missedJoins.ringEnded();
     if (state === 'recovery') this.progress.beginRing();
     this.state = state;
     this.extended = false;

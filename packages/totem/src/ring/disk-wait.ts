@@ -1,6 +1,6 @@
 import type { NodeId, RingId, Timer } from '@coterie/contract';
-import { DISK_NOTICE_SIZE, encodeDiskNotice } from '../wire/disk-notice.js';
 import { MAX_NODES } from '../wire/header.js';
+import { encodeNotice, Notice, NOTICE_SIZE } from '../wire/notice.js';
 import type { RingContext } from './context.js';
 import { nodeSet, type NodeSet } from './node-set.js';
 import { RING_SEQUENCE_STEP } from './ring-sequences.js';
@@ -84,8 +84,8 @@ export class DiskWait {
     if (!this.overdue)
       r.ports.log.error(`the disk has not stored the next ring id for ${Math.round(waited)} ms`);
     this.overdue = true;
-    r.arena.reserve(DISK_NOTICE_SIZE);
-    r.broadcast(encodeDiskNotice(r.me, r.arena.slab.view, r.arena.offset));
+    r.arena.reserve(NOTICE_SIZE);
+    r.broadcast(encodeNotice(Notice.disk, r.me, r.arena.slab.view, r.arena.offset));
     if (this.absent) this.sayGoodbye();
     else if (r.state === 'gather' || r.state === 'commit' || this.ended === r.ring) this.leave();
   }

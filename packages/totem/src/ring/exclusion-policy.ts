@@ -77,7 +77,7 @@ export class ExclusionPolicy {
     });
   }
 
-  private hasDeclared(by: NodeId, id: NodeId): boolean {
+  hasDeclared(by: NodeId, id: NodeId): boolean {
     return this.failedLists.get(by)?.has(id) === true;
   }
 
@@ -113,8 +113,21 @@ export function isDoubtful(r: RingContext, id: NodeId, by: NodeId): boolean {
   const { disturbances, ports, membership } = r;
   if (id === by || membership.failed.includes(id)) return false;
   if (!disturbances.hasRecentJoin(id, ports.clock.now(), 3 * r.joinPace.maxInterval)) return false;
-  const outranks = votesOf(r.settings, id) > 0 && votesOf(r.settings, by) === 0;
-  return outranks || !new Preference(r).isCertain || membership.members.includes(id);
+  return outranks(r, id, by) || !new Preference(r).isCertain || membership.members.includes(id);
+}
+
+/**
+ * Returns whether the joins that this node has missed confirm a member's verdict that node `id` has failed. The answer
+ * of that node may never arrive, and until then the healthy members would disagree.
+ */
+export function isConfirmed(r: RingContext, id: NodeId, by: NodeId): boolean {
+  const { unreliable } = r.missedJoins;
+  if (!unreliable.includes(id) || unreliable.includes(by) || outranks(r, id, by)) return false;
+  return r.ports.clock.now() >= r.failureTimeout.formerLeaseEnd;
+}
+
+function outranks({ settings }: RingContext, id: NodeId, other: NodeId): boolean {
+  return votesOf(settings, id) > 0 && votesOf(settings, other) === 0;
 }
 
 /** Excludes these nodes from the next ring, because they and members do not reach each other. */

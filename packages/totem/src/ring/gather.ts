@@ -1,4 +1,4 @@
-import type { GatherReason, NodeId } from '@coterie/contract';
+import type { GatherReason } from '@coterie/contract';
 import { MAX_NODES } from '../wire/header.js';
 import type { Join } from '../wire/join.js';
 import { createCommitToken, proposeRing } from './commit.js';
@@ -9,7 +9,7 @@ import { isSubset, nodeSet, sameSet, union, without } from './node-set.js';
 import { isUnlisted } from './nodelists.js';
 import { abandonRecovery } from './recovery.js';
 import { sendJoin } from './send-join.js';
-import { resolveConflicts, isDoubtful } from './exclusion-policy.js';
+import { resolveConflicts, isConfirmed, isDoubtful } from './exclusion-policy.js';
 
 /**
  * Enters the gather state, which begins a membership round. The nodes exchange their processor lists and failed lists
@@ -158,9 +158,11 @@ function learn(r: RingContext, join: Join, proc: NodeSet, failed: NodeSet): bool
   else if (membership.members.includes(from)) {
     // A member that has restarted comes from a later ring, and knows nothing of the leases of this one.
     const restarted = join.nodeId !== 0 && join.ringSequence > r.ring.sequence;
-    const isLeased = (id: NodeId): boolean =>
-      id !== from && ((restarted && r.lease.protects([id]) > 0) || r.lease.isExtended(id));
-    const believed = failed.filter((id) => !isDoubtful(r, id, from) && !isLeased(id));
+    const believed = failed.filter((id) => {
+      if (id === from) return true;
+      if (restarted && r.lease.protects([id]) > 0) return false;
+      return (!isDoubtful(r, id, from) && !r.lease.isExtended(id)) || isConfirmed(r, id, from);
+    });
     const added = without(believed, union(membership.failed, [from]));
     for (const id of added) disturbances.declaredFailed(id, from, ports.clock.now(), settings.token);
     membership.failed = union(membership.failed, believed);

@@ -201,6 +201,13 @@ export class Lease {
     if (now < limit) this.resignations.expect(from, Math.min(limit, now + this.timeToResign(join)));
   }
 
+  /** The sender counts this node's keepalives or joins in turn, and keeps its quorum as long as after a join. */
+  keepaliveReceived(from: NodeId): void {
+    const { membership, failureTimeout, ports } = this.r;
+    if (this.timer.running && membership.members.includes(from))
+      this.resignations.expect(from, ports.clock.now() + failureTimeout.longestConsensus);
+  }
+
   /** Returns for how many milliseconds the sender of this join may stay quorate if it receives nothing more. */
   private timeToResign({ nodeId, systemFrom, proc, failed }: Join): number {
     const { me, failureTimeout } = this.r;
@@ -236,7 +243,7 @@ export class Lease {
    * failed.
    */
   foreignPacketReceived(from: NodeId, representative: NodeId, sequence: number): void {
-    const { ring, membership, me } = this.r;
+    const { ring, membership, exclusions, me } = this.r;
     // A representative that cannot send commits to rings with the same sequence as that of the others, and with higher
     // ones.
     const isOld = sequence < ring.sequence && sequence <= this.lostSequence;
@@ -245,7 +252,9 @@ export class Lease {
     if (this.movedOn.get(from) === theirs) return;
     this.movedOn.set(from, theirs);
     const departed = membership.members.filter((id) => this.movedOn.get(id) === theirs);
-    const gone = union(departed, this.proposals.get(from) ?? this.unaccounted(from));
+    // A member that has declared the sender failed has refused its proposal.
+    const proposed = this.proposals.get(from)?.filter((id) => !exclusions.hasDeclared(id, from));
+    const gone = union(departed, proposed ?? this.unaccounted(from));
     const left = without(this.alive, gone);
     // A member that has restarted is on a ring of its own for a moment, and comes back.
     if (this.possible(gone) && !this.possible(left)) this.resign(left);

@@ -51,6 +51,7 @@ export function receiveJoin(
   if (r.state === 'operational') r.excluded.record(join.systemFrom, now);
   else r.excluded.joined(join);
   r.connectivity.record(join);
+  r.missedJoins.heard(join.systemFrom, join.unheard);
   if (join.ringSequence > r.sequences.highest) r.sequences.highest = join.ringSequence;
   // A node from a higher ring repeats its join. This ring continues until the disk holds the next sequence.
   if (!r.disk.holdsNext && r.state === 'operational') {
@@ -129,17 +130,17 @@ function outgrowsNewRing({ membership }: RingContext, { systemFrom, proc }: Join
 }
 
 /**
- * Returns whether a member has declared this node failed since the last ring. A node that receives but cannot send sees
- * consensus, and commits to a ring that nobody else knows. corosync waits for the token timeout here, and keeps its
+ * Returns whether a member has declared a node of the new ring failed, and so refuses its commit token. That may be this
+ * node: one that receives but cannot send sees consensus. corosync waits for the token timeout here, and keeps its
  * quorum meanwhile.
  */
 function leavesOut(
-  { me, membership, oldRing }: RingContext,
+  { membership, oldRing }: RingContext,
   { systemFrom, failed, ringSequence }: Join,
 ): boolean {
   const { members, newMembers } = membership;
   const isMember = members.includes(systemFrom) && newMembers.includes(systemFrom);
-  return isMember && failed.includes(me) && ringSequence >= oldRing.sequence;
+  return isMember && failed.some((id) => newMembers.includes(id)) && ringSequence >= oldRing.sequence;
 }
 
 /**

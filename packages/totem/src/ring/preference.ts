@@ -13,10 +13,12 @@ export class Preference implements Ranking {
   private readonly allVotes: number;
   /** This node's previous ring, if it had the majority. Its voters rank above joining nodes. */
   private readonly staying: NodeSet;
+  private readonly unreliable: NodeSet;
 
-  constructor({ settings, exclusions, membership: { members, proc } }: RingContext) {
+  constructor({ settings, exclusions, missedJoins, membership: { members, proc } }: RingContext) {
     this.settings = settings;
     this.unlisted = exclusions.refusals.unlisted;
+    this.unreliable = missedJoins.unreliable;
     this.allVotes = this.sum(union(union(members, proc), [...(settings.votes?.keys() ?? [])]));
     this.staying = this.isMajority(members) ? members : [];
   }
@@ -46,6 +48,7 @@ export class Preference implements Ranking {
     return (
       byRole ||
       this.stays(a) - this.stays(b) ||
+      this.reliable(a) - this.reliable(b) ||
       others ||
       this.listed(a) - this.listed(b) ||
       this.sum([a]) - this.sum([b]) ||
@@ -62,6 +65,7 @@ export class Preference implements Ranking {
       voters.length,
       -without(this.staying, ring).length,
       ring.length,
+      without(ring, this.unreliable).length,
       ring.filter((id) => this.listed(id)).length,
       this.sum(ring),
     ];
@@ -69,6 +73,10 @@ export class Preference implements Ranking {
 
   private stays(id: NodeId): number {
     return this.staying.includes(id) ? 1 : 0;
+  }
+
+  private reliable(id: NodeId): number {
+    return this.unreliable.includes(id) ? 0 : 1;
   }
 
   private listed(id: NodeId): number {

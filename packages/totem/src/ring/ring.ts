@@ -6,9 +6,9 @@ import type { GroupLayer } from '../packets/group-layer.js';
 import type { TotemSettings } from '../settings.js';
 import type { RingTimer, TotemPorts } from '../totem.js';
 import { isDirectAck } from '../wire/direct-ack.js';
-import { isDiskNotice } from '../wire/disk-notice.js';
 import { checkHeader, headerNodeId, PacketType } from '../wire/header.js';
 import { decodeHoldCancel } from '../wire/hold-cancel.js';
+import { Notice, noticeOf } from '../wire/notice.js';
 import { enterCommit } from './commit.js';
 import { RingContext } from './context.js';
 import { broadcastJoin, consensusTimedOut, enterGather, processOwnJoin, scheduleJoin } from './gather.js';
@@ -103,8 +103,7 @@ export class Ring {
     const { view } = slab;
     const type = checkHeader(view, offset, length);
     if (typeof type === 'string') return r.counters.drop(type);
-    if (type === PacketType.holdCancel && isDiskNotice(view, offset, length))
-      return r.disk.noticeFrom(sender || headerNodeId(view, offset));
+    if (type === PacketType.holdCancel && this.notice(view, offset, length, sender)) return;
     if (r.disk.absent) return r.counters.drop('withdrawn');
     if (r.withdrawal.active && headerNodeId(view, offset) !== r.me) return r.counters.drop('withdrawn');
     r.ports.observer?.received?.(r.state, type);
@@ -130,6 +129,17 @@ export class Ring {
       case PacketType.holdCancel:
         return this.holdCancel(view, offset, length);
     }
+  }
+
+  /** Handles a hold cancel that is a notice, and returns whether it is one. */
+  private notice(view: DataView, offset: number, length: number, sender: NodeId): boolean {
+    const r = this.context;
+    const from = sender || headerNodeId(view, offset);
+    const notice = noticeOf(view, offset, length);
+    if (notice === Notice.disk) r.disk.noticeFrom(from);
+    else if (notice === Notice.keepalive) r.keepalive.received(from);
+    else return false;
+    return true;
   }
 
   /**
@@ -200,6 +210,7 @@ export class Ring {
     r.lease.end();
     r.withdrawal.stop();
     r.disk.stop();
+    r.keepalive.stop();
     for (const timer of Object.values(r.timers)) timer.stop();
   }
 

@@ -1,0 +1,45 @@
+import type { NodeId } from '@coterie/contract';
+import type { RingContext } from './context.js';
+import type { NodeSet } from './node-set.js';
+
+/** A single join gets lost anywhere. */
+const MIN_MISSED = 2;
+
+/**
+ * Counts the joins that were lost between this node and each member since the ring ended. If two members declare each
+ * other failed, that shows which of them has the fault.
+ */
+export class MissedJoins {
+  private readonly members = new Map<NodeId, { heardAt: number; missed: number }>();
+
+  constructor(private readonly r: RingContext) {}
+
+  ringEnded(): void {
+    const { me, membership, ports } = this.r;
+    this.members.clear();
+    const heardAt = ports.clock.now();
+    for (const id of membership.members) if (id !== me) this.members.set(id, { heardAt, missed: 0 });
+  }
+
+  /** @param unheard the nodes whose joins do not reach the sender */
+  heard(from: NodeId, unheard: NodeSet = []): void {
+    const member = this.members.get(from);
+    if (member === undefined) return;
+    member.missed = this.missedBy(from) + (unheard.includes(this.r.me) ? MIN_MISSED : 0);
+    member.heardAt = this.r.ports.clock.now();
+  }
+
+  /** The members that have missed far more than the best one. If all have missed many, the fault is here. */
+  get unreliable(): NodeSet {
+    const ids = [...this.members.keys()];
+    const least = Math.min(...ids.map((id) => this.missedBy(id)));
+    return ids.filter((id) => this.missedBy(id) >= MIN_MISSED + 2 * least);
+  }
+
+  private missedBy(id: NodeId): number {
+    const { joinPace, settings, ports } = this.r;
+    const { heardAt, missed } = this.members.get(id)!;
+    const intervals = (ports.clock.now() - heardAt) / (joinPace.maxInterval + settings.sendJoin);
+    return missed + Math.max(0, Math.round(intervals) - 1);
+  }
+}

@@ -1,0 +1,88 @@
+import type { NodeId } from '@coterie/contract';
+import type { Totem, TotemSettings } from '@coterie/totem';
+import { World, type SimulatedNode } from './simulation.js';
+
+/** The timeouts of members, of generated configurations, and of corosync. */
+export const TIMEOUTS = {
+  members: { token: 400, tokenWarning: 0, tokenRetransmit: 95, hold: 66, consensus: 480, tokenMax: 6400 },
+  daemons: { failureTimeout: 3000 },
+  corosync: {},
+} as const satisfies Record<string, Partial<TotemSettings>>;
+
+/** A number is the rate of packet loss in each direction. */
+export type Fault = 'cut' | 'mute' | 'deaf' | 'pause' | number;
+
+/** A ring with majority quorum, without an executive, in which some nodes have faults. */
+export class SickRing {
+  readonly world: World;
+  /** Each time that a healthy node lost quorum or another healthy node, or two sides were quorate. */
+  readonly problems: string[] = [];
+  /** The nodes that have had a fault. */
+  readonly sick = new Set<NodeId>();
+  /** How long a dead node stalls the ring, in milliseconds. */
+  readonly failover: number;
+  private readonly quorate = new Set<SimulatedNode>();
+  private readonly drops = new Map<NodeId, (from: NodeId, to: NodeId) => boolean>();
+
+  constructor(seed: number, size: number, settings: Partial<TotemSettings>) {
+    const ids = Array.from({ length: size }, (_, i) => i + 1);
+    const votes = new Map(ids.map((id) => [id, 1]));
+    const world = (this.world = new World(seed, ids, { votes, seqnoUnchangedConst: 8, ...settings }));
+    world.filter = (from, to) => [from, to].some((id) => this.drops.get(id)?.(from, to));
+    world.onRing = (node) => this.installed(node);
+    world.upcalls = (node) => ({
+      quorum: () => ({ possible: (nodes) => 2 * nodes.length > size, resign: () => this.resigned(node) }),
+    });
+    world.startAll();
+    this.run(500 + world.random.below(1000));
+    this.problems.length = 0;
+    const { token, consensus } = this.totem(1).failureTimeouts;
+    this.failover = token + consensus;
+  }
+
+  get now(): number {
+    return this.world.schedule.now;
+  }
+
+  totem(id: NodeId): Totem {
+    return this.world.nodes.get(id)!.totem as Totem;
+  }
+
+  run(milliseconds: number): void {
+    this.world.schedule.runFor(milliseconds);
+  }
+
+  /** @param skewMs each direction of each link returns up to this much later, as ARP and knet's pings make it */
+  strike(id: NodeId, fault: Fault, milliseconds: number, skewMs = 0): void {
+    const { ids, nodes, random } = this.world;
+    this.sick.add(id);
+    if (fault === 'pause') return nodes.get(id)!.process.pause(milliseconds);
+    const ends = ids.map(() => ids.map(() => this.now + milliseconds + skewMs * random.next()));
+    this.drops.set(id, (from, to) => {
+      if (this.now >= ends[from - 1]![to - 1]!) return false;
+      if (typeof fault === 'number') return random.chance(fault);
+      return fault === 'cut' || id === (fault === 'mute' ? from : to);
+    });
+  }
+
+  private installed(node: SimulatedNode): void {
+    const { ids, nodes } = this.world;
+    const missing = [...nodes.values()].filter(({ id }) => !node.members.includes(id));
+    for (const { id } of missing)
+      if (!this.sick.has(id) && !this.sick.has(node.id)) this.report(`node ${node.id} lost node ${id}`);
+    if (2 * node.members.length <= ids.length) return this.resigned(node);
+    this.quorate.add(node);
+    for (const other of missing) {
+      const wasPaused = this.now - other.process.pausedUntil < this.failover;
+      if (this.quorate.has(other) && !wasPaused) this.report(`node ${other.id} is quorate outside the ring`);
+    }
+  }
+
+  private resigned(node: SimulatedNode): void {
+    if (this.quorate.delete(node) && !this.sick.has(node.id)) this.report(`node ${node.id} lost quorum`);
+  }
+
+  private report(problem: string): void {
+    this.problems.push(`${Math.round(this.now)} ms: ${problem}`);
+  }
+}
