@@ -64,6 +64,7 @@ export function totemSettings(
     consensus: timing.consensus,
     failureTimeout: timing.failure_timeout,
     tokenMax: tokenMax?.type === ValueType.uint16 ? tokenMax.value : 0,
+    quarantine: isYes(read('totem.quarantine'), 'no'),
     merge: timing.merge,
     failRecvConst: timing.fail_recv_const,
     seqnoUnchangedConst: timing.seqno_unchanged_const,

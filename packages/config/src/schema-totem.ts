@@ -101,6 +101,11 @@ const counts: Record<string, SectionSchema> = {
     'uint16',
     'While nodes are paused repeatedly, they lengthen `token` together up to this many milliseconds, and `consensus` in proportion. It takes effect with the next ring, if all its nodes have it and none has `failure_timeout`. Default 0: the timeouts are fixed. Programs that join without timeouts of their own have 6400. corosync ignores it.',
   ),
+  quarantine: toggle(
+    ['yes', 'no'],
+    'no',
+    'yes: a node that keeps stalling the ring leaves it until it is well, unless its vote is needed. Pacemaker fences it then. Default no; members and generated files have yes. corosync ignores it.',
+  ),
   goodbye_delay: whole(
     'uint16',
     'Milliseconds from the death of the daemon until its companion tells the other nodes. Programs that hold locks or resources on this node have that long to stop; the ring stalls and a new daemon waits meanwhile. Default 0. corosync ignores it.',

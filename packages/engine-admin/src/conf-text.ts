@@ -43,6 +43,7 @@ export function firstFile(cluster: string, keyfile: string, node: ListedNode): s
     '  config_version: 1',
     '  transport: knet',
     '  failure_timeout: 3000',
+    '  quarantine: yes',
     '  crypto_cipher: aes256',
     '  crypto_hash: sha256',
     `  keyfile: ${keyfile}`,

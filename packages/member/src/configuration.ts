@@ -81,6 +81,7 @@ export function configurationOf(
       version: 2,
       cluster_name: cluster,
       transport: 'knet',
+      quarantine: 'yes',
       ...(key === undefined
         ? { crypto_cipher: 'none', crypto_hash: 'none' }
         : { crypto_cipher: 'aes256', crypto_hash: 'sha256' }),

@@ -9,6 +9,7 @@ import { LossWarnings } from './loss-warnings.js';
 import { MemberKeys } from './members.js';
 import type { NodeObservations, NodeState } from './observations.js';
 import { RingKeys } from './ring-keys.js';
+import { SickNodes } from './sick-nodes.js';
 import { SlowPaths } from './slow-paths.js';
 import { StallDetector } from './stall-detector.js';
 import { StarvedMembers } from './starved-members.js';
@@ -30,6 +31,7 @@ export interface MonitoredNode extends Omit<StatisticsSources, 'stalls' | 'links
 /** Keeps the keys `runtime.*` and `stats.*` about the ring, the links and the counters of a node. */
 export class Monitor {
   readonly recorder: FlightRecorder;
+  readonly sick: SickNodes;
   private readonly stalls: StallDetector;
   private readonly starved: StarvedMembers;
   private readonly statistics: Statistics;
@@ -48,6 +50,7 @@ export class Monitor {
       linksSeen: (links) => events.emit({ kind: 'links', links }),
     });
     this.starved = new StarvedMembers(database, totem, state);
+    this.sick = new SickNodes(database, state.nodeId, clock, log, (event) => events.emit(event));
     const followers = [
       this.recorder,
       new RingKeys(database, clock),
@@ -58,6 +61,7 @@ export class Monitor {
       new HungDisks(database, totem),
       new SlowPaths(database, totem, state),
       this.starved,
+      this.sick,
     ];
     for (const follower of followers) events.follow((event) => follower.follow(event));
   }

@@ -53,6 +53,13 @@ export interface TotemUpcalls {
    * Called when this node no longer needs the timeouts that were lengthened for it. Only a new ring can shorten them.
    */
   timeoutsExcessive?(): void;
+  /**
+   * Called when a node, perhaps this one, is quarantined. It is called without evidence when that has ended, or any
+   * withdrawal of this node.
+   */
+  quarantined?(node: NodeId, evidence: string | undefined): void;
+  /** Returns whether this node cannot do its part of a majority's work, so that a sick node may be needed. */
+  isImpaired?(): boolean;
   /** Returns the quorum provider's forecast for the next ring, or undefined if there is no provider. */
   quorum?(): QuorumForecast | undefined;
   /** Called when this node cannot store a ring sequence, or has violated an invariant. The daemon must stop. */

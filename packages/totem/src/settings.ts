@@ -24,6 +24,8 @@ export interface TotemSettings {
    * maximum is 65,535.
    */
   readonly tokenMax?: number;
+  /** Whether this node exchanges pings, keeps sick nodes out of the ring, and leaves if it is sick itself. */
+  readonly quarantine?: boolean;
   readonly merge: number;
   readonly failRecvConst: number;
   readonly seqnoUnchangedConst: number;

@@ -43,6 +43,7 @@ totem {
   ${protection}
   token: 1000
   failure_timeout: 3000
+  quarantine: yes
 }
 nodelist {
   # Only Coterie knows ringN_port, which lets several nodes share an address.

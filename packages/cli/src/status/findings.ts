@@ -7,6 +7,7 @@ import { engineFindings } from './engine-findings.js';
 import { isIsolated, linkFindings, nodesWithOtherKey } from './link-findings.js';
 import { pluginFindings } from './plugin-findings.js';
 import { programFindings } from './program-findings.js';
+import { quarantinedNodes, sickFindings } from './sick-findings.js';
 import { slowFindings } from './slow-findings.js';
 import type { NodeStatus, Snapshot } from './snapshot.js';
 import { stallFindings } from './stall-findings.js';
@@ -22,6 +23,7 @@ export function findings(now: Snapshot): Finding[] {
   const found = diskFindings(now);
   if (isolated) found.push(...linkFindings(now));
   else if (!waitsForDisk(now)) found.push(...stallFindings(now));
+  found.push(...sickFindings(now));
   if (!now.quorate) found.push(notQuorate(now, absent));
   found.push(...stateFindings(isolated ? { ...now, waiting: undefined } : now));
   if (!isolated) found.push(...linkFindings(now), ...connectionFindings(now), ...slowFindings(now));
@@ -50,7 +52,7 @@ export function findings(now: Snapshot): Finding[] {
     ...programFindings(now.failing),
     ...differenceFindings(now),
   );
-  const explained = [...nodesWithOtherKey(now), ...nodesApart(now), ...(now.hungDisks ?? [])];
+  const explained = [...nodesWithOtherKey(now), ...nodesApart(now), ...(now.hungDisks ?? []), ...quarantinedNodes(now)];
   const missing = absent.filter(({ nodeId }) => !explained.includes(nodeId));
   if (missing.length > 0 && now.quorate && !isolated) {
     found.push({
@@ -111,6 +113,7 @@ function notQuorate(now: Snapshot, absent: readonly NodeStatus[]): Finding {
 function howToBecomeQuorate(now: Snapshot, absent: readonly NodeStatus[]): string {
   const { votes } = now;
   if (isIsolated(now)) return 'Repair the link of this node first: the other nodes may be working.';
+  if (quarantinedNodes(now).some((id) => id === now.node)) return 'Repair this node: the others are working.';
   if (now.hungDisks !== undefined) return 'Repair the disk first.';
   if (absent.length === 0)
     return 'All nodes are in the ring: check expected_votes and quorum_votes in corosync.conf.';

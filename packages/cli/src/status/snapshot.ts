@@ -182,6 +182,12 @@ export interface Snapshot {
   readonly stall: Stall | undefined;
   /** The nodes that cannot join a new ring because their disks do not answer. */
   readonly hungDisks?: readonly number[];
+  /** The nodes that keep stalling the ring. */
+  readonly sick?: readonly {
+    readonly node: number;
+    readonly state: 'quarantined' | 'flapping';
+    readonly evidence: string;
+  }[];
   /** Why this node stays away from the others; undefined if it does not. */
   readonly withdrawn: string | undefined;
   /**
@@ -246,6 +252,7 @@ export function snapshot(keys: Keys, ring: RingStatus): Snapshot {
     ...starvation(keys),
     stall: stall(keys),
     ...hungDisks(keys),
+    ...sickNodes(keys),
     withdrawn: text(keys, 'runtime.ring.withdrawn'),
     ready: keys.has('runtime.state.ready') ? number(keys.get('runtime.state.ready')) === 1 : undefined,
     waiting: text(keys, 'runtime.state.waiting'),
@@ -410,6 +417,17 @@ function broken(keys: Keys): BrokenConnection[] {
 function hungDisks(keys: Keys): Pick<Snapshot, 'hungDisks'> {
   const nodes = words(text(keys, 'runtime.ring.hung_disks')).map(Number);
   return nodes.length === 0 ? {} : { hungDisks: nodes };
+}
+
+function sickNodes(keys: Keys): Pick<Snapshot, 'sick'> {
+  const sick = (['quarantined', 'flapping'] as const).flatMap((state) =>
+    positions(keys, `runtime.ring.${state}.`).map((node) => ({
+      node: Number(node),
+      state,
+      evidence: text(keys, `runtime.ring.${state}.${node}`) ?? '',
+    })),
+  );
+  return sick.length === 0 ? {} : { sick };
 }
 
 function starvation(keys: Keys): Pick<Snapshot, 'starved' | 'lengthenedToken'> {

@@ -71,10 +71,11 @@ interface Types {
 /** The codes beside the text in `why`. They are not checked, because a later version may have more. */
 interface Codes {
   readonly left: { readonly code?: GatherReason | undefined };
-  /** `stall`: what the ring waited for when this node withdrew. */
+  /** `stall`: what the ring waited for when this node withdrew. `quarantined`: the node that has to stay out. */
   readonly asked: {
     readonly code?: GatherReason | undefined;
     readonly stall?: StallCause | undefined;
+    readonly quarantined?: NodeId | undefined;
   };
   /**
    * `crashed`: the daemon of that node has died, and its companion has sent the leave message. `disk`: its disk hangs.

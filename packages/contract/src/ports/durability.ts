@@ -11,6 +11,8 @@ export interface Keeper {
   readonly current: CurrentRecords;
   /** Called when another member has called {@link Durability.report}. Absent in earlier releases of the SDK. */
   reported?(ring: RingId, from: NodeId, position: number): void;
+  /** The position of the commit in flight, if there is one. Absent in earlier releases of the SDK. */
+  readonly committing?: number | undefined;
 }
 
 /** The executive's port for durable state. Engines do not use it. */

@@ -51,8 +51,11 @@ export type NodeEvent =
   | { readonly kind: 'links'; readonly links: readonly LinkStatus[] }
   /** The process did not run (`stall`), or the ring waited for the disk (`disk`), for `time` milliseconds until now. */
   | { readonly kind: 'stall' | 'disk'; readonly time: number }
-  /** This node asks for a new ring. With `withdrawal` it leaves the ring, which it has stalled. */
-  | { readonly kind: 'asked'; readonly why: string; readonly code: GatherReason; readonly stall?: StallCause }
+  /**
+   * This node asks for a new ring. With `withdrawal` it leaves the ring, which it has stalled. With `quarantined`, that
+   * node has to stay out, and `why` is the evidence.
+   */
+  | { readonly kind: 'asked'; readonly why: string; readonly code: GatherReason; readonly stall?: StallCause; readonly quarantined?: NodeId }
   /** The node leaves: on request, because an engine says so, or after a failure. */
   | {
       readonly kind: 'end';

@@ -115,6 +115,10 @@ export class DurableState<T> implements Keeper, Disk {
     return this.store === undefined || !this.isGoverned ? 'missing' : 'ok';
   }
 
+  get committing(): number | undefined {
+    return this.busy ? this.written : undefined;
+  }
+
   get isWhole(): boolean {
     return this.data.partial === undefined && this.store !== undefined;
   }

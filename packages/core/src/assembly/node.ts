@@ -38,6 +38,7 @@ import { ClusterState } from '../engines/cluster-state.js';
 import type { EngineOutbox } from '../engines/engine-outbox.js';
 import { runTokenHooks } from '../engines/engine-token-hook.js';
 import { HandlerWatch } from '../engines/handler-watch.js';
+import { watchImpairment } from '../engines/impairment.js';
 import { Inventory } from '../engines/inventory.js';
 import type { RunningEngine } from '../engines/running-engine.js';
 import { onDemand, StateKeys } from '../engines/state-keys.js';
@@ -86,6 +87,7 @@ export class NodeParts {
   private readonly tokens: TokenKeys;
   private readonly synchronisation: Synchronisation;
   private readonly stable: StableMessages;
+  private readonly isImpaired: () => boolean;
   /** The members of the previous ring that are not in the next one. */
   private left: readonly NodeId[] = [];
 
@@ -171,6 +173,7 @@ export class NodeParts {
     };
     const running = this.plugins.constructServices(engineOffer);
     stateKeys.watch(running);
+    this.isImpaired = watchImpairment(state, running);
     const credentials = containers.provided(PeerCredentials);
     for (const { identity } of running) describeService(database, identity);
     this.engines = new EngineSet(running, engineOffer, log);
@@ -279,6 +282,11 @@ export class NodeParts {
         timeoutsExcessive: () => {
           if (!this.state.synchronising && !this.state.leaving) this.gather('shortenTimeouts');
         },
+        quarantined: (node, evidence) => {
+          this.monitor.sick.quarantined(node, evidence);
+          if (node === this.state.nodeId && evidence === undefined) this.progress.returned();
+        },
+        isImpaired: () => this.isImpaired(),
         quorum: () => this.state.outlook,
         fatal: this.events.fail,
       },

@@ -5,8 +5,6 @@ import {
   type Logger,
   type NodeEvent,
   type RingStall,
-  type Timer,
-  type Timers,
 } from '@coterie/contract';
 import type { Obstacle, Totem, TotemSettings } from '@coterie/totem';
 import type { ClusterState } from '../engines/cluster-state.js';
@@ -18,10 +16,9 @@ export interface ProgressPorts {
   readonly synchronisation: Pick<Synchronisation, 'awaited'>;
   readonly state: Pick<ClusterState, 'nodeId' | 'synchronising' | 'stall'>;
   readonly database: Database;
-  readonly timers: Timers;
   readonly log: Logger;
   emit(event: NodeEvent): void;
-  settings(): Pick<TotemSettings, 'token' | 'consensus' | 'hold'>;
+  settings(): Pick<TotemSettings, 'token' | 'consensus' | 'hold' | 'quarantine'>;
 }
 
 /**
@@ -32,7 +29,6 @@ export class ProgressWatch {
   private running = false;
   private readonly keys: MirroredKeys;
   private readonly absence: MirroredKeys;
-  private readonly comeBack: Timer;
   private seen = { progress: 0, delivered: 0, ring: 0 };
   /** The milliseconds without progress, and how many of them this node has been the cause on this ring. */
   private quiet = 0;
@@ -43,7 +39,6 @@ export class ProgressWatch {
   constructor(private readonly ports: ProgressPorts) {
     this.keys = new MirroredKeys(ports.database);
     this.absence = new MirroredKeys(ports.database);
-    this.comeBack = ports.timers.timer(() => this.absence.show(new Map()));
   }
 
   start(): void {
@@ -52,7 +47,11 @@ export class ProgressWatch {
 
   stop(): void {
     this.running = false;
-    this.comeBack.stop();
+  }
+
+  /** Called when a withdrawal has ended. */
+  returned(): void {
+    this.absence.show(new Map());
   }
 
   /** Called when a synchronisation has ended, which counts as progress. */
@@ -124,7 +123,7 @@ export class ProgressWatch {
   }
 
   private withdraw(wait: Wait): void {
-    const { totem, emit, log } = this.ports;
+    const { totem, emit, log, settings } = this.ports;
     const reason = describeStall(wait);
     this.atFault = 0;
     const absence = totem.withdraw();
@@ -135,9 +134,8 @@ export class ProgressWatch {
       stall: wait.cause,
       why: `this node stalls the ring: ${reason}`,
     });
-    const seconds = Math.round(absence / 1000);
-    log.error(`this node leaves the ring for ${seconds} s, so that the others can go on: ${reason}`);
+    const time = settings().quarantine ? 'a while' : `${Math.round(absence / 1000)} s`;
+    log.error(`this node leaves the ring for ${time}, so that the others can go on: ${reason}`);
     this.absence.show(new Map([['runtime.ring.withdrawn', value.string(reason)]]));
-    this.comeBack.start(absence);
   }
 }

@@ -14,6 +14,7 @@ import {
 } from './changes.js';
 import { diagnose, ledBy } from './diagnose.js';
 import { ownDeath, type DaemonState } from './own-death.js';
+import { withQuarantines } from './quarantine.js';
 import { Subject, ownRestart } from './subject.js';
 import { causes, type Verdict } from './verdict.js';
 import { Witness } from './witness.js';
@@ -48,7 +49,7 @@ export function explain(
   };
   const restart = ring === undefined ? ownRestart(histories, near, incident) : undefined;
   const subject = restart || isGrowth(incident.change) ? undefined : new Subject(histories, incident);
-  const faults = diagnose(own.node, witnesses, subject);
+  const faults = withQuarantines(own, witness, diagnose(own.node, witnesses, subject));
   const past = restart === undefined ? faults : ledBy(restart, faults);
   const death = ring === undefined ? ownDeath(histories, incident, daemon) : undefined;
   // What had ended before the death is no part of it.

@@ -44,7 +44,9 @@ export function recordText(
         ? `the daemon of ${name(record.from)} died`
         : `${name(record.from)} sent a leave message`;
     case 'asked':
-      return `asked for a new ring: ${record.why}`;
+      return typeof record.quarantined === 'number'
+ ? `${name(record.quarantined)} is quarantined: ${record.why}`
+ : `asked for a new ring: ${record.why}`;
     case 'gap':
       return `${record.records} records dropped: ${record.why}`;
   }

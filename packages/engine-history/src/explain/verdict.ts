@@ -17,6 +17,7 @@ export const causes = {
   loss: 'Check the interfaces, cables and switches for errors, and the load of the network.',
   mtu: 'Compare the MTU of the interfaces and switches between the nodes, or lower totem.netmtu.',
   late: 'Look for network latency or an overloaded node, or raise the token timeout, totem.token.',
+  sick: 'Check the network of the node for packet loss, and its machine for pauses. It rejoins within a minute of the repair.',
   merge: 'A partition has healed.',
   start: 'Nothing is wrong.',
   unknown: 'Ask again when all nodes are back, or give this command copies of their histories.',

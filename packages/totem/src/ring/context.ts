@@ -28,6 +28,7 @@ import { Lease } from './lease.js';
 import { MissedJoins } from './missed-joins.js';
 import type { NodeSet } from './node-set.js';
 import { Progress } from './progress.js';
+import { Quarantine } from './quarantine.js';
 import { RingSequences } from './ring-sequences.js';
 import { ExclusionPolicy } from './exclusion-policy.js';
 import { ExcludedNodes } from './excluded-nodes.js';
@@ -289,6 +290,7 @@ export class RingContext {
   readonly joinPace = new JoinPace(this);
   readonly progress = new Progress(this);
   readonly withdrawal: Withdrawal;
+  readonly quarantine: Quarantine;
   readonly disk: DiskWait;
   readonly counters = new RingCounters();
   /** Where the packets of the ring itself are built. */
@@ -330,6 +332,7 @@ export class RingContext {
     this.lease = new Lease(this);
     this.keepalive = new Keepalive(this);
     this.withdrawal = new Withdrawal(this);
+    this.quarantine = new Quarantine(this);
     this.disk = new DiskWait(this);
   }
 

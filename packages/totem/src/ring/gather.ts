@@ -150,6 +150,7 @@ function learn(r: RingContext, join: Join, proc: NodeSet, failed: NodeSet): bool
     return false;
   const before = membership.proc.length + membership.failed.length;
   membership.proc = union(membership.proc, proc);
+  if (join.nodeId === 0) membership.proc = union(membership.proc, r.quarantine.left(from));
   if (failed.includes(me)) {
     membership.failed = union(membership.failed, [from]);
     r.lease.declaredFailed(from, without(proc, failed));
@@ -168,9 +169,9 @@ function learn(r: RingContext, join: Join, proc: NodeSet, failed: NodeSet): bool
     membership.failed = union(membership.failed, believed);
     r.lease.adopted(added);
   } else {
-    // A node of another ring has reported that its disk hangs. Waiting for its join would cost two consensus timeouts.
-    const hung = without(r.disk.hung, membership.members).filter((id) => failed.includes(id));
-    membership.failed = union(membership.failed, hung);
+    // A node of another ring has a hung disk, or is quarantined. Waiting for its join would cost two consensus timeouts.
+    const absent = without(union(r.disk.hung, r.quarantine.nodes), membership.members);
+    membership.failed = union(membership.failed, absent.filter((id) => failed.includes(id)));
   }
   return membership.proc.length + membership.failed.length > before;
 }

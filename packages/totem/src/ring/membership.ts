@@ -32,6 +32,7 @@ export function receiveJoin(
   if (join.systemFrom === r.me) return;
   if (join.nodeId !== 0 && isUnlisted(r.settings, join.systemFrom)) return r.counters.drop('join_unlisted');
   if (isStaleGoodbye(r, join)) return r.counters.drop('join_stale_goodbye');
+  if (r.quarantine.refuses(join.systemFrom)) return r.counters.drop('quarantined');
   const isLeave = join.nodeId === 0;
   r.upcalls.joinHeard?.(
     join.systemFrom,

@@ -111,6 +111,7 @@ function detectForeignRing(
   const { membership } = r;
   const { systemFrom: from, representative, ringSequence: sequence } = packet;
   if (isUnlisted(r.settings, from)) return r.counters.drop('foreign_unlisted');
+  if (r.quarantine.refuses(from)) return r.counters.drop('quarantined');
   r.excluded.record(from, r.ports.clock.now());
   r.lease.foreignPacketReceived(from, representative, sequence);
   const isInRecovery = 'encapsulated' in packet && packet.encapsulated === MCAST_ENCAPSULATED;

@@ -57,6 +57,7 @@ export class PauseDetector {
     this.start();
     const { adaptive } = r.failureTimeout;
     adaptive.paused(paused);
+    r.quarantine.sample();
     r.upcalls.sampled?.(interval, paused, late);
     if (r.state === 'operational' && adaptive.isExcessive) r.upcalls.timeoutsExcessive?.();
   }

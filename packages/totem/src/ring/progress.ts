@@ -21,7 +21,7 @@ export class Progress {
   /** All members have the messages up to this number. */
   private stable = 0;
   /** When the ring last made progress, and when this node last reported a gap. */
-  private movedAt = 0;
+  movedAt = 0;
   private reportedAt = -Infinity;
   /** The member that holds the token's aru down; 0 if no member lacks a message. */
   private lacking: NodeId = 0;

@@ -9,6 +9,7 @@ import { isDirectAck } from '../wire/direct-ack.js';
 import { checkHeader, headerNodeId, PacketType } from '../wire/header.js';
 import { decodeHoldCancel } from '../wire/hold-cancel.js';
 import { Notice, noticeOf } from '../wire/notice.js';
+import { decodePing } from '../wire/ping.js';
 import { enterCommit } from './commit.js';
 import { RingContext } from './context.js';
 import { broadcastJoin, consensusTimedOut, enterGather, processOwnJoin, scheduleJoin } from './gather.js';
@@ -138,7 +139,11 @@ export class Ring {
     const notice = noticeOf(view, offset, length);
     if (notice === Notice.disk) r.disk.noticeFrom(from);
     else if (notice === Notice.keepalive) r.keepalive.received(from);
-    else return false;
+    else if (notice === Notice.ping || notice === Notice.pong) {
+      const ping = decodePing(view, offset, length);
+      if (ping === undefined) r.counters.drop('ping_malformed');
+      else r.quarantine.received(notice, from, ping);
+    } else return false;
     return true;
   }
 
@@ -211,6 +216,7 @@ export class Ring {
     r.withdrawal.stop();
     r.disk.stop();
     r.keepalive.stop();
+    r.quarantine.stop();
     for (const timer of Object.values(r.timers)) timer.stop();
   }
 

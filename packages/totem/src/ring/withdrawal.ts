@@ -1,12 +1,17 @@
-import type { Timer } from '@coterie/contract';
+import type { NodeId, Timer } from '@coterie/contract';
+import { MAX_NODES } from '../wire/header.js';
 import type { RingContext } from './context.js';
 import { union, without, type NodeSet } from './node-set.js';
 import { votesOf } from './nodelists.js';
 import { broadcastLeave } from './send-join.js';
 
-/** The initial and the maximum duration of a withdrawal, in token timeouts. Each return can stall the others again. */
+/** The initial and the maximum duration of a withdrawal without a quarantine, in token timeouts. */
 const MIN_ABSENCE_TIMEOUTS = 8;
 const MAX_ABSENCE_TIMEOUTS = 64;
+/** A quarantine ends if no ping renews it for this long: its majority may be gone. */
+const VERDICT_LIFETIME_MS = 10_000;
+/** The other nodes end a quarantine within this time of each other. */
+const RELEASE_SKEW_MS = 1000;
 
 /** Returns whether these nodes have more than half of the votes of all listed nodes and members. */
 export function areMajority({ settings, membership }: RingContext, nodes: NodeSet): boolean {
@@ -20,25 +25,25 @@ export function areMajority({ settings, membership }: RingContext, nodes: NodeSe
  * that order.
  */
 export class Withdrawal {
-  /** Whether packets from and to other nodes are dropped. */
+  /** Whether packets from and to other nodes are dropped, except pings. */
   active = false;
-  /** The duration of the last withdrawal in milliseconds, and the time at which it ends. */
+  /** The duration of the last voluntary withdrawal in milliseconds, and the time at which it ends. */
   private absence = 0;
   private until = -Infinity;
+  /** The nodes that have announced the present quarantine, and when the last one ended. */
+  private readonly accusers = new Set<NodeId>();
+  private releasedAt = -Infinity;
   private readonly goodbye: Timer;
   private readonly comeBack: Timer;
 
   constructor(private readonly r: RingContext) {
-    this.goodbye = r.ports.timers.timer(() =>
-      r.transitions.resume(() => {
-        // Without the LEAVE, the others wait as they do for a dead node.
-        if (r.state !== 'operational') return;
-        this.active = false;
-        broadcastLeave(r);
-        this.active = true;
-      }),
-    );
-    this.comeBack = r.ports.timers.timer(() => (this.active = false));
+    this.goodbye = r.ports.timers.timer(() => r.transitions.resume(() => this.repeatLeave(0)));
+    this.comeBack = r.ports.timers.timer(() => this.end());
+  }
+
+  /** Whether this node has withdrawn by itself, and no quarantine has replaced its backoff. */
+  get isVoluntary(): boolean {
+    return this.active && this.accusers.size === 0;
   }
 
   /**
@@ -55,17 +60,57 @@ export class Withdrawal {
       ? Math.min(2 * this.absence, MAX_ABSENCE_TIMEOUTS * token)
       : MIN_ABSENCE_TIMEOUTS * token;
     this.until = now + this.absence;
-    this.active = true;
-    this.goodbye.start(token / 4);
     this.comeBack.start(this.absence);
-    r.membership.proc = [r.me];
-    r.membership.failed = [];
-    r.transitions.gather('withdrawal');
+    this.leave();
     return this.absence;
+  }
+
+  /** Called for each ping that says that this node is quarantined. */
+  quarantined(by: NodeId, evidence: string): void {
+    const { r, accusers } = this;
+    if (r.disk.absent || r.ports.clock.now() - this.releasedAt < RELEASE_SKEW_MS) return;
+    if (accusers.size === 0) r.upcalls.quarantined?.(r.me, evidence);
+    if (accusers.size < MAX_NODES) accusers.add(by);
+    this.comeBack.start(VERDICT_LIFETIME_MS);
+    if (!this.active) this.leave();
+  }
+
+  /** Called for each other ping. */
+  released(by: NodeId): void {
+    if (!this.accusers.has(by)) return;
+    this.releasedAt = this.r.ports.clock.now();
+    this.end();
+  }
+
+  /** @param ringSequence that of the node that waits for the LEAVE, which ignores a lower one */
+  repeatLeave(ringSequence: number): void {
+    const { r } = this;
+    // Without the LEAVE, the others wait as they do for a dead node.
+    if (!this.active || this.goodbye.running || r.state !== 'operational') return;
+    this.active = false;
+    broadcastLeave(r, Math.max(ringSequence, r.ring.sequence));
+    this.active = true;
   }
 
   stop(): void {
     this.goodbye.stop();
     this.comeBack.stop();
+  }
+
+  private leave(): void {
+    const { r } = this;
+    this.active = true;
+    this.goodbye.start(r.settings.token / 4);
+    r.membership.proc = [r.me];
+    r.membership.failed = [];
+    r.transitions.gather('withdrawal');
+  }
+
+  private end(): void {
+    const { r, accusers } = this;
+    this.stop();
+    this.active = false;
+    accusers.clear();
+    r.upcalls.quarantined?.(r.me, undefined);
   }
 }

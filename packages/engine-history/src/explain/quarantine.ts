@@ -1,0 +1,34 @@
+import type { NodeId } from '@coterie/sdk';
+import type { NodeHistory } from '@coterie/sdk/history';
+import type { Finding } from './verdict.js';
+import type { Witness } from './witness.js';
+
+/** Adds the quarantines that have caused or followed the change. They explain a LEAVE, but not an earlier eviction. */
+export function withQuarantines(own: NodeHistory, witness: Witness, findings: readonly Finding[]): Finding[] {
+  const sick = [...new Set([...witness.incident.change.left, own.node])].flatMap(
+    (node) => quarantineOf(node, own, witness) ?? [],
+  );
+  if (sick.length === 0) return [...findings];
+  const named = sick.flatMap(({ nodes }) => nodes);
+  const rest = findings.filter(({ cause, nodes }) => {
+    if (cause === 'unknown' && named.includes(own.node)) return false;
+    return !['goodbye', 'unknown'].includes(cause) || nodes.some((node) => !named.includes(node));
+  });
+  return rest[0] === findings[0] ? [...rest, ...sick] : [...sick, ...rest];
+}
+
+/** Looks between the node's last ring before the change, and its return. */
+function quarantineOf(node: NodeId, { records }: NodeHistory, witness: Witness): Finding | undefined {
+  const { change } = witness.incident;
+  const rings = records.filter(
+    (record) => record.kind === 'ring' && record.members.length > 1 && record.members.includes(node),
+  );
+  const from = rings.findLast(({ at }) => at < change.at)?.at ?? -Infinity;
+  const to = rings.find(({ at }) => at >= change.at)?.at ?? Infinity;
+  const found = records.find(
+    (record) => record.kind === 'asked' && record.quarantined === node && record.at >= from && record.at <= to,
+  );
+  if (found?.kind !== 'asked') return undefined;
+  const summary = `${witness.name(node)} was quarantined, because it kept stalling the ring.`;
+  return { cause: 'sick', nodes: [node], summary, evidence: [{ at: found.at, text: found.why }] };
+}

@@ -1,0 +1,149 @@
+import type { NodeId, Timer } from '@coterie/contract';
+import { Notice } from '../wire/notice.js';
+import { Flag, type Accusation, type Ping } from '../wire/ping.js';
+import type { RingContext } from './context.js';
+import { nodeSet, without, type NodeSet } from './node-set.js';
+import { isUnlisted } from './nodelists.js';
+import { Pings } from './pings.js';
+import { accuse, findSuspects } from './suspicion.js';
+import { areMajority } from './withdrawal.js';
+
+/** A ring is slow if it makes no progress for this long. A sound ring sends no pings. */
+const SLOW_MS = 100;
+/** The pings go on for this long without a reason, so that they see the next outage from its start. */
+const LINGER_MS = 10_000;
+/** Engines take a moment to serve on a new ring. */
+const IMPAIRED_MS = 1000;
+/** The suspect's return may be what has ended the impairment, so its next quarantine has to wait. */
+const ABSTENTION_MS = 30_000;
+
+/**
+ * Keeps nodes that stall the ring repeatedly out of it, while a healthy majority can do without them. It evicts nobody:
+ * the node withdraws, so it loses quorum first. All times are milliseconds of the monotonic clock.
+ */
+export class Quarantine {
+  private readonly pings: Pings;
+  private readonly timer: Timer;
+  private accusations: readonly Accusation[] = [];
+  /** The nodes that the layer above knows to be quarantined. */
+  private reported: NodeSet = [];
+  /** When the ring last delivered messages or was idle, and when it was last slow. */
+  private workedAt = 0;
+  private slowAt = -Infinity;
+  /** When this node last had a reason to ping, and when it last did. */
+  private neededAt = -Infinity;
+  private pingedAt = 0;
+  private impairedRounds = 0;
+  private abstainsUntil = -Infinity;
+
+  constructor(private readonly r: RingContext) {
+    this.pings = new Pings(r);
+    this.timer = r.ports.timers.timer(() => r.transitions.resume(() => this.nextRound()));
+  }
+
+  /** Called several times per token timeout. */
+  sample(): void {
+    const { r } = this;
+    if (!r.settings.quarantine) return;
+    const now = r.ports.clock.now();
+    const isWorking = r.state === 'operational' && !r.groups.synchronising;
+    if (isWorking) this.workedAt = r.progress.movedAt;
+    const isSlow = now - this.workedAt > SLOW_MS + (isWorking && r.token.held ? r.settings.hold : 0);
+    if (isSlow) this.slowAt = now;
+    // A node outside the majority may be deaf, and then its pings are the only sign of that.
+    if (isSlow || !areMajority(r, r.membership.members)) this.keepPinging();
+  }
+
+  stop(): void {
+    this.timer.stop();
+  }
+
+  received(notice: Notice, from: NodeId, ping: Ping): void {
+    const { r, pings } = this;
+    if (!r.settings.quarantine || from === r.me || isUnlisted(r.settings, from)) return;
+    if (notice === Notice.pong) return pings.pongReceived(from, ping);
+    const { accusations, ringSequence } = ping;
+    const { penalty } = pings.pingReceived(from, ping);
+    if (accusations.some(({ node }) => node === from)) penalty.withdrew();
+    if (accusations.length > 0 || !r.membership.members.includes(from)) this.keepPinging();
+    const verdict = accusations.find(({ node, flags }) => node === r.me && flags & Flag.quarantined);
+    if (verdict === undefined) return r.withdrawal.released(from);
+    r.withdrawal.quarantined(from, describe(verdict));
+    if (verdict.flags & Flag.awaited) r.withdrawal.repeatLeave(ringSequence);
+  }
+
+  /** Returns whether the packets of this node must not add it to a membership round. */
+  refuses(id: NodeId): boolean {
+    const peer = this.pings.peers.get(id);
+    if (peer === undefined || this.r.membership.proc.includes(id)) return false;
+    return this.pings.isDeaf(peer) || this.nodes.includes(id);
+  }
+
+  /** Called for a LEAVE. Returns the nodes that are needed in the sender's place, so that quorum is not lost in between. */
+  left(id: NodeId): NodeSet {
+    const { pings, nodes } = this;
+    const peer = pings.peers.get(id);
+    if (peer === undefined || without(nodes, [id]).length === 0) return [];
+    peer.accusations = [];
+    this.decide();
+    return without(nodes, this.nodes);
+  }
+
+  /** The other nodes that a majority suspects. */
+  get nodes(): NodeSet {
+    return nodeSet(this.accusations.flatMap(({ node, flags }) => (flags & Flag.quarantined ? node : [])));
+  }
+
+  private keepPinging(): void {
+    this.neededAt = this.r.ports.clock.now();
+    if (this.timer.running) return;
+    this.pings.rested(this.neededAt - this.pingedAt);
+    this.timer.start(0);
+  }
+
+  private nextRound(): void {
+    const { r, pings } = this;
+    const now = (this.pingedAt = r.ports.clock.now());
+    if (!r.settings.quarantine) {
+      pings.peers.clear();
+      return this.decide();
+    }
+    this.timer.start(pings.interval);
+    this.sample();
+    pings.nextRound();
+    if (now - this.slowAt < LINGER_MS) findSuspects(r, pings, now - this.workedAt >= r.settings.token);
+    const hasSuspects = [...pings.peers.values()].some(({ penalty }) => penalty.isSuspect);
+    this.impairedRounds = hasSuspects && r.upcalls.isImpaired?.() ? this.impairedRounds + 1 : 0;
+    if (this.impairedRounds >= pings.rounds(IMPAIRED_MS)) this.abstainsUntil = now + ABSTENTION_MS;
+    this.decide();
+    if (hasSuspects || this.reported.length > 0) this.neededAt = now;
+    else if (now - this.neededAt > LINGER_MS) this.timer.stop();
+  }
+
+  private decide(): void {
+    const { r, pings } = this;
+    this.accusations = accuse(r, pings, r.ports.clock.now() < this.abstainsUntil);
+    const own = { node: r.me, flags: Flag.suspected, missedPercent: 0, outages: 0 };
+    pings.send(r.withdrawal.isVoluntary ? [own] : this.accusations);
+    this.report();
+  }
+
+  private report(): void {
+    const { r, pings, accusations, reported } = this;
+    // Links come up one direction after the other, and a node that cannot send takes all others for deaf.
+    const deaf = [...pings.peers]
+      .filter(([id, peer]) => peer.deafRounds > pings.rounds(2 * r.settings.token) && this.refuses(id))
+      .flatMap(([id]) => (areMajority(r, r.membership.members) ? id : []));
+    this.reported = nodeSet([...this.nodes, ...deaf]);
+    for (const id of without(reported, this.reported)) r.upcalls.quarantined?.(id, undefined);
+    for (const id of without(this.reported, reported))
+      r.upcalls.quarantined?.(id, describe(accusations.find(({ node }) => node === id)));
+  }
+}
+
+function describe(accusation: Accusation | undefined): string {
+  if (accusation === undefined) return 'its pings arrive, but it answers none';
+  const { missedPercent, outages } = accusation;
+  if (outages === 0) return 'it has stalled the ring, although it answers pings';
+  return `it has missed ${missedPercent} % of the pings, in ${outages} outage${outages === 1 ? '' : 's'}`;
+}
