@@ -1,0 +1,98 @@
+import {
+  cpSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
+import { dirname, join, resolve } from 'node:path';
+import { freeUdpPort, ROOT } from '@coterie/test-support';
+import { corosyncConf } from '@coterie/test-support/cluster/corosync-conf';
+import { MemberProject, type MemberProgram } from '@coterie/test-support/members/member-program';
+
+/** The built checkout that is tested. */
+const RELEASE = resolve(process.env['SCENARIO_PROJECT'] ?? ROOT);
+const NOT_AT_RUN_TIME = /\/packages\/[^/]+\/(src|test|dist-test)$|\.(map|d\.ts|tsbuildinfo)$/;
+
+interface PackageJson {
+  readonly name: string;
+  readonly dependencies: Readonly<Record<string, string>>;
+}
+
+/** A user's project with a copy of the release, and with the libraries that this repository has installed. */
+export class Project extends MemberProject {
+  private readonly modules = join(this.folder, 'node_modules');
+
+  constructor() {
+    super(RELEASE);
+    rmSync(this.modules);
+    const installed = new Set<string>();
+    for (const folder of readdirSync(join(RELEASE, 'packages'))) {
+      const source = join(RELEASE, 'packages', folder);
+      const { name } = packageJson(source);
+      cpSync(source, join(this.modules, name), {
+        recursive: true,
+        filter: (path) => !NOT_AT_RUN_TIME.test(path),
+      });
+      installed.add(name.split('/')[0]!);
+    }
+    for (const part of ['package.json', 'dist'])
+      cpSync(join(RELEASE, part), join(this.modules, 'coterie', part), { recursive: true });
+    for (const modules of [join(RELEASE, 'node_modules'), join(ROOT, 'node_modules')])
+      for (const name of readdirSync(modules)) {
+        if (!installed.has(name) && !name.startsWith('.'))
+          symlinkSync(join(modules, name), join(this.modules, name));
+        installed.add(name);
+      }
+  }
+
+  /** Writes a file of the project, and returns its absolute path. */
+  write(path: string, text: string): string {
+    const file = join(this.folder, path);
+    mkdirSync(dirname(file), { recursive: true });
+    writeFileSync(file, text);
+    return file;
+  }
+
+  /**
+   * Starts a cluster of one daemon, which `coterie` and the project's programs find. Its output is its log.
+   * @param sections are appended to its corosync.conf
+   * @param plugins the names of further packages in node_modules
+   */
+  async daemon(sections = '', plugins: readonly string[] = []): Promise<MemberProgram> {
+    const dependencies = {
+      ...packageJson(RELEASE).dependencies,
+      ...Object.fromEntries(plugins.map((name) => [name, '*'])),
+    };
+    this.write('package.json', JSON.stringify({ private: true, dependencies }));
+    const endpoint = { address: '127.0.0.1', port: await freeUdpPort() };
+    const conf = corosyncConf({ transport: 'knet', sections }, [endpoint], join(this.folder, 'state'));
+    const daemon = this.run(
+      process.execPath,
+      'node_modules/@coterie/core/bin/coteried.js',
+      ...['-f', '-c', this.write('corosync.conf', conf), '--run-dir', join(this.folder, 'run')],
+    );
+    await daemon.says(/ready for clients/);
+    return daemon;
+  }
+
+  /** Runs `work` in the state that `npm ci` passes through, with an empty node_modules. */
+  async duringInstall<T>(work: () => Promise<T>): Promise<T> {
+    const saved = `${this.modules}.saved`;
+    cpSync(this.modules, saved, { recursive: true });
+    rmSync(this.modules, { recursive: true });
+    mkdirSync(this.modules);
+    try {
+      return await work();
+    } finally {
+      renameSync(saved, this.modules);
+    }
+  }
+}
+
+function packageJson(folder: string): PackageJson {
+  return JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')) as PackageJson;
+}
