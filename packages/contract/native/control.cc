@@ -55,7 +55,13 @@ const char* Control::Receive() {
 }
 
 void Control::Send(const char* bytes, size_t size) const {
-  if (connected()) send(connection_, bytes, size, MSG_DONTWAIT | MSG_NOSIGNAL);
+  for (size_t at = 0; connected() && at < size;) {
+    const ssize_t sent = send(connection_, bytes + at, size - at, MSG_DONTWAIT | MSG_NOSIGNAL);
+    pollfd writable = {connection_, POLLOUT, 0};
+    if (sent > 0) at += sent;
+    else if (blocking_ && errno == EAGAIN) poll(&writable, 1, -1);
+    else return;
+  }
 }
 
 void Control::Print(const char* format, ...) const {

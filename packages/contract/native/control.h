@@ -18,7 +18,8 @@ class Control {
   bool Accept();
   /** Returns the next line, or nullptr if there is none now. It is valid until the next call. */
   const char* Receive();
-  /** Never blocks: a frozen supervisor must not delay the end of a lease. */
+  /** Makes Send wait for room. While a process is left, a frozen supervisor must not delay the end of a lease. */
+  void SetBlocking() { blocking_ = true; }
   void Send(const char* bytes, size_t size) const;
   void Print(const char* format, ...) const __attribute__((format(printf, 2, 3)));
   /** Waits until the supervisor has read everything. An earlier close would fail its writes, and discard the rest. */
@@ -31,6 +32,7 @@ class Control {
  private:
   int connection_ = kControlFd;
   int listener_ = -1;
+  bool blocking_ = false;
   char input_[512] = {};
   size_t size_ = 0;
   size_t consumed_ = 0;

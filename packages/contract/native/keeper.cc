@@ -56,6 +56,8 @@ class Keeper {
  public:
   /** Returns false, with errno, if there is no child. */
   bool Start() {
+    // A program that is executed by its descriptor has that number as its name.
+    prctl(PR_SET_NAME, "coterie-keeper");
     // Signals to all processes of a user or of a unit are meant for the program.
     sigset_t signals;
     sigfillset(&signals);
@@ -105,11 +107,12 @@ class Keeper {
  private:
   void Obey(const char* line) {
     int signal;
+    Time worker_delay = 0;
     Lease lease;
-    if (sscanf(line, "signal %d", &signal) == 1) {
+    if (sscanf(line, "signal %d %lld", &signal, &worker_delay) >= 1) {
       if (signal == SIGKILL) kill_at_ = 0;
       // Many programs take a second signal as the order to skip their cleanup.
-      else if (!expired_ || signal != last_signal_) Signal(signal);
+      else if (!expired_ || signal != last_signal_) Signal(signal, expired_ ? 0 : worker_delay);
     } else if (sscanf(line, "lease %lld %lld %d %d", &lease.until, &lease.grace, &lease.signal, &lease.death_signal) == 4) {
       lease_ = lease;
       SetLeased(true);
@@ -138,10 +141,16 @@ class Keeper {
     for (const int fd : fuse_) fcntl(fd, F_SETOWN, -group);
   }
 
-  void Signal(int signal) {
+  void Signal(int signal, Time worker_delay = 0) {
     last_signal_ = signal;
     follows_ = false;
-    SignalDescendants(signal, leader_);
+    workers_at_ = worker_delay > 0 ? Now() + worker_delay : kNever;
+    SignalDescendants(signal, leader_, worker_delay > 0);
+  }
+
+  void SignalWorkers() {
+    workers_at_ = kNever;
+    SignalDeferred(last_signal_, true);
   }
 
   void Enforce(Time now) {
@@ -149,8 +158,10 @@ class Keeper {
       expired_ = true;
       kill_at_ = std::min(kill_at_, std::min(now, lease_.until) + lease_.grace);
       const int signal = control_.connected() ? lease_.signal : lease_.death_signal;
+      SignalWorkers();
       if (signal != last_signal_) Signal(signal);
     }
+    if (now >= workers_at_) SignalWorkers();
     if (now < kill_at_) return;
     Signal(SIGKILL);
     kill_at_ = now + kRetryInterval;
@@ -166,10 +177,13 @@ class Keeper {
   bool Reap(Time now) {
     signalfd_siginfo pending[8];
     [[maybe_unused]] const ssize_t discarded = read(signals_, pending, sizeof pending);
-    for (;;) {
+    for (bool reaped = false;; reaped = true) {
       siginfo_t child = {};
       if (waitid(P_ALL, 0, &child, WEXITED | WNOHANG | WNOWAIT) != 0) return false;
-      if (child.si_pid == 0) return true;
+      if (child.si_pid == 0) {
+        if (reaped) SignalDeferred(last_signal_, false);
+        return true;
+      }
       const bool detached = getsid(child.si_pid) != leader_;
       int status = 0;
       waitpid(child.si_pid, &status, 0);
@@ -209,7 +223,7 @@ class Keeper {
   }
 
   void Wait(Time now) const {
-    Time next = kill_at_;
+    Time next = std::min(kill_at_, workers_at_);
     if (leased_ && !expired_) next = std::min(next, lease_.until);
     if (main_ == 0 && !reported_) next = std::min(next, now + kRetryInterval);
     pollfd fds[] = {{signals_, POLLIN, 0}, {control_.fd(), POLLIN, 0}, {pipe_[0], POLLIN, 0}};
@@ -219,6 +233,7 @@ class Keeper {
   void Finish() {
     if (holds_) close(kHeldFd);
     for (int i = 0; i < kFinalReads && output.Read(pipe_[0]); i++) continue;
+    control_.SetBlocking();
     output.SendTail(control_);
     control_.Print("empty\n");
     if (!reported_) Report();
@@ -249,6 +264,8 @@ class Keeper {
   bool leased_ = false;
   bool expired_ = false;
   int last_signal_ = 0;
+  /** When the workers get the last signal, if their parents have not ended them. */
+  Time workers_at_ = kNever;
   Time kill_at_ = kNever;
 };
 

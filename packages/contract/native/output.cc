@@ -28,7 +28,7 @@ void Output::SendTail(const Control& control) {
   for (size_t lines = 0; from > 0; from--) {
     if (buffer_[from - 1] == '\n' && ++lines == kTailLines) break;
   }
-  Truncate(std::min(size_ - from, kBatchSize));
+  Truncate(size_ - from);
   while (Send(control, kTailLines, true)) continue;
 }
 
@@ -50,9 +50,10 @@ bool Output::Send(const Control& control, size_t lines, bool last) {
   }
   if (at == 0) return false;
   control.Send(batch, filled);
+  Consume(at);
+  if (last && size_ > 0) return true;
   control.Print("batch %llu\n", dropped_);
   dropped_ = 0;
-  Consume(at);
   return true;
 }
 

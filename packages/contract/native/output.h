@@ -11,7 +11,7 @@ class Output {
   bool Read(int fd);
   /** Sends the oldest lines. Returns false if no line is complete. */
   bool SendBatch(const Control& control) { return Send(control, kBatchLines, false); }
-  /** Sends the latest lines, and drops the others. Without a supervisor they go to standard error. */
+  /** Sends the latest lines as one batch, and drops the others. Without a supervisor they go to standard error. */
   void SendTail(const Control& control);
 
  private:
@@ -19,7 +19,7 @@ class Output {
   static constexpr size_t kLineSize = 4096;
   static constexpr size_t kBatchSize = 16 * 1024;
   static constexpr size_t kBatchLines = 20;
-  static constexpr size_t kTailLines = 100;
+  static constexpr size_t kTailLines = 2000;
 
   bool Send(const Control& control, size_t lines, bool last);
   void Truncate(size_t size);

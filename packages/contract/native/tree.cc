@@ -3,6 +3,7 @@
 #include <dirent.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <csignal>
 #include <cstdio>
 #include <cstdlib>
@@ -18,26 +19,32 @@ struct Process {
 };
 
 /** std::vector would load libstdc++ into each keeper. */
-struct List {
-  Process* items = nullptr;
+template <typename T>
+struct Vector {
+  T* items = nullptr;
   size_t size = 0;
   size_t capacity = 0;
 
-  ~List() { free(items); }
-  const Process* begin() const { return items; }
-  const Process* end() const { return items + size; }
+  ~Vector() { free(items); }
+  T* begin() const { return items; }
+  T* end() const { return items + size; }
 
-  void Add(Process process) {
+  void Add(T item) {
     if (size == capacity) {
       const size_t larger = 2 * capacity + 16;
-      void* grown = realloc(items, larger * sizeof process);
+      void* grown = realloc(items, larger * sizeof item);
       if (grown == nullptr) return;
-      items = static_cast<Process*>(grown);
+      items = static_cast<T*>(grown);
       capacity = larger;
     }
-    items[size++] = process;
+    items[size++] = item;
   }
 };
+
+using List = Vector<Process>;
+
+/** The processes that have yet to get the last signal. */
+Vector<pid_t> deferred;
 
 /** Calls `read` with the file `name` of each process or thread in a folder of /proc. */
 template <typename Read>
@@ -93,18 +100,42 @@ bool AddDescendants(List& list) {
   return true;
 }
 
+void SignalDeferredAmong(const List& descendants, int signal, bool all) {
+  const pid_t self = getpid();
+  Vector<pid_t> groups, remaining;
+  for (const Process& each : descendants) {
+    if (each.parent == self) groups.Add(each.group);
+  }
+  std::sort(groups.begin(), groups.end());
+  std::sort(deferred.begin(), deferred.end());
+  for (const Process& each : descendants) {
+    if (!std::binary_search(deferred.begin(), deferred.end(), each.pid)) continue;
+    if (all || std::binary_search(groups.begin(), groups.end(), each.group)) kill(each.pid, signal);
+    else remaining.Add(each.pid);
+  }
+  deferred.size = 0;
+  for (const pid_t pid : remaining) deferred.Add(pid);
+}
+
 }  // namespace
 
-void SignalDescendants(int signal, pid_t group) {
+void SignalDescendants(int signal, pid_t group, bool defers) {
   List descendants;
   // The id of an empty group may have been reused.
   bool populated = !AddDescendants(descendants);
   for (const Process& each : descendants) populated |= each.group == group;
   // Unlike the list, a signal to a group misses no concurrent fork.
   if (populated) kill(-group, signal);
+  deferred.size = 0;
   for (const Process& each : descendants) {
-    if (each.group != group) kill(each.pid, signal);
+    if (each.group != group) deferred.Add(each.pid);
   }
+  SignalDeferredAmong(descendants, signal, !defers);
+}
+
+void SignalDeferred(int signal, bool all) {
+  List descendants;
+  if (deferred.size > 0 && AddDescendants(descendants)) SignalDeferredAmong(descendants, signal, all);
 }
 
 pid_t ChildOutside(pid_t session) {

@@ -5,8 +5,14 @@
 
 namespace coterie {
 
-/** Signals each descendant once. Without a usable /proc, this reaches only the process group `group`. */
-void SignalDescendants(int signal, pid_t group);
+/**
+ * Signals each descendant once. Without a usable /proc, this reaches only the process group `group`.
+ * @param defers leaves the workers to SignalDeferred: those in another group than `group` and the children of this process
+ */
+void SignalDescendants(int signal, pid_t group, bool defers);
+
+/** Signals the workers that the last SignalDescendants has left out: all, or those whose group has lost its parent since. */
+void SignalDeferred(int signal, bool all);
 
 /** Returns a child that is not in this session, or 0. */
 pid_t ChildOutside(pid_t session);

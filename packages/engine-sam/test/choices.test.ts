@@ -29,6 +29,22 @@ describe('the choices of an operator', () => {
     });
   }
 
+  for (const fault of ['cannot be started', 'has vanished']) {
+    it(`a health command that ${fault} is no verdict, and the log says so once`, async () => {
+      const lab = new Lab({ health_command: 'check', health_interval: 1000 });
+      const programs = lab.cluster.programs(1);
+      programs.install('check', (check) => check.exit(0));
+      await lab.cluster.run(3000);
+      if (fault === 'has vanished') programs.install('check', (check) => check.exit(127));
+      else programs.uninstall('check');
+      await lab.cluster.run(20_000);
+      assert.equal(lab.starts.length, 1);
+      assert.equal(lab.cluster.node(1).log.filter((line) => line.includes('health is unknown')).length, 1);
+      programs.install('check', (check) => check.exit(1));
+      await lab.until(() => lab.key('restarts') === 1, 4100);
+    });
+  }
+
   it('"after" waits until the other program is healthy', async () => {
     const lab = await Lab.settled({});
     let code = 1;

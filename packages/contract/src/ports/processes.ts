@@ -100,9 +100,11 @@ export interface ProcessGroup extends ProcessIdentity {
   /**
    * Sends a signal such as `SIGTERM` to every process of the group. `undefined` sends none and only checks. Returns
    * false if the group has no process left.
+   * @param workerDelay under a keeper, lets the program end its own workers: a child in a process group of its own gets
+   * the signal only when its ancestors have ended, or after so many milliseconds. Default 0.
    * @throws TypeError if this system has no such signal
    */
-  signal(name: string | undefined): boolean;
+  signal(name: string | undefined, workerDelay?: number): boolean;
   /** Sends a line through the channel. Does nothing if there is no channel. */
   say(line: string): void;
   /** Replaces the lease, unless it has expired. `undefined` lets the program run without one. */

@@ -7,9 +7,14 @@ import type { SpawnQueue } from './spawn-queue.js';
 const MAX_MISSES = 3;
 /** Until its first success, a check is repeated so many times in an interval, because other programs may wait for it. */
 const EARLY_CHECKS = 10;
+/** The shell's exit codes for a command that it cannot execute or find. */
+const LAUNCH_FAILURES = [126, 127];
+const MAX_OUTPUT_LINES = 100;
 
 export interface HealthListener {
   passed(): void;
+  /** Called for the first of consecutive checks that could not be started. */
+  skipped(reason: string): void;
   /** @param output the last lines of the last check */
   failed(reason: string, output: readonly string[]): void;
 }
@@ -23,6 +28,7 @@ export class HealthProbe {
   private result = '';
   private misses = 0;
   private hasPassed = false;
+  private wasSkipped = false;
   private stopped = false;
 
   constructor(
@@ -71,7 +77,7 @@ export class HealthProbe {
     const check: ProcessGroup | undefined = this.ports.processes.start(
       { command, user, environment, directory, login, channel: false, keeper },
       {
-        output: (lines) => void (this.output = lines),
+        output: (lines) => void (this.output = lines.slice(-MAX_OUTPUT_LINES)),
         ended: (end) => {
           if (this.check === check && !this.stopped) this.ended(end);
         },
@@ -82,6 +88,10 @@ export class HealthProbe {
 
   private ended(end: ProcessEnd): void {
     this.cancel();
+    // A command that has never worked is misspelt, while one that has may be in the middle of an upgrade.
+    const isMissing = this.hasPassed && end.kind === 'exit' && LAUNCH_FAILURES.includes(end.code);
+    if (end.kind === 'not-started' || isMissing) return this.skip(end);
+    this.wasSkipped = false;
     if (end.kind === 'exit' && end.code === 0) {
       this.misses = 0;
       this.result = '';
@@ -91,5 +101,12 @@ export class HealthProbe {
     }
     this.result = describeEnd(end);
     if (!this.hasPassed) this.retry.start(this.section.health_interval / EARLY_CHECKS);
+  }
+
+  /** A check that has not run says nothing about the program, so its interval does not count. */
+  private skip(end: ProcessEnd): void {
+    this.misses--;
+    if (!this.wasSkipped) this.listener.skipped(`its health command ${describeEnd(end)}`);
+    this.wasSkipped = true;
   }
 }

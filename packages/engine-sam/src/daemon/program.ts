@@ -168,6 +168,7 @@ export class Program {
     else if (section.health_command !== undefined) {
       this.probe ??= new HealthProbe(section, this.ports, {
         passed: () => this.alive(),
+        skipped: (reason) => this.log.warn(`${reason}; its health is unknown until that command runs again`),
         failed: (reason, output) => {
           this.output.write(output, 0);
           supervision.fail(reason);

@@ -27,6 +27,8 @@ type EndReason = 'stop' | 'quorum' | 'unhealthy' | 'failed' | 'renewal';
 
 /** The interval at which a process group is polled after its leader has exited. */
 const CHECK_INTERVAL_MS = 50;
+/** The part of `killTimeout` in which a program may end its workers itself, as PostgreSQL does after their queries. */
+const WORKER_DELAY_SHARE = 0.8;
 const COMPLETED = 'it has ended by itself';
 /** The system's errors for a program that does not exist or cannot be executed. */
 const NO_PROGRAM = /\b(ENOENT|ENOTDIR|EACCES|ENOEXEC|EISDIR|ELOOP|ENAMETOOLONG)\b/;
@@ -327,11 +329,17 @@ export class Supervision {
   private warn(endReason: EndReason, why: string): void {
     this.endReason = endReason;
     this.startAsked = false;
-    this.killAt = this.ports.clock.now() + this.terms.killTimeout;
     this.note(why);
-    this.group?.signal(this.warnSignal);
+    this.sendWarning();
     this.timer.start(this.terms.killTimeout);
     this.enter('ending', why);
+  }
+
+  private sendWarning(): void {
+    const { killTimeout } = this.terms;
+    this.killAt = this.ports.clock.now() + killTimeout;
+    // Without quorum, no worker may finish its job.
+    this.group?.signal(this.warnSignal, this.endReason === 'quorum' ? 0 : killTimeout * WORKER_DELAY_SHARE);
   }
 
   private expired(): void {
@@ -362,8 +370,7 @@ export class Supervision {
     this.timer.stop();
     if (!this.group?.signal(undefined)) return this.settle();
     if (this.phase !== 'ending') {
-      this.killAt = this.ports.clock.now() + this.terms.killTimeout;
-      this.group.signal(this.warnSignal);
+      this.sendWarning();
       this.enter('ending', 'processes that it has started are told to end');
       this.note(this.reason);
     }

@@ -1,6 +1,6 @@
 /* Finds the program coterie-keeper, and encodes its input: see docs/internals/keeper.md. */
 import { spawnSync } from 'node:child_process';
-import { existsSync } from 'node:fs';
+import { closeSync, existsSync, openSync } from 'node:fs';
 import { constants } from 'node:os';
 import { join } from 'node:path';
 import { invalidArgument } from '../../portable/invalid-argument.js';
@@ -14,10 +14,11 @@ type Found = { readonly path?: string; readonly problem?: string };
 let found: Found | undefined;
 
 export function findKeeper(): Found {
-  return (found ??= probe());
+  return found ?? search();
 }
 
-function probe(): Found {
+/** A missing file is searched again, because a package manager may be about to restore it. */
+function search(): Found {
   if (process.platform !== 'linux' || 'bun' in process.versions)
     return { problem: 'the keeper needs Linux and Node.js' };
   try {
@@ -31,12 +32,22 @@ function probe(): Found {
       .map((folder) => join(home, 'native', folder, 'coterie-keeper'))
       .find(existsSync);
     if (path === undefined) return { problem: `@coterie/contract has no keeper for this system. ${remedy}` };
-    const { status, error } = spawnSync(path, { env: {}, stdio: 'ignore' });
-    if (status === 0) return { path };
-    return { problem: `the keeper does not run: ${error?.message ?? `exit code ${status}`}. ${remedy}` };
+    return (found = probe(path, remedy));
   } catch (error) {
     return { problem: `the keeper is not accessible: ${(error as Error).message}` };
   }
+}
+
+/** Prefers a descriptor, which outlasts the removal of the file, as by `npm ci`. That needs /proc. */
+function probe(file: string, remedy: string): Found {
+  const options = { env: {}, stdio: 'ignore' } as const;
+  const descriptor = openSync(file, 'r');
+  const path = `/proc/self/fd/${descriptor}`;
+  if (spawnSync(path, options).status === 0) return { path };
+  closeSync(descriptor);
+  const { status, error } = spawnSync(file, options);
+  if (status === 0) return { path: file };
+  return { problem: `the keeper does not run: ${error?.message ?? `exit code ${status}`}. ${remedy}` };
 }
 
 /** A name for an abstract socket that nobody can have bound in advance. */
@@ -80,10 +91,18 @@ export function keeperEnvironment(
 
 /** The deadline is absolute, so a delay on the way to the keeper does not extend the lease. */
 export function leaseCommand({ duration, grace, signal, watchesChannel }: ProcessLease): string {
-  const whole = (time: number): number => Math.min(Math.ceil(time), Number.MAX_SAFE_INTEGER);
   const until = Number(process.hrtime.bigint()) / 1e6 + duration;
   const number = signalNumber(signal);
   return `lease ${whole(until)} ${whole(grace)} ${number} ${watchesChannel ? 0 : number}`;
+}
+
+/** A keeper of 0.1.5 ignores the delay. */
+export function signalCommand(name: string, workerDelay: number): string {
+  return `signal ${signalNumber(name)} ${whole(workerDelay)}`;
+}
+
+function whole(time: number): number {
+  return Math.min(Math.ceil(time), Number.MAX_SAFE_INTEGER);
 }
 
 export function signalNumber(name: string): number {

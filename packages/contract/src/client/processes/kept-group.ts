@@ -12,9 +12,9 @@ import {
   type ProgramToStart,
 } from '../../ports/processes.js';
 import { birthOf, isAlive } from './identity.js';
-import { leaseCommand, signalName, signalNumber, socketName } from './keeper.js';
+import { leaseCommand, signalCommand, signalName, socketName } from './keeper.js';
 import { LineChannel } from './line-channel.js';
-import { OutputBacklog } from './output-backlog.js';
+import { OutputBacklog, bytesOf } from './output-backlog.js';
 import type { OutputPacer } from './output-pacer.js';
 import { PlainGroup } from './plain-group.js';
 
@@ -78,9 +78,9 @@ export class KeptGroup implements ProcessGroup {
     return group;
   }
 
-  signal(name: string | undefined): boolean {
+  signal(name: string | undefined, workerDelay = 0): boolean {
     if (this.orphan !== undefined) return this.orphan.signal(name);
-    if (name !== undefined) this.control.say(`signal ${signalNumber(name)}`);
+    if (name !== undefined) this.control.say(signalCommand(name, workerDelay));
     return !this.isEmpty;
   }
 
@@ -128,11 +128,12 @@ export class KeptGroup implements ProcessGroup {
     }
   }
 
-  private batch(lines: readonly string[], dropped: number): void {
+  private batch(lines: string[], dropped: number): void {
+    const excess = lines.splice(0, this.pacer.excessOf(lines));
+    this.backlog.add(lines, dropped + bytesOf(excess));
     // A skipped batch counts as one line.
     const delay = this.pacer.delayAfter(this.backlog.skipping ? lines.slice(-1) : lines);
     setTimeout(() => this.control.say('more'), delay).unref();
-    this.backlog.add(lines, dropped);
   }
 
   private ended(end: ProcessEnd): void {

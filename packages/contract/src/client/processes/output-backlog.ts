@@ -2,6 +2,10 @@
 const FULL_BATCH = 20;
 const SAMPLE_INTERVAL_MS = 1000;
 
+export function bytesOf(lines: readonly string[]): number {
+  return lines.reduce((sum, line) => sum + Buffer.byteLength(line) + 1, 0);
+}
+
 /** Skips to the latest output after a keeper's buffer has overflowed, because its backlog would take minutes to log. */
 export class OutputBacklog {
   skipping = false;
@@ -17,7 +21,7 @@ export class OutputBacklog {
       this.flush();
       return this.output(lines, dropped);
     }
-    this.dropped += this.held.reduce((sum, line) => sum + Buffer.byteLength(line) + 1, dropped);
+    this.dropped += dropped + bytesOf(this.held);
     this.held = lines;
     this.timer ??= setTimeout(() => this.flush(), SAMPLE_INTERVAL_MS).unref();
   }

@@ -8,7 +8,7 @@ import type {
 } from '../../ports/processes.js';
 import { KeptGroup } from './kept-group.js';
 import { findKeeper, keeperEnvironment, newAddress } from './keeper.js';
-import { OutputPacer } from './output-pacer.js';
+import { LineBudget, OutputPacer } from './output-pacer.js';
 import { PlainGroup } from './plain-group.js';
 
 export interface SystemProcessesOptions {
@@ -27,7 +27,7 @@ export interface SystemProcessesOptions {
 
 /** Starts and finds processes of this machine. */
 export class SystemProcesses implements Processes {
-  private readonly pacer = new OutputPacer();
+  private readonly budget = new LineBudget();
 
   constructor(private readonly options: SystemProcessesOptions) {}
 
@@ -53,11 +53,14 @@ export class SystemProcesses implements Processes {
     child.on('error', () => undefined);
     return keeper === undefined
       ? PlainGroup.of(child, program, listener)
-      : KeptGroup.of(child, keeper.address, program, listener, this.pacer);
+      : KeptGroup.of(child, keeper.address, program, listener, new OutputPacer(this.budget));
   }
 
   adopt(identity: ProcessIdentity, listener: Omit<ProcessListener, 'line'>): ProcessGroup | undefined {
-    return KeptGroup.adopt(identity, listener, this.pacer) ?? PlainGroup.adopt(identity, listener);
+    return (
+      KeptGroup.adopt(identity, listener, new OutputPacer(this.budget)) ??
+      PlainGroup.adopt(identity, listener)
+    );
   }
 
   private spawn(

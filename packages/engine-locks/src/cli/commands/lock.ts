@@ -95,7 +95,7 @@ async function runWith(
     group = processes.start({ command, environment, channel: false, keeper }, { ended: resolve });
   });
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT'] as const)
-    process.on(signal, () => group?.signal(signal));
+    process.on(signal, () => group?.signal(signal, Infinity));
   let cleared: Promise<void> | undefined;
   const lost = () => {
     process.stderr.write(`${paint.quiet((lock.signal.reason as Error).message)}\n`);

@@ -1,0 +1,114 @@
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describeWith, file, program, root, until } from '@coterie/test-support';
+import { PATIENCE, type MemberProgram } from '@coterie/test-support/members/member-program';
+import { INITDB, PostgresServer } from '../postgres-server.js';
+import { Project } from './project.js';
+
+function section(name: string, command: string, ...settings: string[]): string {
+  return `process {\nname: ${name}\ncommand: ${command}\n${settings.join('\n')}\n}\n`;
+}
+
+describe('ordinary programs under sam', function () {
+  this.timeout(180_000);
+  let project: Project;
+  let daemon: MemberProgram;
+
+  const linesOf = (name: string): string[] =>
+    readFileSync(join(project.folder, name), { encoding: 'utf8', flag: 'a+' }).split('\n').slice(0, -1);
+  const server = (name: string, ...settings: string[]): string =>
+    section(name, `echo $$ >>${project.folder}/${name}; exec sleep 300`, ...settings);
+
+  async function start(...sections: string[]): Promise<void> {
+    daemon = await project.daemon(`sam {\n${sections.join('')}}\n`);
+  }
+
+  beforeEach(() => void (project = new Project()));
+  afterEach(async () => {
+    daemon.child.kill();
+    await daemon.ended();
+    await project.remove();
+  });
+
+  it('are restarted during "npm ci"', async () => {
+    await start(server('web'));
+    await project.until(() => linesOf('web').length === 1, 'the start');
+    await project.duringInstall(async () => {
+      process.kill(Number(linesOf('web')[0]), 'SIGKILL');
+      await daemon.says(/restarting/);
+      await project.until(() => linesOf('web').length === 2 || /ENOENT/.test(daemon.said), 'the restart');
+      assert.equal(linesOf('web').length, 2, daemon.said);
+    });
+  });
+
+  it('keep passing their health checks during "npm ci" (since 0.1.5)', async () => {
+    await start(server('web', `health_command: echo >>${project.folder}/checks`, 'health_interval: 1000'));
+    await project.until(() => linesOf('checks').length > 0, 'a check');
+    await project.duringInstall(async () => {
+      const wanted = linesOf('checks').length + 5;
+      await project.until(
+        () => linesOf('checks').length >= wanted || /restarting/.test(daemon.said),
+        'checks',
+      );
+    });
+    assert.doesNotMatch(daemon.said, /restarting/);
+  });
+
+  it('have all 500 lines of a job in the log', async () => {
+    await start(section('job', `seq -f 'migrated row %g.' 500`));
+    await daemon.says(/row 500\./);
+    const all = Array.from({ length: 500 }, (_, i) => i + 1);
+    assert.equal(daemon.all(/migrated row (\d+)\./g).join(), all.join());
+  });
+
+  describeWith([root, program('setpriv'), file(INITDB)], 'such as PostgreSQL', () => {
+    let postgres: PostgresServer;
+    const command = (): string =>
+      `${join(INITDB, '../postgres')} -D ${postgres.folder}/data -F -h '' -k ${postgres.folder}`;
+    const serves = (): Promise<void> =>
+      until(() => postgres.query('select').then(Boolean, () => false), 'PostgreSQL', PATIENCE, 100);
+
+    /** The query lasts until the server has begun to shut down. */
+    async function queryDuringStop(parent: MemberProgram): Promise<void> {
+      await serves();
+      const [blocker, client] = [await postgres.connect(), await postgres.connect()];
+      await blocker.query('select pg_advisory_lock(1)');
+      const outcome = client.query('select pg_advisory_lock(1), pg_sleep(0.3)').then(() => 'done', String);
+      parent.child.kill();
+      await parent.says(/received smart shutdown request/);
+      await blocker.end();
+      assert.equal(await outcome.finally(() => client.end()), 'done');
+      await parent.says(/database system is shut down/);
+    }
+
+    before(() => void (postgres = new PostgresServer()));
+    after(() => postgres.remove());
+
+    it('finish a query when they are stopped', async () => {
+      await start(section('db', `exec ${command()}`, 'user: postgres'));
+      await queryDuringStop(daemon);
+    });
+
+    it('finish a query although the shell above them ends at once', async () => {
+      await start(section('db', `${command()}; echo over`, 'user: postgres'));
+      await queryDuringStop(daemon);
+    });
+
+    it('finish a query under "coterie lock"', async () => {
+      await start();
+      const script = `exec setpriv --reuid postgres --regid postgres --clear-groups ${command()}`;
+      const cli = 'node_modules/@coterie/cli/bin/coterie.js';
+      await queryDuringStop(project.run(process.execPath, cli, 'lock', 'db', '--', 'sh', '-c', script));
+    });
+
+    it('end an idle connection before SIGKILL (since 0.1.5)', async () => {
+      await start(section('db', `exec ${command()}`, 'user: postgres'));
+      await serves();
+      await postgres.connect();
+      daemon.child.kill();
+      await daemon.ended();
+      assert.match(daemon.said, /terminating connection due to administrator command/);
+    });
+  });
+});
