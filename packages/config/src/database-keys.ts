@@ -1,5 +1,6 @@
 import { ValueType, value, type DatabaseValue } from '@coterie/contract';
 import { integerRange } from '@coterie/contract/internal';
+import { booleanFromText } from './boolean.js';
 import type { Host, SectionSchema } from './configuration.js';
 import { sectionsOf, valueOf, type Entry, type Section } from './corosync-conf.js';
 import type { Problems } from './problems.js';
@@ -160,8 +161,8 @@ function typedValue(name: keyof typeof ValueType, text: string): DatabaseValue |
 
 /** A yes/no setting of a plugin's schema that the database stores as a number. */
 function booleanValue(type: ValueType, text: string): DatabaseValue | undefined {
-  const bit = text === 'yes' || text === 'on' ? 1 : text === 'no' || text === 'off' ? 0 : undefined;
+  const bit = booleanFromText(text);
   return bit === undefined || type === ValueType.int64 || type === ValueType.uint64
     ? undefined
-    : ({ type, value: bit } as DatabaseValue);
+    : ({ type, value: Number(bit) } as DatabaseValue);
 }

@@ -84,6 +84,10 @@ export const errors = declareErrors({
     meaning: 'A setting comes from an environment variable that this command lacks, so it was not checked.',
     remedy: "Make sure that the daemon's service sets the variable. To check the value, set it here too.",
   },
+  COTERIE_W_CONFIG_SUSPICIOUS: {
+    meaning: 'A value is valid and in force, but probably does not mean what its author has intended.',
+    remedy: 'Correct the line, unless the message describes what you want.',
+  },
   COTERIE_W_CONFIG_UNRESOLVED: {
     meaning: 'The daemon cannot reach a node, because it knows no address for it.',
     remedy:

@@ -1,3 +1,4 @@
+import { booleanFromText } from './boolean.js';
 import type { Entry, Section } from './corosync-conf.js';
 import type { SectionSchema } from './configuration.js';
 import { integerFromText } from './integer.js';
@@ -7,6 +8,7 @@ import { compileSchema } from './schema-compiler.js';
 import { reportFault, settingPath, tolerateFault } from './schema-problems.js';
 import { choicesOf, isObject, itemSchema, propertySchema } from './schema-property.js';
 import type { HiddenSetting } from './secrets/resolve.js';
+import { warnOfSuspiciousValue } from './suspicious-values.js';
 import { shown } from './text.js';
 
 /** A section as an object: what its schema says about it holds, or there were problems. */
@@ -25,7 +27,7 @@ export interface NamedUser {
 
 /**
  * Reads sections of one name (corosync merges those that come twice) as their schema wants them: text becomes an
- * integer or a boolean (yes/no, on/off) where the schema has one, a repeated section or setting an array where
+ * integer or a boolean where the schema has one, a repeated section or setting an array where
  * the schema has one. Defaults are filled in. Everything the schema refuses is a problem with its line.
  * @param shared is it a section that corosync has too? What it runs with there is no more than a warning.
  * @param hidden the settings whose values no message may show, by their lines
@@ -38,7 +40,7 @@ export function interpret(
   shared: boolean,
   hidden: ReadonlyMap<number, HiddenSetting> = new Map(),
 ): Interpreted {
-  const reader = new Reader(name, schema, problems, (line) => shared && !hidden.has(line));
+  const reader = new Reader(name, schema, problems, shared, hidden);
   const value: Record<string, unknown> = {};
   for (const section of sections) reader.section(section, value, schema, '');
   const reported = new Set<string>();
@@ -70,7 +72,8 @@ class Reader {
     private readonly name: string,
     private readonly root: SectionSchema,
     private readonly problems: Problems,
-    private readonly warnsOfComment: (line: number) => boolean,
+    private readonly shared: boolean,
+    private readonly hidden: ReadonlyMap<number, HiddenSetting>,
   ) {}
 
   section(section: Section, into: Record<string, unknown>, schema: SectionSchema, pointer: string): void {
@@ -85,7 +88,10 @@ class Reader {
   private entry(item: Entry, into: Record<string, unknown>, schema: SectionSchema, pointer: string): void {
     const path = `${pointer}/${escapePointer(item.key)}`;
     this.remark(path, item.line, schema);
-    if (this.warnsOfComment(item.line) && isFreeText(schema)) this.findComment(path, item);
+    const hidden = this.hidden.get(item.line);
+    if (this.shared && hidden === undefined && isFreeText(schema)) this.findComment(path, item);
+    if (hidden === undefined || hidden.isInline)
+      warnOfSuspiciousValue(settingPath(this.name, path), item, schema, this.problems);
     if (schema['x-account'] === 'user') this.users.push({ user: item.value, line: item.line });
     if (schema.type === 'array') {
       const list = listAt(into, item.key);
@@ -145,9 +151,9 @@ function isFreeText({ type, format }: SectionSchema): boolean {
   return type === 'string' && format === undefined;
 }
 
-function fromText(given: string, schema: SectionSchema): unknown {
+function fromText(given: string, schema: SectionSchema, isChoice = false): unknown {
   const text = schema['x-caseless'] === true ? given.toLowerCase() : given;
-  const read = choicesOf(schema)?.map((choice) => fromText(text, choice));
+  const read = choicesOf(schema)?.map((choice) => fromText(text, choice, true));
   if (read !== undefined) return read.find((value) => typeof value !== 'string') ?? text;
   if (schema.type === undefined) {
     const values = Array.isArray(schema.enum) ? (schema.enum as unknown[]) : [schema.const];
@@ -155,10 +161,9 @@ function fromText(given: string, schema: SectionSchema): unknown {
   }
   if (schema.type === 'integer') return integerFromText(text) ?? text;
   if (schema.type === 'number') return /^-?[0-9]+(\.[0-9]+)?$/.test(text) ? Number(text) : text;
-  if (schema.type === 'boolean') {
-    if (text === 'yes' || text === 'on') return true;
-    if (text === 'no' || text === 'off') return false;
-  }
+  // Among choices, another one may take the other spellings as text.
+  if (schema.type === 'boolean' && (!isChoice || /^(yes|no|on|off)$/.test(text)))
+    return booleanFromText(text) ?? text;
   return text;
 }
 

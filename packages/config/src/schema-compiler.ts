@@ -66,6 +66,8 @@ const options: Options = {
   formats: { host: isHost, endpoint: isEndpoint },
   keywords: [
     { keyword: 'x-icmap', metaSchema: { enum: icmapTypes } },
+    { keyword: 'x-syntax', metaSchema: { enum: ['path', 'command', 'variable'] } },
+    { keyword: 'x-warn-below', schemaType: 'number' },
     { keyword: ['x-unit', 'x-unused', 'x-otherwise', 'x-account'], schemaType: 'string' },
     { keyword: ['x-caseless', 'x-secret', CLOSED_HERE], schemaType: 'boolean' },
   ],
@@ -136,12 +138,13 @@ function fault(error: ErrorObject): SchemaFault {
 function wanted({ keyword, params, parentSchema, data, message }: ErrorObject): string {
   const schema = (parentSchema ?? {}) as { minimum?: number; maximum?: number; const?: unknown };
   const range = `in the range ${schema.minimum ?? ''}..${schema.maximum ?? ''}`;
+  const unit = parentSchema?.['x-unit'] === 'ms' ? ' The unit is milliseconds.' : '';
   switch (keyword) {
     case 'minimum':
     case 'maximum':
-      return `it must be ${range}.`;
+      return `it must be ${range}.${unit}`;
     case 'type':
-      return `it must be ${wantedType(String(params.type), 'minimum' in schema ? ` ${range}` : '')}.`;
+      return `it must be ${wantedType(String(params.type), 'minimum' in schema ? ` ${range}` : '')}.${unit}`;
     case 'enum': {
       const values = (params.allowedValues as unknown[]).map(String);
       const hint = typeof data === 'string' ? didYouMean(data, values) : '';

@@ -11,6 +11,9 @@ import type { SectionSchema } from './configuration.js';
  * - `x-secret`: only the plugin gets the value, and diagnostics are redacted;
  * - `x-caseless`: capital letters count as small ones;
  * - `x-account: user`: the name or number of a user, whom this machine must have;
+ * - `x-syntax`: `path`, `command` or `variable`, for warnings of comments and quotes. An array with `variable` has items
+ *   `NAME=value`: the database hides their values, and its `_file` has one a line;
+ * - `x-warn-below`: fewer milliseconds were probably meant as seconds;
  * - `format: host`: an IP address or a host name;
  * - `format: endpoint`: the same with a port.
  */

@@ -1,6 +1,6 @@
 import { attempt } from '@coterie/contract';
 
-const MASK = '(redacted)';
+export const MASK = '(redacted)';
 /** Shorter texts occur in almost any message. */
 const MIN_CHARS = 4;
 /** Beyond it the oldest are forgotten, so that rotation does not slow the log down. */

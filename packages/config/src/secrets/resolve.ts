@@ -2,11 +2,13 @@ import type { LoadInput, SectionSchema } from '../configuration.js';
 import type { Entry, Section } from '../corosync-conf.js';
 import type { Problems } from '../problems.js';
 import { shown } from '../text.js';
+import { assignedName, parseEnvironment } from './environment-file.js';
+import { MASK } from './redactor.js';
 import { SchemaCursor } from './schema-cursor.js';
 
 const REFERENCE = /^(.+)_(file|env)$/;
 
-/** A setting whose value only its plugin gets: it is secret, or comes from a file or the environment. */
+/** A setting whose value only its plugin gets: it is secret or a variable, or comes from a file or the environment. */
 export interface HiddenSetting {
   /** The names of its sections, and its own. */
   readonly path: readonly string[];
@@ -14,6 +16,8 @@ export interface HiddenSetting {
   /** Undefined if it could not be read. */
   readonly value: string | undefined;
   readonly isSecret: boolean;
+  /** Whether the value stands in the configuration file itself. */
+  readonly isInline?: boolean;
 }
 
 export interface ResolvedSettings {
@@ -52,13 +56,17 @@ export function resolveSettings(
       }
       const target = cursor && targetOf(item.key, cursor);
       const key = target ?? item.key;
-      const isSecret = cursorAt(key)?.isSecret ?? false;
+      const { isSecret = false, hasVariables = false } = cursorAt(key) ?? {};
       const name = [...path, key].join('.');
-      const value = target === undefined ? item.value : read(item, name, input, problems);
-      resolved.items.push({ ...item, key, value: value ?? '' });
-      if (isSecret || target !== undefined)
-        hidden.push({ path: [...path, key], line: item.line, value, isSecret });
-      if (!isSecret || target !== undefined) visible.items.push(item);
+      const isInline = target === undefined;
+      const value = isInline ? item.value : read(item, name, input, problems);
+      const isEnvironmentFile = hasVariables && item.key === `${key}_file` && value !== undefined;
+      for (const each of isEnvironmentFile ? variablesIn(value, item, problems) : [value ?? ''])
+        resolved.items.push({ ...item, key, value: each });
+      if (isSecret || hasVariables || !isInline)
+        hidden.push({ path: [...path, key], line: item.line, value, isSecret, isInline });
+      if (hasVariables && isInline) visible.items.push({ ...item, value: assignedName(item.value) + MASK });
+      else if (!isSecret || !isInline) visible.items.push(item);
       else if (input.readableByOthers)
         problems.warning(
           'COTERIE_W_CONFIG_SECRET_EXPOSED',
@@ -78,6 +86,19 @@ function targetOf(key: string, section: SchemaCursor): string | undefined {
   if (target === undefined || section.declares(key)) return undefined;
   const isReference = section.child(target).isSecret || (section.declares(target) && !section.accepts(key));
   return isReference ? target : undefined;
+}
+
+function variablesIn(text: string, { value: file, line }: Entry, problems: Problems): readonly string[] {
+  const parsed = parseEnvironment(text);
+  if (typeof parsed !== 'number') return parsed;
+  const fault = `line ${parsed} of ${shown(file)} is not NAME=value`;
+  if (assignedName(text) === '') {
+    problems.error('COTERIE_E_CONFIG_SOURCE', line, `${fault}.`);
+    return [];
+  }
+  // That is how a program gets a value of several lines, such as a certificate.
+  problems.warning('COTERIE_W_CONFIG_SUSPICIOUS', line, `${fault}, so the whole file is one variable.`);
+  return [text];
 }
 
 function read(

@@ -24,6 +24,11 @@ export class SchemaCursor {
     this.isSecret = isInSecret || this.schemas.some((schema) => schema['x-secret'] === true);
   }
 
+  /** Whether the setting is a list of environment variables. */
+  get hasVariables(): boolean {
+    return this.schemas.some((schema) => schema['x-syntax'] === 'variable');
+  }
+
   child(key: string): SchemaCursor {
     const schemas = this.schemas.flatMap((schema) => propertySchemas(schema, key));
     return new SchemaCursor(this.root, schemas, this.isSecret);

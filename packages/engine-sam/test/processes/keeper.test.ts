@@ -170,6 +170,41 @@ describeWith([prebuilds, program('redis-server')], 'programs under their keepers
     assert.deepEqual(next.filter(runs), []);
   });
 
+  it('get one warning in each process group, as soon as its parent has ended', async () => {
+    writeFileSync(
+      file('worker'),
+      `trap 'echo warned' TERM; echo $$ >${file('pid')}; sleep 300 & wait; sleep 0.3; echo saved`,
+    );
+    await start(section('web', `setsid sh ${file('worker')}; echo over`, 'kill_timeout: 80000'));
+    const pid = await pidIn('pid');
+    await until(() => childrenOf(pid, 'sleep').length > 0, 'the child of the worker');
+    const stopped = daemon.end();
+    await logs(/web: \| saved/);
+    await stopped;
+    assert.equal(daemon.output.match(/\| warned/g)?.length, 1);
+  });
+
+  it('have no more than a shared burst in the log when many end at once', async () => {
+    const began = now();
+    await start(...Array.from({ length: 20 }, (_, i) => section(`job${i}`, 'seq 2000')));
+    await until(() => daemon.output.match(/\| 2000$/gm)?.length === 20, 'the last line of each');
+    const lines = daemon.output.match(/: \| /g)!.length;
+    assert.ok(lines >= 10_000 && lines <= 10_000 + 20 * 120 + (now() - began), `${lines} lines`);
+  });
+
+  it('get each line of environment_file, and the database has no value of a variable', async () => {
+    writeFileSync(file('env'), '# shop\nUSER=shop\nPASSWORD="in a file"\n');
+    const settings = [`environment_file: ${file('env')}`, 'environment: TOKEN=inline'];
+    await start(section('web', 'echo "$USER,$PASSWORD,$TOKEN."', ...settings));
+    await logs(/web: \| shop,in a file,inline\./);
+    const keys = await coterie('db', 'tree', 'sam');
+    assert.match(keys, /TOKEN=\(redacted\)/);
+    assert.doesNotMatch(keys, /inline|in a file/);
+    writeFileSync(file('env'), 'USER=shop\nPASSWORD=rotated\n');
+    assert.match(await coterie('reload'), /sam.process.environment/);
+    await logs(/web: \| shop,rotated,inline\./);
+  });
+
   it('are listed with the pid of their daemon, whose failure restarts them', async () => {
     await start(
       section('redis', redis(), 'backoff: 100'),
@@ -205,7 +240,8 @@ describeWith([prebuilds, program('redis-server')], 'programs under their keepers
     await start(section('flood', 'yes | head -c 200000000; echo cause; exit 1', 'policy: quit'));
     await logs(/flood: not restarted/);
     const lines = daemon.output.match(/flood: \| y$/gm)!.length;
-    assert.ok(lines <= 120 + (now() - began) / 5, `${lines} lines`);
+    // A burst, a batch and the tail, besides the rate.
+    assert.ok(lines <= 2000 + 20 + 2000 + (now() - began) / 5, `${lines} lines`);
     assert.match(daemon.output, /flood: \d+ bytes of output have exceeded/);
     assert.match(daemon.output, /"output: inherit".*COTERIE_W_LIMIT/);
     assert.equal((await entry('flood')).lastOutput, 'y\ny\ny\ny\ncause');
