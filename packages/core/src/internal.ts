@@ -1,7 +1,7 @@
 /** For tests in other packages, for the build, and for `coterie doctor`. These exports are not public. */
 export { compileSchema, coreSchemas, textOf } from '@coterie/config';
 export { isDatabaseKey } from '@coterie/contract/internal';
-export { rehearse } from './adapters/rehearsal.js';
+export { loadForRehearsal, rehearse } from './adapters/rehearsal.js';
 export { MAX_FRAME } from './ipc/stream-connection.js';
 export { StreamServer, type StreamServerPorts } from './ipc/stream-server.js';
 export { parseJson } from './plugins/json.js';

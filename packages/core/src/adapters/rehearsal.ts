@@ -1,3 +1,4 @@
+import { pathToFileURL } from 'node:url';
 import { type Configuration, FileEditor, type Problem } from '@coterie/config';
 import { defaultRunDir } from '@coterie/contract/client';
 import { loggerOf } from '@coterie/contract/host';
@@ -12,11 +13,20 @@ import {
 } from '@coterie/platform';
 import { Executive } from '../executive.js';
 import { settleNetmtu } from '../assembly/netmtu.js';
+import { loadPlugins, type LoadResult } from '../plugins/load.js';
+import type { PluginPlan } from '../plugins/plan.js';
 import type { LoadedPlugin } from '../plugins/plugin-package.js';
 import { daemonPorts } from './daemon-ports.js';
 import { placeProblems, type Places } from './places.js';
 
 const silent = loggerOf(() => undefined);
+
+/** Imports plugins only for {@link rehearse}, so without supervision. */
+export function loadForRehearsal({ order, choices }: PluginPlan): Promise<LoadResult> {
+  const importModule = (path: string): Promise<unknown> => import(pathToFileURL(path).href);
+  const timers = new SystemTimers(systemClock);
+  return loadPlugins(order, { importModule, timers, clock: systemClock }, choices?.providers);
+}
 
 /**
  * Builds everything that the daemon would run, and starts nothing. This finds the problems that only plugin code can

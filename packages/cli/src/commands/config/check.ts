@@ -1,7 +1,9 @@
 import { Args, Command, Flags, paint } from '@coterie/cli-kit';
 import type { Problem } from '@coterie/config';
 import type { PluginProblem } from '@coterie/core';
+import { distrustOf } from '../../plugins/commands.js';
 import { planOf, pluginProject, projectFlag } from '../../plugins/project.js';
+import { notRehearsed, rehearseInChild } from '../../plugins/rehearsal.js';
 
 interface CheckResult {
   readonly file: string;
@@ -13,7 +15,7 @@ interface CheckResult {
 export default class ConfigCheck extends Command {
   static override summary = 'List all problems of a corosync.conf';
   static override description =
-    'Checks the file as the daemon of this project would, with the sections of its plugins. "coteried -t" also runs the checks of the engines. Exit code 1: the file or a plugin has errors.';
+    'Checks the file as "coteried -t" of this project would, and so runs the code of its plugins. Exit code 1: the file or a plugin has errors.';
   static override enableJsonFlag = true;
   static override args = { file: Args.string({ description: 'The file', required: true }) };
   static override flags = {
@@ -32,16 +34,29 @@ export default class ConfigCheck extends Command {
     const project = pluginProject(flags.project);
     const place = { config: args.file, project, node: flags.node };
     const plan = await planOf(project);
-    for (const { severity, message, code } of plan.problems) {
+    const read = await readConfiguration(place, plan, true);
+    const problems = [...read.problems];
+    const pluginProblems = [...plan.problems];
+    const hasErrors = (): boolean =>
+      read.configuration === undefined ||
+      [...problems, ...pluginProblems].some(({ severity }) => severity === 'error');
+    if (!hasErrors()) {
+      const distrust = flags.project === undefined ? distrustOf(project) : undefined;
+      const found =
+        distrust === undefined
+          ? await rehearseInChild(place)
+          : notRehearsed('warning', `${distrust}; --project runs them all the same`);
+      problems.push(...found.problems);
+      pluginProblems.push(...found.pluginProblems);
+    }
+    for (const { severity, message, code } of pluginProblems) {
       this.log(paint[severity === 'error' ? 'bad' : 'warn'](`${severity}: ${message} [${code}]`));
     }
-    const { problems, configuration } = await readConfiguration(place, plan, true);
     for (const problem of problems) {
       this.log(paint[problem.severity === 'error' ? 'bad' : 'warn'](formatProblem(problem)));
     }
-    const broken = plan.problems.some(({ severity }) => severity === 'error');
-    if (configuration === undefined || broken) process.exitCode = 1;
-    else if (problems.length + plan.problems.length === 0) this.log(`${args.file}: no problems`);
-    return { file: args.file, problems, pluginProblems: plan.problems };
+    if (hasErrors()) process.exitCode = 1;
+    else if (problems.length + pluginProblems.length === 0) this.log(`${args.file}: no problems`);
+    return { file: args.file, problems, pluginProblems };
   }
 }
