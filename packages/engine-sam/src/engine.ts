@@ -9,6 +9,7 @@ import {
   Delivery,
   Locks,
   Logger,
+  Nodelist,
   Outbox,
   Processes,
   Refusals,
@@ -30,6 +31,7 @@ import * as lib from './client-wire.js';
 import { NAME_ROOM, OUTPUT_ROOM, REASON_ROOM, SERVICE, SamRequest, clip } from './client-wire.js';
 import { faultsIn, type SamSection } from './daemon/configured.js';
 import { DaemonPrograms } from './daemon/daemon-programs.js';
+import { ProgramProblems } from './daemon/program-problems.js';
 import { SpawnQueue } from './daemon/spawn-queue.js';
 import { Survivors } from './daemon/survivors.js';
 import { Ledger } from './ledger.js';
@@ -46,6 +48,7 @@ import { Singletons } from './singleton/singletons.js';
 export class SamEngine implements Engine {
   private readonly ledger: Ledger;
   private readonly programs: DaemonPrograms;
+  private readonly problems: ProgramProblems;
   private readonly registrations: Registrations;
   private readonly singletons: Singletons;
   private readonly quorum: QuorumLease;
@@ -61,6 +64,7 @@ export class SamEngine implements Engine {
     @inject(Storage) storage: Storage,
     @inject(Logger) private readonly log: Logger,
     @inject(Outbox) outbox: Outbox,
+    @inject(Nodelist) nodelist: Nodelist,
     @inject(Locks, { optional: true }) locks?: Locks,
     @inject(Refusals, { optional: true }) refusals?: Refusals,
   ) {
@@ -74,6 +78,7 @@ export class SamEngine implements Engine {
     const spawns = new SpawnQueue(timers, clock);
     const ports = { cluster, processes, timers, clock, log, refusals, ledger, singletons, quorum, spawns };
     this.programs = new DaemonPrograms(ports, new Survivors(storage, log));
+    this.problems = new ProgramProblems(this.programs, ports, database, nodelist);
     this.registrations = new Registrations(clients, this.ledger, clock, log);
   }
 
@@ -84,11 +89,13 @@ export class SamEngine implements Engine {
   start(): void {
     this.cluster.onQuorum((quorate) => {
       this.programs.quorumChanged();
+      this.problems.changed();
       this.registrations.quorum(quorate);
       if (!quorate) this.singletons.onQuorumLost();
     });
     this.config.onValidate?.((section, refuse) => faultsIn(section, this.singletons).forEach(refuse));
     this.config.onReload((section) => this.reload(section));
+    this.ledger.onChange(() => this.problems.changed());
     this.ledger.onLibsamFailure((id) =>
       this.log.error(`the program that process ${id} supervises with libsam has failed`),
     );
@@ -114,6 +121,7 @@ export class SamEngine implements Engine {
 
   onSynchronised(): void {
     this.singletons.onSynchronised();
+    this.problems.changed();
   }
 
   onDisconnect(client: Client<ClientState>): void {
@@ -205,6 +213,7 @@ export class SamEngine implements Engine {
   @Delivery(RingMessage.announcement, Announcement)
   announced(message: Infer<typeof Announcement>, from: NodeId): void {
     this.singletons.onAnnouncement(message, from);
+    this.problems.changed();
   }
 
   @Delivery(RingMessage.ended, Ended)
@@ -225,6 +234,7 @@ export class SamEngine implements Engine {
   private reload(section: SamSection): void {
     try {
       this.programs.reload(section);
+      this.problems.changed();
       reportProblem(this.database, 'sam', 'configuration', undefined);
     } catch (error) {
       if (!(error instanceof CoterieError)) throw error;

@@ -39,6 +39,13 @@ export interface Entry {
   readonly lastOutput?: string;
 }
 
+interface Update extends Omit<Entry, 'lastUpdated'> {
+  /** The time in milliseconds from the program's end to its next start; 0 if it runs or will not be restarted. */
+  readonly pause?: number;
+  /** Whether the process has yet to pass its health check. */
+  readonly unproven?: boolean;
+}
+
 /**
  * The keys `resources.process.ID.*` of the database. The first four are libsam's (sam_cmap_update_key in lib/sam.c).
  */
@@ -57,12 +64,8 @@ export class Ledger {
     return this.database.get(`${PREFIX}${id}.state`) !== undefined;
   }
 
-  /**
-   * Writes the record, except the time of the last heartbeat.
-   * @param entry `pause` is the time in milliseconds from the program's end to its next start; 0 if it runs or will not
-   * be restarted
-   */
-  write(entry: Omit<Entry, 'lastUpdated'> & { readonly pause?: number }): void {
+  /** Writes the record, except the time of the last heartbeat. */
+  write(entry: Update): void {
     const { pause = 0, node, lastOutput = '' } = entry;
     const { id, state, recovery, pollPeriod, supervisor, name, pid, instance, restarts, reason } = entry;
     this.countFailures(entry);
@@ -88,6 +91,19 @@ export class Ledger {
       const id = text(now) === 'failed' ? STATE_KEY.exec(key)?.[1] : undefined;
       if (id !== undefined && this.read(id).supervisor === 'libsam') listener(id);
     });
+  }
+
+  /** Calls `listener` after each change of a record, except for heartbeats. */
+  onChange(listener: () => void): void {
+    this.database.track(PREFIX, true, ({ key }) => {
+      if (!key.endsWith('.last_updated')) listener();
+    });
+  }
+
+  /** Whether its supervisor has given up on a program, or it has failed repeatedly and not yet recovered. */
+  keepsFailing(id: string): boolean {
+    const held = (key: string): DatabaseValue | undefined => this.database.get(`${PREFIX}${id}.${key}`);
+    return text(held('state')) === 'failed' || number(held('failures')) > 1;
   }
 
   /** Records a heartbeat. */
@@ -135,11 +151,11 @@ export class Ledger {
   }
 
   /** Maintains `failures` and `last_failure`, which remain visible while a program runs between two failures. */
-  private countFailures(entry: Omit<Entry, 'lastUpdated'> & { readonly pause?: number }): void {
+  private countFailures(entry: Update): void {
     const { id, pid, restarts, reason, pause = 0, supervisor, state } = entry;
     const held = (key: string): number => number(this.database.get(`${PREFIX}${id}.${key}`));
     if (pid !== 0) {
-      if (held('failures') > 0) this.streaks.runs(id);
+      if (held('failures') > 0 && !entry.unproven) this.streaks.runs(id);
     } else if (pause > 0 || (supervisor === 'client' && state === 'stopped')) {
       if (restarts <= held('restarts')) return;
       this.streaks.ended(id);

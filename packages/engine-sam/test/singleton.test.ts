@@ -20,6 +20,13 @@ describe('a singleton', () => {
   const edit = (settings: Settings): void =>
     nodes.reload({ sam: { process: [{ ...SECTION, ...settings }] } });
 
+  /** The kinds of problems that any node reports, once they have settled. */
+  async function problems(): Promise<string[]> {
+    await nodes.run(2000);
+    const keys = nodes.ids.flatMap((id) => nodes.node(id).executive.database.keys('runtime.problem.sam.'));
+    return [...new Set(keys.map((each) => each.split('.').at(-1)!))].sort();
+  }
+
   async function nextStart(limit?: number): Promise<number> {
     const { length } = starts;
     assert.ok(await nodes.runUntil(() => starts.length > length, limit));
@@ -127,6 +134,39 @@ describe('a singleton', () => {
     await ask(first, SamRequest.start);
     assert.equal(await ask(first, SamRequest.move, first), CsError.OK);
     assert.deepEqual(places(), [first]);
+  });
+
+  it('has a failed node as its standby again after retry_after, and stays where it is', async () => {
+    edit({ policy: 'quit', retry_after: 10_000 });
+    await nodes.run(100);
+    nodes.programs(first).running[0]!.exit(1);
+    const second = await nextStart();
+    assert.deepEqual(await problems(), ['program_failing']);
+    await nodes.run(30_000);
+    assert.deepEqual([key(first, 'state'), places(), await problems()], ['standby', [second], []]);
+  });
+
+  it('is reported while it has no standby, and while it runs nowhere', async () => {
+    assert.deepEqual(await problems(), []);
+    for (const id of others()) await ask(id, SamRequest.stop);
+    assert.deepEqual(await problems(), ['no_standby']);
+    await ask(first, SamRequest.stop);
+    assert.deepEqual(await problems(), ['singleton_down']);
+    for (const id of others()) await ask(id, SamRequest.start);
+    assert.deepEqual(await problems(), []);
+  });
+
+  it('is reported after an exit with 0, unless it is a one-shot job', async () => {
+    nodes.programs(first).running[0]!.exit(0);
+    assert.deepEqual(await problems(), ['singleton_down']);
+    edit({ policy: 'quit' });
+    assert.deepEqual(await problems(), []);
+  });
+
+  it('is not reported as down by a node without quorum', async () => {
+    nodes.partition([first], others());
+    await nextStart();
+    assert.deepEqual(await problems(), []);
   });
 
   it('moves straight to the node that an operator names', async () => {

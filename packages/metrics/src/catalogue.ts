@@ -318,6 +318,22 @@ export const catalogue: readonly Metric[] = [
       }
     },
   ),
+  gauge(
+    'coterie_program_state',
+    ['program', 'state'],
+    '1: the program of the section `sam` is `running`, `standby`, `waiting for quorum`, `stopped` or `failed` on this node',
+    ({ programs = [] }, give) => {
+      for (const { name, state } of programs) give(1, name, state);
+    },
+  ),
+  counter(
+    'coterie_program_restarts_total',
+    ['program'],
+    'Restarts of the program after failures on this node',
+    ({ programs = [] }, give) => {
+      for (const { name, restarts } of programs) give(restarts, name);
+    },
+  ),
   ...engineCalls,
   gauge(
     'coterie_ready',

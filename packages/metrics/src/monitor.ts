@@ -12,6 +12,7 @@ import type {
 import { PROBLEM_KEYS } from '@coterie/sdk/host';
 import { createExposition, type Exposition } from './exposition.js';
 import { LoopDelay } from './loop-delay.js';
+import { supervisedPrograms } from './programs.js';
 import { plain, readiness } from './readiness.js';
 import { pluginCounts, type Reading } from './reading.js';
 import { RingRecord } from './ring-record.js';
@@ -103,6 +104,7 @@ export class Monitor {
         const [source = '', kind = ''] = key.slice(PROBLEM_KEYS.length).split('.');
         return [source, kind];
       }),
+      programs: supervisedPrograms(database),
       setting: (key) => String(database.get(key)?.value ?? ''),
     };
   }

@@ -1,5 +1,6 @@
 import type { LinkStatus, Nodelist, ObservedEngine, Observations, VoteCount } from '@coterie/sdk';
 import type { Durations } from './durations.js';
+import type { SupervisedProgram } from './programs.js';
 
 /** A number that a plugin has counted under this name. */
 export interface PluginCount {
@@ -26,6 +27,7 @@ export interface Reading {
   readonly changes: ReadonlyMap<string, number>;
   /** What plugins of this node have reported with `reportProblem`. */
   readonly problems: readonly (readonly [source: string, kind: string])[];
+  readonly programs?: readonly SupervisedProgram[];
   /** The text of a key of the database; empty if there is none. */
   setting(key: string): string;
 }

@@ -10,6 +10,10 @@ tests:
         values: 1x30
       - series: 'coterie_link_loss_ratio{job="shop", instance="a", link="0", peer="2"}'
         values: 0x23 0.1 0x5
+      - series: 'coterie_program_state{job="shop", instance="a", program="web", state="standby"}'
+        values: 1x30
+      - series: 'coterie_program_restarts_total{job="shop", instance="a", program="web"}'
+        values: 0x20 1x9
       - series: 'coterie_ring_stalled_seconds{job="shop", instance="a"}'
         values: 0x10 4 0x19
       - series: 'coterie_quorum_device_votes{job="shop", instance="a"}'
@@ -157,6 +161,16 @@ tests:
         values: 0x30
       - series: 'coterie_link_loss_ratio{job="shop", instance="a", link="0", peer="2"}'
         values: 0.2x30
+      - series: 'coterie_problem{job="shop", instance="a", source="sam", kind="singleton_down"}'
+        values: 1x30
+      - series: 'coterie_problem{job="shop", instance="a", source="sam", kind="singleton_conflict"}'
+        values: 1x30
+      - series: 'coterie_problem{job="shop", instance="a", source="sam", kind="no_standby"}'
+        values: 1x30
+      - series: 'coterie_program_state{job="shop", instance="a", program="web", state="failed"}'
+        values: 1x30
+      - series: 'coterie_program_restarts_total{job="shop", instance="a", program="db"}'
+        values: 0+1x30
     promql_expr_test:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 25m
@@ -180,5 +194,9 @@ tests:
           - { labels: '{alertname="EngineNearlyFull"}', value: 1 }
           - { labels: '{alertname="WorkStranded"}', value: 1 }
           - { labels: '{alertname="ListenerDown"}', value: 1 }
+          - { labels: '{alertname="SingletonDown"}', value: 1 }
+          - { labels: '{alertname="SingletonConflict"}', value: 1 }
+          - { labels: '{alertname="SingletonWithoutStandby"}', value: 1 }
+          - { labels: '{alertname="ProgramFailing"}', value: 2 }
           - { labels: '{alertname="ClientsBehind"}', value: 1 }
           - { labels: '{alertname="ConfigurationDiffers"}', value: 1 }

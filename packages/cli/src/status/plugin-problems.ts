@@ -15,13 +15,15 @@ const OF_PEER = /^runtime\.peers\.(\d+)\.(?:state\.problem|services)\.([^.]+)\.(
 const KNOWN_HERE = 'diverged';
 /** The kinds of problems with the state that suspend an engine. */
 const SUSPENSIONS = ['failed', 'conflict', 'foreign', 'unreadable'];
+/** For this node, `programFindings` says more. */
+const OWN_PROGRAMS = 'runtime.problem.sam.program_failing';
 const PEER_HINT = 'Run "coterie status" on that node for the remedy. Do not stop another node until then.';
 
 export function pluginProblems(keys: ReadonlyMap<string, DatabaseValue>): PluginProblem[] {
   return [...keys].flatMap(([key, { value }]): PluginProblem[] => {
     const reported = REPORTED.exec(key);
     const [, id, source, kind] = reported ?? OF_PEER.exec(key) ?? [];
-    if (source === undefined || kind === undefined || kind === KNOWN_HERE) return [];
+    if (source === undefined || kind === undefined || kind === KNOWN_HERE || key === OWN_PROGRAMS) return [];
     const about = {
       node: id === undefined ? undefined : Number(id),
       source,

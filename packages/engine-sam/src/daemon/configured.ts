@@ -19,6 +19,7 @@ export interface ProcessSection {
   readonly backoff: number;
   readonly backoff_max: number;
   readonly max_restarts?: number;
+  readonly retry_after?: number;
   readonly on_daemon_stop: 'stop' | 'keep';
   readonly directory?: string;
   readonly login?: boolean;
@@ -51,6 +52,7 @@ export function termsOf(section: ProcessSection): SupervisionTerms {
     requiresQuorum: section.requires_quorum || section.singleton === true,
     lockGrace: section.singleton ? GRACE_MS : undefined,
     health: section.health_check,
+    hasHealthCommand: section.health_command !== undefined,
     interval: section.health_check === 'pipe' ? section.health_interval : 0,
     warnSignal: section.warn_signal,
     killTimeout: section.kill_timeout,

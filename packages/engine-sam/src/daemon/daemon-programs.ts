@@ -42,6 +42,11 @@ export class DaemonPrograms implements Siblings {
     return this.programs.get(name);
   }
 
+  /** The programs of the configuration; none once the daemon stops. */
+  active(): Program[] {
+    return this.stopping ? [] : [...this.programs.values()];
+  }
+
   quorumChanged(): void {
     for (const { supervision } of this.all()) supervision.quorumChanged();
   }

@@ -1,4 +1,4 @@
-import type { Clock, Cluster, Logger, Processes, Refusals, Timers } from '@coterie/sdk';
+import type { Clock, Cluster, Logger, Processes, Refusals, Timer, Timers } from '@coterie/sdk';
 import type { Ledger } from '../ledger.js';
 import type { QuorumLease } from '../quorum-lease.js';
 import { recordedState } from '../recorded.js';
@@ -44,6 +44,7 @@ export class Program {
   private stage: 'pending' | 'active' | 'retired' = 'pending';
   private readonly log: SupervisionPorts['log'];
   private readonly output: OutputLog;
+  private readonly retry: Timer;
   private singleton: Singleton | undefined;
   private probe: HealthProbe | undefined;
   private healthy = false;
@@ -61,6 +62,9 @@ export class Program {
     const { cluster, quorum, spawns, clock } = ports;
     this.log = about(ports.log, section.name);
     this.output = new OutputLog(this.log, clock, ports.refusals);
+    this.retry = ports.timers.timer(() => {
+      if (this.hasGivenUp) this.start();
+    });
     this.supervision = new Supervision(termsOf(section), {
       ...ports,
       log: this.log,
@@ -94,6 +98,7 @@ export class Program {
 
   async stop(): Promise<void> {
     this.stopped = true;
+    if (this.retry.running) this.record();
     await Promise.all([(this.singleton ?? this.supervision).stop(), this.predecessor]);
   }
 
@@ -115,6 +120,7 @@ export class Program {
       before.health_interval !== section.health_interval
     )
       this.resetHealth();
+    if (before.retry_after !== section.retry_after) this.retry.stop();
     this.supervision.update(termsOf(section));
     if (!this.stopped && !sameProcess(before, section) && !this.restart('its configuration has changed'))
       this.start();
@@ -167,7 +173,10 @@ export class Program {
     if (supervision.phase !== 'running') this.resetHealth();
     else if (section.health_command !== undefined) {
       this.probe ??= new HealthProbe(section, this.ports, {
-        passed: () => this.alive(),
+        passed: () => {
+          supervision.passed();
+          this.alive();
+        },
         skipped: (reason) => this.log.warn(`${reason}; its health is unknown until that command runs again`),
         failed: (reason, output) => {
           this.output.write(output, 0);
@@ -189,7 +198,9 @@ export class Program {
 
   private alive(): void {
     this.ports.ledger.alive(this.section.name);
+    if (this.healthy) return;
     this.healthy = true;
+    this.record();
     this.updateReadiness();
   }
 
@@ -217,8 +228,25 @@ export class Program {
     if (this.stage !== 'pending') this.log.info(`process ${process.pid}: started as instance ${instance}`);
   }
 
+  private get hasGivenUp(): boolean {
+    const isWanted = this.stage === 'active' && !this.stopped;
+    return isWanted && this.supervision.phase === 'failed' && this.singleton?.wanted !== true;
+  }
+
+  /** Runs the timer of `retry_after` while it applies. Returns that time, or 0. */
+  private scheduleRetry(): number {
+    const delay = this.hasGivenUp ? (this.section.retry_after ?? 0) : 0;
+    if (delay === 0) this.retry.stop();
+    else if (!this.retry.running) {
+      this.log.info(`this node tries again in ${delay} ms`);
+      this.retry.start(delay);
+    }
+    return delay;
+  }
+
   private record(): void {
     this.logProgress();
+    const retryDelay = this.scheduleRetry();
     const { section, supervision } = this;
     const { name, policy, health_check: check, health_interval: interval } = section;
     // A record without the process id would end a streak of failures.
@@ -234,7 +262,8 @@ export class Program {
       instance: supervision.instance,
       restarts: supervision.restarts,
       reason: supervision.reason,
-      pause: supervision.phase === 'pausing' ? supervision.pause : 0,
+      pause: supervision.phase === 'pausing' ? supervision.pause : retryDelay,
+      unproven: !this.healthy && (check === 'pipe' || section.health_command !== undefined),
       lastOutput: this.lastOutput,
       ...this.singleton?.status,
     });

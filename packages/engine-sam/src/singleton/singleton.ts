@@ -42,9 +42,10 @@ interface Term {
 /** Runs a program on this node while it holds the program's lock. */
 export class Singleton {
   role: number = Role.none;
+  /** Whether this node competes for the lock. */
+  wanted = false;
   private readonly takeover: Timer;
   private readonly retry: Timer;
-  private wanted = false;
   private request: AbortController | undefined;
   private term: Term | undefined;
 

@@ -34,7 +34,7 @@ interface PendingMove {
 /** The singletons of this node, their common lease, and their messages to the other nodes. */
 export class Singletons {
   private readonly local = new Map<string, Singleton>();
-  private readonly roster = new Roster();
+  readonly roster = new Roster();
   private readonly moves = new Map<string, PendingMove>();
   private readonly lease: Lease;
   /** The singletons that have ended here, and that a standby is about to start. */

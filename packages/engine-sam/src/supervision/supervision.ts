@@ -15,6 +15,7 @@ import {
 import { DATA_LIMIT, Variable } from './channel.js';
 import { describeEnd } from './describe-end.js';
 import type { SupervisionTerms } from './terms.js';
+import { Uptime } from './uptime.js';
 
 /**
  * In `ending`, the program was asked to stop, or its group leader has exited before the rest of the group. In
@@ -83,7 +84,7 @@ export class Supervision {
   private endReason: EndReason | undefined;
   private wanted = false;
   private killAt = 0;
-  private startedAt = 0;
+  private uptime = new Uptime(0);
   /** When the heartbeat timeout ends. Undefined once it was extended for a pause of the supervisor. */
   private silentAt: number | undefined;
   private leasedUntil: number | undefined;
@@ -145,7 +146,7 @@ export class Supervision {
     if (this.group === undefined) return false;
     this.instance = instance;
     this.wanted = this.leaderLives = this.checking = true;
-    this.startedAt = this.ports.clock.now();
+    this.uptime = new Uptime(this.ports.clock.now());
     this.enter('running', '');
     return true;
   }
@@ -194,9 +195,16 @@ export class Supervision {
     this.extendLease();
   }
 
+  /** Records a successful health check. */
+  passed(): void {
+    this.uptime.passed(this.ports.clock.now());
+  }
+
   /** Ends a running program as failed, because of a health check. */
   fail(why: string): void {
-    if (this.phase === 'running') this.warn('unhealthy', why);
+    if (this.phase !== 'running') return;
+    this.uptime.failedCheck();
+    this.warn('unhealthy', why);
   }
 
   /** Starts the program if nothing holds it back any more. */
@@ -274,7 +282,7 @@ export class Supervision {
     if (dependency !== undefined) return this.enter('queued', `it waits for ${dependency}`);
     this.instance = (this.instance + 1) >>> 0;
     this.warnSignal = warnSignal;
-    this.startedAt = this.ports.clock.now();
+    this.uptime = new Uptime(this.ports.clock.now());
     this.checking = health !== 'library';
     const channel = health !== 'exit';
     const variables = {
@@ -362,6 +370,8 @@ export class Supervision {
   private ended(end: ProcessEnd): void {
     this.leaderLives = false;
     this.end = end;
+    const { health, interval, hasHealthCommand = false } = this.terms;
+    this.uptime.exited(this.ports.clock.now(), hasHealthCommand || (health === 'pipe' && interval > 0));
     if (this.phase === 'running' && this.hasPassed(this.leasedUntil)) {
       this.endReason = 'quorum';
       this.note('its lease has expired');
@@ -416,7 +426,7 @@ export class Supervision {
 
   private retry(failure: string): void {
     const { backoff, backoffMax, maxRestarts } = this.terms;
-    if (this.ports.clock.now() - this.startedAt > backoffMax) this.failuresInARow = 0;
+    if (this.uptime.value > backoffMax) this.failuresInARow = 0;
     if (this.failuresInARow >= maxRestarts) {
       const restarts = maxRestarts === 1 ? '1 restart' : `${maxRestarts} consecutive restarts`;
       return this.finish('failed', `${failure}, after ${restarts}`);
@@ -444,6 +454,7 @@ export class Supervision {
   private line(text: string): void {
     const [kind, argument = '', ...more] = text.trim().split(' ');
     const say = (answer: string) => this.group?.say(answer);
+    this.passed();
     this.ports.messageReceived();
     if (this.phase === 'running' && this.timer.running) this.watch();
     if (more.length > 0) return say('refused too many words');

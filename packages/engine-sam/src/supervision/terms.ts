@@ -27,7 +27,7 @@ export interface Terms {
   readonly killTimeout: number;
   /** The delay before the first restart. It doubles with each consecutive failure. */
   readonly backoff: number;
-  /** The maximum backoff. A run that lasts longer than this resets the count of failures. */
+  /** The maximum backoff. A run that is healthy for longer than this resets the count of failures. */
   readonly backoffMax: number;
   /** The maximum number of consecutive restarts; Infinity for no limit. */
   readonly maxRestarts: number;
@@ -37,6 +37,7 @@ export interface Terms {
 export interface SupervisionTerms extends Terms {
   readonly login?: boolean;
   readonly capturesOutput?: boolean;
+  readonly hasHealthCommand?: boolean;
   /** For a program whose lease is that of a lock: the limit of `killTimeout` once the lease has expired. */
   readonly lockGrace?: number | undefined;
 }

@@ -190,6 +190,44 @@ groups:
           summary: 'The {{ $labels.source }} listener of {{ $labels.instance }} is down.'
           description: '"coterie status" on any node says why.'
 
+      - alert: SingletonDown
+        expr: max by (job) (coterie_problem{source="sam", kind="singleton_down"}) == 1
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: 'A singleton of cluster {{ $labels.job }} runs on no node.'
+          description: '"coterie status" names it.'
+
+      - alert: SingletonConflict
+        expr: coterie_problem{source="sam", kind="singleton_conflict"} == 1
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: '{{ $labels.instance }} runs a singleton without its lock.'
+          description: 'Its section lacks "singleton: yes" there. "coterie status" names it.'
+
+      - alert: SingletonWithoutStandby
+        expr: max by (job) (coterie_problem{source="sam", kind="no_standby"}) == 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'A singleton of cluster {{ $labels.job }} has no standby.'
+          description: '"coterie status" names it.'
+
+      - alert: ProgramFailing
+        expr: |
+          max without (state) (coterie_program_state{state="failed"}) == 1
+            or increase(coterie_program_restarts_total[15m]) > 3
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'The program {{ $labels.program }} keeps failing on {{ $labels.instance }}.'
+          description: '"coterie status" on the node has the cause.'
+
       - alert: ClientsBehind
         expr: increase(coterie_clients_disconnected_total{reason="behind"}[5m]) > 0
         labels:
