@@ -11,7 +11,8 @@ import {
 import { Calls, contextOf, type Call, type ClientOptions } from './calls.js';
 import { ContextLink } from './context-link.js';
 import type { EngineDescription } from '../definition/spec.js';
-import type { ClientHost } from './host.js';
+import type { ClientHost, LocalReads } from './host.js';
+import { ListenBarrier } from './listen-barrier.js';
 import { NO_VALUE } from '../handlers/query-job.js';
 import {
   Again,
@@ -75,6 +76,7 @@ export class Caller {
     this.parked.delete(number);
   });
   private readonly parked: ParkedQueries;
+  private readonly listenBarrier = new ListenBarrier();
   /** Whether the node on this link has deferred a query, and so knows fences. */
   private hasFences = false;
   /** The queries in flight on this link. */
@@ -179,7 +181,9 @@ export class Caller {
 
   /** Sends the node the current list of events that the client listens to. */
   subscribe(): void {
-    this.link?.send(RequestId.listen, Listen, { events: this.subscriptions.names });
+    const { names } = this.subscriptions;
+    this.listenBarrier.listening(names);
+    this.link?.send(RequestId.listen, Listen, { events: names });
     this.flushSoon();
   }
 
@@ -198,6 +202,10 @@ export class Caller {
     await link?.close();
   }
 
+  private get reads(): LocalReads | undefined {
+    return this.listenBarrier.hasPassed ? this.host.reads : undefined;
+  }
+
   /**
    * The fast path for an inline query that has nothing to wait for. On any failure, the query takes the
    * normal path.
@@ -207,7 +215,7 @@ export class Caller {
     args: readonly unknown[],
     { linearizable, signal, identity, independent }: ClientOptions,
   ): unknown {
-    const { reads } = this.host;
+    const { reads } = this;
     const mustWait = this.commands.size > 0 && independent !== true;
     if (reads === undefined || mustWait || this.isClosed || !this.queryNames.has(name)) return NO_VALUE;
     const line =
@@ -298,13 +306,14 @@ export class Caller {
   }
 
   private ask(link: ContextLink, query: number, { line, context, linearizable, inline, stale }: Call): void {
-    const { reads } = this.host;
+    const { reads } = this;
     const mayWait = this.asked.size < WAITING_WINDOW;
     if (linearizable && !mayWait && this.hasFences) return this.defer(query);
     const onUnsafe = stale && !linearizable ? 'ignore' : mayWait ? undefined : 'defer';
     const send = (): void =>
       link.send(RequestId.query, QueryRequest, { query, call: line, linearizable, onUnsafe }, [context]);
     this.asked.add(query);
+    this.listenBarrier.asked(query);
     if (reads === undefined || linearizable) return send();
     let isInFlush = true;
     const done = (outcome: QueryOutcome | undefined): void => {
@@ -325,6 +334,7 @@ export class Caller {
   private queried({ query, outcome }: QueryResult): void {
     const { queries, parked } = this;
     this.asked.delete(query);
+    this.listenBarrier.answered(query);
     if (outcome.kind === 'answered') queries.answer(query, outcome.answer);
     else if (outcome.kind === 'unavailable') {
       if (parked.has(query)) parked.ready.set(query, false);
@@ -449,6 +459,7 @@ export class Caller {
     subscriptions.live.connected(link);
     this.asked.clear();
     this.parked.reset();
+    this.listenBarrier.reset();
     this.hasFences = false;
     queries.rewind();
     if (subscriptions.any) this.subscribe();

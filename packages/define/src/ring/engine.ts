@@ -396,11 +396,12 @@ export class DefinedEngine implements Engine {
     const writes = step.kind === 'settings' ? [Prefix.settings] : (applied.writes ?? []);
     const publish = this.replica.usesTables ? this.replica.safe.applied(writes) : undefined;
     if (isVisible && publish === undefined) this.watches.changed();
+    const emit = applied.events.length > 0 ? this.listeners.queue(applied.events) : undefined;
     this.ports.Stability.reached((safe) => {
       stability.safe = safe;
       publish?.(safe);
       if (isVisible && publish !== undefined) this.watches.changed(safe ? applied.writes : undefined);
-      if (applied.events.length > 0) this.listeners.tell(applied.events, safe);
+      emit?.(safe);
       applied.reply?.(safe);
       if (step.kind === 'attach')
         client?.respond(RequestId.attach, this.attached(step, applied.unknownCaller === true, safe));
