@@ -1,5 +1,5 @@
 import type { NodeId } from '@coterie/sdk';
-import { NAME, type LedgerKind } from './ledger.js';
+import { NAME, type LedgerClient, type LedgerKind } from './ledger.js';
 
 /** What stays the same during a schedule. */
 export interface Setup extends LedgerKind {
@@ -74,6 +74,8 @@ export interface Driver {
   status(node: NodeId): Promise<Status>;
   write(node: NodeId, value: string): Promise<boolean>;
   read(node: NodeId): Promise<readonly string[] | undefined>;
+  /** A client of a defined ledger that waits for its node, and reconnects. */
+  client(node: NodeId): LedgerClient;
   /** Takes and releases a lock, and returns its fencing token. */
   lock(node: NodeId): Promise<bigint | undefined>;
   failEngine(node: NodeId): Promise<void>;

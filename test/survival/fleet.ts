@@ -1,5 +1,7 @@
 import type { NodeId } from '@coterie/sdk';
 import type { DiskState, Driver, Ending, Setup } from './driver.js';
+import { isDefined } from './ledger.js';
+import { Listeners } from './listeners.js';
 import { Model } from './model.js';
 import { Oracle } from './oracle.js';
 import { CLUSTER } from './schedule.js';
@@ -10,6 +12,7 @@ type Nodes = readonly NodeId[];
 export class Fleet {
   readonly model: Model;
   readonly oracle: Oracle;
+  readonly listeners: Listeners;
 
   constructor(
     readonly driver: Driver,
@@ -18,6 +21,7 @@ export class Fleet {
   ) {
     this.model = new Model(setup);
     this.oracle = new Oracle(this.model, driver, tell);
+    this.listeners = new Listeners(driver, this.oracle);
   }
 
   start(nodes: Nodes): void {
@@ -36,6 +40,7 @@ export class Fleet {
       };
       machine.hasRunEngine ||= hasEngine;
       this.driver.start(node, { cluster: CLUSTER, listed, hasEngine });
+      if (hasEngine && isDefined(this.setup)) this.listeners.start(node);
     }
   }
 
@@ -123,6 +128,7 @@ export class Fleet {
 
   private ended(node: NodeId): void {
     this.model.at(node).life = undefined;
+    this.listeners.stop(node);
     this.oracle.memoryLost();
     if (!this.setup.folders) this.oracle.forgot([node]);
   }

@@ -28,6 +28,10 @@ export const LedgerRequest = { add: 0, all: 1, fail: 2 } as const;
 export const Value = boundedString(u16, 32);
 export const Values = list(Value);
 const ADDED = 0;
+/** `added` has the number of values, so a listener sees a gap. */
+const EVENTS = { added: define.event<number>() };
+
+export type LedgerClient = define.EngineClient<ReturnType<typeof definedLedger>>;
 
 export interface LedgerKind {
   readonly replication: 'snapshot' | 'entries' | 'defined' | 'tables';
@@ -50,8 +54,9 @@ export function definedLedger(durable: boolean) {
     durable,
     inject: { timers: Timers },
     state: () => ({ values: [] as string[], link: undefined as unknown }),
+    events: EVENTS,
     commands: {
-      add: ({ state }, value: string) => void state.values.push(value),
+      add: ({ state, emit }, value: string) => emit('added', state.values.push(value)),
       /** A bug: the state cannot be serialised afterwards. */
       link: ({ state }, url: string) => void (state.link = new URL(url)),
     },
@@ -73,7 +78,8 @@ function tableLedger(durable: boolean): Plugin {
     durable,
     inject: { timers: Timers },
     tables: { values: define.table<string>() },
-    commands: { add: ({ values }, value: string) => void values.set(value, value) },
+    events: EVENTS,
+    commands: { add: ({ values, emit }, value: string) => emit('added', values.set(value, value).size) },
     queries: {
       all: ({ values }) => Array.from(values.entries(), ([, value]) => value),
       fail: ({ timers }) => failSoon(timers),

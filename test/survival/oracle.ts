@@ -11,6 +11,7 @@ export type Rule =
   | 'foreign'
   | 'diverged'
   | 'fencing'
+  | 'gap'
   | 'ready'
   | 'majority'
   | 'unaided'

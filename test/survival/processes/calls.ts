@@ -11,10 +11,12 @@ import {
   Values,
   definedLedger,
   isDefined,
+  type LedgerClient,
   type LedgerKind,
 } from '../ledger.js';
 
 const CALL_TIMEOUT_MS = 5000;
+const START_TIMEOUT_MS = 90_000;
 const DEFINITION = definedLedger(false);
 
 /** Calls of programs on one node, each on a connection of its own. Undefined: a call has failed. */
@@ -55,6 +57,13 @@ export class Calls {
         return nodes;
       },
     );
+  }
+
+  /** @param signal closes the client */
+  client(signal: AbortSignal): LedgerClient {
+    const client = use(DEFINITION, { runDir: this.runDir, wait: START_TIMEOUT_MS, signal });
+    signal.addEventListener('abort', () => void client.close());
+    return client;
   }
 
   lock(): Promise<bigint | undefined> {

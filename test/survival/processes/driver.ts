@@ -18,7 +18,7 @@ import {
   type Stored,
   type Timing,
 } from '../driver.js';
-import { NAME } from '../ledger.js';
+import { NAME, type LedgerClient } from '../ledger.js';
 import { valuesIn } from '../values.js';
 import { ProcessNode, type Tuning } from './node.js';
 import type { Files } from './volume.js';
@@ -34,6 +34,7 @@ export class ProcessDriver implements Driver {
   private readonly nodes: readonly ProcessNode[];
   private readonly copies = new Map<string, Files>();
   private readonly began = performance.now();
+  private readonly clients: AbortController[] = [];
   private isCut = false;
 
   private constructor(
@@ -59,6 +60,7 @@ export class ProcessDriver implements Driver {
   }
 
   async dispose(keepLogs: boolean): Promise<void> {
+    for (const client of this.clients) client.abort();
     await this.hosts.dispose();
     for (const { volume } of this.nodes) volume.remove();
     if (!keepLogs) rmSync(this.folder, { recursive: true });
@@ -138,6 +140,12 @@ export class ProcessDriver implements Driver {
 
   read(node: NodeId): Promise<readonly string[] | undefined> {
     return this.at(node).calls.ledger('all');
+  }
+
+  client(node: NodeId): LedgerClient {
+    const end = new AbortController();
+    this.clients.push(end);
+    return this.at(node).calls.client(end.signal);
   }
 
   lock(node: NodeId): Promise<bigint | undefined> {

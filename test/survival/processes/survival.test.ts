@@ -12,6 +12,12 @@ describeWith(NEEDS, 'Acknowledged writes in real processes survive', function ()
   for (const { title, setup = {}, steps } of SCENARIOS)
     it(title, () => Trial.of(setup, (trial) => trial.play(...steps)));
 
+  it('the cut of a non-voter, whose listener learns that it has missed their events', () =>
+    Trial.of({ host: 'member', size: 2, nonVoters: [2], replication: 'tables' }, async (trial) => {
+      await trial.play(RECOVER, PROBE, { do: 'cut', nodes: [2] }, PROBE, RECOVER, PROBE);
+      assert.ok(trial.run.fleet.listeners.checked > 0);
+    }));
+
   it('an endless loop on two nodes beside a stale node', () =>
     Trial.of({}, async (trial) => {
       const { driver } = trial;

@@ -8,6 +8,7 @@ import {
   Values,
   definedLedger,
   isDefined,
+  type LedgerClient,
   type LedgerKind,
 } from '../ledger.js';
 import type { VirtualTime } from './virtual-time.js';
@@ -36,6 +37,10 @@ export class SimulatedCalls {
       if (value === undefined) client.request(LedgerRequest[name], empty, undefined);
       else client.request(LedgerRequest[name], Value, value);
     });
+  }
+
+  client(node: NodeId): LedgerClient {
+    return this.cluster.use(DEFINITION, node);
   }
 
   lock(node: NodeId): Promise<bigint | undefined> {

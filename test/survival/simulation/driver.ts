@@ -22,7 +22,7 @@ import {
   type Stored,
   type Timing,
 } from '../driver.js';
-import { NAME, ledgerPlugin, type LedgerKind } from '../ledger.js';
+import { NAME, ledgerPlugin, type LedgerClient, type LedgerKind } from '../ledger.js';
 import { valuesIn } from '../values.js';
 import { SimulatedCalls } from './calls.js';
 import { VirtualTime } from './virtual-time.js';
@@ -153,6 +153,10 @@ export class SimulatedDriver implements Driver {
 
   read(node: NodeId): Promise<readonly string[] | undefined> {
     return this.calls.ledger(node, 'all');
+  }
+
+  client(node: NodeId): LedgerClient {
+    return this.calls.client(node);
   }
 
   lock(node: NodeId): Promise<bigint | undefined> {

@@ -175,6 +175,18 @@ describe('The survival campaign', function () {
     ]);
   });
 
+  it('notices events that a non-voter has lost in silence', async () => {
+    const setup = { ...THREE_DAEMONS, size: 5, nonVoters: [4, 5], replication: 'tables' } as const;
+    for (const isSilent of [false, true]) {
+      const driver = new SimulatedDriver(setup, 1);
+      const client = driver.client.bind(driver);
+      if (isSilent) driver.client = (node) => ({ ...client(node), onResync: () => () => undefined });
+      const steps: Step[] = [RECOVER, { do: 'cut', nodes: [5] }, PROBE, RECOVER, PROBE];
+      const { violations } = await driver.time.run(new Run(driver, setup).play(steps));
+      assert.deepEqual([...violations.keys()], isSilent ? ['gap'] : []);
+    }
+  });
+
   it('notices a ready node that does not serve', async () => {
     assert.deepEqual(await violated((driver) => (driver.write = async () => false)), [
       'ready',
