@@ -15,6 +15,7 @@ import {
 import { DATA_LIMIT, Variable } from './channel.js';
 import { describeEnd } from './describe-end.js';
 import type { SupervisionTerms } from './terms.js';
+import { Uptime } from './uptime.js';
 
 /**
  * In `ending`, the program was asked to stop, or its group leader has exited before the rest of the group. In
@@ -27,6 +28,8 @@ type EndReason = 'stop' | 'quorum' | 'unhealthy' | 'failed' | 'renewal';
 
 /** The interval at which a process group is polled after its leader has exited. */
 const CHECK_INTERVAL_MS = 50;
+/** The part of `killTimeout` in which a program may end its workers itself, as PostgreSQL does after their queries. */
+const WORKER_DELAY_SHARE = 0.8;
 const COMPLETED = 'it has ended by itself';
 /** The system's errors for a program that does not exist or cannot be executed. */
 const NO_PROGRAM = /\b(ENOENT|ENOTDIR|EACCES|ENOEXEC|EISDIR|ELOOP|ENAMETOOLONG)\b/;
@@ -81,7 +84,7 @@ export class Supervision {
   private endReason: EndReason | undefined;
   private wanted = false;
   private killAt = 0;
-  private startedAt = 0;
+  private uptime = new Uptime(0);
   /** When the heartbeat timeout ends. Undefined once it was extended for a pause of the supervisor. */
   private silentAt: number | undefined;
   private leasedUntil: number | undefined;
@@ -143,7 +146,7 @@ export class Supervision {
     if (this.group === undefined) return false;
     this.instance = instance;
     this.wanted = this.leaderLives = this.checking = true;
-    this.startedAt = this.ports.clock.now();
+    this.uptime = new Uptime(this.ports.clock.now());
     this.enter('running', '');
     return true;
   }
@@ -192,9 +195,16 @@ export class Supervision {
     this.extendLease();
   }
 
+  /** Records a successful health check. */
+  passed(): void {
+    this.uptime.passed(this.ports.clock.now());
+  }
+
   /** Ends a running program as failed, because of a health check. */
   fail(why: string): void {
-    if (this.phase === 'running') this.warn('unhealthy', why);
+    if (this.phase !== 'running') return;
+    this.uptime.failedCheck();
+    this.warn('unhealthy', why);
   }
 
   /** Starts the program if nothing holds it back any more. */
@@ -272,7 +282,7 @@ export class Supervision {
     if (dependency !== undefined) return this.enter('queued', `it waits for ${dependency}`);
     this.instance = (this.instance + 1) >>> 0;
     this.warnSignal = warnSignal;
-    this.startedAt = this.ports.clock.now();
+    this.uptime = new Uptime(this.ports.clock.now());
     this.checking = health !== 'library';
     const channel = health !== 'exit';
     const variables = {
@@ -327,11 +337,17 @@ export class Supervision {
   private warn(endReason: EndReason, why: string): void {
     this.endReason = endReason;
     this.startAsked = false;
-    this.killAt = this.ports.clock.now() + this.terms.killTimeout;
     this.note(why);
-    this.group?.signal(this.warnSignal);
+    this.sendWarning();
     this.timer.start(this.terms.killTimeout);
     this.enter('ending', why);
+  }
+
+  private sendWarning(): void {
+    const { killTimeout } = this.terms;
+    this.killAt = this.ports.clock.now() + killTimeout;
+    // Without quorum, no worker may finish its job.
+    this.group?.signal(this.warnSignal, this.endReason === 'quorum' ? 0 : killTimeout * WORKER_DELAY_SHARE);
   }
 
   private expired(): void {
@@ -354,6 +370,8 @@ export class Supervision {
   private ended(end: ProcessEnd): void {
     this.leaderLives = false;
     this.end = end;
+    const { health, interval, hasHealthCommand = false } = this.terms;
+    this.uptime.exited(this.ports.clock.now(), hasHealthCommand || (health === 'pipe' && interval > 0));
     if (this.phase === 'running' && this.hasPassed(this.leasedUntil)) {
       this.endReason = 'quorum';
       this.note('its lease has expired');
@@ -362,8 +380,7 @@ export class Supervision {
     this.timer.stop();
     if (!this.group?.signal(undefined)) return this.settle();
     if (this.phase !== 'ending') {
-      this.killAt = this.ports.clock.now() + this.terms.killTimeout;
-      this.group.signal(this.warnSignal);
+      this.sendWarning();
       this.enter('ending', 'processes that it has started are told to end');
       this.note(this.reason);
     }
@@ -409,7 +426,7 @@ export class Supervision {
 
   private retry(failure: string): void {
     const { backoff, backoffMax, maxRestarts } = this.terms;
-    if (this.ports.clock.now() - this.startedAt > backoffMax) this.failuresInARow = 0;
+    if (this.uptime.value > backoffMax) this.failuresInARow = 0;
     if (this.failuresInARow >= maxRestarts) {
       const restarts = maxRestarts === 1 ? '1 restart' : `${maxRestarts} consecutive restarts`;
       return this.finish('failed', `${failure}, after ${restarts}`);
@@ -437,6 +454,7 @@ export class Supervision {
   private line(text: string): void {
     const [kind, argument = '', ...more] = text.trim().split(' ');
     const say = (answer: string) => this.group?.say(answer);
+    this.passed();
     this.ports.messageReceived();
     if (this.phase === 'running' && this.timer.running) this.watch();
     if (more.length > 0) return say('refused too many words');
