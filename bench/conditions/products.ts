@@ -50,7 +50,7 @@ const members: Product = {
   connect: connectToRing,
 };
 
-const daemons: Product = {
+export const daemonsOver = (transport: string): Product => ({
   commands(network, folder) {
     const file = join(folder, 'corosync.conf');
     const nodes = network.nodes.map(
@@ -58,7 +58,8 @@ const daemons: Product = {
     );
     writeFileSync(
       file,
-      'totem {\nversion: 2\ncluster_name: bench\ncrypto_cipher: none\ncrypto_hash: none\nfailure_timeout: 3000\n}\n' +
+      'totem {\nversion: 2\ncluster_name: bench\ncrypto_cipher: none\ncrypto_hash: none\n' +
+        `transport: ${transport}\nfailure_timeout: 3000\nquarantine: yes\n}\n` +
         `nodelist {\n${nodes.join('')}}\nquorum {\nprovider: corosync_votequorum\n}\nlogging {\nto_syslog: no\n}\n`,
     );
     writeProject(folder, ROOT, [['../http/values.js', 'values', values.manifest]]);
@@ -76,7 +77,7 @@ const daemons: Product = {
     ]);
   },
   connect: connectToRing,
-};
+});
 
 const etcd: Product = {
   commands(network) {
@@ -109,4 +110,4 @@ const etcd: Product = {
   },
 };
 
-export const PRODUCTS: Readonly<Record<string, Product>> = { members, daemons, etcd };
+export const PRODUCTS: Readonly<Record<string, Product>> = { members, daemons: daemonsOver('knet'), etcd };

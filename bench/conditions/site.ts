@@ -14,7 +14,9 @@ export class Site {
   readonly network: DelayedNetwork;
   /** A node that neither leads nor takes the writes. */
   bystander!: ChildProcess;
-  private writer!: Connection;
+  children: readonly ChildProcess[] = [];
+  leader = 0;
+  private writer = 0;
   private readonly connections: Connection[] = [];
   private readonly folder: string;
 
@@ -34,19 +36,23 @@ export class Site {
   async start(): Promise<void> {
     const { network, folder, connections } = this;
     await network.build(folder);
-    const children = this.product
+    this.children = this.product
       .commands(network, folder)
       .map((command, at) => launch(network.hosts.on(at + 1, ...command), { cwd: folder }));
     for (const node of network.nodes) connections.push(await this.connect(node));
     const leading = await Promise.all(connections.map((connection) => connection.leads()));
-    this.writer = connections[leading.indexOf(false)]!;
-    this.bystander = children[leading.lastIndexOf(false)]!;
+    this.writer = leading.indexOf(false) + 1;
+    this.leader = leading.indexOf(true) + 1;
+    this.bystander = this.children[leading.lastIndexOf(false)]!;
   }
 
   /** Returns the milliseconds that it took. */
-  async write(): Promise<number> {
+  async write(node = this.writer): Promise<number> {
     const began = performance.now();
-    await this.writer.put(`key-${Math.floor(Math.random() * KEYS)}`, `${Math.random()}`.padEnd(VALUE_BYTES));
+    await this.connections[node - 1]!.put(
+      `key-${Math.floor(Math.random() * KEYS)}`,
+      `${Math.random()}`.padEnd(VALUE_BYTES),
+    );
     return performance.now() - began;
   }
 

@@ -7,6 +7,8 @@ export interface Setup extends LedgerKind {
   readonly size: number;
   /** These machines are listed without a vote. */
   readonly nonVoters?: readonly NodeId[];
+  /** This machine is cut off repeatedly before the incidents, which then strike during its quarantine. */
+  readonly sick?: NodeId;
   readonly twoNode: boolean;
   /** False: members without a state folder. */
   readonly folders: boolean;

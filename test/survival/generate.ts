@@ -6,7 +6,8 @@ import type { Schedule, Step } from './schedule.js';
 /** Founds a cluster, interleaves two or three incidents, and recovers. */
 export function generate(seed: number): Schedule {
   const random = new Prng(seed).fork();
-  const setup = withNonVoters(drawSetup(random), new Prng(~seed).fork());
+  const own = new Prng(~seed).fork();
+  const setup = withSickNode(withNonVoters(drawSetup(random), own), own);
   const dice = diceOf(random, setup);
   const names = Object.entries(INCIDENTS).flatMap(([name, { weight, fits }]) =>
     fits?.(setup) === false ? [] : Array<string>(weight).fill(name),
@@ -16,7 +17,13 @@ export function generate(seed: number): Schedule {
     dice,
     incidents.map((name) => INCIDENTS[name]!.phases(dice)),
   );
-  const steps: Step[] = [...dice.prologue, ...founding(dice), ...faults, { do: 'recover' }];
+  const steps: Step[] = [
+    ...dice.prologue,
+    ...founding(dice),
+    ...sickness(setup),
+    ...faults,
+    { do: 'recover' },
+  ];
   // What the cluster has recovered must be on its disks, too.
   if (setup.durable && random.chance(0.2)) steps.push({ do: 'crash', nodes: MACHINES }, { do: 'recover' });
   return { seed, setup, incidents, steps };
@@ -41,6 +48,20 @@ function withNonVoters(setup: Setup, random: Prng): Setup {
   if (![1, 3].includes(setup.size) || !random.chance(0.25)) return setup;
   const size = setup.size + random.pick([1, 2, 2]);
   return { ...setup, size, nonVoters: MACHINES.slice(setup.size) };
+}
+
+function withSickNode(setup: Setup, random: Prng): Setup {
+  return setup.size >= 3 && random.chance(0.15) ? { ...setup, sick: 1 + random.below(setup.size) } : setup;
+}
+
+function sickness({ sick }: Setup): Step[] {
+  if (sick === undefined) return [];
+  return [1, 2, 3].flatMap((): Step[] => [
+    { do: 'cut', nodes: [sick] },
+    { do: 'load', ms: 4000 },
+    { do: 'cut', nodes: [] },
+    { do: 'load', ms: 2000 },
+  ]);
 }
 
 function diceOf(random: Prng, setup: Setup): Dice {

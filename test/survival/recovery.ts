@@ -3,6 +3,9 @@ import type { Fleet } from './fleet.js';
 import type { Rollouts } from './rollouts.js';
 import type { Workload } from './workload.js';
 
+/** A repaired node may stay quarantined for this long. */
+const QUARANTINE_MS = 40_000;
+
 /** The operator after an incident: repairs the machines, and does what the nodes ask for, but nothing else. */
 export class Recovery {
   /** How often the operator had to act. */
@@ -20,6 +23,7 @@ export class Recovery {
     const { model, oracle, driver } = fleet;
     const { settleMs, deadlineMs } = driver.timing;
     await this.repair();
+    if (fleet.setup.sick !== undefined) await this.allServe(QUARANTINE_MS);
     for (
       let left = 2 * model.nodes.length;
       !(await this.allServe(oracle.mayNeedOperator ? settleMs : deadlineMs));

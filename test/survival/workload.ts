@@ -34,6 +34,8 @@ export class Workload {
     const began = driver.now();
     const readySince = new Map<NodeId, number>();
     const waiting = (nodes: readonly NodeId[]): NodeId[] => nodes.filter((node) => !served.has(node));
+    // The others have to serve also if they need the vote of the sick node.
+    const owing = (): NodeId[] => oracle.mustServe.filter((node) => node !== fleet.setup.sick);
     const done = await fleet.until(async () => {
       const ready = (await fleet.ready(waiting(model.running))).filter((node) =>
         this.knowsOfEngine(node, served),
@@ -41,7 +43,7 @@ export class Workload {
       for (const node of readySince.keys()) if (!ready.includes(node)) readySince.delete(node);
       for (const node of ready) if (!readySince.has(node)) readySince.set(node, driver.now());
       for (const node of await this.use(ready)) served.add(node);
-      if (waiting([...ready, ...oracle.mustServe]).length > 0) return false;
+      if (waiting([...ready, ...owing()]).length > 0) return false;
       const hopeful = waiting(model.running).filter((node) => this.mayGetReady(node, served));
       return hopeful.length === 0 || driver.now() - began >= settleMs;
     }, deadlineMs);
@@ -52,7 +54,7 @@ export class Workload {
       (node) => driver.now() - readySince.get(node)! > settleMs,
     );
     if (idle.length > 0) oracle.violate('ready', `[${idle.join()}] do not serve; ${statuses}`);
-    else if (waiting(oracle.mustServe).length > 0)
+    else if (waiting(owing()).length > 0)
       oracle.violate('majority', `[${oracle.mustServe.join()}] are sound; ${statuses}`);
     return served;
   }

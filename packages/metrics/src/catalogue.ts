@@ -131,6 +131,14 @@ export const catalogue: readonly Metric[] = [
       for (const nodeId of ringStall?.nodes ?? []) give(1, `${nodeId}`, ringStall!.cause);
     },
   ),
+  gauge(
+    'coterie_node_sick',
+    ['node_id', 'state'],
+    '1 for each node that is `quarantined`, or `flapping`: evicted three times in two minutes',
+    ({ sick = [] }, give) => {
+      for (const [nodeId, state] of sick) give(1, nodeId, state);
+    },
+  ),
   counter(
     'coterie_membership_changes_total',
     ['reason'],

@@ -72,7 +72,7 @@ export class Monitor {
       case '/livez':
         return plain(200, 'alive');
       case '/readyz':
-        return readiness(this.ports.observations, query.has('quorate'));
+        return readiness(this.ports.observations, query.has('quorate'), this.quarantine);
       default:
         return plain(404, 'ask for /metrics, /livez, /readyz or /readyz?quorate');
     }
@@ -105,7 +105,19 @@ export class Monitor {
         return [source, kind];
       }),
       programs: supervisedPrograms(database),
+      sick: ['quarantined', 'flapping'].flatMap((state) =>
+        database.keys(`runtime.ring.${state}.`).map((key) => [key.split('.')[3]!, state] as const),
+      ),
       setting: (key) => String(database.get(key)?.value ?? ''),
     };
+  }
+
+  /** The evidence against this node, if it is quarantined. It is then alone in its ring. */
+  private get quarantine(): string | undefined {
+    const { database, observations } = this.ports;
+    const { members } = observations.view;
+    return members.length === 1
+      ? database.get(`runtime.ring.quarantined.${members[0]}`)?.value.toString()
+      : undefined;
   }
 }

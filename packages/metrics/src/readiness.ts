@@ -1,8 +1,9 @@
 import type { HttpAnswer, Observations } from '@coterie/sdk';
 
 /** Says whether programs can use this node, and otherwise what is missing. */
-export function readiness(observations: Observations, needsQuorum: boolean): HttpAnswer {
+export function readiness(observations: Observations, needsQuorum: boolean, quarantine?: string): HttpAnswer {
   const { state, ringStall, synchronised, quorate } = observations;
+  if (quarantine !== undefined) return notReady(`this node is quarantined: ${quarantine}`);
   if (state !== 'operational') return notReady(`a new ring is forming (${state})`);
   if (ringStall !== undefined) return notReady(`the ring is stalled: ${ringStall.reason}`);
   if (!synchronised) return notReady('the members are synchronising');

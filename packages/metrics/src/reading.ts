@@ -28,6 +28,8 @@ export interface Reading {
   /** What plugins of this node have reported with `reportProblem`. */
   readonly problems: readonly (readonly [source: string, kind: string])[];
   readonly programs?: readonly SupervisedProgram[];
+  /** The nodes that keep stalling the ring. */
+  readonly sick?: readonly (readonly [nodeId: string, state: string])[];
   /** The text of a key of the database; empty if there is none. */
   setting(key: string): string;
 }

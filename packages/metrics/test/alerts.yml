@@ -161,6 +161,8 @@ tests:
         values: 0x30
       - series: 'coterie_link_loss_ratio{job="shop", instance="a", link="0", peer="2"}'
         values: 0.2x30
+      - series: 'coterie_node_sick{job="shop", instance="a", node_id="2", state="quarantined"}'
+        values: 1x30
       - series: 'coterie_problem{job="shop", instance="a", source="sam", kind="singleton_down"}'
         values: 1x30
       - series: 'coterie_problem{job="shop", instance="a", source="sam", kind="singleton_conflict"}'
@@ -192,6 +194,7 @@ tests:
           - { labels: '{alertname="EngineFailing"}', value: 1 }
           - { labels: '{alertname="ActionsFailing"}', value: 1 }
           - { labels: '{alertname="EngineNearlyFull"}', value: 1 }
+          - { labels: '{alertname="NodeSick"}', value: 1 }
           - { labels: '{alertname="WorkStranded"}', value: 1 }
           - { labels: '{alertname="ListenerDown"}', value: 1 }
           - { labels: '{alertname="SingletonDown"}', value: 1 }

@@ -1,4 +1,11 @@
-import { value, type Clock, type Database, type Logger, type NodeEvent, type NodeId } from '@coterie/contract';
+import {
+  value,
+  type Clock,
+  type Database,
+  type Logger,
+  type NodeEvent,
+  type NodeId,
+} from '@coterie/contract';
 import { MirroredKeys } from './mirrored-keys.js';
 
 /** A node flaps if it was evicted this often within the window. */
@@ -39,7 +46,8 @@ export class SickNodes {
 
   follow(event: NodeEvent): void {
     if (event.kind === 'regular') this.staying = event.members;
-    else if (event.kind === 'join' && event.goodbye) this.staying = this.staying.filter((id) => id !== event.from);
+    else if (event.kind === 'join' && event.goodbye)
+      this.staying = this.staying.filter((id) => id !== event.from);
     else if (event.kind === 'transitional') this.ringEnded(event.members, event.left);
     // `links` comes once a second.
     else if (event.kind === 'links' && this.evictions.length > 0) this.show();
@@ -58,10 +66,14 @@ export class SickNodes {
     this.evictions = this.evictions.filter(({ at }) => now - at < WINDOW_MS);
     const counts = new Map<NodeId, number>();
     for (const { node } of this.evictions) counts.set(node, (counts.get(node) ?? 0) + 1);
-    const flapping = [...counts].filter(([node, count]) => count >= MIN_EVICTIONS && !this.evidence.has(node));
+    const flapping = [...counts].filter(
+      ([node, count]) => count >= MIN_EVICTIONS && !this.evidence.has(node),
+    );
     const texts = [
       ...[...this.evidence].map(([node, text]) => [`quarantined.${node}`, text] as const),
-      ...flapping.map(([node, count]) => [`flapping.${node}`, `it was evicted ${count} times in two minutes`] as const),
+      ...flapping.map(
+        ([node, count]) => [`flapping.${node}`, `it was evicted ${count} times in two minutes`] as const,
+      ),
     ];
     this.keys.show(new Map(texts.map(([key, text]) => [`runtime.ring.${key}`, value.string(text)])));
   }

@@ -15,12 +15,17 @@ export type Fault = 'cut' | 'mute' | 'deaf' | 'pause' | number;
 /** A ring with majority quorum, without an executive, in which some nodes have faults. */
 export class SickRing {
   readonly world: World;
-  /** Each time that a healthy node lost quorum or another healthy node, or two sides were quorate. */
+  /** Each time that a healthy node lost quorum or another healthy node. */
   readonly problems: string[] = [];
+  /** How often a majority installed a ring while another running node was still quorate. */
+  lateResignations = 0;
   /** The nodes that have had a fault. */
   readonly sick = new Set<NodeId>();
   /** How long a dead node stalls the ring, in milliseconds. */
   readonly failover: number;
+  /** The evidence against each node that any node has ever reported as quarantined. */
+  readonly blamed = new Map<NodeId, string>();
+  readonly impaired = new Set<NodeId>();
   private readonly quorate = new Set<SimulatedNode>();
   private readonly drops = new Map<NodeId, (from: NodeId, to: NodeId) => boolean>();
 
@@ -32,6 +37,8 @@ export class SickRing {
     world.onRing = (node) => this.installed(node);
     world.upcalls = (node) => ({
       quorum: () => ({ possible: (nodes) => 2 * nodes.length > size, resign: () => this.resigned(node) }),
+      quarantined: (id, evidence) => void (evidence && this.blamed.set(id, evidence)),
+      isImpaired: () => this.impaired.has(node.id),
     });
     world.startAll();
     this.run(500 + world.random.below(1000));
@@ -50,6 +57,45 @@ export class SickRing {
 
   run(milliseconds: number): void {
     this.world.schedule.runFor(milliseconds);
+  }
+
+  /** Returns the milliseconds until exactly these nodes have a synchronised ring, or Infinity after `limit`. */
+  timeToRing(members: readonly NodeId[], limit = 60_000): number {
+    const began = this.now;
+    const hasRing = (id: NodeId): boolean => {
+      const node = this.world.nodes.get(id)!;
+      return (
+        node.synchronised && node.totem.state === 'operational' && node.members.join() === members.join()
+      );
+    };
+    for (; !members.every(hasRing); this.run(10)) if (this.now - began > limit) return Infinity;
+    return this.now - began;
+  }
+
+  /**
+   * Lets a healthy node send five messages a second. Returns the share that another one has delivered within half a
+   * second, and the longest delay.
+   */
+  write(milliseconds: number): { prompt: number; stall: number } {
+    const [writer, reader] = [...this.world.nodes.values()].filter(({ id }) => !this.sick.has(id));
+    const dueAt: number[] = [];
+    const delays: number[] = [];
+    let [sent, read] = [0, reader!.log.length];
+    for (let step = 0; step < milliseconds / 50; step++) {
+      if (step % 4 === 0) dueAt.push(this.now);
+      while (sent < dueAt.length && writer!.send(10)) sent++;
+      this.run(50);
+      for (; read < reader!.log.length; read++)
+        if (reader!.log[read]!.kind === 'deliver') delays.push(this.now - dueAt[delays.length]!);
+    }
+    return { prompt: delays.filter((ms) => ms <= 500).length / dueAt.length, stall: Math.max(...delays) };
+  }
+
+  /** Strikes once in each period, for `duration` milliseconds in all. */
+  repeat(id: NodeId, fault: Fault, milliseconds: number, period: number, duration: number): void {
+    this.sick.add(id);
+    for (let at = 0; at < duration; at += period)
+      this.world.schedule.after(at, () => this.strike(id, fault, Math.min(milliseconds, duration - at)));
   }
 
   /** @param skewMs each direction of each link returns up to this much later, as ARP and knet's pings make it */
@@ -74,7 +120,7 @@ export class SickRing {
     this.quorate.add(node);
     for (const other of missing) {
       const wasPaused = this.now - other.process.pausedUntil < this.failover;
-      if (this.quorate.has(other) && !wasPaused) this.report(`node ${other.id} is quorate outside the ring`);
+      if (this.quorate.has(other) && !wasPaused) this.lateResignations++;
     }
   }
 

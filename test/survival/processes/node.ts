@@ -23,7 +23,7 @@ import { MEMBER_PROGRAM, writeProject } from './project.js';
 import { Volume } from './volume.js';
 
 /** Settings of corosync.conf beside the defaults. */
-export type Tuning = Readonly<Record<'totem' | 'quorum', Readonly<Record<string, number>>>>;
+export type Tuning = Readonly<Record<'totem' | 'quorum', Readonly<Record<string, number | string>>>>;
 
 /** The built checkout under test. */
 export const CHECKOUT = process.env['SCENARIO_PROJECT'] ?? ROOT;

@@ -8,7 +8,7 @@ import type { Tuning } from './node.js';
 
 /** A token timeout that a busy machine meets, and shorter waits, so that more schedules fit in an hour. */
 const TUNING: Tuning = {
-  totem: { token: 1500, token_coefficient: 0 },
+  totem: { token: 1500, token_coefficient: 0, quarantine: 'yes' },
   quorum: { founding_timeout: 4000, handover_timeout: 8000 },
 };
 const TIMING: Timing = { deadlineMs: 90_000, settleMs: 14_000, pollMs: 400 };

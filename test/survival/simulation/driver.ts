@@ -67,7 +67,7 @@ export class SimulatedDriver implements Driver {
       seed,
       plugins,
       folders: setup.folders,
-      config: CONFIG,
+      config: { ...CONFIG, totem: { ...CONFIG.totem, quarantine: setup.sick ? 'yes' : 'no' } },
     });
     this.time = new VirtualTime(this.cluster);
     this.calls = new SimulatedCalls(this.cluster, this.time, setup);

@@ -52,7 +52,12 @@ export function findings(now: Snapshot): Finding[] {
     ...programFindings(now.failing),
     ...differenceFindings(now),
   );
-  const explained = [...nodesWithOtherKey(now), ...nodesApart(now), ...(now.hungDisks ?? []), ...quarantinedNodes(now)];
+  const explained = [
+    ...nodesWithOtherKey(now),
+    ...nodesApart(now),
+    ...(now.hungDisks ?? []),
+    ...quarantinedNodes(now),
+  ];
   const missing = absent.filter(({ nodeId }) => !explained.includes(nodeId));
   if (missing.length > 0 && now.quorate && !isolated) {
     found.push({

@@ -55,7 +55,13 @@ export type NodeEvent =
    * This node asks for a new ring. With `withdrawal` it leaves the ring, which it has stalled. With `quarantined`, that
    * node has to stay out, and `why` is the evidence.
    */
-  | { readonly kind: 'asked'; readonly why: string; readonly code: GatherReason; readonly stall?: StallCause; readonly quarantined?: NodeId }
+  | {
+      readonly kind: 'asked';
+      readonly why: string;
+      readonly code: GatherReason;
+      readonly stall?: StallCause;
+      readonly quarantined?: NodeId;
+    }
   /** The node leaves: on request, because an engine says so, or after a failure. */
   | {
       readonly kind: 'end';

@@ -1,11 +1,5 @@
 import { MirroredKeys } from '@coterie/observe';
-import {
-  value,
-  type Database,
-  type Logger,
-  type NodeEvent,
-  type RingStall,
-} from '@coterie/contract';
+import { value, type Database, type Logger, type NodeEvent, type RingStall } from '@coterie/contract';
 import type { Obstacle, Totem, TotemSettings } from '@coterie/totem';
 import type { ClusterState } from '../engines/cluster-state.js';
 import { describeStall, type Wait } from './stall-text.js';

@@ -26,7 +26,8 @@ function quarantineOf(node: NodeId, { records }: NodeHistory, witness: Witness):
   const from = rings.findLast(({ at }) => at < change.at)?.at ?? -Infinity;
   const to = rings.find(({ at }) => at >= change.at)?.at ?? Infinity;
   const found = records.find(
-    (record) => record.kind === 'asked' && record.quarantined === node && record.at >= from && record.at <= to,
+    (record) =>
+      record.kind === 'asked' && record.quarantined === node && record.at >= from && record.at <= to,
   );
   if (found?.kind !== 'asked') return undefined;
   const summary = `${witness.name(node)} was quarantined, because it kept stalling the ring.`;

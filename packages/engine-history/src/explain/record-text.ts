@@ -45,8 +45,8 @@ export function recordText(
         : `${name(record.from)} sent a leave message`;
     case 'asked':
       return typeof record.quarantined === 'number'
- ? `${name(record.quarantined)} is quarantined: ${record.why}`
- : `asked for a new ring: ${record.why}`;
+        ? `${name(record.quarantined)} is quarantined: ${record.why}`
+        : `asked for a new ring: ${record.why}`;
     case 'gap':
       return `${record.records} records dropped: ${record.why}`;
   }

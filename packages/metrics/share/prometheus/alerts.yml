@@ -32,6 +32,15 @@ groups:
           summary: 'The ring of {{ $labels.instance }} in cluster {{ $labels.job }} makes no progress.'
           description: 'coterie_ring_waiting_for and "coterie status" name the node that it waits for.'
 
+      - alert: NodeSick
+        expr: max by (job, node_id, state) (coterie_node_sick) == 1
+        for: 30s
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Node {{ $labels.node_id }} of cluster {{ $labels.job }} keeps stalling the ring, and is {{ $labels.state }}.'
+          description: '"coterie status" has the evidence. Check that node for packet loss and pauses.'
+
       - alert: NodeMissing
         expr: max by (job) (coterie_nodelist_nodes - coterie_ring_members) > 0
         for: 2m

@@ -4,6 +4,8 @@ import type { FaultTarget } from './fault-target.js';
 import { applyFault } from './apply.js';
 import type { PromptnessCheck } from './promptness-check.js';
 import { checkFailover } from './failover-check.js';
+import { checkSeparation } from './separation-check.js';
+import { endQuarantine } from './sick-node.js';
 import type { Workload } from './workload.js';
 
 /** Virtual milliseconds between two evaluations of an expensive condition. */
@@ -63,11 +65,14 @@ export class Convergence {
     // Nodes notice the loss of a token only after its timeout.
     await world.run(this.longest + this.linksUp);
     for (const node of world.ids) applyFault({ kind: 'start', node }, this.target);
+    if (this.target.hasQuarantine) await endQuarantine(this.target);
     world.trace.record(0, 0, { kind: 'quiet', patience: this.patience });
     if (!(await this.stable())) return;
     await this.promptness?.run();
     if (!(await this.stable())) return;
     await checkFailover(this.target);
+    if (!(await this.stable())) return;
+    if (this.promptness !== undefined) await checkSeparation(this.target);
     if (!(await this.stable())) return;
     if (!(await this.unlessStuck(() => workload.complete)))
       world.trace.violate('L2', 'not every program is a member, long after the last fault');

@@ -14,6 +14,8 @@ export interface FaultTarget {
   readonly sendJoin?: number;
   /** Packets that all nodes together may send in one rotation of the token; default 50. */
   readonly windowSize?: number;
+  /** Whether the nodes have `totem.quarantine`. */
+  readonly hasQuarantine?: boolean;
   /** The number of links of each node. Undefined if the transport has no sockets. */
   readonly links?: number | undefined;
 }

@@ -38,6 +38,8 @@ const NON_VOTERS = 0x707e;
 /** The same for `totem.failure_timeout`, and its lowest value. */
 const FAILURE = 0xfa11;
 const MIN_FAILURE_TIMEOUT_MS = 300;
+/** The same for `totem.quarantine`. */
+const QUARANTINE = 0x51c;
 /** A first sequence number from which 32-bit numbers wrap soon. */
 const NEAR_LAST_SEQ = 0xfffffe00;
 
@@ -48,7 +50,7 @@ export function plan(seed: number, random: Prng): Plan {
   const forgetful = random.chance(0.04);
   const faults = faultNames.filter((name) => !drawnApart.includes(name) && random.chance(0.3));
   if (forgetful) faults.push('damage', 'crash');
-  const totem: Record<string, number> = { token };
+  const totem: Record<string, number | string> = { token };
   if (random.chance(0.2)) totem.window_size = random.pick([5, 20, 200]);
   if (random.chance(0.2)) totem.max_messages = random.pick([1, 5, 50]);
   if (random.chance(0.2)) totem.fail_recv_const = random.pick([20, 100]);
@@ -75,6 +77,8 @@ export function plan(seed: number, random: Prng): Plan {
   const failure = new Prng(seed ^ FAILURE);
   if (failure.chance(0.25))
     totem.failure_timeout = Math.max(MIN_FAILURE_TIMEOUT_MS, Math.round(token * failure.between(1, 2)));
+  if (nodes >= 3 && nodes <= MAX_NODES_OF_PLAN && new Prng(seed ^ QUARANTINE).chance(0.1))
+    totem.quarantine = 'yes';
   const nodelist = drawNonVoters(nodes, new Prng(seed ^ NON_VOTERS));
   // The votes decide which end of a broken link is excluded.
   if (nodelist !== undefined && !faults.includes('mesh')) faults.push('mesh');

@@ -12,6 +12,7 @@ import { plan, socketPlan, type Plan } from './plan.js';
 import { conclude, type Run } from './run.js';
 import type { FaultTarget } from './fault-target.js';
 import type { Script, Setting, Step } from './script.js';
+import { drawSickness } from './sick-node.js';
 import { applyFault } from './apply.js';
 import { watchCutOff } from './watch-cut-off.js';
 import { Workload } from './workload.js';
@@ -96,7 +97,8 @@ export function setting(
   const settings = { token, sendJoin: Number(send_join ?? 0), windowSize: Number(window_size ?? 50) };
   const { transport, links } = options;
   const keys = transport === 'knet' ? new KeyChanges(world) : undefined;
-  return { world, ...settings, links, keys, workload: new Workload(world, talk, safe) };
+  const hasQuarantine = totem?.quarantine === 'yes';
+  return { world, ...settings, hasQuarantine, links, keys, workload: new Workload(world, talk, safe) };
 }
 
 async function begin({ world, token }: FaultTarget, ring: boolean): Promise<void> {
@@ -112,6 +114,11 @@ async function improvise(target: FaultTarget, drawn: Plan, random: Prng): Promis
     applyFault(fault, target);
     steps.push({ at, fault });
   };
+  for (const [delay, fault] of target.hasQuarantine ? drawSickness(random.pick(world.ids), random) : []) {
+    const at = world.now + delay;
+    await advance(world, at);
+    take(at, fault);
+  }
   for (let left = drawn.steps; left > 0; left--) {
     const at = world.now + random.between(0, drawn.gap);
     await advance(world, at);

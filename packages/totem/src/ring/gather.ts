@@ -1,4 +1,4 @@
-import type { GatherReason } from '@coterie/contract';
+import type { GatherReason, NodeId } from '@coterie/contract';
 import { MAX_NODES } from '../wire/header.js';
 import type { Join } from '../wire/join.js';
 import { createCommitToken, proposeRing } from './commit.js';
@@ -169,11 +169,17 @@ function learn(r: RingContext, join: Join, proc: NodeSet, failed: NodeSet): bool
     membership.failed = union(membership.failed, believed);
     r.lease.adopted(added);
   } else {
-    // A node of another ring has a hung disk, or is quarantined. Waiting for its join would cost two consensus timeouts.
-    const absent = without(union(r.disk.hung, r.quarantine.nodes), membership.members);
-    membership.failed = union(membership.failed, absent.filter((id) => failed.includes(id)));
+    const absent = without(failed, membership.members).filter((id) => isKnownAbsent(r, id));
+    membership.failed = union(membership.failed, absent);
   }
   return membership.proc.length + membership.failed.length > before;
+}
+
+/** Returns whether another ring's verdict on this node is credible. Waiting for its join would cost a consensus timeout. */
+function isKnownAbsent(r: RingContext, id: NodeId): boolean {
+  if (r.disk.hung.includes(id) || r.quarantine.nodes.includes(id)) return true;
+  // This node was released because that one has left, and has ignored its LEAVE.
+  return r.withdrawal.isJustReleased && !r.disturbances.hasRecentJoin(id, r.ports.clock.now(), r.lease.silence.gap);
 }
 
 /**

@@ -24,7 +24,8 @@ export class Keepalive {
 
   received(from: NodeId): void {
     const { state, membership, disturbances, lease, missedJoins, ports } = this.r;
-    if (state === 'operational' || !membership.proc.includes(from) || membership.failed.includes(from)) return;
+    if (state === 'operational' || !membership.proc.includes(from) || membership.failed.includes(from))
+      return;
     disturbances.record(from, ports.clock.now(), false);
     missedJoins.heard(from);
     lease.keepaliveReceived(from);

@@ -10,8 +10,9 @@ const DECAY = 1 / 20;
 const MIN_SUSPICION_MS = 5000;
 /** A suspect is worse than the healthy nodes by this factor. */
 const CONTRAST = 4;
-/** So many separate outages within the last 32 pings are packet loss, and not a single failure. */
+/** So many separate outages and misses within the last 32 pings are packet loss, and not a single failure. */
 const LOSSY_OUTAGES = 3;
+const LOSSY_MISSES = 6;
 
 /**
  * For how many milliseconds another node has missed pings, across rings. This is the figure of merit of RFC 2439, with a
@@ -24,6 +25,8 @@ export class Penalty {
   private outage = 0;
   /** One bit for each of the last 32 pings, which is set if it was missed. The latest is the lowest. */
   private recent = 0;
+  /** The same for the rounds in which its own pings arrived after a gap. At heavy loss, hardly any answer arrives. */
+  private gaps = 0;
   /** Counts since the penalty was last zero. */
   private counts = { pings: 0, missed: 0, outages: 0 };
 
@@ -38,12 +41,18 @@ export class Penalty {
     this.counts.missed++;
     if ((this.recent & 1) === 0) this.counts.outages++;
     this.recent = (this.recent << 1) | 1;
+    this.gaps <<= 1;
   }
 
   answered(milliseconds: number): void {
     this.counts.pings++;
     this.recent <<= 1;
+    this.gaps <<= 1;
     this.decay(milliseconds);
+  }
+
+  pingSkipped(): void {
+    this.gaps |= 1;
   }
 
   /** Called for each answer, however late. */
@@ -59,7 +68,7 @@ export class Penalty {
 
   /** Records a time without pings, in which the ring has worked. */
   rested(milliseconds: number): void {
-    this.recent = 0;
+    this.recent = this.gaps = 0;
     this.decay(milliseconds);
   }
 
@@ -81,7 +90,9 @@ export class Penalty {
   }
 
   get isLossy(): boolean {
-    return bitCount(this.recent & ~(this.recent >>> 1)) >= LOSSY_OUTAGES && bitCount(this.recent) >= 2 * CONTRAST;
+    const { recent, gaps } = this;
+    const outages = Math.max(bitCount(recent & ~(recent >>> 1)), bitCount(gaps));
+    return outages >= LOSSY_OUTAGES && bitCount(recent) >= LOSSY_MISSES;
   }
 
   /** Whether the ring can rely on this node in place of a suspect. A single outage does not change that. */

@@ -19,6 +19,7 @@ export class Peer {
   readonly penalty = new Penalty();
   /** The contents of its last ping, and the round in which that arrived. */
   accusations: readonly Accusation[] = [];
+  ownRound = Infinity;
   pingedIn = -Infinity;
   /** The number of rounds in which it has pinged since its last answer. */
   deafRounds = 0;
@@ -86,6 +87,8 @@ export class Pings {
     const { arena, ports } = this.r;
     const peer = this.peerOf(from, incarnation);
     if (peer.pingedIn < this.round) peer.deafRounds++;
+    if (round > peer.ownRound + 1) peer.penalty.pingSkipped();
+    peer.ownRound = round;
     peer.pingedIn = this.round;
     peer.accusations = accusations;
     const length = this.encode(Notice.pong, round, []);

@@ -16,6 +16,8 @@ const LINGER_MS = 10_000;
 const IMPAIRED_MS = 1000;
 /** The suspect's return may be what has ended the impairment, so its next quarantine has to wait. */
 const ABSTENTION_MS = 30_000;
+/** The ring stalls until each of its members has one, and the link is lossy. */
+const LEAVE_COPIES = 4;
 
 /**
  * Keeps nodes that stall the ring repeatedly out of it, while a healthy majority can do without them. It evicts nobody:
@@ -69,7 +71,8 @@ export class Quarantine {
     const verdict = accusations.find(({ node, flags }) => node === r.me && flags & Flag.quarantined);
     if (verdict === undefined) return r.withdrawal.released(from);
     r.withdrawal.quarantined(from, describe(verdict));
-    if (verdict.flags & Flag.awaited) r.withdrawal.repeatLeave(ringSequence);
+    if (verdict.flags & Flag.awaited)
+      for (let i = 0; i < LEAVE_COPIES; i++) r.withdrawal.repeatLeave(ringSequence);
   }
 
   /** Returns whether the packets of this node must not add it to a membership round. */

@@ -37,7 +37,8 @@ export function accuse(r: RingContext, pings: Pings, abstains: boolean): Accusat
 function witnesses({ membership }: RingContext, pings: Pings): [NodeId, Peer][] {
   const alive = without(membership.proc, membership.failed);
   return [...pings.peers].filter(
-    ([id, peer]) => alive.includes(id) && pings.isAlive(peer) && !pings.isDeaf(peer) && peer.penalty.isTolerable,
+    ([id, peer]) =>
+      alive.includes(id) && pings.isAlive(peer) && !pings.isDeaf(peer) && peer.penalty.isTolerable,
   );
 }
 

@@ -46,6 +46,10 @@ export class Withdrawal {
     return this.active && this.accusers.size === 0;
   }
 
+  get isJustReleased(): boolean {
+    return this.r.ports.clock.now() - this.releasedAt < RELEASE_SKEW_MS;
+  }
+
   /**
    * Returns the duration of the withdrawal in milliseconds, or 0 if this node stays because the others would have no
    * majority.
@@ -68,7 +72,7 @@ export class Withdrawal {
   /** Called for each ping that says that this node is quarantined. */
   quarantined(by: NodeId, evidence: string): void {
     const { r, accusers } = this;
-    if (r.disk.absent || r.ports.clock.now() - this.releasedAt < RELEASE_SKEW_MS) return;
+    if (r.disk.absent || this.isJustReleased) return;
     if (accusers.size === 0) r.upcalls.quarantined?.(r.me, evidence);
     if (accusers.size < MAX_NODES) accusers.add(by);
     this.comeBack.start(VERDICT_LIFETIME_MS);

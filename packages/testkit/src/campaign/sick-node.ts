@@ -1,0 +1,41 @@
+import type { NodeId } from '@coterie/sdk';
+import type { Prng } from '../simulation/prng.js';
+import type { Fault } from './fault.js';
+import type { FaultTarget } from './fault-target.js';
+
+/** Three outages of this length get a node quarantined. */
+const OUTAGES = 3;
+const OUTAGE_MS = 3000;
+const PERIOD_MS = 4000;
+const MAX_QUARANTINE_MS = 60_000;
+const POLL_INTERVAL_MS = 100;
+
+/** Returns the faults of a node that is half alive, each with its delay after the one before. */
+export function drawSickness(node: NodeId, random: Prng): (readonly [delay: number, fault: Fault])[] {
+  const [mute, deafen, heal]: Fault[] = [{ kind: 'mute', node }, { kind: 'deafen', node }, { kind: 'heal' }];
+  const rate = random.between(0.4, 0.8);
+  const [first, ...more] = random.pick<readonly Fault[]>([
+    [{ kind: 'pause', node, time: OUTAGE_MS }],
+    [mute!, deafen!],
+    [deafen!],
+    [{ kind: 'loss', loss: { rate, from: node } }],
+    [{ kind: 'loss', loss: { rate, to: node } }],
+  ]);
+  return Array.from({ length: OUTAGES }).flatMap(() => [
+    [PERIOD_MS - OUTAGE_MS, first!] as const,
+    ...more.map((fault) => [0, fault] as const),
+    [OUTAGE_MS, heal!] as const,
+  ]);
+}
+
+/**
+ * Checks that no node stays quarantined after the last fault (L8). It then turns the setting off, because the faults of
+ * the remaining checks would be a relapse.
+ */
+export async function endQuarantine({ world }: FaultTarget): Promise<void> {
+  const isOver = (): boolean =>
+    world.nodes.every(({ executive }) => executive.database.keys('runtime.ring.quarantined.').length === 0);
+  if (!(await world.runUntil(isOver, MAX_QUARANTINE_MS, POLL_INTERVAL_MS)))
+    world.trace.violate('L8', 'a node is quarantined a minute after the last fault');
+  world.reload({ totem: { quarantine: 'no' } });
+}

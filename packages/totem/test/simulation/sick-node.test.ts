@@ -1,0 +1,57 @@
+import assert from 'node:assert/strict';
+import { SickRing, TIMEOUTS, type Fault } from '../sick-ring.js';
+
+const STEPS = 60;
+const SICK_MS = 60_000;
+
+describe('A sick node separates no healthy ones', function () {
+  this.timeout(600_000);
+
+  for (const [name, timeouts] of Object.entries(TIMEOUTS)) {
+    for (const fault of ['cut', 'mute', 'deaf', 'pause', 0.5, 0.8] as const) {
+      it(`with the timeouts of ${name}, at each length of the fault "${fault}"`, () => {
+        for (let step = 0; step < STEPS; step++) {
+          const size = step % 5 === 0 ? 5 : 3;
+          const ring = new SickRing(step + 1, size, { ...timeouts, quarantine: step % 7 === 0 });
+          const { failover } = ring;
+          const length = failover * (typeof fault === 'number' ? 4 : 1) * (0.3 + step / STEPS);
+          ring.strike(step % 2 === 1 ? 1 : size, fault, length, step % 3 === 0 ? 0 : failover / 3);
+          ring.run(length + 2 * failover);
+          assert.deepEqual(ring.problems, [], `step ${step}`);
+        }
+      });
+    }
+  }
+});
+
+describe('A node that stays sick', function () {
+  this.timeout(600_000);
+
+  const rhythms: readonly (readonly [fault: Fault, length: number, period: number])[] = [
+    [0.5, SICK_MS, SICK_MS],
+    [0.8, SICK_MS, SICK_MS],
+    ['deaf', SICK_MS, SICK_MS],
+    ['pause', 3000, 5000],
+    ['pause', 1000, 3000],
+    ['cut', 5000, 8000],
+    ['cut', 4000, 15_000],
+  ];
+  for (const name of ['members', 'daemons'] as const) {
+    for (const [fault, length, period] of rhythms) {
+      it(`costs ${name} at most 12 s with "${fault}" for ${length} ms in ${period}, and returns when it is well`, () => {
+        for (const [size, id] of [
+          [3, 1],
+          [5, 4],
+        ] as const) {
+          const ring = new SickRing(id, size, { ...TIMEOUTS[name], quarantine: true });
+          ring.repeat(id, fault, length, period, SICK_MS);
+          const { prompt } = ring.write(SICK_MS);
+          assert.ok((1 - prompt) * SICK_MS <= 12_000, `${prompt} of the messages were prompt`);
+          assert.deepEqual([...ring.blamed.keys()], [id]);
+          assert.ok(ring.timeToRing(ring.world.ids) < 45_000);
+          assert.deepEqual(ring.problems, []);
+        }
+      });
+    }
+  }
+});
