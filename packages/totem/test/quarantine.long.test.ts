@@ -96,7 +96,7 @@ for (const name of ['members', 'daemons'] as const) {
         const ring = create(3, quarantine);
         ring.repeat(1, 'cut', 9000, 10_000, 20_000);
         ring.run(20_000);
-        const times = [1, 2, 3, 3, 3, 3].map((id) => {
+        const times = [3, 3, 3, 3, 2].map((id) => {
           ring.run(500);
           ring.world.crash(id);
           ring.run(4000);

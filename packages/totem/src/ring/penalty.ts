@@ -46,6 +46,7 @@ export class Penalty {
 
   answered(milliseconds: number): void {
     this.counts.pings++;
+    this.outage = 0;
     this.recent <<= 1;
     this.gaps <<= 1;
     this.decay(milliseconds);
@@ -55,9 +56,9 @@ export class Penalty {
     this.gaps |= 1;
   }
 
-  /** Called for each answer, however late. */
-  outageEnded(): void {
-    this.outage = 0;
+  /** A node whose answers are all late stays in the ring, so its outage has no upper bound. */
+  answeredLate(milliseconds: number): void {
+    this.outage = Math.max(0, this.outage - milliseconds);
   }
 
   decay(milliseconds: number): void {

@@ -21,6 +21,8 @@ export class Peer {
   accusations: readonly Accusation[] = [];
   ownRound = Infinity;
   pingedIn = -Infinity;
+  /** The round in which its last answer arrived. After a pause, many arrive at once. */
+  answeredIn = -Infinity;
   /** The number of rounds in which it has pinged since its last answer. */
   deafRounds = 0;
 
@@ -105,8 +107,8 @@ export class Pings {
       this.missedUpTo(peer, round - 1);
       peer.judged = round;
       peer.penalty.answered(this.interval);
-    }
-    peer.penalty.outageEnded();
+    } else if (peer.answeredIn < this.round) peer.penalty.answeredLate(this.interval);
+    peer.answeredIn = this.round;
   }
 
   private missedUpTo(peer: Peer, round: number): void {
