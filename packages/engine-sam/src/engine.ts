@@ -178,6 +178,7 @@ export class SamEngine implements Engine {
   stopProgram({ id }: Infer<typeof lib.Program>, client: Client): void {
     const own = this.programs.find(id);
     if (own !== undefined) {
+      this.problems.changed();
       void own.stop().then(() => client.respond(SamRequest.stop, CsError.OK));
     } else if (!this.registrations.stop(id, client)) {
       client.respond(SamRequest.stop, this.drop(id));

@@ -84,6 +84,8 @@ describe('retry_after', () => {
       cancel();
       await lab.cluster.run(20_000);
       assert.deepEqual([lab.starts.length, lab.key('pause')], [2, undefined]);
+      const problems = lab.cluster.node(1).executive.database.keys('runtime.problem.sam.');
+      assert.equal(problems.length, title === 'the removal of the line' ? 1 : 0);
     });
   }
 });

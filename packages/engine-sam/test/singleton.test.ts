@@ -144,6 +144,8 @@ describe('a singleton', () => {
     assert.deepEqual(await problems(), ['program_failing']);
     await nodes.run(30_000);
     assert.deepEqual([key(first, 'state'), places(), await problems()], ['standby', [second], []]);
+    await ask(first, SamRequest.stop);
+    assert.equal(key(first, 'state'), 'stopped');
   });
 
   it('is reported while it has no standby, and while it runs nowhere', async () => {

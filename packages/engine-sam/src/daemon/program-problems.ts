@@ -50,7 +50,7 @@ export class ProgramProblems {
     const found = this.programs.active().map((program) => {
       const { name } = program.section;
       const kinds = [this.placementProblem(program)];
-      if (this.ports.ledger.keepsFailing(name)) kinds.push('program_failing');
+      if (!program.stopped && this.ports.ledger.keepsFailing(name)) kinds.push('program_failing');
       return { name, kinds };
     });
     for (const kind of Object.keys(PROBLEMS) as Kind[]) {

@@ -229,8 +229,7 @@ export class Program {
   }
 
   private get hasGivenUp(): boolean {
-    const isWanted = this.stage === 'active' && !this.stopped;
-    return isWanted && this.supervision.phase === 'failed' && this.singleton?.wanted !== true;
+    return this.stage === 'active' && !this.stopped && this.supervision.phase === 'failed';
   }
 
   /** Runs the timer of `retry_after` while it applies. Returns that time, or 0. */

@@ -42,10 +42,9 @@ interface Term {
 /** Runs a program on this node while it holds the program's lock. */
 export class Singleton {
   role: number = Role.none;
-  /** Whether this node competes for the lock. */
-  wanted = false;
   private readonly takeover: Timer;
   private readonly retry: Timer;
+  private wanted = false;
   private request: AbortController | undefined;
   private term: Term | undefined;
 
@@ -88,6 +87,7 @@ export class Singleton {
 
   start(): void {
     this.wanted = true;
+    this.program.supervision.forgetFailure();
     if (this.mayRun) this.program.supervision.start();
     this.reconsider();
     this.program.changed();

@@ -140,6 +140,11 @@ export class Supervision {
     this.launch();
   }
 
+  /** Leaves the phase `failed` without a start, as a standby does. */
+  forgetFailure(): void {
+    if (this.phase === 'failed') this.enter('ended', 'stopped');
+  }
+
   /** Continues with a process that an earlier supervisor has started. Returns false if it has ended. */
   adopt(identity: ProcessIdentity, instance: number): boolean {
     this.group = this.ports.processes.adopt(identity, this.listener);
