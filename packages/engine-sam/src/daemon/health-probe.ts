@@ -90,7 +90,7 @@ export class HealthProbe {
     this.cancel();
     // A command that has never worked is misspelt, while one that has may be in the middle of an upgrade.
     const isMissing = this.hasPassed && end.kind === 'exit' && LAUNCH_FAILURES.includes(end.code);
-    if (end.kind === 'not-started' || isMissing) return this.skip(end);
+    if (end.kind === 'not-started' || isMissing) return this.discount(end);
     this.wasSkipped = false;
     if (end.kind === 'exit' && end.code === 0) {
       this.misses = 0;
@@ -104,7 +104,7 @@ export class HealthProbe {
   }
 
   /** A check that has not run says nothing about the program, so its interval does not count. */
-  private skip(end: ProcessEnd): void {
+  private discount(end: ProcessEnd): void {
     this.misses--;
     if (!this.wasSkipped) this.listener.skipped(`its health command ${describeEnd(end)}`);
     this.wasSkipped = true;
