@@ -148,7 +148,8 @@ export class CpgEngine implements Engine {
     if (connection.state === 'leaving' || connection.state === 'left') return CsError.BUSY;
     if (connection.state !== 'unjoined') return CsError.EXIST;
     if (this.local.size >= MAX_LOCAL) return CsError.NO_RESOURCES;
-    if ((this.groups.find(group)?.processes.length ?? 0) >= MAX_MEMBERS) return CsError.NO_RESOURCES;
+    const members = this.groups.find(group)?.processes.length ?? 0;
+    if (members + this.local.joining(group) >= MAX_MEMBERS) return CsError.NO_RESOURCES;
     return CsError.OK;
   }
 

@@ -264,6 +264,7 @@ describe('requests', () => {
     node.join(first, 'g', 1);
     for (let pid = 2; pid <= MAX_MEMBERS; pid++)
       assert.equal(node.join(node.connect(), 'g', pid), CsError.OK);
+    assert.equal(node.join(node.connect(), 'g', 999), CsError.NO_RESOURCES, 'before the joins are delivered');
     ring.settle();
     assert.equal(node.join(node.connect(), 'g', 999), CsError.NO_RESOURCES);
     assert.equal(node.join(node.connect(), 'h', 999), CsError.OK);

@@ -141,7 +141,7 @@ async function answers(path: string): Promise<boolean> {
 
 async function listen(server: Server, path: string): Promise<void> {
   server.maxConnections = MAX_SOCKETS;
-  await once(server.listen(path), 'listening');
+  await once(server.listen({ path, backlog: MAX_SOCKETS }), 'listening');
   server.on('error', () => undefined);
 }
 

@@ -5,6 +5,7 @@ import { CoterieError } from '../diagnostics/coterie-error.js';
 import { Connection } from './connection.js';
 import { SOCKET_NAME } from './frames.js';
 import { shakeHands, type Greeted, Refusal } from './handshake.js';
+import { limitHandshakes } from './handshake-limit.js';
 import { localSockets, rememberSocket } from './local-daemon.js';
 import type { RequestNames } from './request-name.js';
 import { ServiceError } from './service-error.js';
@@ -71,14 +72,12 @@ export async function connect(options: ConnectOptions): Promise<Connection> {
     const sockets = named === undefined ? localSockets() : [named];
     let at = '';
     try {
-      const { inflow, reader, welcome } = await firstListening(sockets, (next) =>
-        shakeHands(
-          (at = next),
-          service,
-          signal,
-          open && (() => open(leases === undefined ? {} : { leases })),
-        ),
-      );
+      const { inflow, reader, welcome } = await firstListening(sockets, (next) => {
+        at = next;
+        if (open)
+          return shakeHands(next, service, signal, () => open(leases === undefined ? {} : { leases }));
+        return limitHandshakes(next, signal, () => shakeHands(next, service, signal));
+      });
       if (named === undefined) rememberSocket(at);
       return new Connection(inflow, reader, welcome.nodeId, welcome.maxMessageSize, at, requests);
     } catch (error) {

@@ -2,6 +2,7 @@ import { createConnection } from 'node:net';
 import { CsError } from '../diagnostics/cs-error.js';
 import { CoterieError } from '../diagnostics/coterie-error.js';
 import type { Infer } from '../codec/codec.js';
+import { onAbort } from '../portable/abort.js';
 import { oneLine } from '../portable/escape.js';
 import { FrameReader } from './frame-reader.js';
 import {
@@ -100,10 +101,11 @@ function greet(
 ): Promise<Answer> {
   const { socket } = inflow;
   return new Promise((resolve, reject) => {
+    let stopWaiting = (): void => undefined;
     const settle = (answer: Answer) => {
       inflow.flow(false);
       socket.off('error', onError).off('close', onClose);
-      signal?.removeEventListener('abort', onAbort);
+      stopWaiting();
       resolve(answer);
     };
     inflow.data = (chunk) => {
@@ -112,12 +114,12 @@ function greet(
     };
     const onError = (failure: NodeJS.ErrnoException) => settle({ failure });
     const onClose = () => settle('closed');
-    const onAbort = () => {
+    const aborted = () => {
       reject(signal?.reason as Error);
       settle('closed');
     };
     socket.on('error', onError).on('close', onClose);
-    signal?.addEventListener('abort', onAbort, { once: true });
+    stopWaiting = onAbort(signal, aborted);
     const hello = encodeFrame(HELLO_ID, Hello, { version: STREAM_VERSION, service }, undefined);
     if (isDiagnostic) hello[KIND_AT] = DIAGNOSTIC_HELLO;
     socket.write(hello);

@@ -4,20 +4,23 @@ import type {
   FrontEnd,
   Logger,
   NodeId,
+  Peer,
   PeerCredentials,
   Timer,
   Timers,
 } from '@coterie/contract';
 import { BlockPool, type ByteStream, type StreamListener } from '@coterie/contract/internal';
+import { MAX_CONNECTIONS, MAX_CONNECTIONS_OF_A_USER, RESERVED_CONNECTIONS } from '../routing/limits.js';
 import { StreamConnection, type ConnectionHost } from './stream-connection.js';
 
 /** The time that a program has for its handshake. */
 const HANDSHAKE_TIMEOUT_MS = 5000;
 /**
- * Beyond this many concurrent handshakes the oldest is closed, because it has had the most time. The listener admits
- * this many connections above the router's limit.
+ * At either limit the oldest handshake is closed, so that silent connections keep nobody out. Both are above the
+ * router's limits, because all programs may connect at once.
  */
-const MAX_HANDSHAKES = 128;
+const MAX_SOCKETS = MAX_CONNECTIONS + RESERVED_CONNECTIONS + 64;
+const MAX_HANDSHAKES_OF_A_USER = 2 * MAX_CONNECTIONS_OF_A_USER;
 
 export interface StreamServerPorts {
   readonly listener: StreamListener;
@@ -80,15 +83,18 @@ export class StreamServer implements FrontEnd, ConnectionHost {
   }
 
   private accepted(stream: ByteStream): StreamConnection {
-    if (this.unsettled.size >= MAX_HANDSHAKES) {
-      const [oldest] = this.unsettled.keys();
-      oldest?.close('too many handshakes at a time');
-    }
+    this.displacedBy(stream.peer)?.close('too many handshakes at a time');
     const connection = new StreamConnection(stream, this);
     this.connections.add(connection);
     this.unsettled.set(connection, this.ports.clock.now() + HANDSHAKE_TIMEOUT_MS);
     if (!this.handshakes.running) this.handshakes.start(HANDSHAKE_TIMEOUT_MS);
     return connection;
+  }
+
+  private displacedBy({ uid }: Peer): StreamConnection | undefined {
+    const ofUser = uid > 0 ? [...this.unsettled.keys()].filter(({ peer }) => peer.uid === uid) : [];
+    if (ofUser.length >= MAX_HANDSHAKES_OF_A_USER) return ofUser[0];
+    return this.connections.size >= MAX_SOCKETS ? this.unsettled.keys().next().value : undefined;
   }
 
   private endHandshakes(): void {

@@ -286,7 +286,25 @@ describe('stream server', () => {
     await until(() => second.ended, 'the end of the second');
   });
 
-  it('lets nobody keep others out with connections that say nothing', async () => {
+  it('welcomes as many programs as may connect, if all do so at once', async () => {
+    const burst = Array.from({ length: 1024 }, client);
+    await greeted();
+    for (const program of burst) program.send(hello(SERVICE));
+    await until(() => burst.every((each) => each.ended || each.frames().length > 0), 'the answers');
+    assert.equal(burst.filter(({ ended }) => ended).length, 0);
+  });
+
+  it('closes the oldest silent connections before its socket is full', async () => {
+    const silent = Array.from({ length: 1150 }, client);
+    await greeted();
+    await until(() => silent.slice(0, 31).every(({ ended }) => ended), 'the end of the oldest');
+    assert.equal(silent.filter(({ ended }) => ended).length, 31);
+  });
+
+  it('lets no user keep others out with connections that say nothing', async () => {
+    await server.stop();
+    server = serverAt(path, { available: true, of: () => ({ pid: 4, uid: 5, gid: 6 }) });
+    await server.start();
     const silent = Array.from({ length: 300 }, client);
     await until(() => silent.filter(({ ended }) => ended).length === 300 - 128, 'all but 128 ended');
     await greeted();
