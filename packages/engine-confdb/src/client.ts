@@ -130,7 +130,10 @@ export class ConfdbClient implements AsyncDisposable {
   ): Promise<AsyncGenerator<DatabaseChange, void>> {
     const connection = await this.channel.connected(signal);
     const clientHandle = ++this.trackers;
-    const events = connection.events(CHANGE_EVENT, lib.Change, signal ? { signal } : {});
+    const events = connection.collect<ChangeEvent>(
+      (push) => [onChange(connection, clientHandle, push)],
+      signal ? { signal } : {},
+    );
     const flags = TrackFlag.add | TrackFlag.modify | TrackFlag.delete | (prefix ? TrackFlag.prefix : 0);
     try {
       const request = { key, flags, handle: clientHandle };
@@ -141,7 +144,7 @@ export class ConfdbClient implements AsyncDisposable {
         await events.return?.();
         await end();
       };
-      return leavable(changes(events, clientHandle, end), leave);
+      return leavable(changes(events, end), leave);
     } catch (error) {
       await events.return?.();
       throw error;
@@ -165,13 +168,28 @@ async function endTracking(connection: Connection, tracker: Infer<typeof lib.Han
 
 type ChangeEvent = Infer<typeof lib.Change>;
 
+/** The listeners of each connection, by the handles of their trackers. */
+const listeners = new WeakMap<Connection, Map<bigint, (event: ChangeEvent) => void>>();
+
+/** Listens to the events of one tracker. Each event is decoded once, however many trackers there are. */
+function onChange(
+  connection: Connection,
+  handle: bigint,
+  listener: (event: ChangeEvent) => void,
+): () => void {
+  const byHandle = listeners.get(connection) ?? new Map<bigint, typeof listener>();
+  if (!listeners.has(connection))
+    connection.on(CHANGE_EVENT, lib.Change, (event) => byHandle.get(event.handle)?.(event));
+  listeners.set(connection, byHandle.set(handle, listener));
+  return () => void byHandle.delete(handle);
+}
+
 async function* changes(
   events: AsyncIterable<ChangeEvent>,
-  clientHandle: bigint,
   end: () => Promise<void>,
 ): AsyncGenerator<DatabaseChange, void> {
   try {
-    for await (const event of events) if (event.handle === clientHandle) yield changeOf(event);
+    for await (const event of events) yield changeOf(event);
   } finally {
     await end();
   }

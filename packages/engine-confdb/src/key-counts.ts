@@ -1,4 +1,4 @@
-import { objectsAbove } from './object-tree.js';
+import { objectsAbove } from './object-paths.js';
 
 /** Counts the keys below each object, which shows without a search when an object appears or disappears. */
 export class KeyCounts {

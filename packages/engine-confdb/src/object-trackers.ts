@@ -1,18 +1,18 @@
 import { CsError, type Client, type Database, type DatabaseChange, type DatabaseValue } from '@coterie/sdk';
 import { asText } from './file-text.js';
-import { KeyCounts } from './key-counts.js';
 import type { KeyMap } from './key-map.js';
-import { isBelow, type ObjectTree, type TreeObject } from './object-tree.js';
+import { isBelow, ownerOf } from './object-paths.js';
+import type { ObjectTree, TreeObject } from './object-tree.js';
 import {
   CreatedEvent,
   DestroyedEvent,
   KeyChange,
   KeyEvent,
   ObjectsEvent,
-  ROOT,
   ReloadEvent,
   ReloadPhase,
 } from './objects-wire.js';
+import { SetMap } from './set-map.js';
 import { valueToBytes } from './value-bytes.js';
 
 const RELOAD = 'config.reload_in_progress';
@@ -28,6 +28,7 @@ interface Tracker {
 /** Notifies clients of changes to the objects that they track, and to the keys of those objects. */
 export class ObjectTrackers {
   private readonly trackers = new Map<Client, Tracker[]>();
+  private readonly byPath = new SetMap<Tracker>();
   private stop: (() => void) | undefined;
   /** The objects whose keys a client of this node is deleting together. */
   readonly destroying = new Set<TreeObject>();
@@ -45,21 +46,24 @@ export class ObjectTrackers {
   /** Starts to track the database, until {@link end}. */
   begin(): void {
     if (this.stop !== undefined) return;
-    this.tree.counts = new KeyCounts(this.map.keys(''));
+    this.tree.buildIndex();
     this.stop = this.map.track('', true, (change) => this.changed(change));
   }
 
   /** Stops tracking, because no client needs it any more. */
   end(): void {
     this.stop?.();
-    this.stop = this.tree.counts = undefined;
+    this.stop = undefined;
+    this.tree.dropIndex();
   }
 
   add(tracker: Tracker): void {
     this.trackers.set(tracker.client, [...(this.trackers.get(tracker.client) ?? []), tracker]);
+    this.byPath.add(tracker.object.path, tracker);
   }
 
   remove(client: Client): void {
+    for (const tracker of this.trackers.get(client) ?? []) this.byPath.delete(tracker.object.path, tracker);
     this.trackers.delete(client);
   }
 
@@ -80,9 +84,8 @@ export class ObjectTrackers {
   }
 
   private changed(change: DatabaseChange): void {
-    const { counts } = this.tree;
-    const first = change.kind === 'add' ? (counts?.add(change.key) ?? []) : [];
-    const last = change.kind === 'delete' ? (counts?.remove(change.key) ?? []) : [];
+    const paths = this.tree.changed(change);
+    const [first, last] = change.kind === 'add' ? [paths, []] : [[], paths];
     if (this.trackers.size === 0) return;
     const { object, name } = this.tree.owner(change.key);
     for (const path of first) if (!this.tree.isCreated(path)) this.created(this.tree.at(path));
@@ -122,20 +125,21 @@ export class ObjectTrackers {
     const failed = this.database.get('config.reload_status')?.value !== CsError.OK;
     const end = failed ? ReloadPhase.failed : ReloadPhase.end;
     const phase = value?.value === 1 ? ReloadPhase.start : end;
-    for (const { client, object } of this.all()) {
-      if (object.handle === ROOT) client.dispatch(ObjectsEvent.reload, ReloadEvent, { phase });
-    }
+    for (const { client } of [...this.byPath.get('')])
+      client.dispatch(ObjectsEvent.reload, ReloadEvent, { phase });
   }
 
-  /** Returns a copy, because an event can disconnect its client. */
-  private all(): Tracker[] {
-    return [...this.trackers.values()].flat();
-  }
-
-  /** The trackers of the object, and recursive trackers of the objects above it. */
+  /**
+   * The trackers of the object, and recursive trackers of the objects above it. Returns a copy, because an event can
+   * disconnect its client.
+   */
   private concerned({ path }: TreeObject): Tracker[] {
-    return this.all().filter(
-      ({ object, recursive }) => object.path === path || (recursive && isBelow(object.path, path)),
-    );
+    const found = [...this.byPath.get(path)];
+    for (let above = path; above !== '';) {
+      above = ownerOf(above);
+      for (const tracker of this.byPath.get(above))
+        if (tracker.recursive && isBelow(above, path)) found.push(tracker);
+    }
+    return found;
   }
 }

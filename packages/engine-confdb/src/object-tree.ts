@@ -1,15 +1,15 @@
-import type { KeyCounts } from './key-counts.js';
+import type { DatabaseChange } from '@coterie/sdk';
+import { KeyCounts } from './key-counts.js';
 import type { KeyMap } from './key-map.js';
+import { NUMBER, addChild, isNumbered, ownerOf, placeOf, sortByNumber } from './object-paths.js';
 import { ROOT } from './objects-wire.js';
+import { SetMap } from './set-map.js';
 
 const NAME = /^[A-Za-z0-9_\-/:]+$/;
-const NUMBER = /^[0-9]+$/;
-/** Below these, a number such as a node id is the name of an object. */
-const NAMED_BY_NUMBERS = /^runtime\.(config|links|members|ring|services|state)(\.|$)/;
 /** The maximum number of objects without keys. */
 const MAX_CREATED = 4096;
-/** If there are more handles than this, those of deleted objects are forgotten. */
-const MAX_CACHED_HANDLES = 16_384;
+/** The handles of deleted objects are forgotten when there are so many handles, and twice as many as after the last time. */
+const MIN_SWEPT_HANDLES = 16_384;
 
 /** An object. Its keys begin with its path and a full stop. */
 export interface TreeObject {
@@ -22,6 +22,15 @@ export interface TreeObject {
   readonly parent: string;
 }
 
+/** What spares a search of the keys for each request. */
+interface Index {
+  readonly counts: KeyCounts;
+  /** The names of the keys of the objects that clients have listed, by path. */
+  readonly names: Map<string, readonly string[]>;
+  /** For a path without its number: all lower numbers are taken. */
+  readonly nextNumbers: Map<string, number>;
+}
+
 /**
  * The keys of the database as a tree of objects. `totem.token` is the key `token` of the object `totem`. A number in
  * the middle distinguishes objects of the same name: `nodelist.node.0.nodeid` is the key `nodeid` of an object `node`
@@ -32,18 +41,41 @@ export class ObjectTree {
   /** The objects to which a client may have a handle. */
   private readonly byPath = new Map<string, TreeObject>();
   private readonly byHandle = new Map<bigint, TreeObject>();
+  /** The same objects by the path of their parent, which has a handle too. */
+  private readonly byParent = new SetMap<TreeObject>();
   private readonly created = new Set<string>();
+  /** Counts each created object as one key of its own. */
+  private readonly createdCounts = new KeyCounts([]);
+  /** The objects in {@link createdCounts}, by the path of their parent. */
+  private readonly createdChildren = new SetMap<string>();
   private lastHandle = 0n;
-  /**
-   * The counts of keys, which the owner of this tree sets and updates. Without them, each question needs a search of
-   * the keys.
-   */
-  counts: KeyCounts | undefined;
+  private sweepAt = MIN_SWEPT_HANDLES;
+  private index: Index | undefined;
 
   constructor(private readonly database: Pick<KeyMap, 'keys'>) {
     const root: TreeObject = { handle: ROOT, path: '', name: '', parent: '' };
     this.byPath.set('', root);
     this.byHandle.set(ROOT, root);
+  }
+
+  /** Indexes the keys. Until {@link dropIndex}, the caller must report each change to {@link changed}. */
+  buildIndex(): void {
+    this.index = { counts: new KeyCounts(this.database.keys('')), names: new Map(), nextNumbers: new Map() };
+  }
+
+  dropIndex(): void {
+    this.index = undefined;
+  }
+
+  /** Returns the objects whose first key was added, or whose last key was deleted. */
+  changed({ kind, key }: DatabaseChange): string[] {
+    const { index } = this;
+    if (index === undefined || kind === 'modify') return [];
+    index.names.delete(ownerOf(key));
+    if (kind === 'add') return index.counts.add(key);
+    const emptied = index.counts.remove(key);
+    for (const path of emptied) this.freeNumber(path);
+    return emptied;
   }
 
   /** The object with this handle; undefined if it does not exist, or no longer. */
@@ -56,22 +88,27 @@ export class ObjectTree {
     return this.at(object.parent);
   }
 
-  /** The direct children of an object, in the order of their names and numbers. */
-  children({ path }: TreeObject): TreeObject[] {
-    const from = path === '' ? 0 : path.length + 1;
+  /** The direct children of an object that have this name, or all, in the order of their names and numbers. */
+  children({ path }: TreeObject, name = ''): TreeObject[] {
+    const prefix = path === '' ? '' : `${path}.`;
     const paths = new Set<string>();
-    for (const key of this.allKeys(path))
-      addChild(paths, from, key.slice(0, Math.max(0, key.lastIndexOf('.'))));
-    for (const created of this.created) if (isBelow(path, created)) addChild(paths, from, created);
-    return [...paths].sort(byNumber).map((child) => this.at(child));
+    for (const key of this.database.keys(name === '' ? prefix : `${prefix}${name}.`))
+      if (path === '' || !isNumbered(path, key)) addChild(paths, prefix.length, ownerOf(key));
+    for (const child of this.createdChildren.get(path)) paths.add(child);
+    const named = [...paths].filter((child) => name === '' || placeOf(child).name === name);
+    return sortByNumber(named).map((child) => this.at(child));
   }
 
   /** The names of the object's own keys, in ascending order. */
-  keys({ path }: TreeObject): string[] {
+  keys({ path }: TreeObject): readonly string[] {
     const from = path === '' ? 0 : path.length + 1;
-    return this.allKeys(path)
-      .map((key) => key.slice(from))
-      .filter((name) => !name.includes('.'));
+    const names =
+      this.index?.names.get(path) ??
+      this.allKeys(path)
+        .map((key) => key.slice(from))
+        .filter((name) => !name.includes('.'));
+    if (names.length > 0) this.index?.names.set(path, names);
+    return names;
   }
 
   /** The full names of the keys of an object and of all objects below it. */
@@ -94,10 +131,14 @@ export class ObjectTree {
     const path = this.key(parent, name);
     if (path === undefined || NUMBER.test(name) || this.created.size >= MAX_CREATED) return undefined;
     let free = path;
-    for (let number = 0; this.exists(free); number++) free = `${path}.${number}`;
+    let number = this.index?.nextNumbers.get(path) ?? 0;
+    while (this.exists(free)) free = `${path}.${number++}`;
     // This leaves room for a key with a name of one character.
     if (free.length > 253) return undefined;
+    if (number > 0) this.index?.nextNumbers.set(path, number);
     this.created.add(free);
+    for (const each of this.createdCounts.add(`${free}.`))
+      this.createdChildren.add(placeOf(each).parent, each);
     return this.at(free);
   }
 
@@ -107,10 +148,8 @@ export class ObjectTree {
    */
   forget({ path }: TreeObject): boolean {
     const there = this.exists(path);
-    for (const other of [...this.created]) {
-      if (other === path || isBelow(path, other)) this.created.delete(other);
-    }
-    this.dropHandles((known) => known === path || isBelow(path, known));
+    const object = this.byPath.get(path);
+    if (object !== undefined) this.drop(object);
     return there;
   }
 
@@ -122,83 +161,47 @@ export class ObjectTree {
 
   /** Whether a program has created the object, or one below it. It then exists without keys. */
   isCreated(path: string): boolean {
-    if (this.created.has(path)) return true;
-    for (const other of this.created) if (isBelow(path, other)) return true;
-    return false;
+    return this.createdCounts.has(path);
   }
 
   exists(path: string): boolean {
     if (path === '' || this.isCreated(path)) return true;
-    return this.counts?.has(path) ?? this.allKeys(path).length > 0;
-  }
-
-  private dropHandles(isGone: (path: string) => boolean): void {
-    for (const [path, { handle }] of this.byPath) {
-      if (!isGone(path)) continue;
-      this.byPath.delete(path);
-      this.byHandle.delete(handle);
-    }
+    return this.index?.counts.has(path) ?? this.allKeys(path).length > 0;
   }
 
   /** Returns the existing object at a path. */
   at(path: string): TreeObject {
-    let object = this.byPath.get(path);
-    if (object === undefined) {
-      if (this.byPath.size >= MAX_CACHED_HANDLES) this.dropHandles((known) => !this.exists(known));
-      const { name, parent } = placeOf(path);
-      object = { handle: ++this.lastHandle, path, name, parent };
-      this.byPath.set(path, object);
-      this.byHandle.set(object.handle, object);
+    if (this.byPath.size >= this.sweepAt && !this.byPath.has(path)) {
+      for (const object of this.byPath.values()) if (!this.exists(object.path)) this.drop(object);
+      this.sweepAt = Math.max(MIN_SWEPT_HANDLES, 2 * this.byPath.size);
     }
+    return this.byPath.get(path) ?? this.add(path);
+  }
+
+  private add(path: string): TreeObject {
+    const { name, parent } = placeOf(path);
+    if (!this.byPath.has(parent)) this.add(parent);
+    const object = { handle: ++this.lastHandle, path, name, parent };
+    this.byPath.set(path, object);
+    this.byHandle.set(object.handle, object);
+    this.byParent.add(parent, object);
     return object;
   }
-}
 
-/** The name and the parent of the object at a path. */
-function placeOf(path: string): { name: string; parent: string } {
-  const parts = path.split('.');
-  if (parts.length > 1 && NUMBER.test(parts.at(-1)!) && !NAMED_BY_NUMBERS.test(path)) parts.pop();
-  const name = parts.pop()!;
-  return { name, parent: parts.join('.') };
-}
-
-/** The paths of the objects above a key without the root, the nearest first. */
-export function* objectsAbove(key: string): Iterable<string> {
-  for (let path = key.slice(0, Math.max(0, key.lastIndexOf('.'))); path !== ''; path = placeOf(path).parent) {
-    yield path;
+  private drop(object: TreeObject): void {
+    const { path, handle, parent } = object;
+    for (const child of this.byParent.get(path)) this.drop(child);
+    this.byPath.delete(path);
+    this.byHandle.delete(handle);
+    this.byParent.delete(parent, object);
+    if (!this.created.delete(path)) return;
+    for (const each of this.createdCounts.remove(`${path}.`)) {
+      this.createdChildren.delete(placeOf(each).parent, each);
+      this.freeNumber(each);
+    }
   }
-}
 
-/**
- * Whether `other` is the path itself or below it. `node.0` is not below `node`, because it is another object of that
- * name.
- */
-export function isBelow(path: string, other: string): boolean {
-  return path === '' ? other !== '' : other.startsWith(`${path}.`) && !isNumbered(path, `${other}.`);
-}
-
-/** Whether `key` belongs to an object that has the name of the one at `path`, and a number. */
-function isNumbered(path: string, key: string): boolean {
-  if (NAMED_BY_NUMBERS.test(path)) return false;
-  return /^[0-9]+\./.test(key.slice(path.length + 1)) && !NUMBER.test(path.slice(path.lastIndexOf('.') + 1));
-}
-
-/**
- * Adds the path of a child, whose name begins at `from`. Below `a`, the path `a.b.c` gives `a.b`, and `a.b.0.c` gives
- * `a.b.0`.
- */
-function addChild(paths: Set<string>, from: number, path: string): void {
-  const [name, number] = path.slice(from).split('.');
-  if (name === undefined || name === '') return;
-  const end = from + name.length;
-  const hasNumber = number !== undefined && NUMBER.test(number) && !NAMED_BY_NUMBERS.test(path);
-  paths.add(path.slice(0, hasNumber ? end + 1 + number.length : end));
-}
-
-/** Sorts `node.10` after `node.9`. */
-function byNumber(a: string, b: string): number {
-  const [, nameA = a, numberA = ''] = /^(.*?)(?:\.([0-9]+))?$/.exec(a) ?? [];
-  const [, nameB = b, numberB = ''] = /^(.*?)(?:\.([0-9]+))?$/.exec(b) ?? [];
-  if (nameA !== nameB) return nameA < nameB ? -1 : 1;
-  return numberA === '' ? -1 : numberB === '' ? 1 : Number(numberA) - Number(numberB);
+  private freeNumber(path: string): void {
+    this.index?.nextNumbers.delete(ownerOf(path));
+  }
 }

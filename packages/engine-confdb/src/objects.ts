@@ -27,7 +27,7 @@ import { valueFromBytes, valueToBytes } from './value-bytes.js';
 const MAX_SEARCHES = 64;
 const MAX_TRACKERS = 256;
 
-/** A connection and its searches. Each search has a snapshot of the objects. */
+/** A connection and its searches. Each search has a snapshot of the objects, the next one last. */
 class Session {
   /** Whether the client wants the values of the file as text. */
   readsText = false;
@@ -36,7 +36,7 @@ class Session {
 
   start(found: TreeObject[]): number | undefined {
     if (this.searches.size >= MAX_SEARCHES) return undefined;
-    this.searches.set(++this.last, found);
+    this.searches.set(++this.last, found.reverse());
     return this.last;
   }
 }
@@ -113,7 +113,7 @@ export class ObjectsEngine implements Engine {
   search({ object: parent, name }: Infer<typeof lib.NameIn>, client: Client<Session>): void {
     const above = this.tree.find(parent);
     if (!above) return client.respond(ObjectsRequest.search, CsError.ACCESS);
-    const found = this.tree.children(above).filter((object) => name === '' || object.name === name);
+    const found = this.tree.children(above, name);
     const search = client.state.start(found);
     if (search === undefined) return client.respond(ObjectsRequest.search, CsError.NO_RESOURCES);
     client.respond(ObjectsRequest.search, CsError.OK, lib.Search, { search });
@@ -122,8 +122,8 @@ export class ObjectsEngine implements Engine {
   @Request(ObjectsRequest.next, lib.Search, { readOnly: true })
   next({ search }: Infer<typeof lib.Search>, client: Client<Session>): void {
     const objects = client.state.searches.get(search);
-    let next = objects?.shift();
-    while (next && !this.tree.find(next.handle)) next = objects?.shift();
+    let next = objects?.pop();
+    while (next && !this.tree.find(next.handle)) next = objects?.pop();
     if (!next) return client.respond(ObjectsRequest.next, CsError.ACCESS);
     client.respond(ObjectsRequest.next, CsError.OK, lib.Found, { object: next.handle, name: next.name });
   }

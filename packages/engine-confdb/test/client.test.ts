@@ -33,6 +33,20 @@ describe('ConfdbClient', () => {
     assert.equal(await confdb.get('app.key'), undefined);
   });
 
+  it("does not fill a tracker's buffer with the events of another", async () => {
+    const node = new FakeNode();
+    await using daemon = await serve(node);
+    await using confdb = await ConfdbClient.connect({ runDir: daemon.runDir });
+    const [idle, busy] = [await confdb.track('app.idle'), await confdb.track('app.busy')];
+    for (let round = 0; round < 9; round++) {
+      for (let n = 0; n < 1000; n++) node.database.set('app.busy', value.u32(n));
+      await confdb.get('app.busy');
+      for (let n = 0; n < 1000; n++) await busy.next();
+    }
+    await confdb.set('app.idle', value.u8(1));
+    assert.equal((await idle.next()).value?.key, 'app.idle');
+  });
+
   it('rejects with the answer of the service', async () => {
     const node = new FakeNode();
     node.database.protect('lock.ed');

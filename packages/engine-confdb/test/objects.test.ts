@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { CsError, value } from '@coterie/sdk';
 import { requestHandlers } from '@coterie/sdk/host';
 import { FakeClient } from '@coterie/test-support';
-import { ObjectTree } from '../dist/object-tree.js';
+import { ObjectTree, type TreeObject } from '../dist/object-tree.js';
 import { ObjectsEngine } from '../dist/objects.js';
 import { ROOT } from '../dist/objects-wire.js';
 import { ReplicatedMap } from '../dist/replicated-map.js';
@@ -59,6 +59,35 @@ describe('The tree of objects', () => {
     assert.equal(tree.find(second.handle), undefined);
     database.set('app.0.key', value.u8(1));
     assert.notEqual(tree.children(root)[0]!.handle, second.handle);
+  });
+
+  it('gives the same answers with its index as with searches of the keys', () => {
+    const key = fc.constantFrom('a.k', 'a.l', 'a.0.k', 'a.1.k', 'a.1.a.k', 'a.a.0.k', 'b.2.k');
+    const step = fc.tuple(fc.constantFrom('set', 'delete', 'create', 'create', 'forget'), key, fc.nat(4));
+    const walk = (tree: ObjectTree, object = tree.find(ROOT)!): TreeObject[] => [
+      object,
+      ...tree.children(object).flatMap((child) => walk(tree, child)),
+    ];
+    fc.assert(
+      fc.property(fc.array(step, { minLength: 30, maxLength: 40 }), (steps) => {
+        const { tree: plain, database } = treeOf();
+        const indexed = new ObjectTree(database);
+        indexed.buildIndex();
+        database.track('', true, (change) => indexed.changed(change));
+        for (const [kind, name, at] of steps) {
+          if (kind === 'set') database.set(name, value.u8(1));
+          if (kind === 'delete') database.delete(name);
+          const [expected, actual] = [plain, indexed].map((tree) => {
+            const object = walk(tree)[at];
+            if (object && kind === 'create') tree.create(object, 'a');
+            if (object && kind === 'forget' && at > 0) tree.forget(object);
+            return walk(tree).map((each) => [each.path, tree.keys(each)]);
+          });
+          assert.deepEqual(actual, expected);
+        }
+      }),
+      { numRuns: 50 },
+    );
   });
 
   it('refuses names that cannot be part of a key', () => {

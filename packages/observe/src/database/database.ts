@@ -9,18 +9,11 @@ import {
 import { checkValue, isDatabaseKey, sameValue, stepped } from '@coterie/contract/internal';
 import { readOnlyKeys, readOnlyPrefixes } from './read-only.js';
 import { SortedKeys } from './sorted-keys.js';
+import { Trackers, type Tracker } from './trackers.js';
 
 /** The keys with messages for operators, which may quote an error. Other values are data, and are never altered. */
 const MESSAGES =
   /^runtime\.(?:problem\.|state\.(?:problem\.|waiting|discarded)|services\..*\.(?:held|failure)$)/;
-
-/** Gets every changed key. */
-interface Tracker {
-  readonly key: string;
-  readonly prefix: boolean;
-  readonly listener: (change: DatabaseChange) => void;
-  active: boolean;
-}
 
 /** Gets every complete change. */
 interface Follower {
@@ -39,12 +32,8 @@ export class MemoryDatabase implements Database {
   redact: (text: string) => string = (text) => text;
   private readonly values = new Map<string, DatabaseValue>();
   private readonly sorted = new SortedKeys();
-  private readonly trackers = new Set<Tracker>();
-  /**
-   * A notice goes to the listeners at the time of the change, so these arrays are replaced and never changed. Trackers
-   * can be many: theirs is made only when a change needs it.
-   */
-  private tracking: readonly Tracker[] | undefined;
+  private readonly trackers = new Trackers();
+  /** A notice goes to the followers at the time of the change, so this array is replaced and never changed. */
   private followers: readonly Follower[] = [];
   /** The keys that {@link change} has changed so far. Undefined if it is not running. */
   private changing: Set<string> | undefined;
@@ -110,14 +99,7 @@ export class MemoryDatabase implements Database {
 
   track(key: string, prefix: boolean, listener: Tracker['listener']): () => void {
     this.runDeferred(key);
-    const tracker: Tracker = { key, prefix, listener, active: true };
-    this.trackers.add(tracker);
-    this.tracking = undefined;
-    return () => {
-      tracker.active = false;
-      this.trackers.delete(tracker);
-      this.tracking = undefined;
-    };
+    return this.trackers.add(key, prefix, listener);
   }
 
   change(apply: () => void): void {
@@ -161,7 +143,7 @@ export class MemoryDatabase implements Database {
     const isAffected = (key: string): boolean => key !== except && overlap(prefix, key);
     this.deferred.set(prefix, update);
     if (
-      [...this.trackers].some(({ key }) => isAffected(key)) ||
+      this.trackers.keys.some(isAffected) ||
       this.followers.some(({ prefixes }) => prefixes.some(isAffected))
     )
       this.runDeferred(prefix);
@@ -177,12 +159,12 @@ export class MemoryDatabase implements Database {
   }
 
   private changed(change: DatabaseChange): void {
-    const trackers = (this.tracking ??= [...this.trackers]);
+    const trackers = this.trackers.of(change.key);
     // Most changes are those of the statistics, which nobody listens to.
-    if (trackers.some((tracker) => concerns(tracker, change.key))) {
+    if (trackers.length > 0) {
       this.notify(() => {
         for (const tracker of trackers) {
-          if (tracker.active && concerns(tracker, change.key)) this.call(() => tracker.listener(change));
+          if (tracker.active) this.call(() => tracker.listener(change));
         }
       });
     }
@@ -220,10 +202,6 @@ export class MemoryDatabase implements Database {
 
 function overlap(prefix: string, other: string): boolean {
   return prefix.startsWith(other) || other.startsWith(prefix);
-}
-
-function concerns(tracker: Tracker, key: string): boolean {
-  return tracker.prefix ? key.startsWith(tracker.key) : key === tracker.key;
 }
 
 function follows({ prefixes }: Follower, key: string): boolean {
