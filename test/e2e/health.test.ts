@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
-import { readdirSync, rmSync } from 'node:fs';
+import { readdirSync, readlinkSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { attempt } from '@coterie/sdk/internal';
 import { describeWith, program, root, untilNone } from '@coterie/test-support';
 import { coterie, coterieLine } from '@coterie/test-support/cluster/cli';
 import type { Cluster } from '@coterie/test-support/cluster/cluster';
@@ -114,10 +115,25 @@ describeWith(needs, 'status and doctor', function () {
     }
   });
 
-  it('name the limit of a daemon without free descriptors, with a remedy that works', async () => {
+  it('name the limit of a daemon that has descriptors for only some of their connections', () => {
     const open = new Set(readdirSync(`/proc/${node.pid}/fd`).map(Number));
     let limit = 0;
-    while (open.has(limit)) limit++;
+    for (let free = 0; free < 2; limit++) if (!open.has(limit)) free++;
+    execFileSync('prlimit', ['--pid', `${node.pid}`, `--nofile=${limit}:`]);
+    try {
+      // An earlier connection may still close, and then there are enough.
+      assert.match(doctor(), /^(error +daemon: .*file descriptors|ok +daemon$)/m);
+    } finally {
+      execFileSync('prlimit', ['--pid', `${node.pid}`, '--nofile=1024:']);
+    }
+  });
+
+  it('name the limit of a daemon without free descriptors, with a remedy that works', async () => {
+    // The descriptors up to libuv's spare one stay open. Later ones may be connections that are about to close.
+    const isSpare = (descriptor: number): boolean =>
+      ['/dev/null', '/'].includes(attempt(() => readlinkSync(`/proc/${node.pid}/fd/${descriptor}`)) ?? '');
+    let limit = 3;
+    while (!isSpare(limit++)) assert.ok(limit < 100);
     execFileSync('prlimit', ['--pid', `${node.pid}`, `--nofile=${limit}:`]);
     try {
       const { output } = await coterie(node, 'status');

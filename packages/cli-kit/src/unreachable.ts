@@ -12,6 +12,12 @@ const UNREACHED: readonly string[] = [
   'COTERIE_E_CLIENT_TIMEOUT',
 ];
 
+/**
+ * So many may be free again after a failure: those of the command's other connections, and the one that libuv frees for
+ * a moment to turn a connection away.
+ */
+const TRANSIENT_DESCRIPTORS = 8;
+
 /** Replaces the error of a failed connection with its cause, if the daemon runs and its process shows one. */
 export function withCause<E>(error: E, runDir: string): E | CoterieError {
   if (!(error instanceof CoterieError) || !UNREACHED.includes(error.code)) return error;
@@ -34,6 +40,5 @@ export function withCause<E>(error: E, runDir: string): E | CoterieError {
 function exhaustedLimit(pid: number): number | undefined {
   const limit = Number(/^Max open files +(\d+)/m.exec(readFileSync(`/proc/${pid}/limits`, 'utf8'))?.[1]);
   const used = readdirSync(`/proc/${pid}/fd`).filter((descriptor) => Number(descriptor) < limit);
-  // libuv frees one for a moment, to turn a connection away.
-  return used.length >= limit - 1 ? limit : undefined;
+  return used.length >= limit - TRANSIENT_DESCRIPTORS ? limit : undefined;
 }
