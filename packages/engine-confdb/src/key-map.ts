@@ -19,6 +19,8 @@ const CLEAR = 'stats.clear.';
 const clearable = ['knet', 'ipc', 'totem', 'schedmiss', 'all'];
 /** The keys below this one give other users access to the daemon. */
 const ACCESS_RIGHTS = 'uidgid.';
+/** More deletions of shared keys at a time could overflow the ring's send queue. */
+const MAX_DELETIONS_IN_FLIGHT = 1024;
 
 /** The part of the database that a client has selected, with its rules. */
 export abstract class KeyMap {
@@ -32,6 +34,25 @@ export abstract class KeyMap {
    * made the change.
    */
   abstract change(change: Change, done: ChangeDone): void;
+
+  /** Deletes these keys. `done` gets the last error, or OK. */
+  deleteAll(keys: readonly string[], done: (error: CsError) => void): void {
+    let [sent, ended] = [0, 0];
+    let result: CsError = CsError.OK;
+    let isSending = false;
+    const send = (): void => {
+      isSending = true;
+      while (sent < keys.length && sent - ended < MAX_DELETIONS_IN_FLIGHT)
+        this.change({ kind: 'delete', key: keys[sent++]! }, (error) => {
+          if (error !== CsError.OK) result = error;
+          ended++;
+          if (!isSending) send();
+        });
+      isSending = false;
+      if (ended === keys.length) done(result);
+    };
+    send();
+  }
 
   get(key: string): DatabaseValue | undefined {
     return this.shows(key) ? this.database.get(key) : undefined;

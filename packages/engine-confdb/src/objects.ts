@@ -92,21 +92,12 @@ export class ObjectsEngine implements Engine {
     if (!object || handle === lib.ROOT || !keys.every((key) => this.map.writable(key, client))) {
       return client.respond(ObjectsRequest.destroy, CsError.ACCESS);
     }
-    let waiting = keys.length;
-    let result: CsError = CsError.OK;
     this.trackers.destroying.add(object);
-    const finished = () => {
+    this.map.deleteAll(keys, (result) => {
       this.trackers.destroying.delete(object);
       if (result === CsError.OK && this.tree.forget(object)) this.trackers.destroyed(object);
       client.respond(ObjectsRequest.destroy, result);
-    };
-    if (waiting === 0) return finished();
-    for (const key of keys) {
-      this.map.change({ kind: 'delete', key }, (error) => {
-        if (error !== CsError.OK) result = error;
-        if (--waiting === 0) finished();
-      });
-    }
+    });
   }
 
   @Request(ObjectsRequest.search, lib.NameIn, { readOnly: true })
