@@ -6,39 +6,35 @@ import { join } from 'node:path';
 import { describeWith, program, ROOT, temporaryFolder } from '@coterie/test-support';
 import { RELEASES, releasedProject } from '@coterie/test-support/projects/released';
 import { releases } from '@coterie/test-support/projects/releases';
-import { compiled, isRepeated, overlay, publicTests } from './released-tests.js';
+import { compiled, isRepeated, overlay, publicTests } from './overlay.js';
 
 /** The tests of the previous release that have to fail now, each with the wrong result that it demands. */
 const DIFFERENCES = JSON.parse(
   readFileSync(join(ROOT, 'test/released/differences.json'), 'utf8'),
 ) as Readonly<Record<string, Readonly<Record<string, string>> | undefined>>;
 
-const PARTS = {
-  'the SDK': /^packages\/(sdk|contract)\/test\//,
-  'engines and their clients': /^(packages\/(define|testkit|engine-[^/]+)|examples\/[^/]+)\/test\//,
-  'HTTP and members': /^(packages\/(http|member)\/test\/|test\/e2e\/(clients|containment\/reads)\.)/,
-  'the manual': /^test\/(?!.*packaging\/).*\/(manual|listings)\.test\.ts$/,
-};
-
 interface Report {
   readonly passes: readonly { readonly fullTitle: string }[];
   readonly failures: readonly { readonly fullTitle: string; readonly err: { readonly stack?: string } }[];
 }
 
-describeWith([program('setpriv')], 'The unchanged tests of the previous release', function () {
-  this.timeout(1_200_000);
-  const differences = DIFFERENCES[releases.at(-1)!.name] ?? {};
-  let folder: string;
+/** @param prefixes those of the paths of the release's tests */
+export function describePart(part: string, prefixes: readonly string[]): void {
+  describeWith([program('setpriv')], 'The unchanged tests of the previous release', function () {
+    this.timeout(1_200_000);
+    const differences = DIFFERENCES[releases.at(-1)!.name] ?? {};
+    let folder: string;
 
-  before(async () => {
-    folder = temporaryFolder('coterie-released-tests-');
-    overlay(await releasedProject(RELEASES.at(-1)!.commit), folder);
-  });
-  after(() => rmSync(folder, { recursive: true, force: true }));
+    before(async () => {
+      folder = temporaryFolder('coterie-released-tests-');
+      overlay(await releasedProject(RELEASES.at(-1)!.commit), folder);
+    });
+    after(() => rmSync(folder, { recursive: true, force: true }));
 
-  for (const [part, pattern] of Object.entries(PARTS))
     it(`pass on this build, apart from listed corrections: ${part}`, async () => {
-      const files = publicTests(folder).filter((file) => pattern.test(file) && !isRepeated(folder, file));
+      const files = publicTests(folder).filter(
+        (file) => prefixes.some((prefix) => file.startsWith(prefix)) && !isRepeated(folder, file),
+      );
       const output = join(folder, 'report.json');
       const args = [
         '--exit',
@@ -71,4 +67,5 @@ describeWith([program('setpriv')], 'The unchanged tests of the previous release'
       );
       assert.ok(passes.length > 0, `none of these has run: ${files.join(' ')}`);
     });
-});
+  });
+}

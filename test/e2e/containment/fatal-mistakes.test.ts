@@ -1,0 +1,15 @@
+import { describeWith, program } from '@coterie/test-support';
+import { HOSTS } from '@coterie/test-support/members/deployment';
+import { TIMEOUT_MS, exercise } from './exercise.js';
+import { MISTAKES } from './mistakes.js';
+
+describeWith([program('setpriv')], 'fatal mistakes in a command, query, timer or action', function () {
+  this.timeout(TIMEOUT_MS);
+  const names = Object.keys(MISTAKES).filter((name) => MISTAKES[name]!.costsNode);
+
+  // fatal-work.test.ts and actions.test.ts compare the hosts.
+  for (const [index, name] of names.entries()) {
+    const host = HOSTS[index % HOSTS.length]!;
+    it(`cost at most one ${host} and no work: ${name}`, () => exercise(host, [name]));
+  }
+});

@@ -1,0 +1,3 @@
+import { describePart } from './describe-part.js';
+
+describePart('engines and examples', ['packages/engine-', 'examples/']);
