@@ -5,6 +5,7 @@ import { root } from '../build/ready.mjs';
 
 /** Leaves a session about a third of a core on a saturated machine with two. */
 const BACKGROUND_NICE = 6;
+const GRACE_MS = 3000;
 
 /**
  * Runs a program with the output of this process, and ends it if this process ends first.
@@ -24,12 +25,32 @@ export async function runProgram([program, ...args], { background = false, env, 
   child.stderr.on('data', (chunk) => process.stderr.write(chunk));
   if (background) demote(child.pid);
   // mocha runs the tests in a child of its own, to which it passes on only SIGINT.
-  const end = () => void (detached ? process.kill(-child.pid) : child.kill('SIGINT'));
+  const end = () => void (detached ? signalGroup(child.pid, 'SIGTERM') : child.kill('SIGINT'));
   const release = onExit(end);
-  signal?.addEventListener('abort', end);
-  child.once('exit', () => signal?.removeEventListener('abort', end));
-  const [code] = await once(child, 'close').finally(release);
+  let grace;
+  const abort = () => {
+    end();
+    // A descendant may ignore the signal, or keep the pipes open from another session.
+    grace = setTimeout(() => {
+      signalGroup(child.pid, 'SIGKILL');
+      for (const pipe of [child.stdout, child.stderr]) pipe.destroy();
+    }, GRACE_MS);
+  };
+  signal?.addEventListener('abort', abort);
+  const [code] = await once(child, 'close').finally(() => {
+    release();
+    clearTimeout(grace);
+    signal?.removeEventListener('abort', abort);
+  });
   return code ?? 1;
+}
+
+function signalGroup(group, signal) {
+  try {
+    process.kill(-group, signal);
+  } catch (error) {
+    if (error.code !== 'ESRCH') throw error;
+  }
 }
 
 /**

@@ -1,14 +1,15 @@
 /** Builds, and runs tests in an order that suits a machine with two cores. */
-import { mkdtempSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { concernedTests, recentChanges } from './changes.mjs';
 import { runInfiniband } from './infiniband.mjs';
 import { mainRuntime, ownRuntime } from '../run/main-runtime.mjs';
 import { compiledOf, filesOf, groupOf, projectOf } from './plan.mjs';
 import { build, buildOnly, install, root } from '../build/ready.mjs';
 import { runProgram } from '../run/run-program.mjs';
 import { runSanitizers } from './sanitizers.mjs';
-import { fill, jobsOf, minutesOf, shard } from './schedule.mjs';
+import { jobsOf, minutesOf, rounds, shard, shuffled } from './schedule.mjs';
 import { CI_CAMPAIGN_SECONDS, CI_MINUTES, PORTABLE, SCRIPTS } from './suites.mjs';
 import { recorded, Verdict } from './verdict.mjs';
 
@@ -35,29 +36,38 @@ async function runStages(targets, options, verdict) {
   if (!(await (options.resume || projects.has('test') ? build() : buildOnly(...projects))))
     throw new Error('the build');
 
-  let rotating = targets.includes('ci') ? await rotatingShard(files) : [];
-  if (options.shard !== undefined)
-    [files, rotating] = [files, rotating].map((all) => shard(all, options.shard));
+  let others = targets.includes('ci') ? filesOf(['slow']).filter((file) => !files.includes(file)) : [];
+  if (options.shard !== undefined) [files, others] = [files, others].map((all) => shard(all, options.shard));
   const progress = options.resume ? await resume([files, options.title], verdict) : undefined;
   const how = { runtime, title: options.title, progress };
   await runFiles(files, how, verdict);
-  // Durations are estimates, so a slow machine ends the rotating shard early.
-  const deadline = AbortSignal.timeout(
-    Math.max(0, Math.floor(60_000 * CI_MINUTES.deadline - performance.now())),
-  );
-  await runFiles(rotating, { ...how, deadline }, verdict);
-  for (const file of rotating)
-    if (!(file in verdict.durationsMs)) console.log(`No time was left for ${file}`);
+  if (others.length > 0) await runUntilDeadline(others, how, verdict);
   progress?.finish();
   if (options.title !== undefined && verdict.passes + verdict.failures + verdict.pending === 0)
     throw new Error('No test has such a title.');
 }
 
-async function rotatingShard(fixed) {
+/** Runs as many of the files as CI has time for, and first those that the recent changes concern. */
+async function runUntilDeadline(files, how, verdict) {
   const { sourceSeed } = await import('../../test/support/dist/source-seed.js');
-  console.log(`COTERIE_SEED=${sourceSeed()} selects the rotating shard, and the seeds of the campaigns.`);
-  const others = filesOf(['slow']).filter((file) => !fixed.includes(file));
-  return fill(others, CI_MINUTES.planned - minutesOf(fixed), sourceSeed());
+  console.log(`COTERIE_SEED=${sourceSeed()} orders the shard, and selects the seeds of the campaigns.`);
+  const all = shuffled(files, sourceSeed());
+  const hasHistory = existsSync(join(root, '.git'));
+  if (!hasHistory) console.log('This is no git clone, so the shard cannot prefer what has changed.');
+  const { changed, related } = concernedTests(root, all, hasHistory ? recentChanges(root) : []);
+  const installMs = 1000 * Number(process.env.CI_INSTALL_SECONDS ?? 0);
+  const msLeft = () => Math.max(0, Math.floor(60_000 * CI_MINUTES.deadline - installMs - performance.now()));
+  const deadline = AbortSignal.timeout(msLeft());
+  const due = new Set(changed);
+  for (const round of rounds({ changed, related, all }, () => msLeft() / 60_000)) {
+    for (const file of round) due.add(file);
+    await runFiles(round, { ...how, deadline }, verdict);
+  }
+  const hasRun = (file) => file in verdict.durationsMs;
+  for (const file of due) if (!hasRun(file)) console.log(`No time was left for ${file}`);
+  console.log(
+    `${related.filter(hasRun).length} of the ${related.length} slow test files of changed packages have run.`,
+  );
 }
 
 async function runFiles(all, { runtime, title, progress, deadline }, verdict) {

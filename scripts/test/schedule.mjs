@@ -9,7 +9,13 @@ import { PORTABLE } from './suites.mjs';
 const SECONDS = JSON.parse(readFileSync(new URL('durations.json', import.meta.url), 'utf8'));
 /** For a file without a record. */
 const TYPICAL_SECONDS = { quick: 0.5, long: 8 };
-const secondsOf = (file) => SECONDS[file] ?? TYPICAL_SECONDS[groupOf(file).suite] ?? 60;
+/** The record of a file is near zero if its fault scenarios ran beside those of earlier files. */
+const MIN_FAULT_SECONDS = 20;
+
+function secondsOf(file) {
+  const { suite } = groupOf(file);
+  return Math.max(SECONDS[file] ?? TYPICAL_SECONDS[suite] ?? 90, suite === 'faults' ? MIN_FAULT_SECONDS : 0);
+}
 
 /** @param {readonly string[]} files @returns {Job[]} the longest first, so that all end at about the same time */
 export function jobsOf(files) {
@@ -37,16 +43,36 @@ export function minutesOf(files) {
   return stages.reduce((sum, stage) => sum + twoAtATime(stage), 0) / 60;
 }
 
-/**
- * @param {readonly string[]} files @param {number} minutes @param {number} seed
- * @returns {string[]} as many of the files as fit, in an order that follows from the seed
- */
-export function fill(files, minutes, seed) {
+/** @param {readonly string[]} files @param {number} seed @returns {string[]} in an order that follows from the seed */
+export function shuffled(files, seed) {
   const rank = (file) => createHash('sha256').update(`${seed} ${file}`).digest().readUInt32BE();
-  const chosen = [];
-  for (const file of files.toSorted((a, b) => rank(a) - rank(b)))
-    if (minutesOf([...chosen, file]) <= minutes) chosen.push(file);
-  return chosen;
+  return files.toSorted((a, b) => rank(a) - rank(b));
+}
+
+/**
+ * Yields the rounds of CI's shard. Each is planned when the one before has ended, so a wrong estimate costs only less
+ * urgent tests. The changed tests first leave a third of the time, because they accumulate until the next release.
+ *
+ * @param {Record<'changed' | 'related' | 'all', readonly string[]>} tests each with the most urgent first
+ * @param {() => number} minutesLeft
+ * @returns {Generator<string[]>}
+ */
+export function* rounds({ changed, related, all }, minutesLeft) {
+  const taken = new Set();
+  for (const [files, share] of [
+    [changed, 2 / 3],
+    [related, 1],
+    [changed, 1],
+    [all, 1],
+  ]) {
+    const left = minutesLeft();
+    const fitting = files.filter((file) => !taken.has(file) && minutesOf([file]) <= left);
+    const minutes = Math.max(share * left, minutesOf(fitting.slice(0, 1)));
+    const round = [];
+    for (const file of fitting) if (minutesOf([...round, file]) <= minutes) round.push(file);
+    for (const file of round) taken.add(file);
+    if (round.length > 0) yield round;
+  }
 }
 
 /** @param {readonly string[]} files @param {string} which `I/N` @returns {string[]} one of N parts that take about as long */

@@ -26,10 +26,10 @@ const ALWAYS = {
 };
 
 /**
- * The tests of `.ci/run` are planned for so long, and the rotating shard ends at the deadline, which includes the build.
- * The rest of the 30 minutes is for `.ci/install` on a new machine.
+ * The shard of `.ci/run` ends at the deadline, which includes the installation and the build. Those leave about `planned`
+ * minutes on a new machine: each slow test file must fit into them beside the fixed part.
  */
-export const CI_MINUTES = { planned: 24, deadline: 27 };
+export const CI_MINUTES = { planned: 25, deadline: 28 };
 
 /** The CPU time of each campaign in CI. The main ones share about a minute. */
 export const CI_CAMPAIGN_SECONDS = 7;

@@ -23,7 +23,7 @@ const { values, positionals } = parseArgs({
 let targets = positionals.length > 0 ? positionals : values.failed ? ['all'] : ['lint', 'quick'];
 if (values.failed) {
   const failures = recorded(FAILURES) ?? [];
-  // The rotating shard of `ci` may have had any file.
+  // The shard of `ci` may have had any file.
   targets = filesOf(targets.includes('ci') ? ['all'] : targets).filter((file) => failures.includes(file));
   if (targets.length === 0) console.log('No test file has failed in its last run.');
 }

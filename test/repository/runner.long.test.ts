@@ -15,8 +15,7 @@ const plan = (await load('scripts/test/plan.mjs')) as {
   filesOf(targets: readonly string[]): string[];
   compiledOf(source: string): string;
 };
-const { fill, jobsOf, minutesOf, shard } = (await load('scripts/test/schedule.mjs')) as {
-  fill(files: readonly string[], minutes: number, seed: number): string[];
+const { jobsOf, minutesOf, shard } = (await load('scripts/test/schedule.mjs')) as {
   jobsOf(files: readonly string[]): { suite: string; files: string[] }[];
   minutesOf(files: readonly string[]): number;
   shard(files: readonly string[], which: string): string[];
@@ -43,21 +42,13 @@ describe('The test runner', () => {
     );
   });
 
-  it('always runs a part of each suite in CI, and leaves time for the rotating shard', () => {
+  it('always runs a part of each suite in CI, and leaves time for any other file', () => {
     const suites = jobsOf(filesOf('ci')).map(({ suite }) => suite);
     for (const suite of ['lint', 'quick', 'long', 'simulation', 'e2e', 'faults', 'interop'])
       assert.ok(suites.includes(suite), suite);
-    assert.ok(minutesOf(filesOf('ci')) < CI_MINUTES.planned - 2, 'make these tests faster');
-  });
-
-  it('fills the budget with files that follow from the seed', () => {
-    const slow = filesOf('slow');
-    const [first, again, second] = [1, 1, 2].map((seed) => fill(slow, 10, seed));
-    assert.deepEqual(first, again);
-    assert.notDeepEqual(first, second);
-    for (const files of [first!, second!]) {
-      assert.ok(minutesOf(files) > 9 && minutesOf(files) <= 10);
-    }
+    const left = CI_MINUTES.planned - minutesOf(filesOf('ci'));
+    const tooLong = filesOf('slow').filter((file) => minutesOf([file]) > left);
+    assert.deepEqual(tooLong, [], `split what takes over ${left.toFixed(1)} minutes: ${tooLong.join(' ')}`);
   });
 
   it('puts each file into one shard, and balances the shards', () => {
