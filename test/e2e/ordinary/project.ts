@@ -1,3 +1,6 @@
+import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import { once } from 'node:events';
 import {
   cpSync,
   mkdirSync,
@@ -9,9 +12,15 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
+import { promisify } from 'node:util';
 import { freeUdpPort, ROOT } from '@coterie/test-support';
 import { corosyncConf } from '@coterie/test-support/cluster/corosync-conf';
-import { MemberProject, type MemberProgram } from '@coterie/test-support/members/member-program';
+import {
+  KEY,
+  MemberProject,
+  onPorts,
+  type MemberProgram,
+} from '@coterie/test-support/members/member-program';
 
 /** The built checkout that is tested. */
 const RELEASE = resolve(process.env['SCENARIO_PROJECT'] ?? ROOT);
@@ -49,12 +58,50 @@ export class Project extends MemberProject {
       }
   }
 
+  /** Installs libraries that this repository lacks. Call it once. */
+  async install(...packages: readonly string[]): Promise<void> {
+    const prefix = join(this.folder, 'libraries');
+    const quiet = ['--no-audit', '--no-fund', '--ignore-scripts', '--prefer-offline'];
+    await promisify(execFile)('npm', ['install', '--prefix', prefix, ...quiet, ...packages]);
+    for (const name of new Set(packages.map((each) => /^@?[^/@]+/.exec(each)![0]))) {
+      rmSync(join(this.modules, name), { force: true });
+      symlinkSync(join(prefix, 'node_modules', name), join(this.modules, name));
+    }
+  }
+
+  /**
+   * Runs a program that has `assert`, the exports of engines.mjs as `engines`, and a `member` with them. It must not throw.
+   * @param runtime the command before the name of the file
+   * @returns its output
+   */
+  async member(code: string, runtime: readonly string[] = [process.execPath]): Promise<string> {
+    const options = { cluster: 'test', key: KEY, members: onPorts([await freeUdpPort()]), node: 1 };
+    const source = `import assert from 'node:assert/strict';
+      import { join } from 'coterie';
+      import * as engines from './engines.mjs';
+      const member = await join({ ...${JSON.stringify(options)}, engines: Object.values(engines) });
+      ${code};
+      await member.close();
+      process.exit();`;
+    const program = this.run(...runtime, this.write('app.mjs', source));
+    await once(program.child, 'close');
+    assert.equal(program.end, 0, `it has ended with ${program.end}:\n${program.said}`);
+    return program.said;
+  }
+
   /** Writes a file of the project, and returns its absolute path. */
   write(path: string, text: string): string {
     const file = join(this.folder, path);
     mkdirSync(dirname(file), { recursive: true });
     writeFileSync(file, text);
     return file;
+  }
+
+  /** Installs a plugin of one module, which has `sdk`. It is a service unless `manifest` says otherwise. */
+  plugin(name: string, code: string, manifest: object = {}): void {
+    const coterie = { manifest: 1, kind: 'service', name, entry: './plugin.mjs', sdk: '^0.1.0', ...manifest };
+    this.write(`node_modules/${name}/package.json`, JSON.stringify({ name, version: '1.0.0', coterie }));
+    this.write(`node_modules/${name}/plugin.mjs`, `import * as sdk from '@coterie/sdk';\n${code}`);
   }
 
   /**

@@ -54,11 +54,10 @@ export function spawnChild(
     ...modules,
     logs: modules.logs.map((log) => Buffer.from(log, 0, log.byteLength)),
   };
+  // In Bun it is no socket.
+  (child.stdin as Partial<Socket>).unref?.();
   // The exit status says more than the pipe's error.
-  (child.stdin as Socket)
-    .unref()
-    .on('error', () => undefined)
-    .end(serialize({ main, source, modules: copy }));
+  child.stdin!.on('error', () => undefined).end(serialize({ main, source, modules: copy }));
   attempt(() => setPriority(pid, NICE));
   attempt(() => writeFileSync(`/proc/${pid}/oom_score_adj`, '1000'));
   return child;

@@ -6,6 +6,7 @@ import { HAS_SYNC_HOOKS, Module, ModuleIndex, isRequire, moduleUrl, requireKey }
 
 const { openSync, readFileSync } = process.getBuiltinModule('node:fs');
 const { fileURLToPath, pathToFileURL } = process.getBuiltinModule('node:url');
+const { isDeepStrictEqual } = process.getBuiltinModule('node:util');
 const { isModuleNamespaceObject } = process.getBuiltinModule('node:util/types');
 
 const FLAGS = [...process.execArgv, process.env['NODE_OPTIONS']].join(' ');
@@ -15,7 +16,8 @@ let recorder: Recorder | undefined;
 
 /** Call it first, and only in a process or thread of our own. */
 export function recordModules(): void {
-  recorder = new Recorder();
+  // Bun lacks the hooks that a replay needs.
+  if (!('bun' in process.versions)) recorder = new Recorder();
 }
 
 /** Runs the import of these modules, which may define engines, and completes their record. */
@@ -93,7 +95,9 @@ class Recorder {
       const path = fileURLToPath(url);
       const isCommonJs =
         Module._cache[path]?.loaded && !path.endsWith('.json') && !index.get('required', url);
-      if (!isCommonJs || index.get('names', url)) continue;
+      // A hook may serve a wrapper under the path of the module, as that of OpenTelemetry does.
+      const isWrapper = index.get('source', url)?.value === 'module';
+      if (!isCommonJs || isWrapper || index.get('names', url)) continue;
       // It has run already, so this only gets the exports that Node.js has detected.
       const namespace = (await import(url).catch(() => undefined)) as object | undefined;
       if (namespace !== undefined) log.add('names', url, JSON.stringify(Object.keys(namespace)));
@@ -101,9 +105,19 @@ class Recorder {
   }
 }
 
+/** A preloaded hook may have made any value of a JSON file. */
+function losslessJson(value: unknown): string | undefined {
+  try {
+    const json = JSON.stringify(value);
+    return isDeepStrictEqual(JSON.parse(json), value) ? json : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
 /** Hooks do not see CommonJS in all versions, nor what a loader in `require.extensions` makes of a file. */
 function recordCommonJs(log: ModuleLog): void {
-  const { _resolveFilename, prototype } = Module;
+  const { _extensions, _resolveFilename, prototype } = Module;
   const { _compile, load } = prototype;
   Module._resolveFilename = function (...args) {
     const path = _resolveFilename.apply(this, args);
@@ -115,11 +129,16 @@ function recordCommonJs(log: ModuleLog): void {
     log.add('script', path, format ?? '', source);
     return _compile.apply(this, args);
   };
+  const loadJson = _extensions['.json'];
+  _extensions['.json'] = (module, path) => {
+    loadJson(module, path);
+    const json = losslessJson(module.exports);
+    if (json !== undefined) log.add('script', path, 'json', json);
+  };
   prototype.load = function (path) {
     load.call(this, path);
-    if (path.endsWith('.json')) log.add('script', path, 'json', JSON.stringify(this.exports));
     // The descriptor outlives the name of the file.
-    else if (path.endsWith('.node')) log.add('addon', path, `/proc/${process.pid}/fd/${openSync(path, 'r')}`);
+    if (path.endsWith('.node')) log.add('addon', path, `/proc/${process.pid}/fd/${openSync(path, 'r')}`);
     else if (isModuleNamespaceObject(this.exports) && this.children.length === 0)
       log.add('required', pathToFileURL(path).href, '');
   };

@@ -46,7 +46,8 @@ interface CommonJsModule extends NodeJS.Module {
 
 export const Module = process.getBuiltinModule('node:module') as unknown as {
   readonly prototype: CommonJsModule;
-  readonly _cache: NodeJS.Dict<CommonJsModule>;
+  _cache: NodeJS.Dict<CommonJsModule>;
+  readonly _extensions: Record<'.js' | '.json', (module: CommonJsModule, path: string) => unknown>;
   _resolveFilename: (...args: Parameters<typeof requireKey>) => string;
   _nodeModulePaths(folder: string): string[];
   register(url: string | URL, options?: { data: unknown }): void;
@@ -60,7 +61,7 @@ const { dirname, isAbsolute } = process.getBuiltinModule('node:path');
 const { pathToFileURL } = process.getBuiltinModule('node:url');
 
 const [major = 0, minor = 0, patch = 0] = process.versions.node.split('.').map(Number);
-/** In earlier versions, a synchronous `load` hook breaks imported CommonJS, and asynchronous loaders. Bun has none. */
+/** In earlier versions, a synchronous `load` hook breaks imported CommonJS, and asynchronous loaders. */
 export const HAS_SYNC_HOOKS =
   Module.registerHooks !== undefined &&
   (major > 25 || 100 * minor + patch >= ({ 22: 22_03, 24: 12_00, 25: 2_00 }[major] ?? Infinity));
@@ -155,6 +156,8 @@ function committed(log: Log): Buffer {
 }
 
 let index: ModuleIndex;
+/** The URLs that `require` takes from their files. A program that reloads a module wants its present content. */
+const reloaded = new Set<string>();
 
 /**
  * From now on, only modules that the logs lack come from their files.
@@ -201,6 +204,7 @@ function resolved(specifier: string, context: ResolveHookContext): ResolveFnOutp
 }
 
 function loaded(url: string, context: LoadHookContext): LoadFnOutput | undefined {
+  if (isRequire(context) && reloaded.has(url)) return undefined;
   const names = isRequire(context) ? undefined : index.get('names', url);
   if (names !== undefined)
     return { format: 'module', source: facade(JSON.parse(names.value) as string[]), shortCircuit: true };
@@ -221,22 +225,56 @@ function facade(names: readonly string[]): string {
 }
 
 function replayCommonJs(): void {
-  const { _resolveFilename, prototype } = Module;
+  const { _extensions, _resolveFilename, prototype } = Module;
   const { _compile, load: loadFile } = prototype;
+  /** The modules that are being loaded, each with the function that runs its recorded script. */
+  const pending = new WeakMap<CommonJsModule, () => unknown>();
   Module._resolveFilename = function (...args) {
     const [request] = args;
     if (scriptAt(request) ?? index.get('addon', request)) return request;
     return index.get('path', requireKey(...args))?.value ?? _resolveFilename.apply(this, args);
   };
+  // The node may have loaded a file that this process has not loaded yet.
+  Module._cache = new Proxy(Module._cache, {
+    deleteProperty(cache, path: string): boolean {
+      if (existsSync(path)) reloaded.add(pathToFileURL(path).href);
+      return delete cache[path];
+    },
+  });
+  for (const extension of ['.js', '.json'] as const) {
+    const handler = _extensions[extension];
+    _extensions[extension] = (module, path) => {
+      const run = pending.get(module);
+      return run && (extension === '.json' || !existsSync(path)) ? run() : handler(module, path);
+    };
+  }
   prototype.load = function (path) {
-    const [script, addon] = [scriptAt(path), replacedAddon(path)];
-    if (script === undefined && addon === undefined) return loadFile.call(this, path);
-    this.filename = path;
-    this.paths = Module._nodeModulePaths(dirname(path));
-    if (script === undefined) process.dlopen(this, addon!);
-    else if (script.value === 'json') this.exports = JSON.parse(script.body.toString()) as unknown;
-    else _compile.call(this, script.body.toString(), path, script.value || undefined);
-    this.loaded = true;
+    const url = pathToFileURL(path).href;
+    const [script, addon] = [reloaded.has(url) ? undefined : scriptAt(path), replacedAddon(path)];
+    if (addon !== undefined) {
+      process.dlopen(this, addon);
+      return void Object.assign(this, { filename: path, loaded: true });
+    }
+    if (script === undefined) return loadFile.call(this, path);
+    const run = (): unknown => {
+      pending.delete(this);
+      const source = script.body.toString();
+      if (script.value === 'json') return (this.exports = JSON.parse(source) as unknown);
+      return _compile.call(this, source, path, script.value || undefined);
+    };
+    // Hooks in `require.extensions` may change the exports, so they run. Only the source that they compile is replaced.
+    pending.set(this, (this._compile = run));
+    try {
+      loadFile.call(this, path);
+    } catch (error) {
+      if (!pending.has(this)) throw error;
+      // A hook has failed on what an installation has left of the file.
+      run();
+      this.loaded = true;
+    } finally {
+      Reflect.deleteProperty(this, '_compile');
+      reloaded.add(url);
+    }
   };
 }
 

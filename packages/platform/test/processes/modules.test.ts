@@ -33,6 +33,25 @@ function project(version: string): Record<string, string> {
       cache: require.cache[require.resolve('dual')].exports.version,
       addon: require('./addon.node').lockCode && '${version}',
     };`,
+    'hooked.js': `export { default } from './hooks.cjs';`,
+    'hooks.cjs': `for (const extension of ['.js', '.json']) {
+        const load = require.extensions[extension];
+        require.extensions[extension] = (module, path) => {
+          load(module, path);
+          module.exports = { wrapped: module.exports };
+        };
+      }
+      require.extensions['.txt'] = (module, path) =>
+        module._compile('exports.text = "' + require('fs').readFileSync(path) + '"', path);
+      module.exports = [require('dual').wrapped.version, require('./limits').wrapped, require('./version.txt').text];`,
+    'reloading.js': `import './rates.json' with { type: 'json' }; export { default } from './reloading.cjs';`,
+    'reloading.cjs': `const before = require('dual').version;
+      const path = require.resolve('legacy/lib');
+      require(path);
+      require.cache[path] = undefined;
+      for (const name of ['./limits', './rates']) delete require.cache[require.resolve(name)];
+      const fresh = [require(path).version, require('./limits'), require('./rates')];
+      module.exports = [before, fresh.every((version) => version === 'new') ? before : fresh];`,
     'typed.ts': `import { version } from './typed.cts'; export default { esm: '${version}' as string, version };`,
     'typed.cts': `exports.version = ('${version}' as string) === 'old' && require('legacy').version;`,
     'loaded.js': `import text from './version.txt'; import { version } from 'legacy'; export default { text, version };`,
@@ -115,6 +134,11 @@ for (const [fate, installation] of Object.entries({
       write('loader.mjs', LOADER);
       assertOld('loaded.js', 2, '--loader=./loader.mjs', '--enable-source-maps');
     });
+
+    it('pass through the hooks in require.extensions once', () => assertOld('hooked.js', 3));
+
+    if (fate === 'replaced')
+      it('come from their files once they have left require.cache', () => assertOld('reloading.js', 2));
 
     if (Reflect.get(process.features, 'typescript'))
       it('are replayed if they are TypeScript', () => assertOld('typed.ts', 2));
