@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { Prng } from '@coterie/testkit/simulation';
-import { canHold, capacityOf, threadsPerPool } from '../dist/storage/memory-model.js';
+import { canHold, capacityOf, queryThreadsOf } from '../dist/storage/memory-model.js';
 import { DEFAULT_MAX_BYTES, Quota } from '../dist/storage/quota.js';
 import { writeLine } from '../dist/storage/keyspace.js';
 import { PagedStore } from '../dist/storage/paged-store.js';
@@ -21,12 +21,12 @@ describe('the memory of a node', () => {
       }
   });
 
-  it('gives query threads what the data leaves, and each pool two to eight', () => {
+  it('gives query threads what the data leaves', () => {
     const node = (container: number) => ({ heapBytes: 4096 * MIB, processBytes: container * MIB });
-    const empty = [256, 512, 1024, 65_536].map((container) => threadsPerPool(node(container), 0));
-    assert.deepEqual(empty, [2, 4, 8, 8]);
-    const filling = [0.5, 1].map((share) => threadsPerPool(node(1024), share * capacityOf(node(1024))));
-    assert.deepEqual(filling, [4, 2]);
+    const empty = [100, 256, 384, 1024].map((container) => queryThreadsOf(node(container), 0));
+    assert.deepEqual(empty, [0, 5, 10, 37]);
+    const filling = [0.5, 1].map((share) => queryThreadsOf(node(1024), share * capacityOf(node(1024))));
+    assert.deepEqual(filling, [18, 0]);
   });
 
   it('has room for the keys of a day at 20 calls a second, with the defaults', () => {

@@ -10,7 +10,7 @@ import type { HeldView, Report } from '../handlers/query-job.js';
 export class Subscription {
   readonly name = `coterie-tables-${randomBytes(12).toString('base64url')}`;
   /** Undefined until a node in this process has answered. */
-  node: Pick<FeedNote & { kind: 'store' }, 'source' | 'pooled'> | undefined;
+  node: Pick<FeedNote & { kind: 'store' }, 'source' | 'pools'> | undefined;
   private readonly channel = new BroadcastChannel(this.name).unref();
   private control: Control | undefined;
   private arena = new Arena();

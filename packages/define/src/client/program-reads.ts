@@ -9,6 +9,7 @@ import { NO_VALUE, queryName, type Evaluation, type Job } from '../handlers/quer
 import { QueryRunner } from '../handlers/query-runner.js';
 import type { SharedLimits } from '../workers/queries/feed-protocol.js';
 import { queryPools, type Pools } from '../workers/queries/query-pool.js';
+import { ThreadBudget } from '../workers/queries/thread-budget.js';
 import { ThreadLane, type LaneOwner } from '../workers/queries/thread-lane.js';
 import { remoteEnvironment } from '../handlers/remote-environment.js';
 import { Subscription } from './feed-subscription.js';
@@ -141,7 +142,7 @@ export class ProgramReads implements LocalReads {
   }
 
   private attach(subscription: Subscription, connection: Connection): void {
-    const { pooled } = subscription.node!;
+    const { pools: pooled } = subscription.node!;
     const lanes =
       pooled &&
       poolsOf(this.open, pooled.limits).map((pool) => {
@@ -173,9 +174,9 @@ const shared = new WeakMap<Open, Map<Version, { readonly reads: ProgramReads; cl
 const pools = new WeakMap<Open, Map<string, Pools>>();
 
 /** The members of a process share no threads, because each has its own version of the code. */
-function poolsOf(open: Open, { id, processBytes, threads }: SharedLimits): Pools {
+function poolsOf(open: Open, { id, processBytes, budget }: SharedLimits): Pools {
   const ofMember = pools.get(open) ?? new Map<string, Pools>();
-  const own = ofMember.get(id) ?? queryPools({ processBytes, threads: () => Atomics.load(threads, 0) });
+  const own = ofMember.get(id) ?? queryPools({ processBytes, budget: () => new ThreadBudget(budget) });
   pools.set(open, ofMember.set(id, own));
   return own;
 }

@@ -17,11 +17,6 @@ const HEAP_PEAK_FACTOR = 2 * HEAP_FACTOR * 1.25;
 const PROCESS_PEAK_FACTOR = (2 * PROCESS_FACTOR + COMMIT_FACTOR) * 1.125;
 /** A query thread with the SDK and a full young generation. */
 const THREAD_BYTES = 24 * MIB_BYTES;
-/** A node and its program each have a pool for short queries and one for long ones. */
-const POOLS = 4;
-/** One engine can stall a thread, so the others need a second one. */
-const MIN_POOL_THREADS = 2;
-const MAX_POOL_THREADS = 8;
 
 /** The bytes up to which the engines of a node may grow, and still get through every peak. */
 export function capacityOf({ heapBytes, processBytes }: MemoryLimits): number {
@@ -47,10 +42,9 @@ export function heldBytesOf({ users }: NodeMemory): number {
 }
 
 /** Query threads get the memory that the data does not need at its peak. So they never lower the capacity. */
-export function threadsPerPool({ processBytes }: MemoryLimits, heldBytes: number): number {
+export function queryThreadsOf({ processBytes }: MemoryLimits, heldBytes: number): number {
   const spareBytes = processBytes - PROCESS_BASE_BYTES - PROCESS_PEAK_FACTOR * heldBytes;
-  const threads = Math.floor(spareBytes / (POOLS * THREAD_BYTES));
-  return Math.max(MIN_POOL_THREADS, Math.min(MAX_POOL_THREADS, threads));
+  return Math.max(0, Math.floor(spareBytes / THREAD_BYTES));
 }
 
 export function inMib(bytes: number): string {

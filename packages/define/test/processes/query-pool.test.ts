@@ -12,11 +12,13 @@ import { decodeAnswer } from '../../dist/wire/index.js';
 import { readValue, writeValue } from '../../dist/wire/values.js';
 import { loadedCode } from '../../dist/workers/launch.js';
 import { QueryPool } from '../../dist/workers/queries/query-pool.js';
+import { ThreadBudget } from '../../dist/workers/queries/thread-budget.js';
 import { ThreadLane, type LaneOwner } from '../../dist/workers/queries/thread-lane.js';
 
 const PATIENCE_MS = 60_000;
 const LONG_MS = 600_000;
 
+let budget: ThreadBudget;
 let pool: QueryPool;
 const engines: Engine[] = [];
 
@@ -79,13 +81,16 @@ describe('a pool of two query threads', function () {
 
   beforeEach(() => {
     folder = temporaryFolder('coterie-pool-');
-    pool = new QueryPool({ threads: () => 2, processBytes: Infinity }, false);
+    budget = new ThreadBudget();
+    pool = new QueryPool({ budget: () => budget, processBytes: Infinity }, false);
   });
 
   afterEach(() => {
     for (const { lane } of engines) lane.stop();
     rmSync(folder, { recursive: true });
     for (const { holds } of engines.splice(0)) assert.equal(holds, 0);
+    budget.allow(10);
+    assert.equal(budget.limitFor(0), 10, 'each thread returns to the budget');
   });
 
   /** Keeps a thread busy. The result ends the query, and returns its thread. */
@@ -102,6 +107,15 @@ describe('a pool of two query threads', function () {
     const freed = await busy[1]!();
     assert.deepEqual(new Set(await Promise.all(others)), new Set([freed]));
     assert.notEqual(await busy[0]!(), freed);
+  });
+
+  it('takes further threads from the budget that another pool has left', async () => {
+    budget.allow(4);
+    await new Engine('elsewhere').ask('thread');
+    pool = new QueryPool({ budget: () => budget, processBytes: Infinity }, false);
+    const busy = await Promise.all(['first', 'second', 'third'].map((name) => occupy(new Engine(name))));
+    assert.equal(budget.limitFor(3), 3);
+    assert.equal(new Set(await Promise.all(busy.map((release) => release()))).size, 3);
   });
 
   for (const [query, limitMs, error] of [

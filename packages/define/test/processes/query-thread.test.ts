@@ -11,8 +11,11 @@ import { Arena } from '../../dist/storage/memory/arena.js';
 import type { QueryOutcome } from '../../dist/wire/index.js';
 import { writeValue } from '../../dist/wire/values.js';
 import { QueryPool } from '../../dist/workers/queries/query-pool.js';
+import { ThreadBudget } from '../../dist/workers/queries/thread-budget.js';
 import { ThreadLane } from '../../dist/workers/queries/thread-lane.js';
 import { stuck } from './stuck-engine.js';
+
+const budget = new ThreadBudget();
 
 describe('query threads that are all stuck in native code', function () {
   this.timeout(120_000);
@@ -36,7 +39,7 @@ describe('query threads that are all stuck in native code', function () {
         report: (report) => reports.push(report),
         loadEnded: () => assert.fail('the engine has not loaded'),
       },
-      new QueryPool({ threads: () => 2, processBytes: Infinity }, false),
+      new QueryPool({ budget: () => budget, processBytes: Infinity }, false),
     );
     const ask = (limitMs: number, ...call: unknown[]): Promise<QueryOutcome | undefined> =>
       new Promise((resolve) =>

@@ -76,7 +76,7 @@ export class Feed {
   ) {
     this.renewal = timers.timer(() => {
       this.ending = this.ending.filter((publication) => !publication.end());
-      source.threads?.node.updateLimit();
+      source.threads?.node.updateBudget();
       this.update();
       if (this.programs.size + this.ending.length > 0) this.renewal.start(RENEWAL_MS);
     });
@@ -88,7 +88,7 @@ export class Feed {
     const channel = new BroadcastChannel(name).unref();
     channel.onmessage = (message) => this.source.report((message as { data: Report }).data);
     this.programs.set(client, { channel, publication: undefined });
-    this.source.threads?.node.updateLimit();
+    this.source.threads?.node.updateBudget();
     this.update();
     this.renewal.start(RENEWAL_MS);
   }
@@ -127,8 +127,8 @@ export class Feed {
       this.retire(program);
       const { control } = (program.publication = new Publication(store));
       const { version, threads } = this.source;
-      const pooled = threads && { code: threads.code, limits: threads.node.limits };
-      tell({ kind: 'store', layout: LAYOUT, control: control.memory, source: version.source, pooled });
+      const pools = threads && { code: threads.code, limits: threads.node.limits };
+      tell({ kind: 'store', layout: LAYOUT, control: control.memory, source: version.source, pools });
     }
     const { publication } = program;
     if (publication.chunks < arena.chunks.length)

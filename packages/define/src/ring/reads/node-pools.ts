@@ -1,8 +1,9 @@
 import { randomUUID } from 'node:crypto';
 import { systemMemory, type NodeMemory } from '@coterie/contract/host';
-import { heldBytesOf, threadsPerPool } from '../../storage/memory-model.js';
+import { heldBytesOf, queryThreadsOf } from '../../storage/memory-model.js';
 import type { SharedLimits } from '../../workers/queries/feed-protocol.js';
 import { queryPools, type Pools } from '../../workers/queries/query-pool.js';
+import { ThreadBudget } from '../../workers/queries/thread-budget.js';
 
 /** The query threads of a node, and the limits for those of its program. */
 export class NodePools {
@@ -10,11 +11,12 @@ export class NodePools {
   private static ofThread: NodePools | undefined;
   readonly pools: Pools;
   readonly limits: SharedLimits;
+  private readonly budget = new ThreadBudget();
 
   private constructor(private readonly memory: NodeMemory) {
     const { processBytes } = memory;
-    this.limits = { id: randomUUID(), processBytes, threads: new Int32Array(new SharedArrayBuffer(4)) };
-    this.pools = queryPools({ processBytes, threads: () => this.updateLimit() });
+    this.limits = { id: randomUUID(), processBytes, budget: this.budget.words };
+    this.pools = queryPools({ processBytes, budget: () => this.updateBudget() });
   }
 
   /** @param memory undefined if the host is of a release without that port */
@@ -24,8 +26,9 @@ export class NodePools {
     return this.ofThread;
   }
 
-  /** Publishes and returns the number of threads that the data leaves to each pool. */
-  updateLimit(): number {
-    return Atomics.store(this.limits.threads, 0, threadsPerPool(this.memory, heldBytesOf(this.memory)));
+  /** Publishes the number of threads that the data leaves. */
+  updateBudget(): ThreadBudget {
+    this.budget.allow(queryThreadsOf(this.memory, heldBytesOf(this.memory)));
+    return this.budget;
   }
 }

@@ -1,12 +1,12 @@
 import type { LoadedCode } from '../launch.js';
 import type { EngineSource } from '../../definition/version.js';
 
-/** What the memory of a node allows each pool of its program. */
+/** What the memory of a node allows the pools of its program. */
 export interface SharedLimits {
   /** Engines with the same id can share threads. */
   readonly id: string;
-  /** One word, which the node keeps up to date. */
-  readonly threads: Int32Array;
+  /** The words of its `ThreadBudget`. */
+  readonly budget: Int32Array;
   readonly processBytes: number;
 }
 
@@ -20,8 +20,8 @@ export type FeedNote =
       readonly source: EngineSource;
       /**
        * Undefined if other threads cannot import the engine. Rename it when `protocol.ts` changes, so that a program
-       * with another copy of the SDK leaves its queries to the node. Up to 0.1.4 it was `code`.
+       * with another copy of the SDK leaves its queries to the node. Up to 0.1.4 it was `code`, and then `pooled`.
        */
-      readonly pooled: { readonly code: LoadedCode; readonly limits: SharedLimits } | undefined;
+      readonly pools: { readonly code: LoadedCode; readonly limits: SharedLimits } | undefined;
     }
   | { readonly kind: 'chunks'; readonly chunks: readonly SharedArrayBuffer[] };

@@ -1,9 +1,8 @@
 import type { Timer, Timers } from '@coterie/contract';
-import { THREAD_ID } from './protocol.js';
+import { FINISHED, RESERVE_BYTES, RUNNING, THREAD_ID } from './protocol.js';
 import { processMemory, stateOf } from './thread-statistics.js';
 
 const MIB_BYTES = 1024 * 1024;
-const RESERVE_BYTES = 32 * MIB_BYTES;
 /** Any query may fill the young generation. The allowance shrinks as the reserve is used up. */
 const ALLOWANCE_BYTES = 16 * MIB_BYTES;
 const MIN_ALLOWANCE_BYTES = 4 * MIB_BYTES;
@@ -43,6 +42,7 @@ export class MemoryWatchdog {
 
   private sample(): void {
     const now = { own: stateOf(this.progress[THREAD_ID]!).pageFaults, ...processMemory() };
+    if (Atomics.load(this.progress, RUNNING) === FINISHED) return;
     const { last = now } = this;
     const share = Math.min(1, (now.own - last.own) / Math.max(1, now.pageFaults - last.pageFaults));
     const growth = now.bytes - last.bytes;

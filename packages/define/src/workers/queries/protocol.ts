@@ -16,11 +16,14 @@ export const NOT_BEGUN = 0;
 export const FINISHED = -1;
 /** The value of `ENGINE` while the thread starts. */
 export const NO_ENGINE = 0;
+/** Queries must leave this much of the container free. */
+export const RESERVE_BYTES = 32 * 1024 * 1024;
 
 export interface ThreadData extends Omit<Launch, 'source'> {
   readonly progress: Int32Array;
   /** The least nice value that the thread takes. */
   readonly nice: number;
+  readonly processBytes: number;
 }
 
 /** Precedes the first order of an engine. */

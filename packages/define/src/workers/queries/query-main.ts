@@ -11,6 +11,7 @@ import { SLICE_MS } from '../../handlers/query-job.js';
 import { QueryRunner } from '../../handlers/query-runner.js';
 import { remoteEnvironment } from '../../handlers/remote-environment.js';
 import { EngineTracker } from './engine-tracker.js';
+import { GarbageCollector } from './garbage-collector.js';
 import {
   FINISHED,
   RUNNING,
@@ -72,8 +73,9 @@ async function load({ engine, source }: ImportRequest, hasChanged: () => boolean
 }
 
 export function main(_source: undefined, hasChanged = (): boolean => false): void {
-  const { progress, nice } = workerData as ThreadData;
+  const { progress, nice, processBytes } = workerData as ThreadData;
   const tracker = new EngineTracker(progress);
+  const collector = new GarbageCollector(processBytes);
   // Only Linux has a priority for each thread.
   if (process.platform === 'linux') {
     attempt(() => getPriority() < nice && setPriority(nice));
@@ -85,17 +87,22 @@ export function main(_source: undefined, hasChanged = (): boolean => false): voi
   process.on('uncaughtException', (error) => threw(tracker.current, error));
   process.on('unhandledRejection', (error, promise) => threw(tracker.creatorOf(promise), error));
 
-  const answer = (note: ThreadNote): void => {
+  const imported = (result: ImportResult): void => {
     Atomics.store(progress, RUNNING, FINISHED);
-    tell(note);
+    tell(result);
   };
   parentPort!.on('message', (request: Order | ImportRequest) => {
     if ('source' in request) {
       tracker.add(request.engine);
-      void load(request, hasChanged).then(answer);
+      void load(request, hasChanged).then(imported);
     } else {
       tracker.enter(request.engine);
-      answer(serve(request));
+      const began = performance.now();
+      const results = serve(request);
+      // A collection must count towards no time limit, neither of this batch nor of the next.
+      Atomics.store(progress, RUNNING, FINISHED);
+      if (performance.now() - began >= SLICE_MS) collector.collectIfNeeded();
+      tell(results);
     }
   });
 }

@@ -2,6 +2,7 @@ import { availableParallelism } from 'node:os';
 import { systemTimers } from '../../client/system-host.js';
 import { describe } from '../../handlers/invocation.js';
 import { QueryThread, type Batch, type Tenant } from './query-thread.js';
+import type { ThreadBudget } from './thread-budget.js';
 import { TICK_MS } from './thread-watchdog.js';
 
 /** Commands and short queries get the CPU first. */
@@ -11,16 +12,16 @@ const STALLED_BATCH_MS = 50;
 const STALLED_IMPORT_MS = 500;
 /** If engines have had to wait at this many ticks in a row, the pool grows up to the number of cores. */
 const CONTENDED_TICKS = 4;
+const MAX_CORES = 8;
 /** After this time behind another suspect, an engine is trusted again: it must not wait for a long time limit. */
 const MAX_SUSPECT_WAIT_MS = 1000;
 const SWEEP_MS = 10_000;
 /** A thread ends after five minutes without a request. */
 const IDLE_SWEEPS = 30;
 
-/** What the memory of a node allows each of its pools. */
+/** What the memory of a node allows its pools. */
 export interface PoolLimits {
-  /** At least 2. */
-  threads(): number;
+  budget(): ThreadBudget;
   readonly processBytes: number;
 }
 
@@ -55,7 +56,7 @@ export class QueryPool {
   /** Threads with the code of an engine that has stopped. They end after their request. */
   private readonly retired = new WeakSet<Thread>();
   private readonly idleSweeps = new WeakMap<Thread, number>();
-  private readonly cores = Math.max(2, availableParallelism());
+  private readonly cores = Math.max(2, Math.min(MAX_CORES, availableParallelism()));
   private contendedTicks = 0;
   private isUpdating = false;
   private readonly ticker = systemTimers.timer(() => this.tick());
@@ -120,17 +121,21 @@ export class QueryPool {
     return !tenant.needsOwnThread && isQuarantine(thread) === tenant.isSuspect;
   }
 
+  private get limit(): number {
+    return this.limits.budget().limitFor(this.threads.length);
+  }
+
   private get isContended(): boolean {
     return this.contendedTicks >= CONTENDED_TICKS && this.threads.length < this.cores;
   }
 
   private hasRoomFor(tenant: PoolTenant): boolean {
-    return this.threads.length < this.limits.threads() && !this.isQuarantineFull(tenant);
+    return this.threads.length < this.limit && !this.isQuarantineFull(tenant);
   }
 
   /** Suspects leave one thread to the others. */
   private isQuarantineFull({ isSuspect }: PoolTenant): boolean {
-    return isSuspect && this.threads.filter(isQuarantine).length >= this.limits.threads() - 1;
+    return isSuspect && this.threads.filter(isQuarantine).length >= this.limit - 1;
   }
 
   private evictFor(tenant: PoolTenant): boolean {
@@ -161,6 +166,7 @@ export class QueryPool {
       return tenant.cannotLoad(describe(error).message);
     }
     this.threads.push(thread);
+    this.limits.budget().count(1);
     this.contendedTicks = 0;
     thread.import(tenant);
     if (!this.sweeper.running) this.sweeper.start(SWEEP_MS);
@@ -176,6 +182,7 @@ export class QueryPool {
 
   private end(thread: Thread): void {
     if (!thread.hasEnded) void thread.terminate();
+    if (this.threads.includes(thread)) this.limits.budget().count(-1);
     this.threads = this.threads.filter((each) => each !== thread);
   }
 
@@ -197,7 +204,7 @@ export class QueryPool {
       if (thread.request !== undefined || this.threads.length <= kept) continue;
       const sweeps = (this.idleSweeps.get(thread) ?? 0) + 1;
       this.idleSweeps.set(thread, sweeps);
-      if (sweeps > IDLE_SWEEPS || this.threads.length > this.limits.threads()) this.end(thread);
+      if (sweeps > IDLE_SWEEPS || this.threads.length > this.limit) this.end(thread);
     }
     if (this.threads.length > kept) this.sweeper.start(SWEEP_MS);
   }

@@ -17,7 +17,8 @@ import {
 } from './protocol.js';
 import { ThreadWatchdog, positionOf, type Position } from './thread-watchdog.js';
 
-const BOOTSTRAP = `import { workerData } from 'node:worker_threads'; await (${LAUNCHER})(workerData);`;
+/** OpenTelemetry's import hook takes an entry point for CommonJS unless its URL ends with an extension. */
+const BOOTSTRAP = `import { workerData } from 'node:worker_threads'; await (${LAUNCHER})(workerData); //.mjs`;
 const IMPORT_TIMEOUT_MS = 30_000;
 /** The time limit of a callback that an engine has left behind, while it delays another engine. */
 const CALLBACK_LIMIT_MS = 100;
@@ -97,7 +98,13 @@ export class QueryThread<T extends Tenant> {
       (position, isComputing) => this.fail(position, undefined, isComputing),
     );
     this.worker = new Worker(new URL(`data:text/javascript,${encodeURIComponent(BOOTSTRAP)}`), {
-      workerData: { main: code.mains.queries, modules: code.modules, progress, nice } satisfies ThreadData,
+      workerData: {
+        main: code.mains.queries,
+        modules: code.modules,
+        progress,
+        nice,
+        processBytes,
+      } satisfies ThreadData,
       name: 'coterie queries',
       // Rows die young, so a larger nursery would only take memory.
       resourceLimits: { maxYoungGenerationSizeMb: 12 },
