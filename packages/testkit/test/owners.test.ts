@@ -248,6 +248,26 @@ describe('Owners', () => {
       );
     });
 
+    for (const holder of ['themselves', 'their children'])
+      it(`share one timeout for locks that ${holder} hold, and still quiesce in order`, async () => {
+        const holding = (name: string, needs?: string): SimulatedPlugin => {
+          const ready = (owner: Owner): void =>
+            void (holder === 'themselves' ? owner : owner.child()).get(Locks).request(name, () => NEVER);
+          return hooked(name, { ...noting(name), ready }, needs);
+        };
+        const chain = [holding('pool'), holding('cache', 'pool'), holding('leader', 'cache')];
+        c = await started({ nodes: 1, plugins: [locksPlugin, ...chain] });
+        await c.run(1000);
+        const { log } = c.node(1);
+        c.leave(1);
+        await c.run(600);
+        assert.match(log.join('\n'), /waiting up to 5000 ms for leader/);
+        await c.run(7000);
+        const order = ['leader', 'cache', 'pool'];
+        const quiesced = order.flatMap((name) => [`quiesce ${name}`, `quiesced ${name}`]);
+        assert.deepEqual(events, [...quiesced, ...order.map((name) => `stop ${name}`)]);
+      });
+
     it('stop in that order also during a start, which may have its own timeout', async () => {
       const start = (owner: Owner): Promise<unknown> =>
         sleep(owner, 20_000).then(() => events.push(`started, aborted: ${owner.signal.aborted}`));

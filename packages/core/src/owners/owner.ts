@@ -3,6 +3,8 @@ import { OWNER_ENDED, type Guard } from '../engines/guard.js';
 
 /** How long the work of an owner may take after its signal has aborted. */
 const DRAIN_TIMEOUT_MS = 5000;
+/** After this time, the log says whose work is awaited. */
+const DRAIN_NOTICE_MS = 500;
 
 /** Undefined if there is nothing to wait for, so that an idle node stops within one turn of the event loop. */
 export type Pending = Promise<unknown> | undefined;
@@ -33,7 +35,10 @@ export class PluginOwner implements ChildOwner {
   private readonly controller = new AbortController();
   private state: 'active' | 'draining' | 'ended' = 'active';
   private draining: Pending;
-  private unsettled = 0;
+  /** The promises of {@link waitFor}. Cleanup is what begins after the abort, such as `quiesce`. */
+  private readonly unsettled = { work: 0, cleanup: 0 };
+  /** Whether this owner, or one that had to drain before it, has used up the timeout. */
+  private isOverdue = false;
   private drained: (() => void) | undefined;
 
   constructor(
@@ -68,11 +73,13 @@ export class PluginOwner implements ChildOwner {
   }
 
   async waitFor<T>(work: Promise<T>): Promise<T> {
-    this.unsettled++;
+    const kind = this.signal.aborted ? 'cleanup' : 'work';
+    this.unsettled[kind]++;
     try {
       return await work;
     } finally {
-      if (--this.unsettled === 0) this.drained?.();
+      this.unsettled[kind]--;
+      if (this.isDrained) this.drained?.();
     }
   }
 
@@ -123,12 +130,14 @@ export class PluginOwner implements ChildOwner {
   drain(reason: string): Pending {
     if (this.state !== 'active') return this.draining;
     this.state = 'draining';
+    const users = [...this.users];
     const own = (): Pending => {
+      this.isOverdue = [this.parent, ...users].some((owner) => owner?.isOverdue);
       this.abort(reason);
       return allOf([...Array.from(this.children, (child) => child.drain(reason)), this.awaitWork(reason)]);
     };
-    const users = allOf(Array.from(this.users, (user) => user.drain(reason)));
-    return (this.draining = users === undefined ? own() : users.then(own));
+    const earlier = allOf(users.map((user) => user.drain(reason)));
+    return (this.draining = earlier === undefined ? own() : earlier.then(own));
   }
 
   abort(reason: string): void {
@@ -149,16 +158,41 @@ export class PluginOwner implements ChildOwner {
     this.parent?.children.delete(this);
   }
 
+  /** A chain of services that all work until their `stop` costs one timeout, and each still gets to clean up. */
+  private get isDrained(): boolean {
+    return this.unsettled.cleanup === 0 && (this.unsettled.work === 0 || this.isOverdue);
+  }
+
+  private setOverdue(): void {
+    if (this.state === 'active') return;
+    this.isOverdue = true;
+    this.parent?.setOverdue();
+  }
+
   private awaitWork(reason: string): Pending {
-    if (this.unsettled === 0 || this.state === 'ended') return undefined;
+    if (this.state === 'ended') return undefined;
+    const { log } = this.guard;
+    const warn = (what: string): void =>
+      log.warn(`work of ${this.name} ${what}, and loses its locks: ${reason}`, {
+        code: 'COTERIE_E_PLUGIN_TIMEOUT',
+      });
+    if (this.isOverdue && this.unsettled.work > 0) warn('gets no time after the timeout of a user');
+    if (this.isDrained) return undefined;
     return new Promise<void>((resolve) => {
+      const notice = this.ports.timers.timer(() =>
+        log.info(
+          `waiting up to ${DRAIN_TIMEOUT_MS} ms for ${this.name} to end its work and release its locks: ${reason}`,
+        ),
+      );
       const timer = this.ports.timers.timer(() => {
-        const message = `work of ${this.name} has ignored its abort signal for ${DRAIN_TIMEOUT_MS} ms, and loses its locks: ${reason}`;
-        this.guard.log.warn(message, { code: 'COTERIE_E_PLUGIN_TIMEOUT' });
+        warn(`has ignored its abort signal for ${DRAIN_TIMEOUT_MS} ms`);
+        this.setOverdue();
         resolve();
       });
+      notice.start(DRAIN_NOTICE_MS);
       timer.start(DRAIN_TIMEOUT_MS);
       this.drained = () => {
+        notice.stop();
         timer.stop();
         resolve();
       };
