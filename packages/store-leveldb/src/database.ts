@@ -21,6 +21,9 @@ const LAST_KEY = Buffer.alloc(16, 0xff);
 
 export const LOST = 'its files were deleted or replaced';
 
+/** Each `import` may look for its files again, which an installation may have removed. */
+let library: typeof import('classic-level') | undefined;
+
 /** An open LevelDB database with a seal. */
 export class Database {
   private readonly files: FileCheck;
@@ -40,9 +43,9 @@ export class Database {
     createIfMissing: boolean,
     writeBufferSize = MEMTABLE_BYTES,
   ): Promise<Database> {
-    const { ClassicLevel } = await import('classic-level').catch((cause: unknown) => {
+    const { ClassicLevel } = (library ??= await import('classic-level').catch((cause: unknown) => {
       throw new CoterieError('COTERIE_E_STATE_READ', `cannot load LevelDB: ${reason(cause)}`, { cause });
-    });
+    }));
     const options = { keyEncoding: 'view', valueEncoding: 'view', compression: false, createIfMissing };
     // LevelDB maps its open tables, which are read only once. With these minimums, some 64 MB of them stay resident.
     const mapped = { maxOpenFiles: 74, maxFileSize: 1024 * 1024 };

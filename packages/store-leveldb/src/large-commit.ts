@@ -13,8 +13,11 @@ export interface LargeCommit {
 
 export type WorkerMessage = 'next' | 'committed' | { readonly error: string; readonly corruption: boolean };
 
-/** Writes one atomic batch from a worker thread. The database must be closed, and is closed again when this settles. */
-export function commitInWorker(commit: LargeCommit, changes: Changes, seal: () => Seal): Promise<void> {
+/**
+ * Writes one atomic batch from a worker thread. The database must be closed, and is closed again when this settles.
+ * @returns false if the thread could not begin, as when an installation has removed its files
+ */
+export function commitInWorker(commit: LargeCommit, changes: Changes, seal: () => Seal): Promise<boolean> {
   const slices = sharedSlicesOf(changes);
   const worker = new Worker(new URL('large-commit-worker.js', import.meta.url), {
     workerData: commit,
@@ -22,7 +25,9 @@ export function commitInWorker(commit: LargeCommit, changes: Changes, seal: () =
     env: {},
   });
   let failure: Error | undefined = new Error('the thread that writes has ended early');
+  let hasBegun = false;
   const sendNext = (): void => {
+    hasBegun = true;
     try {
       worker.postMessage(slices.next().value ?? seal());
     } catch (error) {
@@ -38,7 +43,11 @@ export function commitInWorker(commit: LargeCommit, changes: Changes, seal: () =
     else if ('error' in message)
       failure = message.corruption ? new Corruption(message.error) : new Error(message.error);
   });
-  return new Promise((resolve, reject) => worker.once('exit', () => (failure ? reject(failure) : resolve())));
+  return new Promise((resolve, reject) =>
+    worker.once('exit', () =>
+      failure && (hasBegun || failure instanceof Corruption) ? reject(failure) : resolve(hasBegun),
+    ),
+  );
 }
 
 /** Each slice overwrites the one before. Cloned slices would pile up as garbage in both threads. */

@@ -277,7 +277,12 @@ export class LevelStore implements DurableStore {
     } else {
       const { commit: base } = await database.seal();
       await this.release();
-      await commitInWorker({ path, base, whole }, changes, this.seal);
+      if (!(await commitInWorker({ path, base, whole }, changes, this.seal))) {
+        const reopened = await this.reopen();
+        await reopened.write(changes.slices(), this.seal, whole);
+        await reopened.flushMemtable();
+        await this.release();
+      }
     }
     this.committed = this.attempted;
     return this.reopen();

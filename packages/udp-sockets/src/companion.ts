@@ -1,7 +1,9 @@
+import { openSync, statSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
+import { attempt } from '@coterie/sdk';
 import type { OpenSocket } from './socket.js';
 
 /**
@@ -11,7 +13,8 @@ import type { OpenSocket } from './socket.js';
 const EXIT_TIMEOUT_MS = 500;
 const RETRY_MS = 10;
 
-let program: string | undefined;
+/** `kept` names a descriptor of the file, which outlives an installation that removes or replaces it. */
+let program: { readonly path: string; readonly kept: string } | undefined;
 
 /**
  * Returns the path of the program that sends this process's LEAVE if it dies. It is next to the addon. Returns
@@ -20,10 +23,17 @@ let program: string | undefined;
  */
 export function companionProgram(): string | undefined {
   if (process.pid === 1 || process.permission?.has('child') === false) return undefined;
-  if (program !== undefined) return program;
+  const { path, kept } = (program ??= openProgram());
+  // The path is preferred, because it gives the process its name.
+  const [present, original] = [path, kept].map((file) => attempt(() => statSync(file).ino));
+  return original === undefined || original === present ? path : kept;
+}
+
+function openProgram(): NonNullable<typeof program> {
   const build = createRequire(import.meta.url)('node-gyp-build') as { resolve(folder: string): string };
   const addon = build.resolve(fileURLToPath(new URL('../native', import.meta.url)));
-  return (program = join(dirname(addon), 'coterie-goodbye'));
+  const path = join(dirname(addon), 'coterie-goodbye');
+  return { path, kept: attempt(() => `/proc/self/fd/${openSync(path, 'r')}`) ?? path };
 }
 
 /**

@@ -41,11 +41,12 @@ export function jwt(given: JwtOptions): Authenticate {
   if (!issuer || !audience) throw invalidArgument('verifying JWTs needs an issuer and an audience');
   const findKeys = sourceOf(given);
   const options = { issuer, requiredClaims: ['sub', 'exp'], clockTolerance: CLOCK_TOLERANCE_SECONDS };
+  // Only programs that verify JWTs load the library. By the first request, an installation may have removed it.
+  const library = import('jose').catch(() => undefined);
   return async (request) => {
     const token = bearerOf(request);
     if (token === undefined) return undefined;
-    // Only programs that verify JWTs load the library.
-    const jose = await import('jose');
+    const jose = (await library) ?? (await import('jose'));
     const { kid, alg } = headerOf(jose, token);
     const keys = await findKeys(
       (key) => (kid === undefined || (key.kid ?? kid) === kid) && (key.alg ?? alg) === alg,

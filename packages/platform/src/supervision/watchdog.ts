@@ -15,6 +15,9 @@ const MAX_LATE_STEPS = 2;
 const TICK_MS = 10;
 
 const { shared, threadId, stat } = workerData as WatchdogData;
+/** An installation may remove the file later. A Node.js without the inspector fails only when that is needed. */
+const debugging = import('./debug-session.js');
+await Promise.allSettled([debugging]);
 
 /** User time only: a thread that is stopped, starved or waiting for swapped pages uses none. */
 function cpuTime(): number {
@@ -61,7 +64,7 @@ async function unwind(session: DebugSession, hasEnded: () => boolean): Promise<b
 
 /** Returns whether it has asked for a termination, which has to be repeated if the thread is still busy. */
 async function interrupt(milliseconds: number, hasEnded: () => boolean): Promise<boolean> {
-  const session = new (await import('./debug-session.js')).DebugSession();
+  const session = new (await debugging).DebugSession();
   // The inspector's messages do not keep a thread alive.
   const alive = setInterval(() => undefined, PAUSE_TIMEOUT_MS);
   try {

@@ -68,6 +68,16 @@ describe('a commit of 20 MB', function () {
     assert.deepEqual(await life(folder), intact(large));
   });
 
+  it('is written all the same if its thread cannot start', async () => {
+    const folder = newFolder();
+    const store = await withOneRecord(folder);
+    process.once('worker', (worker: Worker) => void worker.terminate());
+    await commit(store, large);
+    await commit(store, { z: '3' });
+    await store.close();
+    assert.deepEqual(await life(folder), intact({ a: '1', ...large, z: '3' }));
+  });
+
   it('fails without a trace if its thread ends halfway', async () => {
     const folder = newFolder();
     const store = await withOneRecord(folder);

@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import { spawn, type ChildProcess } from 'node:child_process';
 import { createSocket, type Socket } from 'node:dgram';
 import { once } from 'node:events';
-import { readdirSync, readFileSync } from 'node:fs';
+import { cpSync, readdirSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
+import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import {
@@ -13,6 +14,8 @@ import {
   killSilently,
   prebuilds,
   RecordedLog,
+  ROOT,
+  temporaryFolder,
   until,
 } from '@coterie/test-support';
 import { chooseSockets, type UdpSocket } from '../../dist/index.js';
@@ -95,6 +98,23 @@ describeWith([prebuilds], 'The companion of a socket', function () {
     const [pid] = await start('cancel');
     process.kill(pid, 'SIGKILL');
     assert.deepEqual(await heardBeforeNext(), []);
+  });
+
+  it('starts again after an installation has removed its file', async () => {
+    const copy = temporaryFolder('coterie-companion-');
+    cpSync(join(ROOT, 'packages/udp-sockets'), copy, { recursive: true });
+    symlinkSync(join(ROOT, 'node_modules'), join(copy, 'node_modules'));
+    const args = [join(copy, 'dist-test/processes/doomed.js'), `${port}`, `${peer.address().port}`, 'cancel'];
+    child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'] });
+    await once(child.stdout!, 'data');
+    rmSync(copy, { recursive: true });
+    const [first] = companionsOf(child.pid!);
+    process.kill(first!, 'SIGKILL');
+    await until(() => readFileSync(`/proc/${first}/stat`, 'latin1').includes(') Z '));
+    child.kill('SIGUSR2');
+    await once(child.stdout!, 'data');
+    child.kill('SIGKILL');
+    assert.deepEqual(await heardBeforeNext(), goodbye());
   });
 
   it('sends the goodbye for a thread that is terminated, and leaves no child behind', async () => {

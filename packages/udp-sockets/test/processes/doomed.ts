@@ -1,6 +1,6 @@
 /**
  * `doomed.js OWN_PORT PEER_PORT` prepares two goodbyes for the peer, one after the other, and says `ready`. With `thread` as a third
- * argument a worker thread does so, and is terminated at SIGUSR2. With `cancel` the goodbye is cancelled.
+ * argument a worker thread does so, and is terminated at SIGUSR2. With `cancel` the goodbye is cancelled until SIGUSR2.
  */
 import { fileURLToPath } from 'node:url';
 import { Worker, isMainThread } from 'node:worker_threads';
@@ -16,8 +16,15 @@ if (mode === 'thread' && isMainThread) {
 } else {
   const socket = await NativeSocket.opener(loadAddon())(optionsAt(Number(own)));
   const peers = [{ address: LOOPBACK, port: Number(peer) }];
-  for (const texts of [['outdated'], ['good', 'bye']])
-    socket.setGoodbye!({ datagrams: texts.map((text) => Buffer.from(text)), peers, delay: 0 });
+  const prepare = (): void => {
+    for (const texts of [['outdated'], ['good', 'bye']])
+      socket.setGoodbye!({ datagrams: texts.map((text) => Buffer.from(text)), peers, delay: 0 });
+  };
+  prepare();
   if (mode === 'cancel') socket.setGoodbye!(undefined);
+  process.on('SIGUSR2', () => {
+    prepare();
+    console.log('ready');
+  });
   console.log('ready');
 }
