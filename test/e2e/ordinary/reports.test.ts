@@ -3,9 +3,9 @@ import { MemoryCgroup, memoryCgroups } from '@coterie/test-support/memory-cgroup
 import { Project } from './project.js';
 
 const LIMIT_MIB = 384;
-/** A report takes 42 MiB beside these, and garbage up to 25 more. */
-const USED_MIB = 300;
-const REPORT_ROWS = 40_000;
+/** A report takes 125 MiB beside these, and garbage about 40 more. */
+const USED_MIB = 204;
+const REPORT_ROWS = 120_000;
 
 const ENGINES = `
 import { existsSync, writeFileSync } from 'node:fs';
@@ -30,6 +30,12 @@ const { existsSync, readFileSync, rmSync } = await import('node:fs');
 const { setTimeout } = await import('node:timers/promises');
 const [orders, stock, users] = Object.values(engines).map((engine) => member.use(engine).withOptions({ timeout: 120_000 }));`;
 
+const REPEATED = `
+await orders.report(1);
+const usedKib = /RssAnon:\\s*(\\d+)/.exec(readFileSync('/proc/self/status', 'utf8'))[1];
+globalThis.cache = Buffer.alloc((${USED_MIB} * 1024 - usedKib) * 1024, 1);
+for (let count = 0; count < 10; count++) assert.equal(await orders.report(${REPORT_ROWS}), ${REPORT_ROWS})`;
+
 describeWith([memoryCgroups], `A member in a container of ${LIMIT_MIB} MiB`, function () {
   this.timeout(180_000);
   let project: Project;
@@ -50,10 +56,11 @@ describeWith([memoryCgroups], `A member in a container of ${LIMIT_MIB} MiB`, fun
       for (const file of ['orders', 'stock']) rmSync(file);
       await Promise.all(long)`));
 
-  it('repeats a report that fits only without the garbage of the last one', () =>
-    run(`
-      await orders.report(1);
-      const usedKib = /RssAnon:\\s*(\\d+)/.exec(readFileSync('/proc/self/status', 'utf8'))[1];
-      globalThis.cache = Buffer.alloc((${USED_MIB} * 1024 - usedKib) * 1024, 1);
-      for (let count = 0; count < 10; count++) assert.equal(await orders.report(${REPORT_ROWS}), ${REPORT_ROWS})`));
+  it('repeats a report close to the limit', () => run(REPEATED));
+
+  // V8 then knows no limit and keeps more garbage, and the kernel cannot act before the node does.
+  it('repeats it also if that limit is simulated', () => {
+    const preload = project.write('limit.cjs', `process.constrainedMemory = () => ${LIMIT_MIB} * 2 ** 20;`);
+    return project.member(CLIENTS + REPEATED, [process.execPath, '--require', preload]);
+  });
 });
