@@ -2,6 +2,7 @@ import { definePlugin, inject, type Injectable, ServiceEngine } from '@coterie/c
 import { callingModules } from '@coterie/contract/host';
 import { invalidArgument } from '@coterie/contract/portable';
 import type {
+  Anything,
   CallsOf,
   CommandContext,
   EngineDefinition,
@@ -76,8 +77,9 @@ export function defineEngine<
   U = Identity,
   Commands extends string = never,
   Queries extends string = never,
+  Any = Anything,
 >(
-  spec: TablesSpec<B, N, P, C, Q, E, T, I, Old, M, A, U, Commands, Queries>,
+  spec: TablesSpec<B, N, P, C, Q, E, T, I, Old, M, A, U, Commands, Queries, Any>,
 ): EngineDefinition<MapsOf<B>, CallsOf<C & Q> & WatchesOf<Q> & Migratable, E, U>;
 export function defineEngine(given: object): EngineDefinition {
   const spec = given as Spec;

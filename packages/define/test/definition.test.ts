@@ -3,6 +3,7 @@ import fc from 'fast-check';
 import { Logger } from '@coterie/sdk';
 import { defineEngine, event, isEngineDefinition, serviceOf, table, use } from '@coterie/sdk/define';
 import { validateManifest } from '@coterie/sdk/manifest';
+import { toTypedJson } from '@coterie/sdk/portable';
 import { readState, readValue, writeState, writeValue } from '../dist/wire/values.js';
 
 const least = { name: 'least', state: () => ({}), commands: {} };
@@ -133,6 +134,46 @@ describe('defineEngine', () => {
     assert.throws(() => client.withOptions({ idempotency: 'a' }), /"idempotency" is not one of/);
   });
 
+  it('lets the compiler refuse async handlers, and accept generic and untyped results', () => {
+    const base = { name: 'typed', tables: { rows: table<number>() } };
+    const refused = [
+      // @ts-expect-error it is async
+      () => defineEngine({ ...base, commands: { one: () => 1, size: async ({ rows }) => rows.size } }),
+      // @ts-expect-error it is async
+      () => defineEngine({ ...base, commands: {}, queries: { size: async ({ rows }) => rows.size } }),
+      // @ts-expect-error it is async
+      () => defineEngine({ ...base, internal: { size: async ({ rows }) => rows.size }, commands: {} }),
+    ];
+    for (const define of refused) assert.throws(define, /size must be a synchronous function/);
+    const generic = <T, Q extends Record<string, () => unknown>>(queries: Q) =>
+      defineEngine({
+        name: 'typed',
+        tables: { rows: table<T>() },
+        internal: { parse: () => JSON.parse('1'), fail: () => assert.fail() },
+        commands: { get: ({ rows }) => rows.get('a'), echo: (_, value: T) => value, rule: () => ({ if: 1 }) },
+        queries,
+      });
+    assert.deepEqual(generic({ one: () => 1 }).queries, ['one']);
+  });
+
+  it('lets the compiler accept internal commands and actions below their callers', () => {
+    const { commands } = defineEngine({
+      name: 'typed',
+      tables: { rows: table<number>() },
+      commands: {
+        add({ after }, key: string) {
+          after(1, 'forget', key);
+          after(1, 'mail', key);
+          // @ts-expect-error there is no such command
+          after(1, 'other');
+        },
+      },
+      actions: { mail: ({ call }, key: string) => call('forget', key) },
+      internal: { forget: ({ rows }, key: string) => rows.delete(key) },
+    });
+    assert.deepEqual(commands, ['add', 'migrate']);
+  });
+
   it('has a client that fails at once if there is no daemon, and after it is closed', async () => {
     const client = use(defineEngine(least), { path: new URL('absent.sock', import.meta.url).pathname });
     await assert.rejects(client.call('any'), { code: 'COTERIE_E_CLIENT_ABSENT', mayHaveTakenEffect: false });
@@ -197,6 +238,23 @@ describe('the values of a defined engine', () => {
     ];
     for (const value of refused)
       assert.throws(() => writeValue([value]), /not plain data|levels deep|more than/);
+  });
+
+  it('are refused with the field, the class and a remedy', () => {
+    class ZonedDate extends Date {}
+    const refused: [unknown, string][] = [
+      [Object.create({ [Symbol.toStringTag]: 'Decimal' }), 'an instance of Decimal'],
+      [new URL('http://localhost'), 'an instance of URL'],
+      [Object.create({}), 'an object with a custom prototype'],
+      [Object.create(Object.create(null) as object), 'an object with a custom prototype'],
+    ];
+    for (const write of [writeValue, toTypedJson])
+      for (const [price, what] of refused)
+        assert.throws(() => write(['order', { items: [{}, { price }] }]), {
+          name: 'TypeError',
+          message: `${what} is not plain data, in the field items[1].price: convert it to a string, a number or a plain object`,
+        });
+    assert.throws(() => writeValue({ by: new Map([['a', new ZonedDate()]]) }), /ZonedDate .* field by\.a:/);
   });
 
   const many = (count: number, item: (n: number) => unknown): unknown[] =>

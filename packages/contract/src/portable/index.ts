@@ -4,4 +4,5 @@ export { AsyncQueue } from './async-queue.js';
 export { oneLine, printable, printableJson } from './escape.js';
 export { argumentOutOfRange, invalidArgument } from './invalid-argument.js';
 export { LatestValue } from './latest-value.js';
+export { notPlainData } from './not-plain-data.js';
 export { fromTypedJson, toTypedJson, withTypes } from './typed-json.js';

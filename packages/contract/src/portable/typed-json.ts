@@ -4,6 +4,7 @@
  */
 import { printableJson } from './escape.js';
 import { invalidArgument } from './invalid-argument.js';
+import { notPlainData } from './not-plain-data.js';
 
 const MAX_DEPTH = 100;
 /** Parsing a longer bigint would take more than linear time. */
@@ -18,7 +19,7 @@ const NUMBER = /^(NaN|-?Infinity|-?\d+(\.\d+)?(e[+-]?\d+)?)$/;
  * @throws TypeError unless it is plain data
  */
 export function toTypedJson(value: unknown, { readable = false } = {}): string {
-  const json = JSON.stringify(encode(value, 0, readable));
+  const json = JSON.stringify(encode(value, 0, readable, value));
   return readable ? printableJson(json) : json;
 }
 
@@ -38,7 +39,7 @@ export function withTypes(json: unknown): unknown {
   return decode(json, 0, true);
 }
 
-function encode(value: unknown, depth: number, readable: boolean): unknown {
+function encode(value: unknown, depth: number, readable: boolean, whole: unknown): unknown {
   if (value === undefined) return { $: 'undefined' };
   if (typeof value === 'bigint') return { $: 'bigint', v: `${value}` };
   if (typeof value === 'number') {
@@ -49,7 +50,7 @@ function encode(value: unknown, depth: number, readable: boolean): unknown {
   }
   if (typeof value === 'string' || typeof value === 'boolean' || value === null) return value;
   if (depth > MAX_DEPTH) throw invalidArgument(`a value is cyclic, or more than ${MAX_DEPTH} levels deep`);
-  const part = (item: unknown): unknown => encode(item, depth + 1, readable);
+  const part = (item: unknown): unknown => encode(item, depth + 1, readable, whole);
   if (Array.isArray(value)) return Array.from(value, part);
   if (value instanceof Date) return { $: 'Date', v: (readable && value.toJSON()) || `${value.getTime()}` };
   if (value instanceof Set) return { $: 'Set', v: Array.from(value, part) };
@@ -57,7 +58,7 @@ function encode(value: unknown, depth: number, readable: boolean): unknown {
   if (value instanceof Uint8Array)
     return { $: value.constructor === Uint8Array ? 'Uint8Array' : 'Buffer', v: base64Of(value) };
   if (typeof value !== 'object' || ![Object.prototype, null].includes(Object.getPrototypeOf(value) as null))
-    throw invalidArgument(`an instance of ${(value as object).constructor.name} is not plain data`);
+    throw invalidArgument(notPlainData(value, whole));
   const fields = mapFields(value, part, false);
   return Object.hasOwn(value, '$') ? { $: 'object', v: fields } : fields;
 }

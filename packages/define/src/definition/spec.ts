@@ -164,6 +164,29 @@ export type TransactionContext<
     ) => number;
   };
 
+/** Like `unknown`, but does not absorb the other types of a union. */
+export type Anything = NonNullable<unknown> | null | undefined | void;
+
+/**
+ * The `then` of what the handlers `H` return, or unknown. The condition always holds: any other would stay unresolved
+ * in a generic function, and refuse its handlers. `Any` is a parameter, so that it is not resolved before the call.
+ */
+type ThenOf<H, Any> = { of: H } extends {
+  of: Record<string, (...args: never) => { then: infer Then } | Any> | Any;
+}
+  ? Then
+  : never;
+
+/** Makes the compiler refuse those of the handlers `H` that return a promise. */
+type Synchronous<H, Any> =
+  ThenOf<H, Any> extends (...args: never) => unknown
+    ? {
+        readonly [K in keyof H]: H[K] extends (...args: never) => Promise<unknown>
+          ? 'a handler must be synchronous: move what it awaits into actions'
+          : unknown;
+      }
+    : unknown;
+
 type ArgumentsOf<H> = H extends (context: never, ...args: infer A) => unknown ? A : unknown[];
 
 /**
@@ -231,6 +254,7 @@ export interface TablesSpec<
   U = Identity,
   Commands extends string = never,
   Queries extends string = never,
+  Any = Anything,
 > extends Pick<
   EngineSpec<never, never, never, Q, E, T, I, never>,
   'name' | 'service' | 'events' | 'settings' | 'secrets' | 'inject' | 'durable' | 'version' | 'onFailure'
@@ -238,10 +262,11 @@ export interface TablesSpec<
   /** The tables, each of which becomes a property of the context: `{ accounts: table<Account>() }`. */
   readonly tables: B;
   /**
-   * Commands for timers and actions, which no client can call. Write them above `commands`, which take their
-   * types from here.
+   * Commands for timers and actions, which no client can call. Write them above `commands`, so that the
+   * compiler checks the arguments of `after`.
    */
   readonly internal?: P &
+    NoInfer<Synchronous<P, Any>> &
     Readonly<Record<N, unknown>> &
     Handlers<NoInfer<TransactionContext<B, Record<N | M, unknown>, E, Widened<T>, U> & Injected<I>>>;
   /**
@@ -251,7 +276,7 @@ export interface TablesSpec<
    */
   readonly actions?: A &
     Readonly<Record<M, unknown>> &
-    Handlers<NoInfer<ActionContext<P, Widened<T>, Commands | Queries | keyof Migratable> & Injected<I>>>;
+    Handlers<NoInfer<ActionContext<P, Widened<T>, N | Commands | Queries | keyof Migratable> & Injected<I>>>;
   /** The timeout and the concurrency of actions, by name. */
   readonly actionOptions?: NoInfer<{ readonly [K in M]?: ActionOptions }>;
   /**
@@ -274,10 +299,11 @@ export interface TablesSpec<
    * if it throws.
    */
   readonly commands: C &
+    NoInfer<Synchronous<C, Any>> &
     Readonly<Record<Commands, unknown>> &
-    Handlers<NoInfer<TransactionContext<B, P & A, E, Widened<T>, U> & Injected<I>>>;
+    Handlers<NoInfer<TransactionContext<B, P & A & Record<N | M, unknown>, E, Widened<T>, U> & Injected<I>>>;
   /** The handlers that only read. They run on the caller's node, on its copy of the tables. */
-  readonly queries?: Q & Readonly<Record<Queries, unknown>>;
+  readonly queries?: Q & NoInfer<Synchronous<Q, Any>> & Readonly<Record<Queries, unknown>>;
   /** The calls and events that end users may use. Default: none. */
   readonly expose?: ExposeSpec<U, Commands | Queries, E>;
   /**
@@ -286,7 +312,9 @@ export interface TablesSpec<
    */
   readonly returns?: NoInfer<{ readonly [K in keyof C | keyof Q]?: ArgumentSchema }>;
   /** Runs as a command when `caller` has closed its client or lost its connection, or its node has left. */
-  readonly gone?: NoInfer<(context: TransactionContext<B, P & A, E, Widened<T>, U> & Injected<I>) => void>;
+  readonly gone?: NoInfer<
+    (context: TransactionContext<B, P & A & Record<N | M, unknown>, E, Widened<T>, U> & Injected<I>) => void
+  >;
   /**
    * A schema for each argument, by the name of the command or query. A call is refused if its schema would
    * drop a field.

@@ -1,3 +1,4 @@
+import { notPlainData } from '@coterie/contract/portable';
 import { parse, stringify } from 'devalue';
 import { LimitError } from './limit-error.js';
 
@@ -7,13 +8,13 @@ export const MAX_VALUE_BYTES = 1_000_000;
 const MAX_DEPTH = 100;
 
 /** devalue would send the whole pool behind a Buffer, and parse a hostile date in the time zone of each node. */
-export function writeLeaf(value: unknown): string | undefined {
+export function writeLeaf(value: unknown, whole?: unknown): string | undefined {
   if (typeof value !== 'object' || value === null || isContainer(value)) return undefined;
   const prototype: unknown = Object.getPrototypeOf(value);
   if (prototype === Date.prototype) return `D${(value as Date).getTime()}`;
   if (prototype === Buffer.prototype) return `B${(value as Buffer).toString('base64')}`;
   if (prototype === Uint8Array.prototype) return `U${Buffer.from(value as Uint8Array).toString('base64')}`;
-  throw notData(value);
+  throw new TypeError(notPlainData(value, whole));
 }
 
 export function readLeaf(leaf: string): unknown {
@@ -24,7 +25,7 @@ export function readLeaf(leaf: string): unknown {
 
 /** Plain data, as one line of text. Objects that it shares stay shared. @throws Error unless it is plain data */
 export function writeState(state: unknown): string {
-  return stringify(state, { Leaf: writeLeaf });
+  return stringify(state, { Leaf: (value: unknown) => writeLeaf(value, state) });
 }
 
 /** @throws Error if {@link writeState} has not written the text */
@@ -74,6 +75,7 @@ export function parseValue(text: string): unknown {
 }
 
 interface Walk {
+  readonly whole: unknown;
   /** The remaining byte budget. Each part costs at least one byte, and a shared part counts each time. */
   left: number;
   isJson: boolean;
@@ -81,7 +83,7 @@ interface Walk {
 
 /** Checks the limits, and returns whether JSON holds the value exactly. */
 function inspect(value: unknown): boolean {
-  const walk = { left: MAX_VALUE_BYTES, isJson: true };
+  const walk = { whole: value, left: MAX_VALUE_BYTES, isJson: true };
   visit(value, 0, walk);
   return walk.isJson;
 }
@@ -92,7 +94,8 @@ function visit(value: unknown, depth: number, walk: Walk): void {
   if (typeof value === 'string' || typeof value === 'boolean' || value === null) return;
   if (typeof value === 'number') walk.isJson &&= Number.isFinite(value) && !Object.is(value, -0);
   else if (typeof value === 'object') visitParts(value, depth + 1, walk);
-  else if (typeof value === 'function' || typeof value === 'symbol') throw notData(value);
+  else if (typeof value === 'function' || typeof value === 'symbol')
+    throw new TypeError(notPlainData(value, walk.whole));
   else {
     walk.isJson = false;
     if (typeof value === 'bigint') visit(value.toString(16), depth, walk);
@@ -116,7 +119,7 @@ function visitParts(value: object, depth: number, walk: Walk): void {
     }
   } else if (isContainer(value)) for (const part of value as Iterable<unknown>) visit(part, depth, walk);
   else if (value instanceof Uint8Array) walk.left -= value.length;
-  else if (!(value instanceof Date)) throw notData(value);
+  else if (!(value instanceof Date)) throw new TypeError(notPlainData(value, walk.whole));
   if (walk.left < 0) throw tooLarge();
 }
 
@@ -125,13 +128,6 @@ const containers = new Set<unknown>([Object.prototype, Array.prototype, Map.prot
 /** Subclasses do not count: another member would get the base class. */
 function isContainer(value: object): boolean {
   return containers.has(Object.getPrototypeOf(value));
-}
-
-function notData(value: object | symbol): TypeError {
-  if (value.constructor === Object)
-    return new TypeError('an object whose __proto__ was set is not plain data');
-  const what = typeof value === 'object' ? `an instance of ${value.constructor?.name}` : `a ${typeof value}`;
-  return new TypeError(`${what} is not plain data`);
 }
 
 function tooLarge(): RangeError {
