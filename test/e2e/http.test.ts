@@ -185,6 +185,7 @@ describeWith(
       const headers = { origin: PAGE, 'access-control-request-method': 'POST' };
       const preflight = await fetch(`${url(1)}/shop/mine`, { method: 'OPTIONS', headers });
       assert.equal(preflight.headers.get('access-control-allow-origin'), PAGE);
+      assert.match(preflight.headers.get('access-control-allow-headers')!, /baggage, sentry-trace/);
       await using client = remote<typeof shop>({ engine: 'shop', urls: [url(1)], token });
       await assert.rejects(client.latest(), { code: 'COTERIE_E_CALL_FORBIDDEN' });
       const results = client.mine.watch();

@@ -5,7 +5,7 @@ import { Refusal } from '../problem.js';
 
 const PREFLIGHT = {
   'access-control-allow-methods': 'GET, POST',
-  'access-control-allow-headers': `authorization, content-type, traceparent, tracestate, ${KEY_HEADER}, ${EXPIRES_HEADER}, ${SUSPECT_HEADER}, ${USER_HEADER}`,
+  'access-control-allow-headers': `authorization, content-type, traceparent, tracestate, baggage, sentry-trace, ${KEY_HEADER}, ${EXPIRES_HEADER}, ${SUSPECT_HEADER}, ${USER_HEADER}`,
   'access-control-max-age': '7200',
 };
 
