@@ -1,6 +1,8 @@
 export { defaultStateDir } from '@coterie/contract/internal';
 export { hostSdk, publishVersion, readPlugins } from './adapters/installation.js';
 export { packageFiles, projectAround } from './adapters/project.js';
+export { HANDOVER_WAIT_CODE } from './engines/engine-custody.js';
+export { SLOW_HANDLER_CODE } from './engines/handler-watch.js';
 export { SESSIONS_ENDED } from './engines/engine-sessions.js';
 export { SESSIONS_ENDED_CODE } from './routing/client-router.js';
 export { Executive } from './executive.js';

@@ -25,6 +25,11 @@ export const errors = declareErrors({
     remedy:
       'Give all replicas the same random key, such as the output of "openssl rand -hex 32". On a trusted network, "key: false" turns the warning off.',
   },
+  COTERIE_W_MEMBER_LEAVING: {
+    meaning: 'The member is stopping, but has data that no other running replica has yet.',
+    remedy:
+      'Start another replica to keep data that is not durable. A second Ctrl-C ends the program at once, unless it handles that signal.',
+  },
   COTERIE_W_MEMBER_NAME: {
     meaning:
       'The name of one member has several addresses. If these are replicas, each acts as that member, and each becomes leader (split brain).',
@@ -33,6 +38,12 @@ export const errors = declareErrors({
   COTERIE_W_MEMBER_OPTION: {
     meaning: 'join does not know an option, and ignores it.',
     remedy: 'Correct its name. Settings of corosync.conf belong into "settings".',
+  },
+  COTERIE_W_MEMBER_SLOW: {
+    meaning:
+      "Handlers have blocked the member's thread. After longer delays, the other replicas continue without it.",
+    remedy:
+      'Ignore it during a busy start. If one of your engines keeps coming first, shorten its commands: the level info names the handler.',
   },
   COTERIE_W_MEMBER_STALL: {
     meaning:

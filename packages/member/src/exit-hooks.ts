@@ -6,10 +6,13 @@ const EXIT_TIMEOUT_MS = 500;
 const SIGNAL_MARGIN_MS = 5000;
 /** The default of `quorum.handover_timeout`. */
 const HANDOVER_TIMEOUT_MS = 20_000;
+const LOG_INTERVAL_MS = 100;
 
 export interface Leavable {
   leave(reason: string): void;
   readonly left: Promise<unknown>;
+  /** For a thread that will not return to its event loop: from now on, the returned function writes the new lines. */
+  pollLog(): () => void;
   /** 1 while the member's thread has a node that has to say goodbye, and 0 otherwise. */
   readonly running: Int32Array;
   /** `quorum.handover_timeout` in milliseconds, if it is set. */
@@ -74,13 +77,15 @@ function exits(): void {
   awaitGoodbyes(EXIT_TIMEOUT_MS);
 }
 
-/** As with the default action, no more code of the program runs. A second signal ends it at once. */
+/** As with the default action, no more code of the program runs, except its `log`. A second signal ends it at once. */
 function signalled(signal: NodeJS.Signals): void {
   terminating = true;
   updateSignalHandlers();
+  const logs = Array.from(members, (member) => member.pollLog());
   for (const member of members) member.leave(`the program received ${signal}`);
   awaitGoodbyes(
     SIGNAL_MARGIN_MS + Math.max(HANDOVER_TIMEOUT_MS, ...Array.from(members, ({ handover }) => handover ?? 0)),
+    logs,
   );
   process.kill(process.pid, signal);
   // The kernel drops such a signal for the first process of a container.
@@ -88,7 +93,13 @@ function signalled(signal: NodeJS.Signals): void {
 }
 
 /** Blocks this thread, while those of the members run. */
-function awaitGoodbyes(timeoutMs: number): void {
+function awaitGoodbyes(timeoutMs: number, logs: readonly (() => void)[] = []): void {
   const deadline = performance.now() + timeoutMs;
-  for (const { running } of members) Atomics.wait(running, 0, 1, Math.max(0, deadline - performance.now()));
+  for (const { running } of members) {
+    let isRunning = true;
+    while (isRunning && performance.now() < deadline) {
+      isRunning = Atomics.wait(running, 0, 1, LOG_INTERVAL_MS) === 'timed-out';
+      for (const write of logs) write();
+    }
+  }
 }

@@ -13,9 +13,11 @@ export const attention: Log = (level, message) => {
 };
 
 /** What identifies a line of the executive, apart from its text. */
-interface Origin {
+export interface Origin {
   readonly subsystem: string;
   readonly code: unknown;
+  /** The duration that the line is about, if any. */
+  readonly ms: unknown;
 }
 
 /** The loggers of the executive's parts, which write to `log`. */
@@ -25,6 +27,6 @@ export function logsTo(
   return (subsystem) =>
     loggerOf((level, message, fields) => {
       const line = `${subsystem}: ${message}${fields === undefined ? '' : ` ${JSON.stringify(fields)}`}`;
-      log(level, oneLine(line), { subsystem, code: fields?.['code'] });
+      log(level, oneLine(line), { subsystem, code: fields?.['code'], ms: fields?.['ms'] });
     });
 }

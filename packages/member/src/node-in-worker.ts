@@ -1,7 +1,7 @@
 import { fileURLToPath } from 'node:url';
-import { Worker, type MessagePort } from 'node:worker_threads';
+import { MessageChannel, receiveMessageOnPort, Worker, type MessagePort } from 'node:worker_threads';
 import { CoterieError, type ErrorCode } from '@coterie/sdk';
-import { shareInspectorPort } from '@coterie/sdk/internal';
+import { attempt, shareInspectorPort } from '@coterie/sdk/internal';
 import type { MemberConfiguration } from './configuration.js';
 import { ended } from './ended.js';
 import { leaveOnExit } from './exit-hooks.js';
@@ -47,7 +47,18 @@ export function startInWorker(options: MemberConfiguration, log: Log, joined: ()
   const flag = new Int32Array(running);
   // A thread that has crashed has not cleared it.
   void left.then(() => Atomics.store(flag, 0, 0));
-  leaveOnExit({ leave, left, running: flag, handover: options.handover });
+  const pollLog = (): (() => void) => {
+    const { port1, port2 } = new MessageChannel();
+    say({ logTo: port2 }, port2);
+    return () => {
+      for (let next = receiveMessageOnPort(port1); next; next = receiveMessageOnPort(port1)) {
+        const line = (next.message as { log: Parameters<Log> }).log;
+        // An exception must not cut the hand-over short.
+        attempt(() => log(...line));
+      }
+    };
+  };
+  leaveOnExit({ leave, left, pollLog, running: flag, handover: options.handover });
   return {
     get nodeId() {
       return nodeId;

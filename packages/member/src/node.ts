@@ -2,7 +2,6 @@ import { workerData } from 'node:worker_threads';
 import { planReload, type Configuration } from '@coterie/config';
 import {
   Executive,
-  SESSIONS_ENDED_CODE,
   loadPlugins,
   publishVersion,
   reportKeys,
@@ -44,6 +43,7 @@ import { logsTo, type Log } from './log.js';
 import { Monitoring } from './monitoring.js';
 import type { ListedNode } from './nodelist.js';
 import { planOf } from './plan.js';
+import { ProgramLog } from './program-log.js';
 import { refused } from './refused.js';
 import { ringIdsFromClock } from './ring-ids.js';
 import { folderOf } from './run-folder.js';
@@ -103,14 +103,13 @@ export class MemberNode {
     if (problems.length > 0)
       throw refused([...problems, ...lacksSdk, ...plan.warnings].map(({ message }) => message).join('\n'));
     const recentLog = new RecentLines(systemClock);
-    const logs = logsTo((level, line, { subsystem, code }) => {
+    const programLog = new ProgramLog(log, timers);
+    const logs = logsTo((level, line, origin) => {
       const message = configuration.secrets.redactor.text(line);
       // The plugin would announce an address on which nobody listens.
-      if (!options.listens && level === 'info' && subsystem === 'metrics') return;
+      if (!options.listens && level === 'info' && origin.subsystem === 'metrics') return;
       recentLog.add(level === 'warn' ? 'warning' : level, message);
-      // That happens to every client that connects before the first quorum, and the client connects again by itself.
-      const apart = code === SESSIONS_ENDED_CODE;
-      outsideOfEngines(() => log(apart ? 'info' : level, message));
+      outsideOfEngines(() => programLog.write(level, message, origin));
     });
     for (const { message, code } of [...plan.warnings, ...warnings]) logs('main').warn(message, { code });
     const folder = options.folder && folderOf(options, options.folder, node);
@@ -149,7 +148,10 @@ export class MemberNode {
     const running = reportPlugins({ ...plan, found: plan.order, problems: [] }, [], undefined, plugins);
     for (const [key, entry] of reportKeys(running)) executive.database.set(key, entry);
     const stopWatching = watchSharedNames(options.nodes, logs('main'));
-    return new MemberNode(configuration.local.nodeId, executive, configuration, read, stopWatching);
+    return new MemberNode(configuration.local.nodeId, executive, configuration, read, () => {
+      stopWatching();
+      programLog.flush();
+    });
   }
 
   /** @throws CoterieError if a part cannot be started */

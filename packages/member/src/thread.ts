@@ -14,6 +14,7 @@ export interface ThreadData {
 
 export type ToThread =
   | { readonly connect: MessagePort; readonly leases: boolean | undefined }
+  | { readonly logTo: MessagePort }
   | { readonly leave: string }
   | { readonly problem: Problem | undefined }
   | { readonly limit: Limit; readonly count: number | undefined }

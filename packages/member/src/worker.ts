@@ -9,7 +9,8 @@ import { onUndeclaredLeases } from './undeclared-leases.js';
 const { options, running } = workerData as ThreadData;
 const program = parentPort!;
 const tell = (note: FromThread): void => program.postMessage(note);
-const log: Log = (...line) => tell({ log: line });
+let logPort = program;
+const log: Log = (...line) => logPort.postMessage({ log: line } satisfies FromThread);
 const flag = new Int32Array(running);
 
 const host = new NodeHost(options, log, {
@@ -31,6 +32,7 @@ program.on('message', (note: ToThread) => {
     else if (watchdog && note.leases === undefined)
       onUndeclaredLeases(note.connect, () => watchdog.watch(stream));
   } else if ('leave' in note) host.leave(note.leave);
+  else if ('logTo' in note) logPort = note.logTo;
   else if ('problem' in note) host.report(note.problem);
   else if ('limit' in note) host.refused(note.limit, note.count);
   else watchdog?.answered();

@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
+import { HandlerWatch } from '../../core/dist/engines/handler-watch.js';
 import { logText } from '../../platform/dist/logging/log-line.js';
 import { logsTo } from '../dist/log.js';
+import { ProgramLog } from '../dist/program-log.js';
 
 describe("a user's text", () => {
   const text = 'a\u001b[2J\n\u009b\u202e';
@@ -14,4 +16,27 @@ describe("a user's text", () => {
 
   it('stays text in the log of a daemon', () =>
     assert.equal(logText('shop', text, { name: text }), `[shop  ] ${escaped} name=${escaped}`));
+});
+
+describe('slow handlers of a member', () => {
+  it('give one warning, with the slowest engine first', () => {
+    const warnings: string[] = [];
+    const due: (() => void)[] = [];
+    const log = new ProgramLog((level, line) => level === 'warn' && warnings.push(line), {
+      timer: (expire) => ({ start: () => void due.push(expire), stop: () => undefined, running: false }),
+    });
+    const logs = logsTo((...line) => log.write(...line));
+    let now = 0;
+    const watch = new HandlerWatch({ now: () => now, wall: () => now }, () => 100);
+    for (const [name, ms] of Object.entries({ sync: 120, shop: 300, locks: 110 })) {
+      watch.begin();
+      now += ms;
+      watch.end({ log: logs(name), slow: { value: 0 } }, 'delivery 65528 of synchronisation');
+    }
+    for (const expire of due) expire();
+    assert.match(
+      warnings.join('\n'),
+      /^COTERIE_W_MEMBER_SLOW: .*: 300 ms in shop, 120 ms in sync, 110 ms in locks$/,
+    );
+  });
 });

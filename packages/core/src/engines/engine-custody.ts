@@ -14,6 +14,9 @@ const HANDOVER_NOTICE_MS = 1000;
 const HANDOVER_POLL_MS = 5;
 const COPY_SLICE_BYTES = 1024 * 1024;
 
+/** Marks the line which says that a leaving node waits. */
+export const HANDOVER_WAIT_CODE = 'handover-wait';
+
 /** The SDK's `Custody` for one instance of an engine. */
 export class EngineCustody implements Custody, RingFollower {
   readonly recovery: EngineRecovery;
@@ -188,6 +191,7 @@ export class EngineCustody implements Custody, RingFollower {
           noticeAt = Infinity;
           guard.log.info(
             `stays until another node has its state, for at most ${limit} ms (quorum.handover_timeout)`,
+            { code: HANDOVER_WAIT_CODE, ms: limit },
           );
         }
         if (clock.now() < deadline) return timer.start(HANDOVER_POLL_MS);

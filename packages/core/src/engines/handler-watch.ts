@@ -4,6 +4,9 @@ import type { Guard } from './guard.js';
 /** The minimum interval between two warnings about one engine. */
 const WARNING_INTERVAL_MS = 60_000;
 
+/** Marks these warnings for a host that sums them up. */
+export const SLOW_HANDLER_CODE = 'slow-handler';
+
 type Watched = Pick<Guard, 'log' | 'slow'>;
 
 /**
@@ -45,8 +48,10 @@ export class HandlerWatch {
     const last = this.warned.get(engine);
     if (last !== undefined && now - last < WARNING_INTERVAL_MS) return;
     this.warned.set(engine, now);
+    const ms = Math.round(now - this.since);
     engine.log.warn(
-      `${handler} blocked the daemon for ${Math.round(now - this.since)} ms; it may take ${Math.round(this.budget())} ms`,
+      `${handler} blocked the daemon for ${ms} ms; it may take ${Math.round(this.budget())} ms`,
+      { code: SLOW_HANDLER_CODE, ms },
     );
   }
 }

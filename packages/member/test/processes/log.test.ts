@@ -7,6 +7,7 @@ import { CheckpointsClient } from '@coterie/engine-checkpoints/client';
 import { LocksClient } from '@coterie/engine-locks/client';
 import { join } from '@coterie/member';
 import { until } from '@coterie/test-support';
+import { joining, MemberProject, onPorts } from '@coterie/test-support/members/member-program';
 import { freePorts } from '../../dist/free-ports.js';
 
 const ACQUIRE = `
@@ -19,6 +20,27 @@ describe('the log of a member', function () {
   let runDir: string;
   before(() => void (runDir = mkdtempSync(path(tmpdir(), 'coterie-log-'))));
   after(() => rmSync(runDir, { recursive: true, force: true }));
+
+  it('says why the last replica waits after Ctrl-C, and a second one ends it', async () => {
+    const project = new MemberProject();
+    const members = onPorts(await freePorts(3));
+    const settings = { totem: { token: 2000 }, quorum: { handover_timeout: 600_000 } };
+    const write = `await member.ready;
+      await (await (await CheckpointsClient.connect(member)).open('orders')).set('a', new Uint8Array(1));
+      console.log('written');
+      setInterval(() => {}, 1000);`;
+    try {
+      const replicas = [1, 2, 3].map((node) => project.start(joining({ members, node, settings }) + write));
+      for (const replica of replicas) await replica.says(/^written$/m);
+      for (const { child } of replicas) child.kill('SIGINT');
+      const last = () => replicas.find(({ said }) => /MEMBER_LEAVING: waits up to 600 s/.test(said));
+      await project.until(() => last() !== undefined, 'the reason for the wait');
+      last()!.child.kill('SIGINT');
+      assert.equal(await last()!.ended(), 'SIGINT');
+    } finally {
+      await project.remove();
+    }
+  });
 
   it('has no warning for a session that ended while it was apart, and no address for metrics', async () => {
     const members = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
