@@ -1,16 +1,24 @@
-import { execFileSync } from 'node:child_process';
-import { copyFileSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { progress } from '../progress.mjs';
+import * as condaForge from './conda-forge.mjs';
+import * as nodejsOrg from './nodejs-org.mjs';
 
-/** The release of Node.js. */
-const VERSION = '24.24.0';
+const { COTERIE_NODE_SOURCE = 'nodejs.org' } = process.env;
+const source = { 'nodejs.org': nodejsOrg, 'conda-forge': condaForge }[COTERIE_NODE_SOURCE];
+if (source === undefined)
+  throw new Error(`COTERIE_NODE_SOURCE is nodejs.org or conda-forge, not ${COTERIE_NODE_SOURCE}`);
+
+const COPYRIGHT = `Copyright Node.js contributors, under the MIT license. This folder has its text,
+and the copyright notices and licenses of the libraries that Node.js links.
+
+The binaries of this package come from:`;
 
 /** @type {import('../build.mjs').Package} */
 export default {
   name: 'coterie-node',
-  version: VERSION,
+  version: source.version,
   license: 'MIT',
   summary: 'Node.js for Coterie on systems whose own is too old',
   description: `
@@ -22,17 +30,10 @@ the system's. No other program sees it.`,
   install(folder, { architecture }) {
     const work = mkdtempSync(join(tmpdir(), 'coterie-node-'));
     try {
-      // These packages have the programs that nodejs.org publishes.
-      const source = `node-linux-${architecture}@${VERSION}`;
-      progress(`fetching ${source}`);
-      const name = execFileSync('npm', ['pack', '--silent', source], { cwd: work, encoding: 'utf8' }).trim();
-      execFileSync('tar', ['xzf', name, '--strip-components=1'], { cwd: work });
-      mkdirSync(join(folder, 'usr/lib/coterie/bin'), { recursive: true });
-      copyFileSync(join(work, 'bin/node'), join(folder, 'usr/lib/coterie/bin/node'));
-      const docs = join(folder, 'usr/share/doc/coterie-node');
-      mkdirSync(docs, { recursive: true });
-      copyFileSync(join(work, 'LICENSE'), join(docs, 'LICENSE'));
-      copyFileSync(join(import.meta.dirname, 'copyright'), join(docs, 'copyright'));
+      progress(`fetching Node.js ${source.version} from ${COTERIE_NODE_SOURCE}`);
+      const licenses = join(folder, 'usr/share/doc/coterie-node');
+      const urls = source.download({ architecture, work, home: join(folder, 'usr/lib/coterie'), licenses });
+      writeFileSync(join(licenses, 'copyright'), `${COPYRIGHT}\n${urls.join('\n')}\n`);
     } finally {
       rmSync(work, { recursive: true, force: true });
     }

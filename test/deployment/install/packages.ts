@@ -21,6 +21,7 @@ function runBuild(format: 'deb' | 'rpm', names: readonly string[]): ReadonlyMap<
   const options = ['--format', format, '--architecture', process.arch, ...names];
   const output = execFileSync('npm', ['run', '--silent', 'package', '--', ...options], {
     cwd: ROOT,
+    env: { COTERIE_NODE_SOURCE: 'conda-forge', ...process.env },
     encoding: 'utf8',
     stdio: ['ignore', 'pipe', 'inherit'],
   });

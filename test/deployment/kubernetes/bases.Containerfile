@@ -8,8 +8,9 @@ ADD debian.tar /
 ENV PATH=/usr/local/bin:/usr/sbin:/usr/bin
 
 FROM debian AS node
-COPY node /usr/local/bin/
+COPY node /usr/lib/coterie
 COPY npm /usr/local/lib/npm
 RUN useradd --create-home --uid 1000 node \
+    && ln -s /usr/lib/coterie/bin/node /usr/local/bin/node \
     && ln -s ../lib/npm/bin/npm-cli.js /usr/local/bin/npm \
     && ln -s ../lib/npm/bin/npx-cli.js /usr/local/bin/npx

@@ -58,13 +58,14 @@ exec unshare --mount buildah --root "$here/storage" --runroot "$here/run" --stor
     copyFileSync(archiveOf('trixie'), join(context, 'debian.tar'));
     copyFileSync(output('command -v catatonit'), join(context, 'catatonit'));
     cpSync(join(realpathSync(output('command -v npm')), '../..'), join(context, 'npm'), { recursive: true });
+    process.env['COTERIE_NODE_SOURCE'] ??= 'conda-forge';
     const { default: nodejs } = (await import(
       pathToFileURL(join(ROOT, 'packaging/coterie-node/package.mjs')).href
     )) as {
       default: { install(folder: string, target: { architecture: string }): void };
     };
     nodejs.install(this.folder, { architecture: process.arch });
-    renameSync(join(this.folder, 'usr/lib/coterie/bin/node'), join(context, 'node'));
+    renameSync(join(this.folder, 'usr/lib/coterie'), join(context, 'node'));
     copyFileSync(
       join(ROOT, 'test/deployment/kubernetes/bases.Containerfile'),
       join(context, 'Containerfile'),
