@@ -17,5 +17,7 @@ if (process.argv[2] === 'version') {
   process.exit(1);
 }
 if (!existsSync(lerna) && run('npm', 'ci', '--prefix', folder) !== 0) process.exit(1);
+// For the scripts of create-coterie. Unlike npm, lerna does not tell them its command.
+if (process.argv[2] === 'publish') process.env.COTERIE_PUBLISHING = '1';
 const { status } = spawnSync(process.execPath, [lerna, ...process.argv.slice(2)], { stdio: 'inherit' });
 process.exitCode = status ?? 1;

@@ -4,10 +4,12 @@ import { CoterieError } from '@coterie/sdk';
 import { makeFolderSync } from '@coterie/sdk/internal';
 import { ALIAS, pinOwnPackages, sourcesOf, usesRegistry } from './install/own-packages.js';
 import { PackageManager } from './install/package-manager.js';
+import { PNPM_SETTINGS, pnpmSettings } from './install/pnpm-settings.js';
 import { workspaceOf, type Workspace } from './install/workspace.js';
 import { writeKey } from './key-file.js';
 import { withLocalPackages, type LocalPackage } from './local-packages.js';
 import { pack } from './pack.js';
+import type { PackageJson } from './package-json.js';
 import { KEY, decide, type Project, type Wishes } from './project.js';
 import { shellWord } from './shell-word.js';
 import { filesOf, type File } from './templates.js';
@@ -39,7 +41,11 @@ export function generate(choices: Choices, from: string): Generated {
   const root = relative(directory, workspace.root);
   const isShared = root !== '' && !usesRegistry(workspace);
   const vendored = withLocalPackages(filesOf(project), undefined, isShared ? root : '');
-  const files = manager.name === 'pnpm' ? vendored.files : vendored.files.map((file) => hoisted(file, root));
+  const files = vendored.files.map((file) => (manager.name === 'pnpm' ? file : hoisted(file, root)));
+  if (root === '' && !existsSync(join(directory, PNPM_SETTINGS))) {
+    const json = JSON.parse(files.find(({ path }) => path === 'package.json')!.text) as PackageJson;
+    files.push({ path: PNPM_SETTINGS, text: pnpmSettings(json) });
+  }
   const tarballs = isShared ? missingIn(workspace, vendored.tarballs) : vendored.tarballs;
   const paths = [...files.map(({ path }) => path), ...tarballs.keys(), ...(encrypt ? [KEY] : [])].sort();
   const there = paths.filter((path) => existsSync(join(directory, path)));
@@ -58,7 +64,7 @@ export function generate(choices: Choices, from: string): Generated {
     for (const { path, text } of files) write(path, text);
     for (const [path, local] of tarballs) write(path, pack(local));
     if (encrypt) writeKey(join(directory, KEY));
-    if (isShared || (root === '' && manager.name !== 'npm')) pinOwnPackages(workspaceOf(directory), manager);
+    if (isShared || manager.name !== 'npm') pinOwnPackages(workspaceOf(directory), manager);
   }
   return { project, files: paths, next: next(choices, project, manager.name, root) };
 }

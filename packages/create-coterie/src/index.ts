@@ -6,5 +6,6 @@ export { KINDS, type Kind } from './project.js';
 export { writeAliases } from './install/aliases.js';
 export type { Candidate, ChangeOptions } from './install/change.js';
 export { settledPath } from './install/commit.js';
+export { installCommand } from './install/package-manager.js';
 export { addPlugins, installPackages, removePlugins, type AddOptions } from './install/plugins.js';
 export { upgradeProject } from './upgrade.js';

@@ -1,11 +1,11 @@
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
 import { settledPath } from './install/commit.js';
 import { namesIn } from './install/files.js';
 import { NO_REGISTRY } from './install/own-packages.js';
 import { type PackageJson, readPackageJson, textOfJson } from './package-json.js';
 import { tarball } from './project.js';
-import type { File } from './templates.js';
+import { PUBLISHED, TEMPLATES, type File } from './templates.js';
 
 /** The folder in which this package is, beside the others of Coterie: `packages` in a clone, or a `node_modules`. */
 const here = resolve(import.meta.dirname, '../..');
@@ -31,7 +31,7 @@ export function withLocalPackages(
   folder: string = here,
   root: string = '',
 ): { files: readonly File[]; tarballs: ReadonlyMap<string, LocalPackage> } {
-  if (isFromRegistry(folder)) return { files, tarballs: new Map() };
+  if (existsSync(join(TEMPLATES, PUBLISHED))) return { files, tarballs: new Map() };
   const json = JSON.parse(files.find(({ path }) => path === 'package.json')!.text) as PackageJson;
   const tarballs = vendor(json, root, folder);
   const changed = files.map((file) =>
@@ -85,16 +85,4 @@ function packagesIn(folder: string): ReadonlyMap<string, LocalPackage> {
         return [json.name, { path, json }];
       }),
   );
-}
-
-/** npm keeps a list of what it has installed, with the address of each package. */
-function isFromRegistry(folder: string): boolean {
-  try {
-    const lock = JSON.parse(readFileSync(join(folder, '.package-lock.json'), 'utf8')) as {
-      packages: Record<string, { resolved?: string } | undefined>;
-    };
-    return /^https?:.*\/-\//.test(lock.packages['node_modules/create-coterie']?.resolved ?? '');
-  } catch {
-    return false;
-  }
 }

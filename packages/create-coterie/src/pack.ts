@@ -5,7 +5,7 @@ import { Header } from 'tar/header';
 import { globSync } from 'tinyglobby';
 import type { LocalPackage } from './local-packages.js';
 import { textOfJson } from './package-json.js';
-import { TEMPLATES } from './templates.js';
+import { PUBLISHED, TEMPLATES } from './templates.js';
 
 const BLOCK_BYTES = 512;
 
@@ -15,7 +15,8 @@ const BLOCK_BYTES = 512;
  */
 export function pack({ path, json }: LocalPackage): Buffer {
   const own = filesIn(path, ['package.json', ...(json.files ?? []), '!templates'], '');
-  const templates = json.name === 'create-coterie' ? filesIn(TEMPLATES, ['**'], 'templates/') : [];
+  const templates =
+    json.name === 'create-coterie' ? filesIn(TEMPLATES, ['**', `!${PUBLISHED}`], 'templates/') : [];
   return tarballOf([...own.map((file) => withScopedGenerator(file, json)), ...templates]);
 }
 

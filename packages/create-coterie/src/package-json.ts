@@ -9,6 +9,7 @@ export interface PackageJson {
   readonly version: string;
   readonly files?: readonly string[];
   readonly exports?: Readonly<Record<string, unknown>>;
+  readonly bundleDependencies?: unknown;
   readonly workspaces?: unknown;
   readonly packageManager?: string;
   coterie?: { replace?: Record<string, string>; providers?: Record<string, string> };
@@ -35,7 +36,7 @@ export function textOfJson(json: object): string {
   return `${JSON.stringify(json, undefined, 2)}\n`;
 }
 
-/** Keeps the indentation, and leaves an unchanged file alone. */
+/** Keeps the indentation and the line ends, and leaves an unchanged file alone. */
 export function editPackageJson(folder: string, edit: (json: PackageJson) => void): void {
   const file = join(folder, 'package.json');
   const json = readPackageJson(folder);
@@ -44,8 +45,13 @@ export function editPackageJson(folder: string, edit: (json: PackageJson) => voi
   for (const key of ['overrides', 'resolutions'] as const)
     if (Object.keys(json[key] ?? {}).length === 0) delete json[key];
   if (JSON.stringify(json) === before) return;
-  const indentation = /^[ \t]+/m.exec(readFileSync(file, 'utf8'))?.[0] ?? 2;
-  writeFileSync(file, `${JSON.stringify(json, undefined, indentation)}\n`);
+  const text = readFileSync(file, 'utf8');
+  const indentation = /^[ \t]+/m.exec(text)?.[0] ?? 2;
+  writeFileSync(file, withLineEndsOf(text, `${JSON.stringify(json, undefined, indentation)}\n`));
+}
+
+export function withLineEndsOf(original: string, text: string): string {
+  return original.includes('\r\n') ? text.replaceAll(/\r?\n/g, '\r\n') : text;
 }
 
 export function dependenciesOf(json: PackageJson): Dependencies {

@@ -20,6 +20,9 @@ export const TEMPLATES: string = fileURLToPath(
   new URL(isPacked ? '../templates' : '../../../templates', import.meta.url),
 );
 
+/** This file is among the templates if the package was packed for a registry. */
+export const PUBLISHED = 'published';
+
 /** The version of the packages that a project starts with. They are released together with this package. */
 const { version } = JSON.parse(readFileSync(new URL('../package.json', import.meta.url), 'utf8')) as {
   version: string;

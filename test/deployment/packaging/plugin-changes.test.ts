@@ -145,7 +145,7 @@ describe("A change of a system package's plugins with npm 9.2", function () {
     assert.deepEqual(readdirSync(plugins).sort(), ENTRIES);
   });
 
-  it('keeps an override under npm 11 only while a plugin wants another version of the SDK', async () => {
+  it('keeps an override under npm 12 only while a plugin wants another version of the SDK', async () => {
     registry.publish('exact', '1.0.0', { dependencies: { '@coterie/sdk': '0.1.0' }, peerDependencies: {} });
     const overridden = (): string[] =>
       Object.keys(
@@ -153,14 +153,14 @@ describe("A change of a system package's plugins with npm 9.2", function () {
           .overrides ?? {},
       );
     await registry.type(
-      'npm 11',
+      'npm 12',
       host,
       `${COTERIE} plugins add @acme/exact`,
       `cd ${plugins}`,
       'npm ci --dry-run',
     );
     assert.deepEqual(overridden(), ['@coterie/sdk']);
-    await registry.type('npm 11', host, `${COTERIE} plugins remove @acme/exact`);
+    await registry.type('npm 12', host, `${COTERIE} plugins remove @acme/exact`);
     assert.deepEqual(overridden(), []);
   });
 

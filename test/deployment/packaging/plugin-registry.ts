@@ -16,11 +16,12 @@ import { LocalRegistry } from '@coterie/test-support/projects/registry';
 
 export const COTERIE = `node ${join(ROOT, 'packages/cli/bin/coterie.js')}`;
 
-/** Debian 12 and 13 have npm 9.2.0. */
+/** The oldest supported and the latest version of each. Debian 12 and 13 have npm 9.2.0. */
 export const MANAGERS = {
   'npm 9.2': { spec: 'npm@9.2.0', name: 'npm', frozen: 'npm ci --no-audit' },
-  'npm 11': { spec: 'npm@11', name: 'npm', frozen: 'npm ci --no-audit' },
-  pnpm: { spec: 'pnpm@10', name: 'pnpm', frozen: 'pnpm install --frozen-lockfile' },
+  'npm 12': { spec: 'npm@12', name: 'npm', frozen: 'npm ci --no-audit' },
+  'pnpm 10': { spec: 'pnpm@10', name: 'pnpm', frozen: 'pnpm install --frozen-lockfile' },
+  'pnpm 12': { spec: 'pnpm@12', name: 'pnpm', frozen: 'pnpm install --frozen-lockfile' },
   'yarn 1': { spec: 'yarn@1', name: 'yarn', frozen: 'yarn install --frozen-lockfile' },
   'yarn 4': { spec: '@yarnpkg/cli-dist@4', name: 'yarn', frozen: 'yarn install --immutable' },
 } as const;
@@ -109,7 +110,7 @@ export class PluginRegistry {
       `XDG_CACHE_HOME=${this.folder}/xdg XDG_DATA_HOME=${this.folder}/xdg XDG_STATE_HOME=${this.folder}/xdg`,
       manager === 'yarn 4'
         ? `YARN_NPM_REGISTRY_SERVER=${url} YARN_UNSAFE_HTTP_WHITELIST=127.0.0.1 YARN_ENABLE_TELEMETRY=0 YARN_NPM_MINIMAL_AGE_GATE=0`
-        : `YARN_REGISTRY=${url} YARN_DISABLE_SELF_UPDATE_CHECK=true`,
+        : `pnpm_config_registry=${url} YARN_REGISTRY=${url} YARN_DISABLE_SELF_UPDATE_CHECK=true`,
     ];
     try {
       return await this.registry.type(

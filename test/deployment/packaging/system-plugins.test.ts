@@ -8,7 +8,7 @@ import { configuration, COTERIE, PluginRegistry, writeSystem } from './plugin-re
 const { version } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')) as { version: string };
 const peerDependencies = { '@coterie/sdk': `^${version}`, '@coterie/cli-kit': `^${version}` };
 
-for (const manager of ['npm 9.2', 'npm 11'] as const)
+for (const manager of ['npm 9.2', 'npm 12'] as const)
   describe(`Plugins whose peers are links into the system package, with ${manager}`, function () {
     this.timeout(120_000);
     let registry: PluginRegistry;

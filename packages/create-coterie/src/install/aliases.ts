@@ -39,7 +39,9 @@ export function addAliases(workspace: Workspace): boolean {
   const list = (['dependencies', 'devDependencies'] as const).find((key) => json[key]?.[HOST] !== undefined);
   const host = list && hostOf(project);
   if (list === undefined || host === undefined) return false;
-  const { version } = readPackageJson(host);
+  const { version, dependencies, bundleDependencies } = readPackageJson(host);
+  // The registry's package has no SDK inside, and shares the ordinary one with plugins.
+  if (dependencies !== undefined && bundleDependencies === undefined) return false;
   const sdkParts = readdirSync(join(host, 'dist/sdk')).flatMap(
     (file) => /^(?!index\.)(.+)\.js$/.exec(file)?.[1] ?? [],
   );

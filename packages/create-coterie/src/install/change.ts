@@ -1,6 +1,7 @@
 import { appendFileSync, closeSync, realpathSync } from 'node:fs';
 import { join } from 'node:path';
 import { CoterieError } from '@coterie/sdk';
+import { attempt } from '@coterie/sdk/internal';
 import { commit, settle } from './commit.js';
 import { lockFolder } from './lock.js';
 import { dropNpmOverrides, pinOwnPackages } from './own-packages.js';
@@ -41,6 +42,7 @@ export function changeProject<T>(
   const { root } = workspaceOf(project);
   const lock = lockFolder(root);
   let stage: Stage | undefined;
+  let advise: (() => string) | undefined;
   try {
     settle(root);
     const manager = new PackageManager(root);
@@ -48,6 +50,7 @@ export function changeProject<T>(
     stage = new Stage(workspaceOf(project), added);
     stage.fill();
     const copy = stage.workspace;
+    advise = () => manager.adviceOnBlockedScripts(copy);
     // Without this file, yarn would take the original for the root.
     if (manager.name === 'yarn') appendFileSync(join(copy.root, 'yarn.lock'), '');
     dropNpmOverrides(copy);
@@ -64,7 +67,8 @@ export function changeProject<T>(
   } catch (cause) {
     const { message } = cause as Error;
     const code = cause instanceof CoterieError ? cause.code : 'COTERIE_E_INSTALL';
-    throw new CoterieError(code, `${stage?.unstaged(message) ?? message}. Nothing has changed.`, { cause });
+    const text = `${message}. Nothing has changed.${attempt(() => advise?.()) ?? ''}`;
+    throw new CoterieError(code, stage?.unstaged(text) ?? text, { cause });
   } finally {
     try {
       settle(root);

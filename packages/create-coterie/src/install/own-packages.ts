@@ -16,6 +16,7 @@ import {
 } from '../package-json.js';
 import { textOf } from './files.js';
 import type { PackageManager } from './package-manager.js';
+import { PNPM_SETTINGS, PREBUILT } from './pnpm-settings.js';
 import type { Workspace } from './workspace.js';
 import { yamlLibrary } from './yaml.js';
 
@@ -59,6 +60,11 @@ export function sourcesOf({ packages }: Workspace): Map<string, string> {
 export function pinOwnPackages(workspace: Workspace, manager: PackageManager): void {
   const { root, packages } = workspace;
   if (!existsSync(join(root, 'package.json'))) writeFileSync(join(root, 'package.json'), '{}\n');
+  if (manager.name === 'pnpm' && manager.hasVersion('>=11'))
+    editYaml(join(root, PNPM_SETTINGS), (yaml) => {
+      const key = ['allowBuilds', PREBUILT];
+      if (typeof yaml.getIn(key) !== 'boolean') yaml.setIn(key, false);
+    });
   if (usesRegistry(workspace)) return;
   const sources = sourcesOf(workspace);
   for (const folder of packages) unifyAliases(folder, sources);
@@ -68,12 +74,10 @@ export function pinOwnPackages(workspace: Workspace, manager: PackageManager): v
       const key = ['npmScopes', 'coterie', 'npmRegistryServer'];
       if (!yaml.hasIn(key)) yaml.setIn(key, 'none');
     });
-  if (manager.name !== 'npm')
-    setOverrides(
-      root,
-      manager,
-      Object.fromEntries([...sources].map(([name, path]) => [name, specOf(path, root)])),
-    );
+  const specs = Object.fromEntries([...sources].map(([name, path]) => [name, specOf(path, root)]));
+  if (manager.name !== 'npm') setOverrides(root, manager, specs);
+  // After an upgrade with another package manager, they would name deleted tarballs.
+  if (hasPnpmOverrides(root)) setPnpmOverrides(root, specs);
 }
 
 /** Removes the overrides on which npm 9.2 fails. One for a package that nothing lists becomes a dependency. */
@@ -96,16 +100,8 @@ export function dropNpmOverrides(workspace: Workspace): void {
 
 /** Writes overrides where this package manager reads them. Undefined deletes one. */
 export function setOverrides(root: string, manager: PackageManager, specs: Partial<Dependencies>): void {
-  const file = join(root, 'pnpm-workspace.yaml');
-  if (
-    manager.name === 'pnpm' &&
-    (yamlLibrary().parseDocument(textOf(file)).has('overrides') || manager.hasVersion('>=11'))
-  )
-    editYaml(file, (yaml) => {
-      for (const [name, spec] of Object.entries(specs))
-        if (spec === undefined) yaml.deleteIn(['overrides', name]);
-        else yaml.setIn(['overrides', name], spec);
-    });
+  if (manager.name === 'pnpm' && (hasPnpmOverrides(root) || manager.hasVersion('>=11')))
+    setPnpmOverrides(root, specs);
   else
     editPackageJson(root, (json) => {
       const overrides = (json[manager.name === 'npm' ? 'overrides' : 'resolutions'] ??= {});
@@ -113,6 +109,20 @@ export function setOverrides(root: string, manager: PackageManager, specs: Parti
         if (spec === undefined) delete overrides[name];
         else overrides[name] = spec;
     });
+}
+
+function hasPnpmOverrides(root: string): boolean {
+  return yamlLibrary()
+    .parseDocument(textOf(join(root, PNPM_SETTINGS)))
+    .has('overrides');
+}
+
+function setPnpmOverrides(root: string, specs: Partial<Dependencies>): void {
+  editYaml(join(root, PNPM_SETTINGS), (yaml) => {
+    for (const [name, spec] of Object.entries(specs))
+      if (spec === undefined) yaml.deleteIn(['overrides', name]);
+      else yaml.setIn(['overrides', name], spec);
+  });
 }
 
 /** A hoisted alias must not take the place of the real package, which a daemon of the workspace needs. */

@@ -5,8 +5,11 @@ import { CoterieError } from '@coterie/sdk';
 import { attempt } from '@coterie/sdk/internal';
 import satisfies from 'semver/functions/satisfies.js';
 import '../errors.js';
-import { readPackageJson } from '../package-json.js';
-import type { Workspace } from './workspace.js';
+import { dependenciesOf, readPackageJson } from '../package-json.js';
+import { textOf } from './files.js';
+import { GENERATED, PNPM_SETTINGS, PREBUILT } from './pnpm-settings.js';
+import { yamlLibrary } from './yaml.js';
+import { workspaceOf, type Workspace } from './workspace.js';
 import { addThroughRoot, unlist } from './yarn-classic.js';
 
 export type Verb = 'install' | 'add' | 'remove';
@@ -46,10 +49,14 @@ export interface RunOptions {
 export class PackageManager {
   readonly name: Name;
   private version: string | undefined;
+  /** What npm has written to standard error. */
+  private warnings = '';
 
   constructor(private readonly root: string) {
     const named = /^(npm|pnpm|yarn)@/.exec(attempt(() => readPackageJson(root).packageManager) ?? '');
-    this.name = (named?.[1] as Name | undefined) ?? FILES.find(([file]) => this.has(file))?.[1] ?? 'npm';
+    const isChosen = (file: string): boolean =>
+      this.has(file) && !(file === PNPM_SETTINGS && textOf(join(root, file)).includes(GENERATED));
+    this.name = (named?.[1] as Name | undefined) ?? FILES.find(([file]) => isChosen(file))?.[1] ?? 'npm';
   }
 
   get dialect(): Dialect {
@@ -84,6 +91,24 @@ export class PackageManager {
     this.spawn(root, 'install', [], options);
   }
 
+  /** The commands that approve install scripts need the packages, which are gone after a failed change. */
+  adviceOnBlockedScripts({ root, project }: Workspace): string {
+    const isNpm = this.name === 'npm';
+    const state: unknown = yamlLibrary().parse(textOf(join(root, 'node_modules/.modules.yaml')));
+    const ids = isNpm
+      ? this.warnings.split('scripts blocked')[1]?.match(/(?<=install-scripts {3})\S+/g)
+      : (state as { ignoredBuilds?: string[] } | null)?.ignoredBuilds;
+    const specs = dependenciesOf(readPackageJson(project));
+    // A name approves only a package from a registry.
+    const keys = (ids ?? [])
+      .map((id) => id.replace(/\(.*|(?<=.)@\d.*/, ''))
+      .map((name) => (specs[name]?.startsWith('file:') ? specs[name] : name))
+      .filter((key) => key !== PREBUILT);
+    if (keys.length === 0) return '';
+    const place = isNpm ? '"allowScripts" in package.json' : `"allowBuilds" in ${PNPM_SETTINGS}`;
+    return ` ${this.name} has blocked install scripts. If you trust them, add ${keys.map((key) => `"${key}": true`).join(', ')} to ${place}, and try again.`;
+  }
+
   private spawn(
     folder: string,
     verb: Verb,
@@ -100,7 +125,7 @@ export class PackageManager {
       encoding: 'utf8',
       maxBuffer: Infinity,
     });
-    const warnings = output?.[2] ?? '';
+    const warnings = (this.warnings = output?.[2] ?? '');
     process.stderr.write(warnings);
     const reason = error?.message ?? reasonIn(warnings, status);
     if (status === 0 && reason === undefined) return;
@@ -115,7 +140,7 @@ export class PackageManager {
         return ['--no-audit', '--loglevel=warn'];
       case 'pnpm':
         return [
-          this.has('pnpm-workspace.yaml')
+          this.has(PNPM_SETTINGS) || this.hasVersion('>=11')
             ? '--config.ignore-workspace-root-check=true'
             : '--ignore-workspace',
           ...(verb === 'install' ? ['--no-frozen-lockfile'] : []),
@@ -143,6 +168,16 @@ export class PackageManager {
       `"${this.name} ${args.join(' ')}" has failed in ${this.root}: ${reason}`,
     );
   }
+}
+
+/** The command that installs a project's dependencies in place, and the folder in which it has to run. */
+export function installCommand(project: string): { root: string; command: readonly string[] } {
+  const { root } = workspaceOf(project);
+  const manager = new PackageManager(root);
+  return {
+    root,
+    command: [manager.name, 'install', ...(manager.name === 'npm' ? ['--no-audit', '--no-fund'] : [])],
+  };
 }
 
 function reasonIn(warnings: string, status: number | null): string | undefined {

@@ -13,7 +13,7 @@ import {
 import { basename, dirname, isAbsolute, join, relative, resolve } from 'node:path';
 import { makeFolderSync } from '@coterie/sdk/client';
 import { attempt } from '@coterie/sdk/internal';
-import { dependenciesOf, pathOf, readPackageJson, textOfJson } from '../package-json.js';
+import { dependenciesOf, pathOf, readPackageJson, textOfJson, withLineEndsOf } from '../package-json.js';
 import { WORK } from './commit.js';
 import {
   ancestors,
@@ -44,6 +44,8 @@ const TARBALL = /^(alias|coterie|create-coterie)-[\w.-]+\.tgz$/;
 /** The files in node_modules in which package managers record paths. */
 const RECORDS =
   /\/(\.bin\/[^/]+|\.package-lock\.json|\.modules\.yaml|\.pnpm-workspace-state[^/]*|\.yarn-integrity)$/;
+/** The depth of `node_modules/.pnpm/ID/node_modules/@scope/name/node_modules/.bin`, from which pnpm's shims climb. */
+const SHIM_DEPTH = 8;
 
 /**
  * A copy of a workspace, in which the package manager can fail without harm. It is inside the workspace, the only place
@@ -78,7 +80,8 @@ export class Stage {
     );
     this.packages = [...new Set([root, ...packages, ...inner])];
     // With this padding, only a path that leaves the prefix climbs as many levels as `relocate` removes.
-    const padding = Math.max(...this.packages.map((folder) => relative(root, folder).split('/').length));
+    const padding =
+      SHIM_DEPTH + Math.max(...this.packages.map((folder) => relative(root, folder).split('/').length));
     this.prefix = join(root, WORK, ...Array<string>(padding).fill('_'));
     this.references = [...linked, ...added].map((path) => relative(root, path));
     this.workspace = {
@@ -129,7 +132,9 @@ export class Stage {
     const climb = `${relative(this.workspace.root, this.original.root)}/`;
     const rewrite = (file: string): void => {
       const text = textOf(file);
-      const moved = this.unstaged(text).replaceAll(climb, '');
+      // pnpm writes LF, whatever the file had.
+      const original = this.contents.get(this.unstaged(file))?.toString() ?? '';
+      const moved = withLineEndsOf(original, this.unstaged(text).replaceAll(climb, ''));
       if (moved !== text) writeFileSync(file, moved);
     };
     const visit = (folder: string): void => {

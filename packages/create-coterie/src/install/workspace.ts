@@ -37,9 +37,12 @@ function includes(root: string, project: string): boolean {
 }
 
 function patternsOf(root: string): string[] {
-  const listed: unknown =
-    yamlLibrary().parse(textOf(join(root, 'pnpm-workspace.yaml'))) ??
-    attempt(() => readPackageJson(root).workspaces);
-  const patterns = Array.isArray(listed) ? listed : (Object(listed) as { packages?: unknown }).packages;
-  return Array.isArray(patterns) ? patterns.filter((pattern) => typeof pattern === 'string') : [];
+  const lists: unknown[] = [
+    yamlLibrary().parse(textOf(join(root, 'pnpm-workspace.yaml'))),
+    attempt(() => readPackageJson(root).workspaces),
+  ];
+  const patterns = lists
+    .map((list) => (Array.isArray(list) ? list : (Object(list) as { packages?: unknown }).packages))
+    .find((list): list is unknown[] => Array.isArray(list) && list.length > 0);
+  return patterns?.filter((pattern) => typeof pattern === 'string') ?? [];
 }

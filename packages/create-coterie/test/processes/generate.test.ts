@@ -16,7 +16,7 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { CoterieError } from '@coterie/sdk';
 import { validateManifest } from '@coterie/sdk/manifest';
-import { KINDS, askFor, generate, type Asker } from 'create-coterie';
+import { KINDS, askFor, generate, installCommand, type Asker } from 'create-coterie';
 import { withLocalPackages } from '../../dist/local-packages.js';
 
 const PROGRAM = fileURLToPath(new URL('../../bin/create-coterie.js', import.meta.url));
@@ -100,6 +100,19 @@ describe('generate', () => {
     assert.deepEqual(declared, ['rateLimiter', 'classEngine', 'pluginEngine', 'awaitEngine']);
   });
 
+  it('leaves the choice of the package manager to the lock file or the workspace', () => {
+    const installer = (directory: string) => {
+      const { root, command } = installCommand(join(folder, directory));
+      return [root, command[0]];
+    };
+    const { directory } = generate({ kind: 'service', packageName: 'alone' }, folder).project;
+    assert.deepEqual(installer('alone'), [directory, 'npm']);
+    writeFileSync(join(directory, 'pnpm-lock.yaml'), '');
+    assert.deepEqual(installer('alone'), [directory, 'pnpm']);
+    writeFileSync(join(folder, 'pnpm-workspace.yaml'), 'packages: [apps/*]');
+    assert.deepEqual(installer('apps/one'), [folder, 'pnpm']);
+  });
+
   it('only lists the files on a dry run', () => {
     const { files } = generate({ kind: 'engine', packageName: 'my-engine', dryRun: true }, folder);
     assert.ok(files.includes('src/engine.ts'));
@@ -164,8 +177,7 @@ describe('The dependencies of a new project', () => {
 
   const PROJECT = { dependencies: { '@coterie/core': '^0.1.0', other: '^1.0.0' } };
 
-  function installedFrom(resolved: string): Record<string, string> {
-    const lock = { packages: { 'node_modules/create-coterie': { resolved } } };
+  function generated(): Record<string, string> {
     for (const [name, dependencies] of Object.entries({
       core: { '@coterie/totem': '0.1.0' },
       totem: {},
@@ -175,31 +187,23 @@ describe('The dependencies of a new project', () => {
       const json = JSON.stringify({ name: `@coterie/${name}`, version: '0.1.0', dependencies });
       writeFileSync(join(folder, '@coterie', name, 'package.json'), json);
     }
-    writeFileSync(join(folder, '.package-lock.json'), JSON.stringify(lock));
     const files = [{ path: 'package.json', text: JSON.stringify(PROJECT) }];
     const written = withLocalPackages(files, folder).files;
     return Object.fromEntries(written.map(({ path, text }) => [path, text]));
   }
 
-  it('come from the registry from which the generator came', () => {
-    const address = 'https://registry.example/create-coterie/-/create-coterie-0.1.0.tgz';
-    assert.deepEqual(installedFrom(address), { 'package.json': JSON.stringify(PROJECT) });
-  });
-
-  it('are tarballs of the packages beside the generator if it came from anywhere else, with what they need', () => {
-    for (const address of ['file:../a.tgz', 'https://releases.example/0.1.0/create-coterie-0.1.0.tgz']) {
-      const files = installedFrom(address);
-      assert.match(files['.npmrc']!, /^install-links=true$/m);
-      assert.match(files['.npmrc']!, /^@coterie:registry=:\/\/none$/m);
-      assert.deepEqual(JSON.parse(files['package.json']!), {
-        dependencies: { '@coterie/core': 'file:vendor/coterie-core-0.1.0.tgz', other: '^1.0.0' },
-        devDependencies: { '@coterie/totem': 'file:vendor/coterie-totem-0.1.0.tgz' },
-        resolutions: {
-          '@coterie/core': 'file:vendor/coterie-core-0.1.0.tgz',
-          '@coterie/totem': 'file:vendor/coterie-totem-0.1.0.tgz',
-        },
-      });
-    }
+  it('are tarballs of the packages beside the generator unless it was published, with what they need', () => {
+    const files = generated();
+    assert.match(files['.npmrc']!, /^install-links=true$/m);
+    assert.match(files['.npmrc']!, /^@coterie:registry=:\/\/none$/m);
+    assert.deepEqual(JSON.parse(files['package.json']!), {
+      dependencies: { '@coterie/core': 'file:vendor/coterie-core-0.1.0.tgz', other: '^1.0.0' },
+      devDependencies: { '@coterie/totem': 'file:vendor/coterie-totem-0.1.0.tgz' },
+      resolutions: {
+        '@coterie/core': 'file:vendor/coterie-core-0.1.0.tgz',
+        '@coterie/totem': 'file:vendor/coterie-totem-0.1.0.tgz',
+      },
+    });
   });
 });
 
