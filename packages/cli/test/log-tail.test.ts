@@ -9,7 +9,10 @@ describe('the log of a development node', () => {
     const folder = mkdtempSync(join(tmpdir(), 'coterie-tail-'));
     const log = join(folder, 'log');
     writeFileSync(log, 'info    [POLL  ] voters: 1 2 3 event=voters\ninfo    [POLL  ] voters: Ada, Bob\n');
-    const tail = new LogTail({ nodeId: 1, ports: [], runDir: folder, stateDir: folder, log }, () => true);
+    const tail = new LogTail(
+      { nodeId: 1, ports: [], cwd: '', runDir: folder, stateDir: folder, log },
+      () => true,
+    );
     const lines = tail.read();
     tail.close();
     rmSync(folder, { recursive: true });

@@ -22,7 +22,7 @@ const RESTART_DELAY = 10_000;
 export default class Dev extends Command {
   static override summary = 'Run a cluster on this machine and show it at work';
   static override description =
-    "Each node is a daemon on 127.0.0.1, with the plugins of the project at or above the current folder, or without a project with those that came with this command. In the folder of a plugin, the daemons run that plugin. The sections of engines and services in the project's corosync.conf apply, except quorum and sam. With --watch, they run the engines that the modules of any other project define and export. The cluster stays up until Ctrl-C and leaves no process behind.";
+    "Each node is a daemon on 127.0.0.1, with the plugins of the project at or above the current folder, or without a project with those that came with this command. In the folder of a plugin, the daemons run that plugin. The sections of engines and services in the project's corosync.conf apply, except quorum, and sam only with --sam. With --watch, they run the engines that the modules of any other project define and export. The cluster stays up until Ctrl-C and leaves no process behind.";
   static override examples = ['<%= config.bin %> dev', '<%= config.bin %> dev --watch my-engine'];
   static override args = {
     folder: Args.string({
@@ -45,6 +45,9 @@ export default class Dev extends Command {
     }),
     links: Flags.integer({ summary: 'Number of links between two nodes', default: 1, min: 1, max: 8 }),
     encrypt: Flags.boolean({ summary: 'Encrypt the packets with a new key' }),
+    sam: Flags.boolean({
+      summary: "Run the programs of the project's section sam: a singleton once, any other on each node",
+    }),
     demo: Flags.boolean({
       summary: 'Show a process group and the loss of a node',
       default: true,
@@ -74,7 +77,15 @@ export default class Dev extends Command {
     const transport = flags.transport ?? (isPlain ? undefined : 'knet');
     const plugins = composition.daemon ?? pluginProject(args.folder);
     const { installedIn } = await import('../dev/installed.js');
-    const plan = { transport, nodes, links, encrypt, plugins, installed: () => installedIn(plugins, folder) };
+    const plan: DevPlan = {
+      transport,
+      nodes,
+      links,
+      encrypt,
+      plugins,
+      programFolder: flags.sam ? folder : undefined,
+      installed: () => installedIn(plugins, folder, flags.sam),
+    };
     if (!isPlain && flags.transport !== undefined) await checkTransport(flags.transport, plan);
     const ports = await reservePorts(ADDRESS, plan.nodes * plan.links, flags['base-port']);
     const cluster = new DevCluster(project, ports, plan, (node, how) => onDeath(node, how));

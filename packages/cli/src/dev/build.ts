@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { findPackage, packageFiles } from '@coterie/core';
+import { installCommand } from 'create-coterie';
 import { dependenciesOf, packageJsonIn } from './plugin-daemon.js';
 
 /**
@@ -16,8 +17,9 @@ export async function build(
   signal: AbortSignal,
 ): Promise<boolean> {
   if ([...dependenciesOf(folder).values()].includes(undefined)) {
-    print('  npm install');
-    if (!(await run(folder, ['npm', 'install', '--no-audit', '--no-fund'], signal))) return false;
+    const { root, command } = installCommand(folder);
+    print(`  ${command[0]} install`);
+    if (!(await run(root, command, signal))) return false;
   }
   const command = buildCommand(folder);
   return command === undefined || run(folder, command, signal);

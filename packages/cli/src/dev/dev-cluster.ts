@@ -11,6 +11,8 @@ import type { Ports } from './ports.js';
 
 /** Milliseconds that a daemon may take to leave the ring before it is killed. */
 const LEAVE_TIMEOUT = 4_000;
+/** sam kills its programs after 90 s. They would outlive a daemon that is killed earlier. */
+const PROGRAMS_TIMEOUT = 90_000;
 
 export interface DevPlan {
   /** If this is undefined, an installed transport without encryption is used. */
@@ -23,6 +25,8 @@ export interface DevPlan {
   readonly plugins: string;
   /** Reads that project anew. */
   installed(): Installed;
+  /** The working directory of sam's programs. Undefined if they do not run. */
+  readonly programFolder: string | undefined;
 }
 
 /** The development cluster of a project. Each of its daemons has its own ports, run folder and state folder. */
@@ -61,6 +65,7 @@ export class DevCluster {
         nodeId,
         ports: perLink,
         runDir,
+        cwd: plan.programFolder ?? plugins,
         stateDir: join(folder, 'state'),
         log: join(folder, 'coteried.log'),
       };
@@ -108,12 +113,24 @@ export class DevCluster {
     for (const node of this.nodes) node.start();
   }
 
+  /** Ends all daemons for a restart. */
+  async halt(): Promise<void> {
+    if (this.plan.programFolder !== undefined) return this.leave();
+    // Nodes that leave one after the other would each wait for a new ring, and warn of the lost quorum.
+    await Promise.all(this.nodes.map((node) => node.kill()));
+  }
+
   /** Ends all daemons after they have left the ring, and removes the run folders. */
   async stop(): Promise<void> {
-    await Promise.all(this.nodes.map((node) => node.leave(LEAVE_TIMEOUT)));
+    await this.leave();
     this.release();
     this.ports.release();
     rmSync(this.runs, { recursive: true, force: true });
+  }
+
+  private async leave(): Promise<void> {
+    const timeout = LEAVE_TIMEOUT + (this.plan.programFolder === undefined ? 0 : PROGRAMS_TIMEOUT);
+    await Promise.all(this.nodes.map((node) => node.leave(timeout)));
   }
 }
 

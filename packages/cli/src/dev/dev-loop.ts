@@ -74,8 +74,7 @@ export class DevLoop {
     this.generation.abort();
     this.generation = new AbortController();
     this.showLogs();
-    // Nodes that leave one after the other would each wait for a new ring, and warn of the lost quorum.
-    await Promise.all(cluster.nodes.map((node) => node.kill()));
+    await cluster.halt();
     this.state = 'starting';
     composition.compose();
     cluster.start();

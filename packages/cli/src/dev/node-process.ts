@@ -19,6 +19,7 @@ export interface NodePlace {
   readonly nodeId: number;
   /** One for each link. */
   readonly ports: readonly number[];
+  readonly cwd: string;
   readonly runDir: string;
   readonly stateDir: string;
   readonly log: string;
@@ -42,7 +43,7 @@ export class NodeProcess {
   }
 
   start(): void {
-    const { nodeId, runDir, stateDir, log } = this.place;
+    const { nodeId, cwd, runDir, stateDir, log } = this.place;
     makeFolderSync(runDir, 0o700);
     makeFolderSync(stateDir, 0o700);
     const out = openSync(log, 'a');
@@ -52,7 +53,7 @@ export class NodeProcess {
     if (existsSync(join(this.project, 'package.json'))) options.push('--project', this.project);
     const flags = ['--enable-source-maps', '--import', END_WITH_PARENT];
     const child = spawn(process.execPath, [...flags, coteriedOf(this.project), ...options], {
-      cwd: this.project,
+      cwd,
       // The daemon ends with its standard input. It is detached so that Ctrl-C does not reach it before `leave` does.
       stdio: ['pipe', out, out],
       detached: true,

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
-import { existsSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { Policy, describeWith, isAlive, root, schedulingPolicies, until } from '@coterie/test-support';
 import { Coterie } from '../coterie.js';
 import { Project } from '../project.js';
@@ -55,6 +56,50 @@ describe('coterie dev', function () {
     assert.equal(dev.out.match(/node 1 is not responding/g)?.length, 1, dev.out);
     dev.child.kill('SIGTERM');
     assert.equal(await dev.code(), 0, dev.err);
+  });
+
+  it("runs the project's programs only with --sam, reads relative files, and lets the programs end", async () => {
+    const file = (name: string): string => join(project.folder, name);
+    const events = (): string[] => readFileSync(file('events'), 'utf8').split('\n').slice(0, -1).sort();
+    writeFileSync(file('events'), '');
+    writeFileSync(file('command'), 'exec sh program.sh one');
+    // It needs longer to end than a daemon without programs gets.
+    writeFileSync(
+      file('program.sh'),
+      `trap 'trap "" TERM; sleep \${2-0}; echo ended $1 >>events; exit' TERM; echo $1 >>events; sleep 600 & wait`,
+    );
+    writeFileSync(
+      file('corosync.conf'),
+      `sam {
+        process {
+          name: one
+          command_file: command
+          singleton: yes
+        }
+        process {
+          name: each
+          command: exec sh program.sh each 5
+          kill_timeout: 60000
+          on_daemon_stop: keep
+        }
+      }`,
+    );
+    const args = ['dev', '--nodes', '2', '--no-demo'];
+    assert.equal(await new Coterie([...args, '--exit-after-demo'], project.folder).code(), 0);
+    assert.deepEqual(events(), []);
+    const dev = new Coterie([...args, '--sam'], project.folder);
+    try {
+      await until(
+        () => events().length >= 3,
+        () => dev.out + dev.err,
+        60_000,
+      );
+      assert.deepEqual(events(), ['each', 'each', 'one']);
+    } finally {
+      dev.child.kill('SIGINT');
+    }
+    assert.equal(await dev.code(), 0, dev.err);
+    assert.equal(events().filter((event) => event === 'ended each').length, 2);
   });
 
   it('ends its daemons even if it is killed', async () => {
