@@ -103,7 +103,7 @@ async function bundle(name, dist, paths) {
     plugins: [
       { name: 'source-maps', load: withSourceMap },
       libraries(name, dist),
-      oclif,
+      oclif(),
       { name: 'name-helper', renderChunk: inlineNameHelper },
       relocate(dist, BY_PATH[name] ?? []),
       !EAGER.test(name) && lazyBuiltins,
@@ -113,6 +113,8 @@ async function bundle(name, dist, paths) {
       // Without a hash, a running program still finds a chunk after a build or an installation.
       chunkFileNames: ({ name }) => `${name.replaceAll('/', '.')}.chunk.js`,
       sourcemap: true,
+      // A stack trace needs only the positions, and a clone has the sources.
+      sourcemapExcludeSources: true,
       keepNames: true,
       codeSplitting: { groups },
       // One character beyond Latin-1 doubles the memory for a file's source, in each thread.

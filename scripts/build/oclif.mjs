@@ -20,31 +20,42 @@ const LIB = /\/node_modules\/@oclif\/core\/lib\//;
 const MAIN = "require.resolve('@oclif/core')";
 const REQUIRE = `require('node:module').createRequire(${MAIN})`;
 
-/** A plugin for rolldown. */
-export const oclif = {
-  name: 'oclif',
-  // oclif looks for the user's compiler.
-  resolveId: { filter: { id: /^typescript$/ }, handler: (id) => ({ id, external: true }) },
-  transform: {
-    filter: { id: LIB },
-    handler(code, id) {
-      for (const [statement, name, value, library] of code.matchAll(IMPORT)) {
-        if (!ON_DEMAND.includes(library)) continue;
-        const use = new RegExp(`(?<![\\w.])${name}(?=[.(])`, 'g');
-        code = code
-          .replace(statement, `let ${name};`)
-          .replace(use, `(${name} ??= ${value.replace('require', REQUIRE)})`);
-      }
-      const folder = `require('node:path').join(${MAIN}, '../${dirname(id.split(LIB)[1])}')`;
-      code = code
-        .replaceAll('__dirname', folder)
-        // It loads all of semver, and Coterie needs a later Node.js than oclif does.
-        .replace(/^checkNodeVersion\(\);$/m, '')
-        .replace(
-          "(await import('wsl-utils')).isWsl",
-          "/microsoft|wsl/i.test(require('node:os').release()) && $&",
-        );
-      return { code, map: null };
+/** Each has a text of oclif, and returns its replacement in a file of this folder. */
+const PATCHES = [
+  ['__dirname', (folder) => `require('node:path').join(${MAIN}, '../${folder}')`],
+  // It loads all of semver, and Coterie needs a later Node.js than oclif does.
+  ['\ncheckNodeVersion();', () => '\n'],
+  ["(await import('wsl-utils')).isWsl", () => "/microsoft|wsl/i.test(require('node:os').release()) && $&"],
+];
+
+/** A plugin for rolldown. It fails a build with oclif in which a patch has matched nothing. */
+export function oclif() {
+  const unmatched = new Set([...ON_DEMAND, ...PATCHES.map(([text]) => text)]);
+  return {
+    name: 'oclif',
+    // oclif looks for the user's compiler.
+    resolveId: { filter: { id: /^typescript$/ }, handler: (id) => ({ id, external: true }) },
+    transform: {
+      filter: { id: LIB },
+      handler(code, id) {
+        for (const [statement, name, value, library] of code.matchAll(IMPORT)) {
+          if (!ON_DEMAND.includes(library)) continue;
+          const use = new RegExp(`(?<![\\w.])${name}(?=[.(])`, 'g');
+          if (use.test(code)) unmatched.delete(library);
+          code = code
+            .replace(statement, `let ${name};`)
+            .replace(use, `(${name} ??= ${value.replace('require', REQUIRE)})`);
+        }
+        for (const [text, replacement] of PATCHES) {
+          if (code.includes(text)) unmatched.delete(text);
+          code = code.replaceAll(text, replacement(dirname(id.split(LIB)[1])));
+        }
+        return { code, map: null };
+      },
     },
-  },
-};
+    generateBundle() {
+      if (unmatched.size > 0 && [...this.getModuleIds()].some((id) => id.includes('/@oclif/core/')))
+        this.error(`oclif no longer has what ${import.meta.filename} patches: ${[...unmatched].join(', ')}`);
+    },
+  };
+}

@@ -5,7 +5,8 @@
 import { cpSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { buildPlugins, root } from './ready.mjs';
-import { writeStandalone } from './standalone.mjs';
+import { slim } from './slim.mjs';
+import { packedPaths, writeStandalone } from './standalone.mjs';
 
 const {
   npm_package_resolved: resolved,
@@ -23,4 +24,6 @@ if ((resolved !== undefined || forPnpm) && !linkedByNpx && COTERIE_PREPARED === 
   cpSync(join(root, 'templates'), join(root, 'packages/create-coterie/templates'), { recursive: true });
   // pnpm deletes node_modules before it packs.
   if (forPnpm) writeStandalone(root);
+  // Only npm's temporary clone may lose files.
+  else if (/\/_cacache\/tmp\/git-clone[^/]+\/$/.test(root)) slim(root, packedPaths());
 }

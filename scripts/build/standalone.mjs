@@ -3,6 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { root } from './ready.mjs';
+import { slim } from './slim.mjs';
 
 /**
  * Writes that form of the built clone into a folder, which may be the clone itself. What npm would bundle goes to
@@ -10,16 +11,12 @@ import { root } from './ready.mjs';
  * it.
  */
 export function writeStandalone(folder) {
-  const listing = execFileSync('npm', ['pack', '--dry-run', '--json', '--ignore-scripts'], {
-    cwd: root,
-    env: { ...process.env, COTERIE_PREPARED: '1' },
-    maxBuffer: 2 ** 26,
-  });
-  const [{ files }] = Object.values(JSON.parse(listing.toString()));
-  for (const { path } of files) {
+  const paths = packedPaths();
+  for (const path of paths) {
     const target = join(folder, /^(node_modules|bin)\//.test(path) ? 'dist' : '', path);
     if (target !== join(root, path)) cpSync(join(root, path), target, { dereference: true });
   }
+  slim(join(folder, 'dist'), paths);
   cpSync(join(root, 'templates'), join(folder, 'dist/node_modules/create-coterie/templates'), {
     recursive: true,
   });
@@ -30,4 +27,15 @@ export function writeStandalone(folder) {
   for (const key of ['dependencies', 'bundleDependencies', 'devDependencies', 'scripts', 'workspaces'])
     delete json[key];
   writeFileSync(join(folder, 'package.json'), `${JSON.stringify(json, undefined, 2)}\n`);
+}
+
+/** The files that npm would pack, with those of the dependencies. */
+export function packedPaths() {
+  const listing = execFileSync('npm', ['pack', '--dry-run', '--json', '--ignore-scripts'], {
+    cwd: root,
+    env: { ...process.env, COTERIE_PREPARED: '1' },
+    maxBuffer: 2 ** 26,
+  });
+  const [{ files }] = Object.values(JSON.parse(listing.toString()));
+  return files.map(({ path }) => path);
 }

@@ -110,6 +110,13 @@ await member.close();`,
     assert.ok(readdirSync(join(empty, 'limiter/vendor')).some((name) => name.startsWith('coterie-sdk-')));
   });
 
+  it('stays small', async () => {
+    const sizes = await user.type(user.home, "find npm/node_modules/coterie -type f -printf '%s '");
+    const all = sizes.trim().split(' ').map(Number);
+    const bytes = all.reduce((sum, size) => sum + size);
+    assert.ok(all.length < 5000 && bytes < 30e6, `${bytes} bytes in ${all.length} files`);
+  });
+
   it('has the pages that its messages cite', () => {
     const installed = join(user.home, 'npm/node_modules/coterie');
     const cited = files(/^packages\/[^/]+\/src\//).flatMap(

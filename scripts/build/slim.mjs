@@ -1,0 +1,48 @@
+/** Removes from the packages inside `coterie` what no program, compiler or licence needs. */
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+
+const IN_PACKAGE = /^(.*node_modules\/((?:@[^/]+\/)?[^/]+))\/(.+)$/;
+const LICENCE = /(^|\/)(licen[cs]e|copying|(copyright)?notice|authors)[^/]*$/i;
+const FOR_DEVELOPERS =
+  /\.(map|md)$|(?<!\.d)\.[cm]?ts$|^(tests?|bench|benchmarks?|examples?|\.github)\/|^\.[^/]+$/;
+/** Builds for browsers and bundlers, which Node.js does not load. */
+const UNUSED = {
+  '@opentelemetry/api': /^build\/es/,
+  tsyringe: /^dist\/esm/,
+  yaml: /^browser\//,
+  bintrees: /^dist\//,
+};
+/** The libraries that our exported types import. */
+const TYPED = ['@oclif/core', 'ajv', 'ansis', 'cli-spinners', 'fast-uri', 'reflect-metadata', 'tsyringe'];
+/** The compiler's modules that browsers load. */
+const FOR_PAGES = /\/(cli\/dist\/page|http\/dist\/client)\//;
+const RELATIVE_MODULE = /(?<=["'])\.\.?\/[\w./-]+\.js(?=["'])/g;
+
+/** @param {readonly string[]} paths of all files, from `folder` */
+export function slim(folder, paths) {
+  const singleModules = new Set();
+  const loaded = new Set();
+  for (const [path, home, name, inner] of paths.map((each) => IN_PACKAGE.exec(each)).filter(Boolean)) {
+    const file = join(folder, path);
+    if (!/^(@coterie\/|create-coterie$)/.test(name)) {
+      if (!isNeededOfLibrary(name, inner)) rmSync(file, { force: true });
+    } else if (inner === 'package.json')
+      writeFileSync(file, readFileSync(file, 'utf8').replaceAll(/^ *"coterie-modules": .*\n/gm, ''));
+    else if (inner.endsWith('.js') && existsSync(join(folder, home, 'dist/bundle')))
+      (/^dist\/(?!bundle\/)/.test(inner) && !FOR_PAGES.test(path) ? singleModules : loaded).add(file);
+  }
+  // The bundles replace the single modules, except those that are named by a path.
+  for (const file of loaded)
+    for (const [path] of readFileSync(file, 'utf8').matchAll(RELATIVE_MODULE)) {
+      const target = join(dirname(file), path);
+      if (singleModules.delete(target)) loaded.add(target);
+    }
+  for (const file of singleModules) rmSync(file);
+}
+
+function isNeededOfLibrary(name, path) {
+  if (LICENCE.test(path)) return true;
+  if (FOR_DEVELOPERS.test(path) || UNUSED[name]?.test(path)) return false;
+  return TYPED.includes(name) || !/\.d\.[cm]?ts$/.test(path);
+}
