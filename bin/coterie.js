@@ -1,4 +1,4 @@
 #!/usr/bin/env node
 import { run } from './run.js';
 
-await run('@coterie/cli/bin/coterie.js');
+await run('@coterie/cli', 'bin/coterie.js');

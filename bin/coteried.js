@@ -1,4 +1,4 @@
 #!/usr/bin/env node
 import { run } from './run.js';
 
-await run('@coterie/core/bin/coteried.js');
+await run('@coterie/core', 'bin/coteried.js');

@@ -7,12 +7,12 @@ const AS_A_DEPENDENCY = `Coterie is not built: it was installed from git without
 Install it again with scripts, or depend on the tarball of a release, which needs none. "npm run tarball" makes one in a clone.`;
 
 /** Runs the program of a package, or says why there is none. npx links a command at its first use, which may precede any build. */
-export async function run(program) {
+export async function run(name, program) {
   try {
-    await import(`../node_modules/${program}`);
+    await import(new URL(program, import.meta.resolve(`${name}/package.json`)).href);
   } catch (error) {
     const inClone = exists('../scripts/run/start.mjs');
-    const isBuilt = !inClone && exists('../node_modules/@coterie/sdk/dist');
+    const isBuilt = !inClone && ['../dist/index.js', '../index.js'].some(exists);
     if (isBuilt || error.code !== 'ERR_MODULE_NOT_FOUND') throw error;
     console.error(inClone ? IN_A_CLONE : AS_A_DEPENDENCY);
     process.exitCode = 1;

@@ -13,17 +13,41 @@ export * from '@coterie/member';
 export { backup } from '@coterie/store-leveldb/client';
 export { CoterieError, CsError } from '@coterie/sdk';
 export { ServiceError } from '@coterie/sdk/client';
-export {
-  TerminalError,
-  defineEngine,
-  event,
-  identity,
-  table,
-  use,
-  type EngineClient,
-  type EngineTable,
-  type Identity,
-  type TransactionContext,
+export { TerminalError, defineEngine, event, identity, table, use } from '@coterie/sdk/define';
+// A declaration file has to name the inferred type of whatever a program exports.
+export type {
+  ActionContext,
+  AuthContext,
+  CallOptions,
+  CallsOf,
+  ClientBase,
+  CommandContext,
+  EngineClient,
+  EngineDefinition,
+  EngineTable,
+  EventType,
+  Identity,
+  IdentityType,
+  Injected,
+  KeyBounds,
+  KeyRange,
+  MapsOf,
+  Migratable,
+  PageRange,
+  QueryContext,
+  ReadContext,
+  ReadonlyEngineTable,
+  ReadonlyTablesOf,
+  RowKey,
+  TableBuilder,
+  TableIndex,
+  TablePage,
+  TablesOf,
+  TableType,
+  TransactionContext,
+  Watchable,
+  WatchesOf,
+  Widened,
 } from '@coterie/sdk/define';
 export { json } from '@coterie/sdk/json';
 // Types of these names are in two packages.

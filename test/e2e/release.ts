@@ -20,12 +20,13 @@ const run = promisify(execFile);
 /** The files from which a release is made, and the other workspaces. */
 const RELEASED = [
   ...['package.json', 'package-lock.json', 'lerna.json', '.gitignore', '.npmrc', 'CHANGELOG.md'],
-  ...['scripts', 'templates', 'packages', 'examples', 'docs/tools'],
+  ...['scripts', 'templates', 'packages', 'examples', 'docs', 'bin', 'packaging', 'bench/README.md'],
+  ...['README.md', 'LICENSE', 'CONTRIBUTING.md', 'SECURITY.md'],
   // npm version builds everything, to pin the release.
   ...['tsconfig.json', 'tsconfig.base.json', 'src', 'test'],
 ];
 
-/** All packages of this repository, published by lerna to a registry on this machine, and an empty folder. */
+/** All packages of this repository, published by `npm run release` to a registry on this machine, and an empty folder. */
 export class Release {
   /** The folder with all files of the release. */
   readonly folder = mkdtempSync(join(tmpdir(), 'coterie-release-'));
@@ -73,6 +74,8 @@ export class Release {
         filter: (source) => !/\/(node_modules|dist-test|(?<!scripts\/)build)$/.test(source),
       });
     }
+    // The first use installs lerna, which is not to come from the local registry.
+    await run(join(ROOT, 'node_modules/.bin/lerna'), ['--version'], { cwd: ROOT });
     linkDependencies(clone);
     for (const args of [
       ['init', '-q', '-b', 'main'],
@@ -83,19 +86,12 @@ export class Release {
     ])
       execFileSync('git', args, { cwd: clone });
     await this.type(clone, commands);
-    const lerna = join(ROOT, 'node_modules/.bin/lerna');
-    // The first use installs lerna, which is not to come from the local registry.
-    await run(lerna, ['--version'], { cwd: ROOT });
-    await run(
-      lerna,
-      ['publish', 'from-package', '--yes', '--registry', this.registry.url, '--no-verify-access'],
-      {
-        cwd: clone,
-        // lerna does not delete the tarballs that it has made in the temporary folder.
-        env: { ...this.environment, NX_DAEMON: 'false', CI: 'true', TMPDIR: this.folder },
-        maxBuffer: 1 << 26,
-      },
-    );
+    await run('npm', ['run', 'release', '--', '--registry', this.registry.url], {
+      cwd: clone,
+      // lerna does not delete the tarballs that it has made in the temporary folder.
+      env: { ...this.environment, NX_DAEMON: 'false', CI: 'true', TMPDIR: this.folder },
+      maxBuffer: 1 << 26,
+    });
   }
 }
 
@@ -108,5 +104,6 @@ function linkDependencies(clone: string): void {
     mkdirSync(to);
     for (const name of readdirSync(from)) link(join(path, name));
   };
-  for (const path of ['node_modules', 'docs/tools/node_modules']) link(path);
+  for (const path of ['node_modules', 'docs/tools/node_modules', 'scripts/release/lerna/node_modules'])
+    link(path);
 }

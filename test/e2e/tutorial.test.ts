@@ -22,7 +22,7 @@ describe('From an empty folder and a registry', function () {
     // test/deployment/packaging/elsewhere.test.ts installs the git URL. Here the generator comes from the registry.
     const page = join(release.folder, 'tutorial.md');
     const text = readFileSync(join(ROOT, 'docs/start/tutorial.md'), 'utf8');
-    writeFileSync(page, text.replace('npm install git+URL', 'npm install @coterie/cli'));
+    writeFileSync(page, text.replace(/npm install .*git\+URL/, 'npm install coterie'));
     walkthrough = new Walkthrough(page, release.empty, release.environment);
     typed = await walkthrough.walk();
     await walkthrough.end();

@@ -1,18 +1,19 @@
 import assert from 'node:assert/strict';
 import { execFileSync, spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { chmodSync, cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, cpSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describeWith, program, ROOT, untilNone } from '@coterie/test-support';
 import { freePorts } from '@coterie/test-support/cluster/loopback';
 import { PackedInstallation } from '@coterie/test-support/projects/installation';
+import { lintPackage } from './package-lint.js';
 
 const NODES = [1, 2, 3];
 /** A user without any rights, where the tests run as root. */
 const NOBODY = process.getuid?.() === 0 ? { uid: 65_534, gid: 65_534 } : {};
 
 describe('The published packages', function () {
-  this.timeout(180_000);
+  this.timeout(600_000);
   let installation: PackedInstallation;
   const processes: ChildProcess[] = [];
 
@@ -72,6 +73,13 @@ describe('The published packages', function () {
       );
       assert.deepEqual(odd, [], `${json.name} holds files that nobody needs`);
     }
+  });
+
+  it('pass publint and Are the Types Wrong', async () => {
+    const tarballs = join(installation.folder, 'tarballs');
+    const problems: string[] = [];
+    for (const name of readdirSync(tarballs)) problems.push(...(await lintPackage(join(tarballs, name))));
+    assert.deepEqual(problems, []);
   });
 
   it('have their native parts prebuilt, and everything to build them elsewhere', () => {

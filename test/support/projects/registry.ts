@@ -11,6 +11,7 @@ import { ROOT } from '../root.js';
 /** The JSON that npm sends to publish a version, and that it gets for a package. */
 interface Packument {
   readonly name: string;
+  readonly access?: string | null;
   readonly versions: Record<string, { dist: { tarball: string; integrity?: string } }>;
   readonly 'dist-tags': Record<string, string>;
   readonly _attachments?: Record<string, { data: string }>;
@@ -23,6 +24,8 @@ interface Packument {
 export class LocalRegistry {
   /** The names that clients have asked for. */
   readonly requested = new Set<string>();
+  /** The names that were published with public access. */
+  readonly public = new Set<string>();
   private readonly packages = new Map<string, Packument>();
   private readonly tarballs = new Map<string, Buffer>();
   private readonly server: Server;
@@ -112,7 +115,8 @@ export class LocalRegistry {
     else response.writeHead(302, { location: new URL(request.url!.slice(1), this.elsewhere).href }).end();
   }
 
-  private publish(name: string, { versions, 'dist-tags': tags, _attachments = {} }: Packument): void {
+  private publish(name: string, { access, versions, 'dist-tags': tags, _attachments = {} }: Packument): void {
+    if (access === 'public') this.public.add(name);
     const before = this.packages.get(name);
     for (const [version, about] of Object.entries(versions)) {
       const [attachment] = Object.values(_attachments);
