@@ -16,8 +16,18 @@ try {
   mkdirSync(output, { recursive: true });
   // Another process may be installing the previous file.
   const draft = `${file}.${process.pid}`;
-  // npm pack would filter the files of the dependencies a second time.
-  execFileSync('tar', ['czf', draft, '--owner=0', '--group=0', '--mode=u=rwX,go=rX', '-C', work, 'package']);
+  // npm pack would filter the files of the dependencies a second time. Some tools cannot read the long names of GNU tar.
+  execFileSync('tar', [
+    'czf',
+    draft,
+    '--format=ustar',
+    '--owner=0',
+    '--group=0',
+    '--mode=u=rwX,go=rX',
+    '-C',
+    work,
+    'package',
+  ]);
   renameSync(draft, file);
   console.log(relative(process.cwd(), file));
 } finally {

@@ -6,7 +6,7 @@ import { cpSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { buildPlugins, root } from './ready.mjs';
 import { slim } from './slim.mjs';
-import { packedPaths, writeStandalone } from './standalone.mjs';
+import { writeStandalone } from './standalone.mjs';
 
 const {
   npm_package_resolved: resolved,
@@ -25,5 +25,5 @@ if ((resolved !== undefined || forPnpm) && !linkedByNpx && COTERIE_PREPARED === 
   // pnpm deletes node_modules before it packs.
   if (forPnpm) writeStandalone(root);
   // Only npm's temporary clone may lose files.
-  else if (/\/_cacache\/tmp\/git-clone[^/]+\/$/.test(root)) slim(root, packedPaths());
+  else if (/\/_cacache\/tmp\/git-clone[^/]+\/$/.test(root)) slim(root);
 }

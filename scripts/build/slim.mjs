@@ -1,5 +1,6 @@
 /** Removes from the packages inside `coterie` what no program, compiler or licence needs. */
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 
 const IN_PACKAGE = /^(.*node_modules\/((?:@[^/]+\/)?[^/]+))\/(.+)$/;
@@ -19,11 +20,17 @@ const TYPED = ['@oclif/core', 'ajv', 'ansis', 'cli-spinners', 'fast-uri', 'refle
 const FOR_PAGES = /\/(cli\/dist\/page|http\/dist\/client)\//;
 const RELATIVE_MODULE = /(?<=["'])\.\.?\/[\w./-]+\.js(?=["'])/g;
 
-/** @param {readonly string[]} paths of all files, from `folder` */
-export function slim(folder, paths) {
+/** @param {string} folder that has the `node_modules`. In a clone, our packages are symlinks there, and so are the examples */
+export function slim(folder) {
+  // Scripts import this module before they install the libraries.
+  const { globSync } = createRequire(import.meta.url)('tinyglobby');
+  const paths = new Set([
+    ...globSync('node_modules/**', { cwd: folder, dot: true, followSymbolicLinks: false }),
+    ...globSync('node_modules/@coterie/*/{package.json,bin/*,dist/**}', { cwd: folder }),
+  ]);
   const singleModules = new Set();
   const loaded = new Set();
-  for (const [path, home, name, inner] of paths.map((each) => IN_PACKAGE.exec(each)).filter(Boolean)) {
+  for (const [path, home, name, inner] of [...paths].map((each) => IN_PACKAGE.exec(each)).filter(Boolean)) {
     const file = join(folder, path);
     if (!/^(@coterie\/|create-coterie$)/.test(name)) {
       if (!isNeededOfLibrary(name, inner)) rmSync(file, { force: true });

@@ -11,12 +11,17 @@ import { slim } from './slim.mjs';
  * it.
  */
 export function writeStandalone(folder) {
-  const paths = packedPaths();
-  for (const path of paths) {
+  const listing = execFileSync('npm', ['pack', '--dry-run', '--json', '--ignore-scripts'], {
+    cwd: root,
+    env: { ...process.env, COTERIE_PREPARED: '1' },
+    maxBuffer: 2 ** 26,
+  });
+  const [{ files }] = Object.values(JSON.parse(listing.toString()));
+  for (const { path } of files) {
     const target = join(folder, /^(node_modules|bin)\//.test(path) ? 'dist' : '', path);
     if (target !== join(root, path)) cpSync(join(root, path), target, { dereference: true });
   }
-  slim(join(folder, 'dist'), paths);
+  slim(join(folder, 'dist'));
   cpSync(join(root, 'templates'), join(folder, 'dist/node_modules/create-coterie/templates'), {
     recursive: true,
   });
@@ -27,15 +32,4 @@ export function writeStandalone(folder) {
   for (const key of ['dependencies', 'bundleDependencies', 'devDependencies', 'scripts', 'workspaces'])
     delete json[key];
   writeFileSync(join(folder, 'package.json'), `${JSON.stringify(json, undefined, 2)}\n`);
-}
-
-/** The files that npm would pack, with those of the dependencies. */
-export function packedPaths() {
-  const listing = execFileSync('npm', ['pack', '--dry-run', '--json', '--ignore-scripts'], {
-    cwd: root,
-    env: { ...process.env, COTERIE_PREPARED: '1' },
-    maxBuffer: 2 ** 26,
-  });
-  const [{ files }] = Object.values(JSON.parse(listing.toString()));
-  return files.map(({ path }) => path);
 }

@@ -19,7 +19,7 @@ describe('From an empty folder and a registry', function () {
 
   before(async () => {
     release = await Release.publish();
-    // test/deployment/packaging/elsewhere.test.ts installs the git URL. Here the generator comes from the registry.
+    // test/deployment/packaging/elsewhere installs the git URL. Here the generator comes from the registry.
     const page = join(release.folder, 'tutorial.md');
     const text = readFileSync(join(ROOT, 'docs/start/tutorial.md'), 'utf8');
     writeFileSync(page, text.replace(/npm install .*git\+URL/, 'npm install coterie'));
