@@ -3,6 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { root } from './ready.mjs';
+import { slim } from './slim.mjs';
 
 /**
  * Writes that form of the built clone into a folder, which may be the clone itself. What npm would bundle goes to
@@ -20,6 +21,7 @@ export function writeStandalone(folder) {
     const target = join(folder, /^(node_modules|bin)\//.test(path) ? 'dist' : '', path);
     if (target !== join(root, path)) cpSync(join(root, path), target, { dereference: true });
   }
+  slim(join(folder, 'dist'));
   cpSync(join(root, 'templates'), join(folder, 'dist/node_modules/create-coterie/templates'), {
     recursive: true,
   });
