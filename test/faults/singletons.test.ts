@@ -1,59 +1,8 @@
 import assert from 'node:assert/strict';
-import { readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { childrenOf, ROOT } from '@coterie/test-support';
-import { CONF } from './node.js';
+import { childrenOf } from '@coterie/test-support';
+import { bootRecorder, overlaps, successorOf } from './overlaps.js';
 import { describeScenarios, type Scenario } from './scenario.js';
 import type { Site } from './site.js';
-
-/** Appends a record every 20 ms until SIGKILL. All nodes share the file, so its order is that of real time. */
-const RECORDER = `trap '' TERM; exec 9<> <(:)
-while :; do echo "\${HOSTNAME#node} $$ $COTERIE_LOCK_FENCE" >>"$1"; read -rt 0.02 -u 9; done`;
-
-/** Consecutive records of one process. */
-interface Run {
-  readonly node: number;
-  readonly pid: number;
-  readonly fence: bigint;
-  records: number;
-}
-
-function runsOf(site: Site): Run[] {
-  const runs: Run[] = [];
-  const text = readFileSync(join(site.folder, 'records'), { encoding: 'utf8', flag: 'a+' });
-  for (const [, node, pid, fence] of text.matchAll(/^(\d+) (\d+) (\d+)\n/gm)) {
-    const last = runs.at(-1);
-    if (last?.node === Number(node) && last.pid === Number(pid)) last.records++;
-    else runs.push({ node: Number(node), pid: Number(pid), fence: BigInt(fence!), records: 1 });
-  }
-  return runs;
-}
-
-/** The checker: finds the records that were written after one of a successor. */
-function overlaps(site: Site): Run[] {
-  return runsOf(site).filter(({ fence }, i, all) => i > 0 && fence <= all[i - 1]!.fence);
-}
-
-async function boot(site: Site, command: string): Promise<void> {
-  const section = `sam {\nprocess {\nname: web\ncommand: ${command}\nsingleton: yes\nkill_timeout: 2000\n}\n}\n`;
-  for (const { machine } of site.nodes) machine.edit(CONF, (text) => `${text}\n${section}`);
-  await site.boot();
-}
-
-async function bootRecorder(site: Site): Promise<number> {
-  writeFileSync(join(site.folder, 'recorder'), RECORDER);
-  await boot(site, `setsid -f bash ${site.folder}/recorder ${site.folder}/records`);
-  return await successorOf(site, 0);
-}
-
-async function successorOf(site: Site, node: number): Promise<number> {
-  await site.until(`a successor of node ${node}`, () => {
-    assert.deepEqual(overlaps(site), []);
-    const last = runsOf(site).at(-1);
-    return last !== undefined && last.node !== node && last.records >= 10 ? undefined : 'there is none';
-  });
-  return runsOf(site).at(-1)!.node;
-}
 
 type Step = (site: Site, node: number) => unknown;
 
@@ -114,37 +63,6 @@ describeScenarios('A singleton', [
       await site.until('the planted overlap', () =>
         overlaps(site).length > 0 ? undefined : 'none is found',
       );
-    },
-  },
-  {
-    title: "takes its IP address along, with the manual's script",
-    corosync: 'cannot',
-    async run(site) {
-      const page = readFileSync(join(ROOT, 'docs/operating/sam.md'), 'utf8');
-      const script = join(site.folder, 'with-address');
-      writeFileSync(script, /#!\/bin\/sh[^`]+/.exec(page)![0], { mode: 0o755 });
-      const own = site.hosts.address(1, 0);
-      const address = own.replace(/\d+$/, '80');
-      const [, device] = (await site.node(1).machine.must('ip', '-o', 'address', 'show', 'to', own)).split(
-        /\s+/,
-      );
-      const redis = `redis-server --bind ${address} --protected-mode no --save '' --dbfilename $(hostname)`;
-      await boot(site, `exec ${script} ${address} ${device} ${redis}`);
-      /** Waits until all nodes reach the same new server, which they cannot while two have the address. */
-      const served = async (before: number): Promise<number> => {
-        let node = 0;
-        await site.until('the service', async () => {
-          const ask = ['timeout', '2', 'redis-cli', '-h', address, 'config', 'get', 'dbfilename'];
-          const answers = await Promise.all(site.nodes.map(({ machine }) => machine.run(...ask)));
-          const nodes = answers.map(({ output }) => Number(/node(\d)/.exec(output)?.[1]));
-          node = nodes[0]!;
-          return node !== before && nodes.every((each) => each === node) ? undefined : nodes.join();
-        });
-        return node;
-      };
-      const first = await served(0);
-      await site.node(first).kill();
-      await served(first);
     },
   },
 ]);

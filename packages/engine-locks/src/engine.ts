@@ -7,6 +7,7 @@ import {
   Delivery,
   HybridClock,
   Logger,
+  Observations,
   Outbox,
   Request,
   ServiceEngine,
@@ -14,6 +15,7 @@ import {
   Stability,
   Storage,
   Timers,
+  Votes,
   empty,
   inject,
   replicate,
@@ -24,6 +26,7 @@ import {
   type Session,
   type Synchroniser,
 } from '@coterie/sdk';
+import { DeviceDelay } from './device-delay.js';
 import { Heartbeats } from './heartbeats.js';
 import { RESPONSE_LIMITS } from './limits.js';
 import { LockDelay } from './lock-delay.js';
@@ -63,6 +66,7 @@ export class LocksEngine implements Engine, ClaimListener {
   private readonly watches: Watches;
   private readonly heartbeats: Heartbeats | undefined;
   private readonly delay: LockDelay | undefined;
+  private readonly deviceDelay: DeviceDelay | undefined;
 
   constructor(
     @inject(Cluster) private readonly cluster: Cluster,
@@ -75,6 +79,8 @@ export class LocksEngine implements Engine, ClaimListener {
     @inject(Storage) storage: Storage,
     @inject(Logger) log: Logger,
     @inject(Timers) timers?: Timers,
+    @inject(Votes, { optional: true }) votes?: Votes,
+    @inject(Observations, { optional: true }) observations?: Observations,
   ) {
     this.fences = new HybridClock({ name: 'locks', since: 2, cluster, clock, storage, log });
     const replication = replicate(
@@ -107,18 +113,21 @@ export class LocksEngine implements Engine, ClaimListener {
       const hasClaims = (client: Client): boolean => this.programs.size(client) > 0;
       this.heartbeats = new Heartbeats(timers, () => cluster.failureTimeouts!, hasClaims);
     }
-    this.delay =
-      timers &&
-      new LockDelay(timers, () => {
-        this.programs.tellAll();
-        this.watches.changedAll();
-      });
+    const delayEnded = (): void => {
+      this.programs.tellAll();
+      this.watches.changedAll();
+    };
+    this.delay = timers && new LockDelay(timers, delayEnded);
+    this.deviceDelay =
+      timers && votes && new DeviceDelay({ cluster, votes, clock, timers, log }, this.table, delayEnded);
+    observations?.follow((event) => this.deviceDelay?.follow(event));
     sessions.onEnd((ended, only) => this.sessionsEnded(ended, only));
     cluster.onQuorum((quorate) => this.quorumChanged(quorate));
   }
 
   onSynchronised(): void {
     this.heartbeats?.beat();
+    this.deviceDelay?.update();
     this.programs.agreedAll();
     this.watches.changedAll();
   }
@@ -238,16 +247,21 @@ export class LocksEngine implements Engine, ClaimListener {
    * Returns whether programs may be told what this node knows, because no other part of the cluster can know better.
    */
   private counts(name: string): boolean {
-    return this.cluster.quorate && !this.cluster.synchronising && !this.delay?.covers(name);
+    const { cluster, delay, deviceDelay } = this;
+    return cluster.quorate && !cluster.synchronising && !delay?.covers(name) && !deviceDelay?.covers(name);
   }
 
   /** @param only undefined: the sessions have ended with their node, and their programs may not know it yet */
   private sessionsEnded(ended: (session: Session) => boolean, only: Session | undefined): void {
-    if (only === undefined) for (const name of this.table.heldBy(ended)) this.delay?.begin(name);
+    if (only === undefined) {
+      for (const name of this.table.heldBy(ended)) this.delay?.begin(name);
+      this.deviceDelay?.sessionsEnded(ended);
+    }
     this.table.end(ended, this.fences.now, only);
   }
 
   private quorumChanged(quorate: boolean): void {
+    this.deviceDelay?.quorumChanged(quorate);
     if (quorate) this.programs.tellAll();
     // Another partition may give the same locks to its programs.
     else for (const each of this.programs.giveUp()) this.send(each);

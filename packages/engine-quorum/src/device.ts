@@ -27,7 +27,11 @@ export class QuorumDevice {
   awaited = false;
   /** The client whose registration is in flight. It gets its answer when that is delivered. */
   private registering: Client | undefined;
+  /** The client that has polled last, while it is connected. */
+  private poller: Client | undefined;
   private readonly timer: Timer;
+  /** Runs for `timeout` from the last poll, also while {@link timer} runs for `sync_timeout`. */
+  private readonly pollTimer: Timer;
 
   constructor(
     private readonly votes: Votes,
@@ -38,6 +42,7 @@ export class QuorumDevice {
     timers: Timers,
   ) {
     this.timer = timers.timer(() => this.lose());
+    this.pollTimer = timers.timer(() => this.loseIfDead());
   }
 
   get registered(): boolean {
@@ -113,13 +118,16 @@ export class QuorumDevice {
     return this.sendNow(Fn.deviceRename, DeviceRename, { oldName, newName }) ? CsError.OK : CsError.TRY_AGAIN;
   }
 
-  poll(poll: Infer<typeof DevicePoll>): CsError {
+  poll(poll: Infer<typeof DevicePoll>, client: Client): CsError {
     if (!this.votes.rules.deviceAllowed) return CsError.ACCESS;
     if (!this.registered) return CsError.NOT_EXIST;
     if (!sameRing(poll.ring, this.votes.ring)) return CsError.MESSAGE_ERROR;
     if (poll.name !== this.name) return CsError.INVALID_PARAM;
     this.mark(NodeFlag.deviceAlive, true, NodeFlag.deviceCastsVote, poll.castVote !== 0);
-    this.timer.start(this.votes.rules.device?.timeout ?? DEVICE_TIMEOUT_MS);
+    const timeout = this.votes.rules.device?.timeout ?? DEVICE_TIMEOUT_MS;
+    this.timer.start(timeout);
+    this.pollTimer.start(timeout);
+    this.poller = client;
     this.awaited = false;
     return CsError.OK;
   }
@@ -135,6 +143,13 @@ export class QuorumDevice {
 
   disconnected(client: Client): void {
     if (this.registering === client) this.registering = undefined;
+    if (this.poller === client) this.poller = undefined;
+    if (!this.pollTimer.running) this.loseIfDead();
+  }
+
+  /** The server gives the vote of a dead device to the other side at once, so that gets no `sync_timeout`. */
+  private loseIfDead(): void {
+    if (this.poller === undefined) this.lose();
   }
 
   private check(name: string): CsError {

@@ -22,3 +22,25 @@ export function mayBeQuorate(votes: Votes, nodes: readonly NodeId[], listed: rea
   copy.settle();
   return copy.quorate;
 }
+
+/** Returns whether this node stays quorate when these members stop, if its quorum device votes as it does now. */
+export function isQuorateWithout(votes: Votes, nodes: readonly NodeId[], downscales: boolean): boolean {
+  const copy = votes.copy();
+  for (const node of downscales ? copy.nodes.members : [])
+    if (nodes.includes(node.nodeId))
+      copy.takeReport(node.nodeId, { ...node, flags: node.flags | NodeFlag.leaving });
+  copy.install({ ring: copy.ring, members: copy.members.filter((id) => !nodes.includes(id)) });
+  copy.settle();
+  return copy.quorate;
+}
+
+/** Returns whether the nodes outside the ring would be quorate with the votes of the quorum device. */
+export function isContested(
+  { nodes, self, quorum, masterWins }: Votes,
+  absent: readonly AbsentNode[],
+): boolean {
+  const sum = (voters: readonly AbsentNode[]): number => voters.reduce((all, { votes }) => all + votes, 0);
+  // The expected votes lack those of the device until all nodes have met, and there may be no nodelist.
+  const theirs = Math.max(sum(absent), self.expectedVotes - sum(nodes.members) - nodes.device.votes);
+  return theirs > 0 && (masterWins || theirs + nodes.device.votes >= quorum);
+}

@@ -8,6 +8,7 @@ import {
   type Token,
   type View,
   type VoteCount,
+  type Votes,
 } from '@coterie/sdk';
 import type { Explanation } from './explanation.js';
 
@@ -28,6 +29,8 @@ export class PrimaryComponent {
   explain: (() => Explanation) | undefined;
   /** Counts the votes, if the provider decides by votes. */
   countVotes: (() => VoteCount) | undefined;
+  quorateWithout: Votes['quorateWithout'];
+  device: Votes['device'];
   /**
    * Why this node has resigned its quorum before the provider's decision. Undefined once the provider has decided about
    * a later ring.

@@ -1,4 +1,4 @@
-import { inject, type VoteCount, type Votes as VotesPort } from '@coterie/sdk';
+import { inject, type NodeId, type VoteCount, type Votes as VotesPort } from '@coterie/sdk';
 import { NodeFlag } from './nodes.js';
 import { Primary, type PrimaryComponent } from './primary.js';
 import type { Votes } from './votes.js';
@@ -9,6 +9,14 @@ export class CountedVotes implements VotesPort {
 
   count(): VoteCount | undefined {
     return this.primary.countVotes?.();
+  }
+
+  quorateWithout(nodes: readonly NodeId[]): boolean {
+    return this.primary.quorateWithout?.(nodes) ?? true;
+  }
+
+  device(): ReturnType<Required<VotesPort>['device']> {
+    return this.primary.device?.();
   }
 }
 

@@ -27,9 +27,8 @@ import {
 } from '@coterie/sdk';
 import { loadBarrier, saveBarrier } from './barrier.js';
 import { QuorumDevice } from './device.js';
-import { explain } from './explain.js';
-import type { Explanation } from './explanation.js';
-import { mayBeQuorate } from './forecast.js';
+import { explain, type AbsentNode } from './explain.js';
+import { isContested, isQuorateWithout, mayBeQuorate } from './forecast.js';
 import { infoOf, noInfo } from './info.js';
 import { Introduction } from './introduction.js';
 import { NodeFlag } from './nodes.js';
@@ -105,8 +104,13 @@ export class VotequorumEngine implements Engine {
     this.trackers = new VoteTrackers(clients, this.votes, primary, () => this.device.registered);
     this.window = timers.timer(() => this.change(() => this.votes.shrink()));
     if (this.active) {
-      primary.explain = () => this.explain();
+      primary.explain = () => explain(this.votes, this.absent);
       primary.countVotes = () => countVotes(this.votes);
+      primary.quorateWithout = (nodes) => isQuorateWithout(this.votes, nodes, this.fixed.allowDownscale);
+      primary.device = () => {
+        const { device } = this.votes.rules;
+        return device && { timeout: device.timeout, contested: isContested(this.votes, this.absent) };
+      };
       control.forecast?.({
         possible: (nodes) => this.possible(nodes),
         resign: (nodes) => {
@@ -148,9 +152,8 @@ export class VotequorumEngine implements Engine {
     this.device.disconnected(client);
   }
 
-  private explain(): Explanation {
-    const absent = this.nodelist.nodes.filter(({ nodeId }) => !this.votes.members.includes(nodeId));
-    return explain(this.votes, absent);
+  private get absent(): readonly AbsentNode[] {
+    return this.nodelist.nodes.filter(({ nodeId }) => !this.votes.members.includes(nodeId));
   }
 
   dump(): unknown {
@@ -264,7 +267,7 @@ export class VotequorumEngine implements Engine {
 
   @Request(VoteRequest.devicePoll, lib.DevicePoll)
   devicePoll(poll: Infer<typeof lib.DevicePoll>, client: Client): void {
-    status(client, this.device.poll(poll));
+    status(client, this.device.poll(poll, client));
   }
 
   @Request(VoteRequest.deviceMasterWins, lib.DeviceMasterWins)

@@ -68,6 +68,10 @@ export class YkdEngine implements Engine {
     // The first write reserves the space on disk for all later ones.
     if (known !== undefined) void this.save((this.state = known));
     primary.explain = () => this.explain();
+    primary.quorateWithout = (nodes) => {
+      const staying = cluster.view.members.filter((id) => !nodes.includes(id));
+      return mayBePrimary(this.state, staying);
+    };
     control.forecast?.({
       possible: (nodes) => mayBePrimary(this.state, nodes),
       resign: (nodes) => void primary.cutOff(cluster.view.ring, nodes),

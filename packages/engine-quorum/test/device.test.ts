@@ -115,6 +115,32 @@ describe('quorum device', () => {
     assert.equal(lab.node(2).quorate, false);
   });
 
+  for (const diesAt of [0, 15_000]) {
+    it(`gets no sync_timeout if its client disconnects ${diesAt} ms after a poll`, () => {
+      const lab = pair();
+      const { votequorum, timers } = lab.node(2);
+      const device = new Device(lab, lab.node(2));
+      device.register();
+      device.poll(1);
+      lab.install([2]);
+      timers.advance(diesAt);
+      assert.equal(votequorum.sync.process(), 'again');
+      votequorum.onDisconnect(device.client);
+      timers.advance(Math.max(0, 10_000 - diesAt));
+      assert.equal(votequorum.sync.process(), 'done');
+    });
+  }
+
+  it('lets the other node stop only while it casts its vote', () => {
+    const lab = pair();
+    const device = new Device(lab, lab.node(2));
+    device.register();
+    for (const vote of [0, 1]) {
+      device.poll(vote);
+      assert.equal(lab.node(2).primary.quorateWithout?.([1]), vote === 1);
+    }
+  });
+
   it('has one name in the whole cluster', () => {
     const lab = pair();
     assert.equal(new Device(lab, lab.node(1)).register(), CsError.OK);

@@ -25,5 +25,12 @@ export interface VoteCount {
 export interface Votes {
   /** Returns the current votes, or undefined if another provider, or none, decides about quorum. */
   count(): VoteCount | undefined;
+  /** Returns whether this node would keep quorum if these members stopped, and true if the provider cannot tell. */
+  quorateWithout?(nodes: readonly NodeId[]): boolean;
+  /**
+   * Returns `quorum.device.timeout` in milliseconds, and whether the nodes outside the ring would be quorate with the
+   * device's votes. Undefined if no quorum device is configured.
+   */
+  device?(): { readonly timeout: number; readonly contested: boolean } | undefined;
 }
 export const Votes = token<Votes>('Votes', '@coterie/engine-quorum');
