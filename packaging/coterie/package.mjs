@@ -25,7 +25,7 @@ work in one cluster.`,
     Depends: 'nodejs (>= 20.19) | coterie-node, libc6 (>= 2.28), libstdc++6, libgcc-s1',
     // Programs that use corosync's C libraries connect through it.
     Recommends: 'libqb100',
-    Suggests: 'npm, librdmacm1, ibverbs-providers',
+    Suggests: 'npm, librdmacm1, ibverbs-providers, iproute2, iputils-arping',
   },
   rpm: {
     // Fedora gives nodejs the epoch 1, and without it any version would do.
@@ -39,6 +39,7 @@ work in one cluster.`,
     keepNativePartsFor(`linux-${architecture}`, project);
 
     cpSync(join(import.meta.dirname, 'files'), folder, { recursive: true });
+    place(join(packaging, '../packages/engine-sam/bin/with-address'), join(project, 'with-address'));
     // Messages cite these pages by their paths below this folder.
     for (const path of shippedDocuments())
       place(join(packaging, '..', path), join(folder, 'usr/share/doc/coterie', path));
