@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import type { ChildProcess } from 'node:child_process';
 import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
 import { launch } from '@coterie/test-support';
 import { bootRecorder, overlaps, runsOf, successorOf } from './overlaps.js';
 import { describeScenarios, type Scenario } from './scenario.js';
@@ -8,6 +9,7 @@ import type { Site } from './site.js';
 
 const PAIR = [1, 2];
 const QNETD = 3;
+const HEARTBEAT_MS = 8000;
 const DELAYED = /may still count the vote of the quorum device/;
 
 interface Pair {
@@ -90,7 +92,10 @@ describeScenarios('A singleton on two nodes with corosync-qnetd', [
     async (site) => {
       await site.hosts.cut(1, 2);
       await isAlone(site, 2, false);
-      await cutOff(site, await successorOf(site, 2));
+      await successorOf(site, 2);
+      // The server's last message from node 1 has to be a heartbeat, as in a split that lasts.
+      await delay(HEARTBEAT_MS);
+      await cutOff(site, 1);
     },
   ),
   scenario(

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
-import { childrenOf } from '@coterie/test-support';
+import { childrenOf, ROOT } from '@coterie/test-support';
+import { CONF } from './node.js';
 import { bootRecorder, overlaps, successorOf } from './overlaps.js';
 import { describeScenarios, type Scenario } from './scenario.js';
 import type { Site } from './site.js';
@@ -63,6 +64,19 @@ describeScenarios('A singleton', [
       await site.until('the planted overlap', () =>
         overlaps(site).length > 0 ? undefined : 'none is found',
       );
+    },
+  },
+  {
+    title: 'runs with two_node, but -t and doctor say that it needs fencing',
+    corosync: 'cannot',
+    nodes: 2,
+    quorum: ['two_node: 1'],
+    async run(site) {
+      await bootRecorder(site);
+      const node = site.node(1);
+      const warning = /warning.* with quorum.two_node, .* only fencing keeps the singleton web/;
+      assert.match(await node.machine.must(...node.daemon, '-t'), warning);
+      assert.match((await node.coterie('doctor', '--project', ROOT, '-c', CONF)).output, warning);
     },
   },
 ]);

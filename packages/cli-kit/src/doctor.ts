@@ -27,6 +27,8 @@ export interface DoctorContext {
         readonly netmtu: number | undefined;
         /** The plugin's own section, checked against its schema and with defaults filled in. */
         readonly section: Readonly<Record<string, unknown>>;
+        /** Returns a setting of any section by its key in the database, such as `quorum.two_node`. */
+        readonly setting?: (key: string) => unknown;
       }
     | undefined;
 }

@@ -303,8 +303,8 @@ export class Executive {
 
 function problemsOf(faults: readonly ConfigurationFault[], configuration: Configuration): Problem[] {
   const { file, secrets } = configuration;
-  return faults.map(({ code, message, setting }) => {
+  return faults.map(({ code, message, setting, severity = 'error' }) => {
     const line = configuration.lineOf(setting);
-    return { code, severity: 'error', file, line, message: `${secrets.redactor.text(message)}.` };
+    return { code, severity, file, line, message: `${secrets.redactor.text(message)}.` };
   });
 }

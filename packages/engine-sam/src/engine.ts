@@ -17,6 +17,7 @@ import {
   ServiceEngine,
   Storage,
   Timers,
+  Votes,
   empty,
   inject,
   reportProblem,
@@ -37,12 +38,16 @@ import { Survivors } from './daemon/survivors.js';
 import { Ledger } from './ledger.js';
 import { QuorumLease } from './quorum-lease.js';
 import { Registrations, type ClientState } from './registrations.js';
+import { Consents } from './shutdown/consents.js';
+import { Consent, ShutdownMessage } from './shutdown/ring-messages.js';
+import { VoteHold } from './shutdown/vote-hold.js';
 import { Announcement, Ended, Heartbeat, Move, RingMessage } from './singleton/ring-messages.js';
 import { Singletons } from './singleton/singletons.js';
+import { splitBrainWarnings } from './singleton/split-brain.js';
 
 /**
  * The simple availability manager. It supervises the programs of its section of the configuration, and keeps the record
- * of those that others supervise. It sends messages to other nodes only about singletons.
+ * of those that others supervise. It sends messages to other nodes only about programs that require quorum.
  */
 @ServiceEngine({ name: 'sam', service: SERVICE })
 export class SamEngine implements Engine {
@@ -52,6 +57,8 @@ export class SamEngine implements Engine {
   private readonly registrations: Registrations;
   private readonly singletons: Singletons;
   private readonly quorum: QuorumLease;
+  private readonly voteHold: VoteHold;
+  private readonly consents: Consents;
 
   constructor(
     @inject(Cluster) private readonly cluster: Cluster,
@@ -67,6 +74,7 @@ export class SamEngine implements Engine {
     @inject(Nodelist) nodelist: Nodelist,
     @inject(Locks, { optional: true }) locks?: Locks,
     @inject(Refusals, { optional: true }) refusals?: Refusals,
+    @inject(Votes, { optional: true }) votes?: Votes,
   ) {
     this.ledger = new Ledger(database, clock, timers);
     this.singletons = new Singletons({ cluster, outbox, timers, clock, processes, locks });
@@ -80,10 +88,14 @@ export class SamEngine implements Engine {
     this.programs = new DaemonPrograms(ports, new Survivors(storage, log));
     this.problems = new ProgramProblems(this.programs, ports, database, nodelist);
     this.registrations = new Registrations(clients, this.ledger, clock, log);
+    this.voteHold = new VoteHold(cluster, outbox, timers, log);
+    this.consents = new Consents(cluster, outbox, votes, this.programs, log);
   }
 
   check(): readonly ConfigurationFault[] {
-    return faultsIn(this.config.section, this.singletons);
+    const { section } = this.config;
+    const warnings = splitBrainWarnings(section, (key) => this.database.get(key)?.value);
+    return [...faultsIn(section, this.singletons), ...warnings];
   }
 
   start(): void {
@@ -92,6 +104,7 @@ export class SamEngine implements Engine {
       this.problems.changed();
       this.registrations.quorum(quorate);
       if (!quorate) this.singletons.onQuorumLost();
+      this.consents.reconsider();
     });
     this.config.onValidate?.((section, refuse) => faultsIn(section, this.singletons).forEach(refuse));
     this.config.onReload((section) => this.reload(section));
@@ -103,8 +116,8 @@ export class SamEngine implements Engine {
   }
 
   async quiesce(): Promise<void> {
-    await this.programs.quiesce();
-    await this.singletons.handedOver();
+    const ended = this.programs.quiesce();
+    await Promise.all([this.voteHold.after(ended), ended.then(() => this.singletons.handedOver())]);
   }
 
   stop(): Promise<void> {
@@ -117,10 +130,14 @@ export class SamEngine implements Engine {
 
   onView(view: ViewChange): void {
     this.singletons.onView(view);
+    this.voteHold.onView(view);
+    this.consents.onView(view);
   }
 
   onSynchronised(): void {
     this.singletons.onSynchronised();
+    this.voteHold.ask();
+    this.consents.announce();
     this.problems.changed();
   }
 
@@ -231,9 +248,25 @@ export class SamEngine implements Engine {
     this.singletons.onHeartbeat(message, from);
   }
 
+  @Delivery(ShutdownMessage.dependent, empty)
+  dependent(_: undefined, from: NodeId): void {
+    this.voteHold.onDependent(from);
+  }
+
+  @Delivery(ShutdownMessage.leaving, empty)
+  nodeLeaving(_: undefined, from: NodeId): void {
+    this.consents.onLeaving(from);
+  }
+
+  @Delivery(ShutdownMessage.consent, Consent)
+  consented({ node }: Infer<typeof Consent>, from: NodeId): void {
+    this.voteHold.onConsent(node, from);
+  }
+
   private reload(section: SamSection): void {
     try {
       this.programs.reload(section);
+      this.consents.announce();
       this.problems.changed();
       reportProblem(this.database, 'sam', 'configuration', undefined);
     } catch (error) {

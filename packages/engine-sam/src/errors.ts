@@ -11,6 +11,12 @@ export const errors = declareErrors({
       'A supervised program has "singleton: yes", but this node lacks the locks or the keeper that this needs.',
     remedy: 'Install what the message names, or remove the section of that program on this node.',
   },
+  COTERIE_W_SAM_FENCING: {
+    meaning:
+      'The quorum settings let both sides of a partition be quorate, and each side then runs the singleton.',
+    remedy:
+      'Use corosync_votequorum with a third node or a quorum device with ffsplit, in place of what the message names. Otherwise the cluster needs fencing.',
+  },
 });
 
 type Codes = typeof errors;

@@ -31,6 +31,7 @@ export async function* pluginChecks(
             ? undefined
             : configuration.transportSettings.netmtu,
         section: configuration.section(manifest.name),
+        setting: (key) => configuration.keys.get(key)?.value,
       },
     };
     try {

@@ -34,6 +34,8 @@ export interface ConfigurationFault {
   readonly message: string;
   /** The setting or section at fault, such as `quorum.device`. The executive adds its line to the message. */
   readonly setting: string;
+  /** Only for `Engine.check`: with `warning`, the engine starts all the same, and `coteried -t` prints the message. */
+  readonly severity?: 'error' | 'warning';
 }
 
 /** A node of the nodelist that is in force. The database has the same under `nodelist.`. */

@@ -16,6 +16,7 @@ export class DaemonPrograms implements Siblings {
   private readonly saver: Timer;
   private order = new StartOrder([]);
   private stopping = false;
+  private quiesced: Promise<unknown> | undefined;
   /** The state that was last written to {@link survivors}. */
   private remembered = '';
 
@@ -72,6 +73,18 @@ export class DaemonPrograms implements Siblings {
     if (!this.saver.running) this.saver.start(this.programs.size + this.dismissed.size);
   }
 
+  get requireQuorum(): boolean {
+    return this.all().some((program) => program.requiresQuorum);
+  }
+
+  /** Ends the programs that require quorum, in the order of a stop, until `signal` aborts. */
+  suspend(signal: AbortSignal): Promise<unknown> {
+    if (this.quiesced !== undefined) return this.quiesced;
+    signal.addEventListener('abort', () => this.quorumChanged());
+    const stops = this.order.inReverse(async (name) => await this.programs.get(name)?.suspend(signal));
+    return Promise.all([...stops.values(), ...this.endings.values()]);
+  }
+
   /** Ends all programs but those that outlive the daemon. Resolves when they are gone. */
   async quiesce(): Promise<void> {
     this.stopping = true;
@@ -82,7 +95,8 @@ export class DaemonPrograms implements Siblings {
       // The next daemon can only find a process whose id is known.
       else await new Promise<void>((resolve) => program.supervision.whenSteady(resolve));
     });
-    await Promise.all([...stops.values(), ...this.endings.values()]);
+    this.quiesced = Promise.all([...stops.values(), ...this.endings.values()]);
+    await this.quiesced;
   }
 
   /** Kills the programs that may not outlive the daemon. Resolves when a later daemon can find the others. */

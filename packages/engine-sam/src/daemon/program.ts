@@ -48,6 +48,7 @@ export class Program {
   private singleton: Singleton | undefined;
   private probe: HealthProbe | undefined;
   private healthy = false;
+  private suspension: AbortSignal | undefined;
   private lastOutput = '';
   private loggedInstance = 0;
   private loggedDependency: string | undefined;
@@ -69,7 +70,7 @@ export class Program {
       ...ports,
       log: this.log,
       awaitsProgram: true,
-      quorate: () => this.singleton?.mayRun ?? (quorum.isCurrent() && cluster.quorate),
+      quorate: () => !this.suspended && (this.singleton?.mayRun ?? (quorum.isCurrent() && cluster.quorate)),
       leaseUntil: () => this.singleton?.leaseUntil ?? quorum.until,
       variables: () => this.singleton?.variables,
       // The holder of a lock must not wait: it runs the program, or fails and lets it move.
@@ -134,6 +135,18 @@ export class Program {
     this.supervision.resume();
   }
 
+  get requiresQuorum(): boolean {
+    return termsOf(this.section).requiresQuorum;
+  }
+
+  /** Treats quorum as lost until `signal` aborts, but keeps the lock. Resolves when the program needs no quorum. */
+  async suspend(signal: AbortSignal): Promise<void> {
+    if (!this.requiresQuorum || signal.aborted) return;
+    this.suspension = signal;
+    this.supervision.quorumChanged();
+    await new Promise<void>((resolve) => this.supervision.whenSteady(resolve));
+  }
+
   /** Prevents later starts by a reload, an operator or a grant. */
   retire(): void {
     this.stage = 'retired';
@@ -144,6 +157,10 @@ export class Program {
   async close(): Promise<void> {
     await this.stop();
     if (this.singleton !== undefined) this.ports.singletons.remove(this.singleton);
+  }
+
+  private get suspended(): boolean {
+    return this.suspension?.aborted === false;
   }
 
   private activate(): void {
