@@ -54,7 +54,7 @@ function withSickNode(setup: Setup, random: Prng): Setup {
   return setup.size >= 3 && random.chance(0.15) ? { ...setup, sick: 1 + random.below(setup.size) } : setup;
 }
 
-function sickness({ sick }: Setup): Step[] {
+export function sickness({ sick }: Setup): Step[] {
   if (sick === undefined) return [];
   return [1, 2, 3].flatMap((): Step[] => [
     { do: 'cut', nodes: [sick] },

@@ -11,6 +11,7 @@ import {
 } from '@coterie/contract';
 import './errors.js';
 import { NodeParts } from './assembly/node.js';
+import { recallQuarantined } from './assembly/recall.js';
 import type { Part } from './assembly/services.js';
 import { isAbortOfOwner } from './engines/guard.js';
 import { closeFollowers } from './engines/running-engine.js';
@@ -234,6 +235,9 @@ export class Executive {
     this.log.info(`leaving: ${ending.reason}`);
     this.node.observations.emit({ kind: 'end', how: ending.kind, why: ending.reason, code: ending.code });
     const failed = new Promise<void>((resolve) => (this.stopWaiting = resolve));
+    const recalled =
+      ending.kind === 'failure' ? undefined : recallQuarantined(totem, state, this.ports.timers);
+    if (recalled !== undefined) await Promise.race([failed, recalled]);
     const quiet = ending.kind === 'failure' ? undefined : this.node.engines.quiesce();
     if (quiet !== undefined) await Promise.race([failed, quiet]);
     this.node.owners.abort();

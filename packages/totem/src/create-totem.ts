@@ -149,6 +149,10 @@ class ComposedTotem implements Totem {
     return this.protocol.withdraw();
   }
 
+  abstain(): readonly NodeId[] {
+    return this.protocol.abstain();
+  }
+
   tokenTrail(): TokenTrail {
     const { token, ports } = this.protocol.context;
     const { sentTo, lastAt, resent } = token;

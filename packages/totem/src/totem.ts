@@ -165,6 +165,8 @@ export interface Totem {
    * because the others would have no majority.
    */
   withdraw(): number;
+  /** Stops accusing other nodes, because this one is about to leave. Returns those whose quarantine that ends. */
+  abstain?(): readonly NodeId[];
   /** Returns the last token visit, for the history. */
   tokenTrail(): TokenTrail;
   /**

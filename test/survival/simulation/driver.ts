@@ -47,7 +47,7 @@ function ledgerOf(kind: LedgerKind): SimulatedPlugin {
 export class SimulatedDriver implements Driver {
   readonly timing: Timing = { deadlineMs: 25_000, settleMs: 7000, pollMs: 200 };
   readonly time: VirtualTime;
-  private readonly cluster: SimulatedCluster;
+  readonly cluster: SimulatedCluster;
   private readonly calls: SimulatedCalls;
   private readonly launches = new Map<NodeId, Launch>();
   private readonly lives: SimulatedNode[] = [];

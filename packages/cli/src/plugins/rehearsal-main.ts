@@ -13,8 +13,8 @@ async function run(place: Place): Promise<Rehearsal> {
   if (configuration === undefined) return notRehearsed('warning', 'it cannot be read a second time');
   const loaded = await loadForRehearsal(plan);
   if (loaded.problems.length > 0) return { problems: [], pluginProblems: loaded.problems };
-  // With --node, the file may be for a host with other folders and devices.
-  const severity = place.node === undefined ? 'error' : 'warning';
+  // The file may be for another host, and the daemon may run as another user.
+  const severity = 'warning';
   const found = await rehearse(configuration, loaded.plugins).catch((error: unknown): Problem[] => {
     const { redactor } = configuration.secrets;
     if (!(error instanceof CoterieError)) return redactor.rethrow(error);

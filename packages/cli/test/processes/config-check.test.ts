@@ -12,7 +12,7 @@ describe('config check', function () {
   this.timeout(120_000);
   let folder: string;
 
-  function check(sections: string, ...flags: string[]): string {
+  function check(sections: string): string {
     const file = join(folder, 'corosync.conf');
     writeFileSync(file, BASE + sections);
     const args = [
@@ -23,7 +23,7 @@ describe('config check', function () {
       '--project',
       PROJECT,
     ];
-    const { status, stdout, stderr } = spawnSync(process.execPath, [...args, ...flags], { encoding: 'utf8' });
+    const { status, stdout, stderr } = spawnSync(process.execPath, args, { encoding: 'utf8' });
     return `${status} ${stdout}${stderr}`;
   }
 
@@ -35,9 +35,8 @@ describe('config check', function () {
     assert.match(check(sam), /^1 .*corosync.conf:16.*COTERIE_E_SAM_ORDER/);
   });
 
-  it('refuses a log file that cannot be written, unless the file may be for another host', () => {
+  it('only warns of a log file that this user cannot write', () => {
     const logging = `logging {\nto_logfile: yes\nlogfile: ${folder}/corosync.conf/log\n}\n`;
-    assert.match(check(logging), /^1 .*COTERIE_E_LOG_FILE/);
-    assert.match(check(logging, '--node', '1'), /^0 .*COTERIE_E_LOG_FILE/);
+    assert.match(check(logging), /^0 .*COTERIE_E_LOG_FILE/);
   });
 });

@@ -12,7 +12,7 @@ export function watchImpairment(state: ClusterState, engines: readonly RunningEn
     const commits = engines.map(({ participation }) => participation.keeper?.committing);
     const isDiskSlow = commits.some((commit, i) => commit !== undefined && commit === before[i]);
     before = commits;
-    if (state.leaving || isDiskSlow) return true;
+    if (isDiskSlow) return true;
     if (state.synchronising) return false;
     return !state.foundQuorate || engines.some((engine) => readinessOf(engine).waiting !== undefined);
   };

@@ -88,6 +88,16 @@ export class Quarantine {
     const peer = pings.peers.get(id);
     if (peer === undefined || without(nodes, [id]).length === 0) return [];
     peer.accusations = [];
+    return this.review();
+  }
+
+  abstain(): void {
+    this.abstainsUntil = Infinity;
+  }
+
+  /** Returns the nodes whose quarantine has lost its majority. */
+  review(): NodeSet {
+    const { nodes } = this;
     this.decide();
     return without(nodes, this.nodes);
   }
@@ -117,7 +127,8 @@ export class Quarantine {
     if (now - this.slowAt < LINGER_MS) findSuspects(r, pings, now - this.workedAt >= r.settings.token);
     const hasSuspects = [...pings.peers.values()].some(({ penalty }) => penalty.isSuspect);
     this.impairedRounds = hasSuspects && r.upcalls.isImpaired?.() ? this.impairedRounds + 1 : 0;
-    if (this.impairedRounds >= pings.rounds(IMPAIRED_MS)) this.abstainsUntil = now + ABSTENTION_MS;
+    if (this.impairedRounds >= pings.rounds(IMPAIRED_MS))
+      this.abstainsUntil = Math.max(this.abstainsUntil, now + ABSTENTION_MS);
     this.decide();
     if (hasSuspects || this.reported.length > 0) this.neededAt = now;
     else if (now - this.neededAt > LINGER_MS) this.timer.stop();

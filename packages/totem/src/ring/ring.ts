@@ -203,6 +203,14 @@ export class Ring {
     return absence;
   }
 
+  abstain(): readonly NodeId[] {
+    let released: readonly NodeId[] = [];
+    const { quarantine } = this.context;
+    quarantine.abstain();
+    if (quarantine.nodes.length > 0) this.run(() => (released = quarantine.review()));
+    return released;
+  }
+
   gather(reason: GatherRequest): void {
     this.run((r) => r.transitions.gather(reason));
   }
