@@ -9,7 +9,7 @@ const SECOND_FAULTS: Readonly<Record<string, (run: Run, driver: SimulatedDriver)
   'is killed': (run) => run.play([{ do: 'kill', nodes: [3] }]),
   crashes: (run) => run.play([{ do: 'crash', nodes: [3] }]),
   'has a full disk': (run) => run.play([{ do: 'disk', nodes: [3], state: 'full' }]),
-  'has a hung disk': (_, driver) => (driver.cluster.disk(3).latency = 600_000),
+  'has a hung disk': (_, driver) => driver.cluster.disk(3).hang(),
   'has a failed engine': (run) => run.play([{ do: 'fail', nodes: [3] }]),
 };
 
