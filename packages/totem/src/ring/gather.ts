@@ -179,7 +179,9 @@ function learn(r: RingContext, join: Join, proc: NodeSet, failed: NodeSet): bool
 function isKnownAbsent(r: RingContext, id: NodeId): boolean {
   if (r.disk.hung.includes(id) || r.quarantine.nodes.includes(id)) return true;
   // This node was released because that one has left, and has ignored its LEAVE.
-  return r.withdrawal.isJustReleased && !r.disturbances.hasRecentJoin(id, r.ports.clock.now(), r.lease.silence.gap);
+  return (
+    r.withdrawal.isJustReleased && !r.disturbances.hasRecentJoin(id, r.ports.clock.now(), r.lease.silence.gap)
+  );
 }
 
 /**
