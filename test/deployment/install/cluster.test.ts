@@ -40,7 +40,7 @@ describeWith([...needs, program('ip')], 'A cluster of machines with the Debian p
     one.prepare(...APT, 'install', '--download-only', ...later);
     systems.push((arbiter = new System(one)));
     dropIn = one.give(built.get('coterie-corosync')!);
-    one.prepare(...APT, 'install', 'libqb100', one.give(built.get('coterie')!));
+    one.prepare(...APT, 'install', 'libqb100', 'iproute2', 'iputils-arping', one.give(built.get('coterie')!));
     systems.push((two = new System(one)));
     for (const [at, system] of [one, two, arbiter].entries()) {
       writeFileSync(join(system.folder, 'etc/hostname'), `host${at + 1}\n`);
@@ -129,6 +129,34 @@ describeWith([...needs, program('ip')], 'A cluster of machines with the Debian p
     await two.boot(network.namespace(2));
     await prints(two, 'coterie status', /Quorum yes: 3 of 3 votes/);
     assert.equal(mainProcess(two, 'corosync'), '0');
+  });
+
+  it('lets a singleton with an address end before the quorum device of the last node stops', async () => {
+    const before = one.run('cat', CONFIGURATION);
+    const apply = (text: string, ...flags: readonly string[]): void => {
+      writeFileSync(join(one.folder, 'mnt/new.conf'), text);
+      one.run('coterie', 'config', 'apply', '/mnt/new.conf', ...flags);
+    };
+    const address = network.address(1).replace(/\d+$/, '80');
+    const saver = `trap 'sleep 4; ip -o address >/mnt/saved; exit' TERM; echo $$ >/mnt/started; while :; do sleep 1; done`;
+    for (const { folder } of [one, two]) writeFileSync(join(folder, 'mnt/saver'), saver);
+    const command = `exec /usr/lib/coterie/with-address ${address} eth0 sh /mnt/saver`;
+    apply(
+      `${before}\nsam {\nprocess {\nname: web\ncommand: ${command}\nsingleton: yes\nkill_timeout: 60000\n}\n}\n`,
+    );
+    await prints(one, 'coterie sam list', /on node \d/);
+    leavesDaemonsAlone('systemctl', 'restart', 'corosync-qdevice');
+    await prints(one, 'coterie status', /Quorum yes: 3 of 3 votes/);
+    two.run('systemctl', 'stop', 'coterie');
+    for (const stop of [async () => void one.run('systemctl', 'restart', 'coterie'), () => reboot(one, 1)]) {
+      await prints(one, 'cat /mnt/started', /^\d+$/m);
+      one.run('rm', '-f', '/mnt/started', '/mnt/saved');
+      await stop();
+      assert.ok(one.run('cat', '/mnt/saved').includes(`${address}/32`));
+    }
+    two.run('systemctl', 'start', 'coterie', 'corosync-qdevice');
+    await prints(two, 'coterie status', /Quorum yes: 3 of 3 votes/);
+    apply(one.run('cat', CONFIGURATION).replace(/^sam \{[^]*/m, ''), '--force');
   });
 
   it('gets Pacemaker by installing it', async () => {

@@ -59,7 +59,16 @@ export class System {
   async boot(namespace?: string): Promise<void> {
     const network =
       namespace === undefined ? '--private-network' : `--network-namespace-path=/run/netns/${namespace}`;
-    const options = [...APART, network, '--console=pipe', '-D', this.folder, '--boot'];
+    // Only --private-network implies this capability, which a machine has over its own network.
+    const options = [
+      ...APART,
+      network,
+      '--capability=CAP_NET_ADMIN',
+      '--console=pipe',
+      '-D',
+      this.folder,
+      '--boot',
+    ];
     const container = spawn('systemd-nspawn', options, { stdio: ['ignore', 'pipe', 'pipe'] });
     this.container = container;
     for (const stream of [container.stdout, container.stderr])
