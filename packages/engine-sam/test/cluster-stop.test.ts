@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { mock } from 'node:test';
 import { plugin as locks } from '@coterie/engine-locks';
 import { cluster, Prng, type Settings, type SimulatedCluster } from '@coterie/testkit';
 import { plugin } from '../dist/index.js';
@@ -66,6 +67,13 @@ describe('a stopping daemon', () => {
     }
     await c.run(milliseconds);
   }
+
+  it('lets the program end its own workers, since quorum lasts', async () => {
+    await start(3, [SINGLETON]);
+    const signal = mock.method(c.programs(holder).running[0]!, 'signal');
+    await stop(others, 1000);
+    assert.deepEqual(signal.mock.calls[0]!.arguments, ['SIGTERM', 0.8 * SINGLETON.kill_timeout]);
+  });
 
   it('keeps its vote only if quorum depends on it, and the singleton returns with quorum', async () => {
     await start(3, [SINGLETON]);

@@ -70,6 +70,7 @@ export class Program {
       ...ports,
       log: this.log,
       awaitsProgram: true,
+      isQuorumHeld: () => this.suspended && cluster.quorate,
       quorate: () => !this.suspended && (this.singleton?.mayRun ?? (quorum.isCurrent() && cluster.quorate)),
       leaseUntil: () => this.singleton?.leaseUntil ?? quorum.until,
       variables: () => this.singleton?.variables,

@@ -40,6 +40,8 @@ export interface SupervisionPorts {
   readonly clock: Clock;
   readonly log: Pick<Logger, 'error' | 'warn' | 'info'>;
   readonly quorate: () => boolean;
+  /** Whether quorum lasts until the program has ended, because a stopping daemon waits for that. */
+  readonly isQuorumHeld?: () => boolean;
   /** The time until which a program that requires quorum may run without {@link Supervision.extendLease}. */
   readonly leaseUntil: () => number;
   /** Whether to try again if the program does not exist. It may be installed later. */
@@ -352,7 +354,8 @@ export class Supervision {
     const { killTimeout } = this.terms;
     this.killAt = this.ports.clock.now() + killTimeout;
     // Without quorum, no worker may finish its job.
-    this.group?.signal(this.warnSignal, this.endReason === 'quorum' ? 0 : killTimeout * WORKER_DELAY_SHARE);
+    const isUrgent = this.endReason === 'quorum' && !this.ports.isQuorumHeld?.();
+    this.group?.signal(this.warnSignal, isUrgent ? 0 : killTimeout * WORKER_DELAY_SHARE);
   }
 
   private expired(): void {
