@@ -29,7 +29,7 @@ const ALWAYS = {
  * The shard of `.ci/run` ends at the deadline, which includes the installation and the build. Those leave about `planned`
  * minutes on a new machine: each slow test file must fit into them beside the fixed part.
  */
-export const CI_MINUTES = { planned: 25, deadline: 28 };
+export const CI_MINUTES = { planned: 25, deadline: 26 };
 
 /** The CPU time of each campaign in CI. The main ones share about a minute. */
 export const CI_CAMPAIGN_SECONDS = 7;
