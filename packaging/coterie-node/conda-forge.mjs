@@ -1,10 +1,13 @@
 /** conda-forge's build with its shared libraries, for machines that cannot reach nodejs.org. micromamba checks the hashes. */
 import { execFileSync } from 'node:child_process';
-import { cpSync, existsSync, readdirSync, readFileSync, realpathSync } from 'node:fs';
+import { cpSync, existsSync, readdirSync, readFileSync, realpathSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-const LOCK = join(import.meta.dirname, 'conda-forge-x64.txt');
-const urls = readFileSync(LOCK, 'utf8').match(/^https:[^#]+/gm);
+const CHANNEL = 'https://conda.anaconda.org/conda-forge';
+const pins = readFileSync(join(import.meta.dirname, 'conda-forge-x64.txt'), 'utf8')
+  .trim()
+  .split('\n');
+const urls = pins.map((pin) => `${CHANNEL}/${pin}`);
 
 export const [version] = /(?<=\/nodejs-)[\d.]+/.exec(urls.join());
 
@@ -12,10 +15,12 @@ export const [version] = /(?<=\/nodejs-)[\d.]+/.exec(urls.join());
 export function download({ architecture, work, home, licenses }) {
   if (architecture !== 'x64' || process.arch !== 'x64')
     throw new Error("conda-forge's Node.js is pinned only for x64");
+  const lock = join(work, 'lock.txt');
+  writeFileSync(lock, ['@EXPLICIT', ...urls].join('\n'));
   const prefix = join(work, 'prefix');
   // OpenSSL has the path of its configuration compiled in.
   const places = ['--prefix', prefix, '--relocate-prefix', '/usr/lib/coterie'];
-  execFileSync('micromamba', ['create', '--quiet', '--yes', ...places, '--file', LOCK]);
+  execFileSync('micromamba', ['create', '--quiet', '--yes', ...places, '--file', lock]);
   const linked = execFileSync('ldd', [join(prefix, 'bin/node')], { encoding: 'utf8' });
   const libraries = linked
     .split('\n')
