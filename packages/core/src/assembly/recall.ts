@@ -2,7 +2,8 @@ import type { Timers } from '@coterie/contract';
 import type { Totem } from '@coterie/totem';
 import type { ClusterState } from '../engines/cluster-state.js';
 
-const TIMEOUT_MS = 3000;
+/** The node may be in one of its outages. Containers are killed after 10 s. */
+const TIMEOUT_MS = 6000;
 const POLL_INTERVAL_MS = 20;
 
 /**

@@ -14,7 +14,8 @@ export function withQuarantines(own: NodeHistory, witness: Witness, findings: re
     if (cause === 'unknown' && named.includes(own.node)) return false;
     return !['goodbye', 'unknown'].includes(cause) || nodes.some((node) => !named.includes(node));
   });
-  return rest[0] === findings[0] ? [...rest, ...sick] : [...sick, ...rest];
+  const isExplained = rest[0] === findings[0] && rest[0]?.nodes.some((node) => named.includes(node));
+  return isExplained ? [...rest, ...sick] : [...sick, ...rest];
 }
 
 /** Looks between the node's last ring before the change, and its return. */

@@ -70,6 +70,8 @@ export class Quarantine {
     if (accusations.length > 0 || !r.membership.members.includes(from)) this.keepPinging();
     const verdict = accusations.find(({ node, flags }) => node === r.me && flags & Flag.quarantined);
     if (verdict === undefined) return r.withdrawal.released(from);
+    // The pings that this node has missed were its own fault.
+    pings.rested(Infinity);
     r.withdrawal.quarantined(from, describe(verdict));
     if (verdict.flags & Flag.awaited)
       for (let i = 0; i < LEAVE_COPIES; i++) r.withdrawal.repeatLeave(ringSequence);
