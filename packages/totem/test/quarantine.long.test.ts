@@ -32,6 +32,15 @@ for (const name of ['members', 'daemons'] as const) {
       assert.deepEqual([ring.totem(2).members, ring.problems, ring.lateResignations], [[2, 3], [], 0]);
     });
 
+    it('outlasts the silence of a lossy node whose links have gone down', () => {
+      const ring = create();
+      ring.strike(1, 0.8, 60_000);
+      while (ring.blamed.size === 0 && ring.now < 30_000) ring.run(50);
+      ring.strike(1, 'cut', 40_000);
+      ring.run(43_000);
+      assert.deepEqual(ring.totem(2).members, [2, 3]);
+    });
+
     it('is off without its setting', () => {
       assert.equal(flapped(3, false).blamed.size, 0);
     });

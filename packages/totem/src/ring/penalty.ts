@@ -1,5 +1,7 @@
 /** One outage adds at most this much. However long it lasts, it costs the ring only one eviction. */
 const MAX_OUTAGE_MS = 2000;
+/** The same for a suspect. At heavy loss its links are down for seconds, which is no recovery. */
+const MAX_SUSPECT_OUTAGE_MS = 10_000;
 /** The suppress threshold, and the ceiling. Two outages stay below it. */
 const LIMIT_MS = 2 * MAX_OUTAGE_MS + 50;
 /** The reuse threshold. It is 40 s of decay below the limit, and a relapse is soon suppressed again. */
@@ -32,7 +34,8 @@ export class Penalty {
 
   /** Records a missed ping, which stands for this many milliseconds. */
   missed(milliseconds: number): void {
-    const added = Math.min(milliseconds, MAX_OUTAGE_MS - this.outage);
+    const longest = this.isSuspect ? MAX_SUSPECT_OUTAGE_MS : MAX_OUTAGE_MS;
+    const added = Math.max(0, Math.min(milliseconds, longest - this.outage));
     // A node that stays away is forgotten like one that is well.
     if (added < milliseconds) this.decay(milliseconds);
     this.outage += added;
