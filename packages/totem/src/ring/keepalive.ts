@@ -15,7 +15,8 @@ export class Keepalive {
 
   /** The last join may be almost an interval old. */
   start(): void {
-    this.timer.start(0.4 * this.r.joinPace.maxInterval);
+    const { membership, joinPace } = this.r;
+    if (membership.proc.length > 2) this.timer.start(0.4 * joinPace.maxInterval);
   }
 
   stop(): void {
