@@ -245,8 +245,8 @@ describe('the values of a defined engine', () => {
     const refused: [unknown, string][] = [
       [Object.create({ [Symbol.toStringTag]: 'Decimal' }), 'an instance of Decimal'],
       [new URL('http://localhost'), 'an instance of URL'],
-      [Object.create({}), 'an object with a custom prototype'],
-      [Object.create(Object.create(null) as object), 'an object with a custom prototype'],
+      [Object.create({}), 'an object whose __proto__ was set'],
+      [Object.create(Object.create(null) as object), 'an object whose __proto__ was set'],
     ];
     for (const write of [writeValue, toTypedJson])
       for (const [price, what] of refused)

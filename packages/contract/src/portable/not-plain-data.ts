@@ -21,7 +21,7 @@ function kindOf(value: object | symbol): string {
   const name = names.find(
     (each): each is string => typeof each === 'string' && !['', 'Object'].includes(each),
   );
-  return name === undefined ? 'an object with a custom prototype' : `an instance of ${name}`;
+  return name === undefined ? 'an object whose __proto__ was set' : `an instance of ${name}`;
 }
 
 function pathTo(wanted: unknown, from: unknown, seen: Set<object>): string | undefined {
