@@ -1,9 +1,8 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { createTotem } from '@coterie/totem';
-import { COMMITS, DURATION, outcomeOf, PINS, rankOf, releasedTotem, SERIES } from './outcome.js';
-import { majorityCliques, nameOf, topologies, type Topology } from './topology.js';
-import type { Implementation } from './trial.js';
+import { COMMITS, outcomeOf, PINS, rankOf, releasedTotem, SERIES } from './outcome.js';
+import { majorityCliques, nameOf, topologies } from './topology.js';
 
 /** Of 30 token timeouts, the detection of the fault takes three, and each of three retries up to two. */
 const MIN_WRITING = 21;
@@ -21,12 +20,6 @@ const SMALLER_THAN_RELEASED: Readonly<Record<string, readonly string[]>> = {
 };
 /** Here each retry also loses a commit token, which is sent just before the joins of further nodes arrive. */
 const SLOWER_THAN_RELEASED: typeof SMALLER_THAN_RELEASED = { 'vnnnn running': ['1-3 1-4 2-3 2-5 3-5 4-5'] };
-
-function meanDowntime(topology: Topology, implementationOf: (id: number) => Implementation): number {
-  const seeds = [1, 2, 3, 4];
-  const times = seeds.map((seed) => outcomeOf(topology, 'running', implementationOf, seed).downtime);
-  return times.reduce((sum, time) => sum + time) / seeds.length;
-}
 
 describe('With any broken links that leave a majority of the voters (v) connected', function () {
   this.timeout(600_000);
@@ -71,16 +64,7 @@ describe('With any broken links that leave a majority of the voters (v) connecte
     ].entries()) {
       const before = outcomeOf(topology, 'running', () => released, i);
       for (const parity of [0, 1]) {
-        const mix = (id: number): Implementation => (id % 2 === parity ? released : createTotem);
-        // Here 0.1.4 forms no lasting ring, and the seed decides what it achieves in between.
-        if (before.downtime > DURATION / 2) {
-          assert.ok(
-            meanDowntime(topology, mix) <= meanDowntime(topology, () => released) + RETRY,
-            nameOf(topology),
-          );
-          continue;
-        }
-        const mixed = outcomeOf(topology, 'running', mix, i);
+        const mixed = outcomeOf(topology, 'running', (id) => (id % 2 === parity ? released : createTotem), i);
         assert.ok(
           mixed.downtime <= before.downtime + RETRY,
           JSON.stringify({ topology, parity, before, mixed }),

@@ -52,7 +52,7 @@ export function receiveJoin(
   if (r.state === 'operational') r.excluded.record(join.systemFrom, now);
   else r.excluded.joined(join);
   r.connectivity.record(join);
-  r.missedJoins.heard(join.systemFrom, join.unheard);
+  r.missedJoins.joined(join);
   if (join.ringSequence > r.sequences.highest) r.sequences.highest = join.ringSequence;
   // A node from a higher ring repeats its join. This ring continues until the disk holds the next sequence.
   if (!r.disk.holdsNext && r.state === 'operational') {

@@ -1,4 +1,5 @@
 import type { NodeId } from '@coterie/contract';
+import type { Join } from '../wire/join.js';
 import type { RingContext } from './context.js';
 import type { NodeSet } from './node-set.js';
 
@@ -11,14 +12,35 @@ const MIN_MISSED = 2;
  */
 export class MissedJoins {
   private readonly members = new Map<NodeId, { heardAt: number; missed: number }>();
+  /** For each member, its first join with the present ring sequence and number of nodes. */
+  private readonly first = new Map<NodeId, { readonly join: Join; readonly at: number }>();
+  /**
+   * The nodes that do not report unheard ones: corosync and releases up to 0.1.4. Beside them, all have to decide conflicts
+   * by the same greedy rule.
+   */
+  private readonly legacy = new Set<NodeId>();
 
   constructor(private readonly r: RingContext) {}
 
   ringEnded(): void {
     const { me, membership, ports } = this.r;
     this.members.clear();
+    this.first.clear();
     const heardAt = ports.clock.now();
     for (const id of membership.members) if (id !== me) this.members.set(id, { heardAt, missed: 0 });
+  }
+
+  joined(join: Join): void {
+    const { systemFrom: from, ringSequence, proc, unheard } = join;
+    if (!this.members.has(from) || join.nodeId === 0) return;
+    this.heard(from, unheard);
+    const { lease, settings, ports } = this.r;
+    const now = ports.clock.now();
+    const first = this.first.get(from);
+    if (unheard !== undefined) this.legacy.delete(from);
+    else if (first?.join.ringSequence !== ringSequence || first.join.proc.length !== proc.length)
+      this.first.set(from, { join, at: now });
+    else if (now - first.at > lease.silence.gap + settings.join) this.legacy.add(from);
   }
 
   /** @param unheard the nodes whose joins do not reach the sender */
@@ -32,6 +54,7 @@ export class MissedJoins {
   /** The members that have missed far more than the best one. If all have missed many, the fault is here. */
   get unreliable(): NodeSet {
     const ids = [...this.members.keys()];
+    if (this.r.membership.proc.some((id) => this.legacy.has(id))) return [];
     const least = Math.min(...ids.map((id) => this.missedBy(id)));
     return ids.filter((id) => this.missedBy(id) >= MIN_MISSED + 2 * least);
   }
