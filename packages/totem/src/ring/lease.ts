@@ -209,11 +209,14 @@ export class Lease {
   }
 
   /** Returns for how many milliseconds the sender of this join may stay quorate if it receives nothing more. */
-  private timeToResign({ nodeId, systemFrom, proc, failed }: Join): number {
+  private timeToResign({ nodeId, systemFrom, proc, failed, unheard = [] }: Join): number {
     const { me, failureTimeout } = this.r;
     if (nodeId === 0) return 0;
     // It sends this join before it resigns, and needs up to the margin for that if its ring does not form.
     if (failed.length > 0 && !this.possible(without(nodeSet(proc), nodeSet(failed)))) return this.margin;
+    // It still counts nodes that it does not hear, and gives them up at its next check.
+    const heard = without(nodeSet(proc), [...failed, ...unheard]);
+    if (failed.includes(me) && !this.possible(heard)) return this.margin;
     // Only the nodes whose votes it still counts have to wait. One that declares itself failed leaves by itself.
     return failed.includes(me) || failed.includes(systemFrom) ? 0 : failureTimeout.longestConsensus;
   }

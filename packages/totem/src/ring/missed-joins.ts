@@ -15,10 +15,10 @@ export class MissedJoins {
   /** For each member, its first join with the present ring sequence and number of nodes. */
   private readonly first = new Map<NodeId, { readonly join: Join; readonly at: number }>();
   /**
-   * The nodes that do not report unheard ones: corosync and releases up to 0.1.4. Beside them, all have to decide conflicts
-   * by the same greedy rule.
+   * Whether each node reports unheard ones, once that is known. corosync and releases up to 0.1.4 do not. Beside them, all
+   * have to decide conflicts by the same greedy rule.
    */
-  private readonly legacy = new Set<NodeId>();
+  private readonly reporting = new Map<NodeId, boolean>();
 
   constructor(private readonly r: RingContext) {}
 
@@ -37,10 +37,10 @@ export class MissedJoins {
     const { lease, settings, ports } = this.r;
     const now = ports.clock.now();
     const first = this.first.get(from);
-    if (unheard !== undefined) this.legacy.delete(from);
+    if (unheard !== undefined) this.reporting.set(from, true);
     else if (first?.join.ringSequence !== ringSequence || first.join.proc.length !== proc.length)
       this.first.set(from, { join, at: now });
-    else if (now - first.at > lease.silence.gap + settings.join) this.legacy.add(from);
+    else if (now - first.at > lease.silence.gap + settings.join) this.reporting.set(from, false);
   }
 
   /** @param unheard the nodes whose joins do not reach the sender */
@@ -54,9 +54,13 @@ export class MissedJoins {
   /** The members that have missed far more than the best one. If all have missed many, the fault is here. */
   get unreliable(): NodeSet {
     const ids = [...this.members.keys()];
-    if (this.r.membership.proc.some((id) => this.legacy.has(id))) return [];
+    if (this.r.membership.proc.some((id) => this.reporting.get(id) === false)) return [];
     const least = Math.min(...ids.map((id) => this.missedBy(id)));
     return ids.filter((id) => this.missedBy(id) >= MIN_MISSED + 2 * least);
+  }
+
+  hasReported(id: NodeId): boolean {
+    return this.reporting.get(id) === true;
   }
 
   private missedBy(id: NodeId): number {

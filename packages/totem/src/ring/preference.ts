@@ -18,9 +18,11 @@ export class Preference implements Ranking {
   constructor({ settings, exclusions, missedJoins, membership: { members, proc } }: RingContext) {
     this.settings = settings;
     this.unlisted = exclusions.refusals.unlisted;
-    this.unreliable = missedJoins.unreliable;
     this.allVotes = this.sum(union(union(members, proc), [...(settings.votes?.keys() ?? [])]));
     this.staying = this.isMajority(members) ? members : [];
+    // Missed joins decide only if a majority is likely to apply that rule too.
+    const reporting = members.filter((id) => id === settings.nodeId || missedJoins.hasReported(id));
+    this.unreliable = this.isMajority(reporting) ? missedJoins.unreliable : [];
   }
 
   /** Whether this node comes from a ring with the majority. */

@@ -24,6 +24,15 @@ describe('A sick node separates no healthy ones', function () {
   }
 });
 
+describe('A node that returns on only one link', () => {
+  it('resigns before the others continue, although it still counts the node that it does not hear', () => {
+    const ring = new SickRing(48, 3, TIMEOUTS.daemons);
+    ring.strike(1, 'cut', 0.77 * ring.failover, ring.failover / 3);
+    ring.run(2 * ring.failover);
+    assert.deepEqual([ring.problems, ring.lateResignations], [[], 0]);
+  });
+});
+
 describe('A node that stays sick', function () {
   this.timeout(600_000);
 
