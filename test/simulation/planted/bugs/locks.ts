@@ -6,7 +6,7 @@ export const lockBugs: readonly ScriptedBug[] = [
     name: 'locks-without-quorum',
     what: 'a node without quorum grants locks',
     file: 'engine-locks/dist/engine.js',
-    find: 'return this.cluster.quorate && ',
+    find: 'return cluster.quorate && ',
     replace: 'return ',
     script: 'claimsOnBothSides',
     violation: /is held without quorum/,
