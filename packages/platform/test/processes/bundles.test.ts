@@ -124,10 +124,8 @@ describe('The bundles of the packages', function () {
     const wanted = lineOf(source, 'function makeFolderSync(') + 1;
     const isSource = (path = ''): boolean => path.endsWith('/make-folder.ts');
     const { file, map } = chunksOf('contract').find((chunk) => chunk.map.sources.some(isSource))!;
-    assert.equal(
-      map.sourcesContent[map.sources.findIndex(isSource)],
-      readFileSync(join(packages, source), 'utf8'),
-    );
+    // The maps have no text of the sources, so a debugger follows the path.
+    assert.equal(join(file, '..', map.sources.find(isSource)!), join(packages, source));
     const positions = new SourceMap(map);
     const lineNumber = readFileSync(file, 'utf8')
       .split('\n')
