@@ -81,7 +81,7 @@ export class ProgramReads implements LocalReads {
     const lane = attached.lanes?.[isLong ? 1 : 0];
     if (lane === undefined || lane.failure !== undefined || isDebuggerAttached()) return done(undefined);
     if (isLong || lane.hasLoaded) return lane.run([job]);
-    if (this.countQuery() === BUSY_QUERIES) lane.load();
+    if (this.countQuery() === BUSY_QUERIES) lane.preload();
     done(undefined);
   }
 

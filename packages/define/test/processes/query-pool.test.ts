@@ -180,7 +180,7 @@ describe('a pool of two query threads', function () {
   for (const mistake of ['blocks', 'waits'])
     it(`serves the others while an import ${mistake}`, async () => {
       const [good, bad] = [new Engine('good'), new Engine('bad', { import: mistake })];
-      bad.lane.load();
+      bad.lane.preload();
       await good.ask('thread');
       assert.equal(bad.lane.failure, undefined);
     });

@@ -23,6 +23,7 @@ import { ThreadLane, type LaneOwner } from '../../workers/queries/thread-lane.js
 import type { NodePools } from './node-pools.js';
 import { RingLane } from './ring-lane.js';
 import type { SafeVersion } from './safe-version.js';
+import { warmUp } from './warm-up.js';
 
 export interface ReadSource {
   readonly safe: SafeVersion;
@@ -66,6 +67,7 @@ export class NodeReads {
       loadEnded: (jobs) => this.loadEnded(jobs),
     };
     this.threads = threads.node.pools.map((pool) => new ThreadLane(owner, pool));
+    if (version.queries.size > version.queryTimeouts.size) warmUp(this.threads[0]!, ports);
   }
 
   /** Whether there is a version to read. Otherwise queries have to wait until a step is safe. */

@@ -63,6 +63,7 @@ export class ThreadLane implements Lane, PoolTenant {
   private stuckThreads = 0;
   private blamelessEnds = 0;
   private isStopped = false;
+  private preloaded: (() => void) | undefined;
   private origin: CodeOrigin | undefined;
   private readonly suspicion: Timer;
   private readonly backoff: Timer;
@@ -103,11 +104,14 @@ export class ThreadLane implements Lane, PoolTenant {
     this.proceed();
   }
 
-  /** Has a thread import the engine, also without a job. */
-  load(): void {
-    if (this.underway !== undefined || this.isStopped) return;
-    if (this.stuckThreads >= MAX_STUCK_THREADS) this.refuse();
-    else this.pool.request(this);
+  /**
+   * Has a thread import the engine, also without a job.
+   * @param settled called once, when that has succeeded or failed
+   */
+  preload(settled?: () => void): void {
+    this.origin ??= codeOrigin.getStore();
+    this.preloaded = settled;
+    this.load();
   }
 
   /** Returns the jobs that have no result. */
@@ -141,6 +145,7 @@ export class ThreadLane implements Lane, PoolTenant {
     this.hasLoaded = true;
     this.importsAlone = false;
     this.retry.loaded();
+    this.asOwner(() => this.endPreload());
     if (hadFailed) this.asOwner(() => this.owner.loadEnded([]));
   }
 
@@ -149,6 +154,7 @@ export class ThreadLane implements Lane, PoolTenant {
       const jobs = this.withdraw();
       this.importsAlone = true;
       this.retry.failed(reason);
+      this.endPreload();
       this.owner.loadEnded(jobs);
     });
   }
@@ -198,6 +204,17 @@ export class ThreadLane implements Lane, PoolTenant {
       };
       this.owner.timers.timer(rethrow).start(0);
     }
+  }
+
+  private load(): void {
+    if (this.underway !== undefined || this.isStopped) return;
+    if (this.stuckThreads >= MAX_STUCK_THREADS) this.refuse();
+    else this.pool.request(this);
+  }
+
+  private endPreload(): void {
+    this.preloaded?.();
+    this.preloaded = undefined;
   }
 
   private proceed(): void {
