@@ -5,7 +5,7 @@ const program = (name) => ['node', `bench/dist/${name}.js`];
 const PLAIN = [
   ...['side-by-side', 'checkpoints', 'conditions', 'define', 'durable', 'fresh', 'http', 'locks', 'member'],
   ...['busy-host', 'metrics', 'reads', 'sam', 'sealing', 'slow-link', 'start', 'steps', 'transactions'],
-  ...['query-threads', 'sick'],
+  ...['query-threads', 'sick', 'web'],
 ];
 
 process.exitCode = await runNamed({

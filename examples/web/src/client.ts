@@ -1,0 +1,38 @@
+import { createHash } from 'node:crypto';
+import type { DaemonOptions } from '@coterie/sdk/client';
+import { use, type EngineClient } from '@coterie/sdk/define';
+import { web } from './web.js';
+
+/** Long enough for a failover, and short enough for a browser. */
+const TIMEOUT_MS = 5000;
+/** A table's keys have 1,024 characters at most, and a URL can be longer. */
+const MAX_KEY_CHARS = 200;
+
+export type Client = EngineClient<typeof web>;
+
+const clients = new WeakMap<DaemonOptions, Client>();
+
+/** The adapters of a member or a daemon share one client, so that their writes travel together. */
+export function clientOf(node: DaemonOptions): Client {
+  const client =
+    clients.get(node) ??
+    use(web, node, { timeout: TIMEOUT_MS }).withOptions({ inline: true, independent: true });
+  clients.set(node, client);
+  return client;
+}
+
+/** Returns the key of a row. Without `key`, that is the prefix of all rows of this scope, and of no other. */
+export function idOf(scope: string, key = ''): string {
+  const digest = key.length > MAX_KEY_CHARS ? createHash('sha256').update(key).digest('base64url') : '';
+  return `${encodeURIComponent(scope)} ${key.slice(0, MAX_KEY_CHARS)}${digest}`;
+}
+
+export async function removeAll(
+  client: Client,
+  name: Parameters<Client['remove']>[0],
+  scope: string,
+): Promise<void> {
+  let after: string | null = null;
+  do after = await client.removePage(name, idOf(scope), after);
+  while (after !== null);
+}

@@ -1,0 +1,61 @@
+import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import { rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { temporaryFolder } from '@coterie/test-support';
+
+const run = promisify(execFile);
+
+const PRELUDE = `
+import { after, afterEach, beforeEach, it } from 'node:test';
+import { expect } from 'vitest';
+import { web } from '${import.meta.resolve('@acme/web')}';
+import { KeyvStore } from '${import.meta.resolve('@acme/web/keyv')}';
+import { join } from '${import.meta.resolve('@coterie/member')}';
+// The suite fakes the date in its thread.
+const [member] = await join.local(1, { engines: [web], thread: 'worker' });
+await member.ready;
+after(() => member.close());
+const runner = { afterEach, beforeEach, expect, it: (title, test) => it(title, () => test({ expect })) };
+const store = () => new KeyvStore(member);`;
+
+describe("The example's adapter for keyv", function () {
+  this.timeout(300_000);
+  let folder: string;
+
+  // The suite brings Vitest and SQLite, and keyv 6 does not support Node.js 20: so a clone does not install them.
+  before(async () => {
+    folder = temporaryFolder('coterie-keyv-');
+    const packages = ['@keyv/test-suite@2.1.2', 'keyv@5', 'keyv6@npm:keyv@6'];
+    await run('npm', [
+      'install',
+      '--prefix',
+      folder,
+      '--no-audit',
+      '--ignore-scripts',
+      '--prefer-offline',
+      ...packages,
+    ]);
+  });
+  after(() => rmSync(folder, { recursive: true }));
+
+  async function passes(code: string): Promise<number> {
+    writeFileSync(join(folder, 'suite.mjs'), PRELUDE + code);
+    const { stdout } = await run(process.execPath, ['--test-reporter=tap', 'suite.mjs'], {
+      cwd: folder,
+    }).catch((error: Error & { stdout: string }) => assert.fail(error.message + (/^not ok[^]*?stack:/m.exec(error.stdout)?.[0] ?? '')));
+    return Number(/^# pass (\d+)$/m.exec(stdout)?.[1]);
+  }
+
+  it('passes the conformance suite with keyv 5', async () => {
+    const code = `import Keyv from 'keyv'; import suite from '@keyv/test-suite'; suite(runner, Keyv, store);`;
+    assert.equal(await passes(code), 38);
+  });
+
+  it('passes its namespaces and iterators with keyv 6, for which npm has no suite', async () => {
+    const code = `import Keyv from 'keyv6'; import { keyvIteratorTests, keyvNamespaceTest } from '@keyv/test-suite';
+      keyvNamespaceTest(runner, Keyv, store); keyvIteratorTests(runner, Keyv, store);`;
+    assert.equal(await passes(code), 7);
+  });
+});

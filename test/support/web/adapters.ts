@@ -1,0 +1,21 @@
+import { web } from '@acme/web';
+import { KeyvStore } from '@acme/web/keyv';
+import { RateLimitStore } from '@acme/web/rate-limit';
+import { SessionStore } from '@acme/web/session';
+import { createAdapter } from '@acme/web/socket.io';
+import { CpgClient } from '@coterie/engine-cpg/client';
+import { join } from '@coterie/member';
+import type { Backend, ReplicaOptions } from './backend.js';
+
+export async function connect({ peers, index, backend }: ReplicaOptions): Promise<Backend> {
+  const key = 'the key of a test cluster';
+  const member = await join({ cluster: 'web', members: peers, node: index, key, engines: [web] });
+  await member.ready;
+  return {
+    sessions: new SessionStore(member),
+    limits: new RateLimitStore(member, { exact: backend.endsWith('?exact') }),
+    cache: new KeyvStore(member),
+    adapter: await createAdapter(await CpgClient.connect(member)),
+    close: () => member.close(),
+  };
+}
