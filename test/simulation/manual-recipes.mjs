@@ -11,7 +11,7 @@ import { limiter } from './dist/limiter.js';
 import { site } from './dist/login.js';
 import { notes } from './dist/notes.js';
 import { queue } from './dist/queue.js';
-import { sessions } from './dist/sessions.js';
+import { sessions, userOf } from './dist/sessions.js';
 import { stock } from './dist/stock.js';
 import { visits } from './dist/visits.js';
 
@@ -42,15 +42,20 @@ await test('a rate limit and its window outlive a node', async () => {
   assert.equal(await two.take('ann', 1, MINUTE_MS), true);
 });
 
-await test('a session lasts while it is used', async () => {
+await test('a session lasts while it is used', async (t) => {
   const [c, one, two, three] = await running(sessions);
   const [ann, bob, eve] = await Promise.all(['ann', 'bob', 'eve'].map((user) => one.login(user)));
   await one.logout(eve);
   c.crash(1);
+  const { touched } = await two.find(ann);
+  const clock = t.mock.method(Date, 'now', () => touched + MINUTE_MS / 2);
+  await userOf(two, ann);
+  assert.equal((await two.find(ann)).touched, touched);
   await c.run(2 * MINUTE_MS);
-  assert.deepEqual([await two.touch(ann), await two.touch(eve)], ['ann', undefined]);
+  clock.mock.mockImplementation(() => touched + 2 * MINUTE_MS);
+  assert.deepEqual([await userOf(two, ann), await userOf(two, eve)], ['ann', undefined]);
   await c.run(14 * MINUTE_MS);
-  assert.deepEqual([await three.touch(ann), await three.touch(bob)], ['ann', undefined]);
+  assert.deepEqual([await userOf(three, ann), await userOf(three, bob)], ['ann', undefined]);
 });
 
 await test('a cache drops a stale key, also after a partition', async () => {
