@@ -1,15 +1,9 @@
-/** The generated parts of docs/internals/verification.md: the figures of the campaign in docs/internals/simulation.json. */
-import { impossible, ringEvents, ringStates } from '../../packages/testkit/dist/index.js';
+/** The generated part of docs/internals/verification.md: the figures of the campaign in docs/internals/simulation.json. */
 import { fillIn } from './fill-in.mjs';
 
 /** @param results the file that `coterie sim --results` has written @param table prints a head and rows */
 export function simulationParts(page, results, table) {
-  const parts = {
-    campaign: table(['Figure', 'Value'], figures(results)) + failures(results),
-    coverage: table(['Event', ...ringStates], coverage(results)),
-    impossible: reasons(),
-  };
-  return Object.entries(parts).reduce((text, [name, part]) => fillIn(text, name, part), page);
+  return fillIn(page, 'campaign', table(['Figure', 'Value'], figures(results)) + failures(results));
 }
 
 function figures({ code, machines, figures: sums, failures }) {
@@ -36,27 +30,6 @@ function failures({ failures: all }) {
 
 function describeMachine({ processor, cores, system, node, workers }) {
   return `${processor}, ${cores} cores, ${system}, Node.js ${node}, ${workers} processes`;
-}
-
-function coverage(results) {
-  return ringEvents.map((event) => [
-    event,
-    ...ringStates.map((state) =>
-      impossible(state, event) === undefined ? number(results.coverage[state]?.[event] ?? 0) : '-',
-    ),
-  ]);
-}
-
-/** The reasons why events are impossible in some states: one entry for each reason, with its events. */
-function reasons() {
-  const events = new Map();
-  for (const event of ringEvents) {
-    const state = ringStates.find((each) => impossible(each, event) !== undefined);
-    if (state === undefined) continue;
-    const reason = impossible(state, event);
-    events.set(reason, [...(events.get(reason) ?? []), `**${event}**`]);
-  }
-  return [...events].map(([reason, some]) => `- ${some.join(', ')}: ${reason}\n`).join('');
 }
 
 /** Prints a number with a space between thousands. */
