@@ -16,9 +16,9 @@ import { RunningProgram } from '@coterie/test-support/members/running-program';
 const PATIENCE = 30_000;
 const NODES = [1, 2, 3];
 /** TypeScript programs without type annotations, which also have to run as JavaScript. */
-const both = ['forget', 'majority', 'maintenance', 'invoices', 'sessions', 'jobs', 'backup'];
+const both = ['forget', 'majority', 'maintenance', 'invoices', 'sessions', 'backup'];
 
-describeWith([program('setpriv')], 'docs/reference/programs.md', function () {
+describeWith([program('setpriv')], 'the programs for the built-in services', function () {
   this.timeout(120_000);
   const folder = mkdtempSync(join(tmpdir(), 'coterie-programs-'));
   const programs: RunningProgram[] = [];
@@ -145,14 +145,6 @@ describeWith([program('setpriv')], 'docs/reference/programs.md', function () {
     for (const copy of copies) await copy.says(/^ann is logged in on node 3$/);
     start('sessions.mjs', 2, 'bob');
     for (const copy of [ann, ...copies]) await copy.says(/^bob is logged in on node 2$/);
-  });
-
-  it('sam: the program continues after the job in which it failed', async () => {
-    for (const jobs of startBoth('jobs')) {
-      assert.equal(await jobs.ended(), 0);
-      const told = [1, 1, 1, 2, 2].map((start, i) => `start ${start}: job ${i + 1}`);
-      assert.deepEqual(jobs.lines(/^start /), told);
-    }
   });
 
   it('cfg: the node does not shut down while the backup runs', async () => {

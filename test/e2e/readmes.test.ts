@@ -16,9 +16,7 @@ interface Example {
 
 /** The programs on the page of each engine, in the order of the page. */
 const examples: Record<string, readonly Example[]> = {
-  'engine-cfg': [{ prints: [/^1 \[.*\] \[.*\] \[\]$/m, /^in force everywhere$/m], ends: true }],
   'engine-confdb': [
-    { prints: [/^app\.colour \{ type: 11, value: 'green' \}$/m], ends: false },
     {
       prints: [
         /^node \{ type: 6, value: 1 \}$/m,
@@ -28,26 +26,14 @@ const examples: Record<string, readonly Example[]> = {
       ends: true,
     },
   ],
-  'engine-checkpoints': [{ prints: [/^paid\n42 \{ item: 'tea', paid: true \}\nset 42$/m], ends: true }],
-  'engine-cpg': [
-    {
-      prints: [/^members \[ \{ nodeId: 1, pid: \d+ \} \] left \[\]$/m, /^\{ nodeId: 1, pid: \d+ \} hello$/m],
-      ends: false,
-    },
-  ],
   'engine-history': [{ prints: [/^1 \{"at":\d+,/m], ends: true }],
-  'engine-locks': [
-    { prints: [/^print with fencing token \d+$/m, /^the fencing token is \d+$/m, /^free$/m], ends: true },
-    { prints: [/^node 1 leads$/m, /^I lead$/m], ends: false },
-  ],
-  'engine-quorum': [{ prints: [/quorate: true/, /^true \[ 1 \]$/m], ends: false }],
   'engine-sam': [{ prints: [/^instance 1 /m], ends: true }],
 };
 
-/** Returns the code blocks on the page of an engine. Each is a module. */
+/** Returns the code blocks on the page of an engine. programs.test.ts runs those that begin with a file name. */
 function blocksOf(name: string): string[] {
   const page = readFileSync(join(ROOT, 'docs/reference', `${name}.md`), 'utf8');
-  return Array.from(page.matchAll(/^```ts\n([^]*?)^```$/gm), ([, code]) => code!);
+  return Array.from(page.matchAll(/^```ts\n(?!\/\/ )([^]*?)^```$/gm), ([, code]) => code!);
 }
 
 describeWith([program('setpriv')], 'the examples on the pages of the engines', function () {

@@ -1,8 +1,8 @@
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ROOT } from '../index.js';
 
-/** Returns the files of one language on its page, by the names in their first lines. */
+/** Returns the files of one language on its pages, by the names in their first lines. */
 export function programsIn(language: 'ts' | 'js' | 'c'): ReadonlyMap<string, string> {
   const blocks = page(language).matchAll(/^```(ts|js|c)\n(?:\/\/|\/\*) (\S+).*\n[^]*?^```$/gm);
   const wanted = Array.from(blocks).filter(([, of]) => of === language);
@@ -15,6 +15,8 @@ export function compilerCalls(): readonly string[] {
 }
 
 function page(language: string): string {
-  const path = language === 'c' ? 'docs/reference/c.md' : 'docs/reference/programs.md';
-  return readFileSync(join(ROOT, path), 'utf8');
+  const folder = join(ROOT, 'docs/reference');
+  const names =
+    language === 'c' ? ['c.md'] : readdirSync(folder).filter((name) => /^(programs\.|engine-)/.test(name));
+  return names.map((name) => readFileSync(join(folder, name), 'utf8')).join('\n');
 }
