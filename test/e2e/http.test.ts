@@ -115,7 +115,9 @@ describeWith(
       const page = readFileSync(join(ROOT, 'docs/building/http.md'), 'utf8');
       const env = { ...process.env, URL: url(1), TOKEN, no_proxy: '*' };
       const block = (language: string): string =>
-        new RegExp(`^\`\`\`${language}\\n([^]*?)^\`\`\`$`, 'm').exec(page)![1]!;
+        new RegExp(`^\`\`\`${language}\\n([^]*?)^\`\`\`$`, 'm').exec(
+          page.slice(page.indexOf('## Call it')),
+        )![1]!;
       const shell = await run(
         'bash',
         ['-ec', block('sh').replace('curl -N', 'timeout 3 curl -N').replace(/\n$/, ' || true')],

@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { ROOT } from '@coterie/test-support';
-import { guide, type Listing, listings } from '@coterie/test-support/manual/manual';
+import { guide, type Listing, listings, listingsOf } from '@coterie/test-support/manual/manual';
 import { ManualProject, projectFiles } from '@coterie/test-support/manual/manual-project';
 import { text } from '@coterie/test-support/sources';
 import { Config, Parser, settings, type Interfaces } from '@oclif/core';
@@ -64,6 +64,9 @@ describe('The listings of the manual', function () {
         ({ page, language }) => page === 'docs/start/tutorial.md' && /^[jt]s$/.test(language),
       ),
       written('python').find(({ page }) => page === 'docs/building/http.md'),
+      // test/e2e/author/plugins-page.test.ts runs these.
+      written('json').find(({ page }) => page === 'docs/building/plugins.md'),
+      listings.find(({ file }) => file === 'test/service.test.ts'),
     ]);
     assert.deepEqual(
       listings.filter((listing) => !checked.has(listing)),
@@ -84,7 +87,8 @@ describe('The listings of the manual', function () {
 
   it('have commands that the shell, npm and the CLI accept', async () => {
     const { scripts } = JSON.parse(text('package.json')) as { scripts: object };
-    for (const { code } of written('sh')) {
+    const ofSdk = listingsOf('docs/reference/sdk.md').filter(({ language }) => language === 'sh');
+    for (const { code } of [...written('sh'), ...ofSdk]) {
       execFileSync('bash', ['-n'], { input: code });
       for (const [, script] of code.matchAll(/^npm run (\S+)/gm)) assert.ok(script! in scripts, script);
       for (const [, line] of code.matchAll(/^(?:npx |docker compose exec \S+ )?coterie ([^#\n]+)/gm))

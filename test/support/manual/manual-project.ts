@@ -7,10 +7,13 @@ import { listings, type Listing } from './manual.js';
 
 const UPGRADE = 'docs/operating/upgrading.md';
 
-/** The tutorial has projects of its own. */
+/** The tutorial has projects of its own, and the files in test/ belong to generated projects. */
 export const projectFiles: readonly Listing[] = listings.filter(
   ({ page, file, language }) =>
-    page !== 'docs/start/tutorial.md' && file !== undefined && /^(ts|js|jsonc|diff)$/.test(language),
+    page !== 'docs/start/tutorial.md' &&
+    file !== undefined &&
+    !file.startsWith('test/') &&
+    /^(ts|js|jsonc|diff)$/.test(language),
 );
 
 /** The project of a reader who copies the listings of the manual. */

@@ -25,8 +25,10 @@ export const parts: ReadonlyMap<string, readonly string[]> = new Map(
 export const guide: readonly string[] = [...parts.values()].slice(0, 4).flat();
 
 /** The code blocks of the guide and the README, in reading order. */
-export const listings: readonly Listing[] = ['README.md', ...guide].flatMap((page) =>
-  new MarkdownIt()
+export const listings: readonly Listing[] = ['README.md', ...guide].flatMap(listingsOf);
+
+export function listingsOf(page: string): Listing[] {
+  return new MarkdownIt()
     .parse(text(page), {})
     .filter(({ type }) => type === 'fence' || type === 'code_block')
     .map(({ info, content }) => ({
@@ -34,5 +36,5 @@ export const listings: readonly Listing[] = ['README.md', ...guide].flatMap((pag
       language: info,
       code: content,
       file: /^\/\/ (\S+)\n/.exec(content)?.[1],
-    })),
-);
+    }));
+}
