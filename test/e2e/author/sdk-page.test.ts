@@ -1,13 +1,16 @@
 import assert from 'node:assert/strict';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { definePlugin, provide, token, type Injectable, type Plugin, type Token } from '@coterie/sdk';
+import type { defineEngine } from '@coterie/sdk/define';
 import type { Provision } from '@coterie/sdk/host';
 import { manifestSchema, validateManifest } from '@coterie/sdk/manifest';
 import { ROOT } from '@coterie/test-support';
 import { Workshop } from '@coterie/test-support/projects/workshop';
-import { cluster, type SimulatedCluster } from '@coterie/testkit';
+import { cluster, locksPlugin, type SimulatedCluster } from '@coterie/testkit';
+
+type Definitions = Record<string, ReturnType<typeof defineEngine>>;
 
 /** The options of generated projects. */
 const compilerOptions = {
@@ -53,13 +56,55 @@ describe('The reference of the SDK', function () {
     before(() => {
       workshop = new Workshop();
       const { folder } = workshop;
-      for (const [, path, block] of page.matchAll(/^```ts\n\/\/ (\S+)\n([^]*?)^```$/gm))
-        writeFileSync(join(folder, path!), block!);
+      let file = '';
+      for (const [, name, block] of page.matchAll(/^```ts\n(?:\/\/ (\S+)\n)?([^]*?)^```$/gm)) {
+        // A listing without a name continues the one before it.
+        file = name ?? file;
+        appendFileSync(join(folder, file), block!);
+      }
       writeFileSync(join(folder, 'package.json'), JSON.stringify({ type: 'module' }));
       writeFileSync(join(folder, 'tsconfig.json'), JSON.stringify({ compilerOptions, include: ['*.ts'] }));
       workshop.run(folder, 'tsc');
     });
     after(() => workshop.remove());
+
+    it('the definitions do what the page says', async () => {
+      const modules = ['definitions', 'bank', 'signup', 'nightly'].map(snippet<Definitions>);
+      const engines = Object.assign({}, ...(await Promise.all(modules))) as Definitions;
+      const c = cluster({ nodes: 1, plugins: Object.values(engines) });
+      const call = (engine: string, name: string, ...args: unknown[]): Promise<unknown> =>
+        c.use(engines[engine]!).call(name, ...args);
+      c.start();
+      await c.settled();
+      assert.equal(await call('scores', 'set', 'ada', 3), 1);
+      await assert.rejects(call('scores', 'set', 'ada', -3), { code: 'COTERIE_E_CALL_INVALID' });
+      await assert.rejects(call('alarms', 'ring', 'noon'), { code: 'COTERIE_E_CALL_INVALID' });
+      for (const [value, id] of ['a', 'a', 'a', 'b'].entries()) {
+        await call('sensors', 'add', id, value);
+        await c.run(1000);
+      }
+      assert.deepEqual(await call('sensors', 'latest', 'a'), [2, 1]);
+      assert.equal(await call('sensors', 'since', 'a', 0), 3);
+    });
+
+    it('the reporter works on one node, and on another when that one stops', async () => {
+      const { bank } = await snippet<Definitions>('bank');
+      const { reporter } = await snippet<{ reporter: Provision }>('reporter');
+      const plugin = definePlugin({ provides: [reporter] });
+      const c = cluster({ nodes: 3, plugins: [locksPlugin, bank!, { name: 'reporter', plugin }] });
+      const reporting = (): number[] =>
+        c.nodes.filter(({ log }) => JSON.stringify(log).includes('Ada has 0 accounts')).map(({ id }) => id);
+      c.start();
+      assert.ok(await c.runUntil(() => reporting().length > 0));
+      await c.run(3000);
+      const [first, ...others] = reporting();
+      assert.deepEqual(others, []);
+      c.leave(first!);
+      assert.ok(await c.runUntil(() => reporting().some((id) => id !== first)));
+      // That ends the reporter's real timer.
+      for (const node of c.nodes) node.leave();
+      await c.run(10_000);
+    });
 
     it('the front-end reports quorum', async () => {
       const { plugin } = await snippet<{ plugin: Plugin }>('quorate');
