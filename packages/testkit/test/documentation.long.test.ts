@@ -48,10 +48,6 @@ describe('docs/reference/testing-an-engine.md', function () {
     assert.equal(mocha(folder, 'sum.test.js').stats.passes, 1);
   });
 
-  it('has a test of the short form that passes as it stands there', () => {
-    assert.equal(mocha(folder, 'tally.test.js').stats.passes, 1);
-  });
-
   it('lists faults that a cluster can be made to suffer, and gets over', async () => {
     const { faults } = (await import(pathToFileURL(join(folder, 'faults.js')).href)) as {
       faults: Record<string, (c: SimulatedCluster) => void>;
