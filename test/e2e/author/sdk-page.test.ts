@@ -79,6 +79,10 @@ describe('The reference of the SDK', function () {
       assert.equal(await call('scores', 'set', 'ada', 3), 1);
       await assert.rejects(call('scores', 'set', 'ada', -3), { code: 'COTERIE_E_CALL_INVALID' });
       await assert.rejects(call('alarms', 'ring', 'noon'), { code: 'COTERIE_E_CALL_INVALID' });
+      await assert.rejects(call('bank', 'transfer', 'nobody', 'NO02', 1), {
+        code: 'COTERIE_E_CALL_FAILED',
+        mayHaveTakenEffect: false,
+      });
       for (const [value, id] of ['a', 'a', 'a', 'b'].entries()) {
         await call('sensors', 'add', id, value);
         await c.run(1000);
