@@ -9,6 +9,8 @@ const MAX_TTL_MS = 100 * 365 * 24 * 3_600_000;
 export class KeyvStore {
   /** keyv 5 sets this. keyv 6 puts it into the keys. */
   namespace: string | undefined;
+  /** keyv 5 requires this, and looks for the name of a known database in `url`. */
+  readonly opts = { url: '' };
   private readonly client: Client;
   private readonly maxBytes: number;
 
