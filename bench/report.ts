@@ -64,13 +64,11 @@ export function printTables(
   results: readonly Result[],
   latencies: readonly Latency[],
 ): void {
-  for (const { network, nodes: counts, kinds: compared, sizes } of contests) {
+  for (const { network, nodes: counts, kinds, sizes } of contests) {
     for (const nodes of counts) {
       const where = `${network}, ${nodes} node${nodes > 1 ? 's' : ''}`;
       const here = <T extends Case>(of: readonly T[], kind: Kind): T[] =>
         of.filter((one) => one.network === network && one.nodes === nodes && one.kind === kind);
-      const bare: readonly Kind[] = here(results, 'bare').length > 0 ? ['bare'] : [];
-      const kinds = [...compared, ...bare];
       const table = (title: string, head: string, rows: Rows<Kind>): void =>
         printTable(`${where}: ${title}`, head, kinds, rows);
       const bySize = (of: (result: Result) => number) =>

@@ -11,9 +11,9 @@ const root = fileURLToPath(new URL('../..', import.meta.url));
 
 /**
  * `native-c` is Coterie's daemon with the C client of corosync. `dgram` is Coterie without its addon for sockets.
- * `bare` is a ring without daemons, see bare-ring.ts. `before` is `native-c` of another checkout.
+ * `before` is `native-c` of another checkout.
  */
-export type Kind = 'corosync' | 'native' | 'native-c' | 'dgram' | 'bare' | 'before';
+export type Kind = 'corosync' | 'native' | 'native-c' | 'dgram' | 'before';
 /** `knet-aes256` is knet with aes256 and sha256. */
 export type Network = 'udpu' | 'knet' | 'knet-aes256';
 

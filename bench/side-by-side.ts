@@ -1,7 +1,7 @@
 /*
  * corosync, Coterie and etcd in turns on one machine. Each node of a ring is a daemon in a network namespace of its
  * own, on a bridge of its ring. Needs root and Debian's corosync, libcpg-dev, etcd-server and gcc. README.md has the
- * options.
+ * method.
  */
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { cpus, release, totalmem } from 'node:os';
@@ -93,13 +93,10 @@ if (peers.kinds.includes('etcd') && parts.some((part) => part !== 'throughput'))
 }
 
 const folder = temporaryFolder('coterie-bench-');
-function compile(name: string, ...libraries: string[]): string {
-  run('cc', '-O2', '-o', join(folder, name), join(root, `bench/clients/${name}.c`), ...libraries);
-  return join(folder, name);
-}
-
 try {
-  const programs: Programs = { client: compile('cpg-bench', '-lcpg'), before: before && resolve(before) };
+  const client = join(folder, 'cpg-bench');
+  run('cc', '-O2', '-o', client, join(root, 'bench/clients/cpg-bench.c'), '-lcpg');
+  const programs: Programs = { client, before: before && resolve(before) };
   if (parts.includes('failover'))
     figures['stalls'] = await measureFailover(
       { ...peers, nodes: numbers(values.nodes) ?? [3, 5, 16] },
@@ -114,11 +111,7 @@ try {
   }
   if (parts.includes('throughput')) {
     const seconds = values.seconds ?? (quick ? '2' : '3');
-    const tokenRing = compile('token-ring');
-    Object.assign(
-      figures,
-      await measureThroughput({ contests, seconds, rounds, quick, tokenRing }, programs),
-    );
+    Object.assign(figures, await measureThroughput({ contests, seconds, rounds, quick }, programs));
   }
 } finally {
   rmSync(folder, { recursive: true });

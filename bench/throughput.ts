@@ -1,4 +1,3 @@
-import { BareRing } from './bare-ring.js';
 import { percentiles, print, printTables, type Contest, type Latency, type Result } from './report.js';
 import { Ring, type Measured, type Programs } from './ring.js';
 
@@ -11,13 +10,11 @@ export interface Throughput {
   readonly rounds: number;
   /** Without the round trips. */
   readonly quick: boolean;
-  /** The compiled token-ring.c. */
-  readonly tokenRing: string;
 }
 
 /** Messages a second, and round trips back to back. Prints the medians of all rounds. */
 export async function measureThroughput(
-  { contests, seconds, rounds, quick, tokenRing }: Throughput,
+  { contests, seconds, rounds, quick }: Throughput,
   programs: Programs,
 ): Promise<{ results: Result[]; latencies: Latency[] }> {
   const results: Result[] = [];
@@ -27,11 +24,9 @@ export async function measureThroughput(
       // All rings exist at the same time, and take turns at each size. So other load on the machine affects them
       // equally.
       const rings: Ring[] = [];
-      const bare = network === 'udpu' && nodes > 1 ? new BareRing(nodes, tokenRing) : undefined;
       try {
         for (const kind of kinds) rings.push(new Ring(kind, network, nodes, programs));
         for (const ring of rings) await ring.ready();
-        await bare?.ready();
         // The JIT warms up.
         for (const ring of rings) ring.measure('throughput', '64', '8');
         for (let round = 1; round <= rounds; round++) {
@@ -39,11 +34,9 @@ export async function measureThroughput(
           for (const size of sizes) {
             for (const ring of rings)
               results.push(result(ring, size, ring.measure('throughput', `${size}`, seconds)));
-            if (bare !== undefined) results.push(result(bare, size, await bare.throughput(size, seconds)));
           }
         }
       } finally {
-        await bare?.close();
         for (const ring of rings) await ring.close();
       }
     }

@@ -3,13 +3,12 @@
  * output. Sender and receiver are one process; what counts is what has come back in the agreed order.
  *
  * usage: cpg-bench throughput SIZE SECONDS | cpg-bench latency|paced|sparse SIZE COUNT | cpg-bench whole NODES SECONDS
- *        cpg-bench stall SIZE PID | cpg-bench receive WARM_UP SECONDS | cpg-bench open RATE SECONDS
+ *        cpg-bench stall SIZE PID | cpg-bench open RATE SECONDS
  * build: cc -O2 -o cpg-bench cpg-bench.c -lcpg
  *
  * Prints one line of JSON: {"messages":N,"seconds":S} or {"microseconds":[...]}; "whole" waits until the ring has so
  * many nodes, and prints nothing. "paced" pauses for 5 ms after each round trip. "stall" kills the daemon of another
  * node, and prints {"seconds":S}: the longest time between two deliveries until the ring works without that node.
- * "receive" sends nothing, and counts the messages of other programs after WARM_UP seconds.
  * "sparse" pauses for 500 ms after each round trip.
  * "open" is an open loop: it sends RATE messages of 64 bytes a second, and times each from the moment at which it was
  * due. So a stall counts for every message that it delays. It runs under SCHED_RR, to measure only the daemons.
@@ -27,7 +26,7 @@
 #include <unistd.h>
 
 static cpg_handle_t handle;
-static unsigned long delivered, received;
+static unsigned long delivered;
 static int joined;
 static unsigned nodes;
 
@@ -42,8 +41,6 @@ static void deliver(cpg_handle_t h, const struct cpg_name *group, uint32_t node,
 {
 	if (pid == (uint32_t)getpid())
 		delivered++;
-	else
-		received++;
 }
 
 static void confchg(cpg_handle_t h, const struct cpg_name *group, const struct cpg_address *members, size_t n_members,
@@ -169,18 +166,6 @@ static void stall(void *data, size_t size, pid_t victim)
 	printf("{\"seconds\":%.6f}\n", longest);
 }
 
-static void receive(double warm_up, double seconds)
-{
-	double start = now() + warm_up;
-	while (now() < start)
-		dispatch(10);
-	received = 0;
-	start = now();
-	while (now() < start + seconds)
-		dispatch(10);
-	printf("{\"messages\":%lu,\"seconds\":%.6f}\n", received, now() - start);
-}
-
 static void whole(unsigned wanted, double seconds)
 {
 	double end = now() + seconds;
@@ -214,8 +199,6 @@ int main(int argc, char **argv)
 		throughput(data, size, atof(argv[3]));
 	else if (strcmp(argv[1], "whole") == 0)
 		whole(strtoul(argv[2], NULL, 10), atof(argv[3]));
-	else if (strcmp(argv[1], "receive") == 0)
-		receive(atof(argv[2]), atof(argv[3]));
 	else if (strcmp(argv[1], "open") == 0)
 		open_loop(atof(argv[2]), atof(argv[3]));
 	else if (strcmp(argv[1], "stall") == 0)

@@ -2,26 +2,17 @@
  * Measures agreed multicast through Coterie's own client, as cpg-bench.c does through libcpg: same arguments, same
  * output. Sender and receiver are one process; what counts is what has come back in the agreed order.
  *
- * usage: cpg-bench.js throughput SIZE SECONDS | cpg-bench.js latency|paced SIZE COUNT | cpg-bench.js start
- *
- * With MEMBER_PORT it is the only member of a cluster itself, and needs no daemon. `start` prints the milliseconds from the start of
- * the process until it is in its group, those of processor time, and its memory in MB.
+ * usage: cpg-bench.js throughput SIZE SECONDS | cpg-bench.js latency|paced SIZE COUNT
  */
 import { CpgClient } from '@coterie/engine-cpg/client';
 import { setTimeout as sleep } from 'node:timers/promises';
 
 const [mode, size, amount] = process.argv.slice(2);
-const data = new Uint8Array(Number(size ?? 0));
-const port = process.env['MEMBER_PORT'];
+const data = new Uint8Array(Number(size));
 let delivered = 0;
 let arrived = (): void => undefined;
 
 async function connect(): Promise<CpgClient> {
-  if (port !== undefined) {
-    const { join } = await import('@coterie/member');
-    const place = { ring0_addr: '127.0.0.1', ring0_port: Number(port) };
-    return CpgClient.connect(await join({ cluster: 'bench', members: { 1: place }, node: 1, key: false }));
-  }
   for (;;) {
     try {
       return await CpgClient.connect();
@@ -40,12 +31,7 @@ const group = await cpg.join('bench', {
   },
 });
 
-if (mode === 'start') {
-  const memory = Math.round(process.memoryUsage.rss() / 1e6);
-  const { user, system } = process.cpuUsage();
-  const ready = Math.round(performance.now());
-  process.stdout.write(`${JSON.stringify({ ready, processor: (user + system) / 1000, memory })}\n`);
-} else if (mode === 'throughput') await throughput(Number(amount));
+if (mode === 'throughput') await throughput(Number(amount));
 else await latency(Number(amount));
 process.exit(0);
 

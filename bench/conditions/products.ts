@@ -3,12 +3,12 @@ import { connect as connectHttp2 } from 'node:http2';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { use } from '@coterie/sdk/define';
-import { writeProject } from '../define/project.js';
 import { leads } from '../etcd-cluster.js';
 import { values } from '../http/values.js';
 import { call } from '../locks/etcd.js';
 import { bytesField } from '../locks/protobuf.js';
 import type { DelayedNetwork } from './delayed-network.js';
+import { writeProject } from './project.js';
 
 const ROOT = join(import.meta.dirname, '../../..');
 

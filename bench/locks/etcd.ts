@@ -5,7 +5,7 @@ import { rmSync } from 'node:fs';
 import { createServer, type AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
-import { launch, temporaryFolder } from '@coterie/test-support';
+import { killAll, launch, temporaryFolder } from '@coterie/test-support';
 import { bytesField, fieldsOf, numberField } from './protobuf.js';
 import { NODES, type Locker, type LockService } from './service.js';
 
@@ -24,9 +24,7 @@ export async function startEtcd(program: string, name: string, parent: string): 
     name,
     connect: (node) => EtcdLocker.connect(clientUrl(node, ports)),
     close: async () => {
-      const gone = children.map((child) => once(child, 'exit'));
-      for (const child of children) child.kill('SIGKILL');
-      await Promise.all(gone);
+      await killAll(children);
       rmSync(folder, { recursive: true, force: true });
     },
   };

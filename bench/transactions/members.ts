@@ -1,10 +1,11 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { JoinOptions } from '@coterie/member';
 import { use, type EngineClient, type EngineDescription } from '@coterie/sdk/define';
+import { temporaryFolder } from '@coterie/test-support';
 import { NODES } from '../locks/service.js';
 
 const TIMEOUT_MS = 600_000;
@@ -21,7 +22,7 @@ export class Members {
     /** The members that it starts. */
     private readonly nodes: readonly number[] = NODES,
   ) {
-    this.folder = mkdtempSync(join(parent, 'coterie-bench-'));
+    this.folder = temporaryFolder('coterie-bench-', parent);
     for (const node of nodes) this.start(node, nodes === NODES ? 1 : undefined);
   }
 

@@ -3,14 +3,12 @@ import { runNamed } from './run-named.mjs';
 
 const program = (name) => ['node', `bench/dist/${name}.js`];
 const PLAIN = [
-  ...['side-by-side', 'checkpoints', 'conditions', 'define', 'durable', 'fresh', 'http', 'locks', 'member'],
-  ...['busy-host', 'metrics', 'reads', 'sam', 'sealing', 'slow-link', 'start', 'steps', 'transactions'],
-  ...['query-threads', 'sick'],
+  ...['side-by-side', 'busy-host', 'conditions', 'cost', 'durable', 'fresh', 'http', 'locks'],
+  ...['query-threads', 'reads', 'sam', 'sick', 'start', 'steps', 'transactions'],
 ];
 
 process.exitCode = await runNamed({
   ...Object.fromEntries(PLAIN.map((name) => [name, program(name)])),
-  cost: program('cost'),
   infiniband: [
     'test/deployment/infiniband/run',
     'node',

@@ -1,20 +1,11 @@
 import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { SERVICE } from './decorated.js';
-import { inMemory, onDisk } from './short.js';
 
 /** The module is relative to this one. */
 type Engine = readonly [module: string, exported: string, manifest: { readonly name: string }];
 
-const decorated = { manifest: 1, kind: 'engine', name: 'decorated', service: { number: SERVICE } };
-const LIMITERS: readonly Engine[] = [
-  ['decorated.js', 'decorated', decorated],
-  ['short.js', 'inMemory', inMemory.manifest],
-  ['short.js', 'onDisk', onDisk.manifest],
-];
-
 /** Makes `folder` the project of a daemon with the plugins of the repository at `root`, and with these engines. */
-export function writeProject(folder: string, root: string, engines = LIMITERS): void {
+export function writeProject(folder: string, root: string, engines: readonly Engine[]): void {
   const { dependencies } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as {
     dependencies: Record<string, string>;
   };
