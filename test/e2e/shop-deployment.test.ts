@@ -52,6 +52,26 @@ describeWith(CONTAINER_NEEDS, 'a shop on checkpoint tables, deployed and under l
     }
   }
 
+  it('bills at another replica when the one that billed is killed, and keeps the earlier bills', async () => {
+    const billers = () => [0, 1, 2].filter((ordinal) => / bills$/m.test(pod(ordinal).program.said));
+    await site.app.until(() => billers().length > 0, 'a replica that bills');
+    const first = billers()[0]!;
+    const bills = async () =>
+      (await ordersAt(pod((first + 1) % 3))).flatMap(({ billedBy }) => billedBy ?? []);
+    const billedBy = (count: number) =>
+      until(
+        async () => new Set(await sleep(200).then(bills)).size >= count,
+        `bills of ${count} replicas`,
+        PATIENCE,
+      );
+    await billedBy(1);
+    pod(first).signal('SIGKILL');
+    await site.app.until(() => billers().length > 1, 'the next replica that bills');
+    await billedBy(2);
+    await shop.start(first, 3);
+    await intact();
+  });
+
   it('survives a surge, in which a second pod with an empty volume starts before the first one stops', async () => {
     const old = pod(1);
     const fresh = await shop.start(1, 3, true);

@@ -4,15 +4,9 @@ import { randomBytes } from 'node:crypto';
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describeWith, freeUdpPort, ROOT, root, until } from '@coterie/test-support';
+import { minimalConf } from '@coterie/test-support/cluster/corosync-conf';
 import { MemberProgram } from '@coterie/test-support/members/member-program';
-import {
-  configuration,
-  COTERIE,
-  pluginCode,
-  PluginRegistry,
-  pluginsOf,
-  writeSystem,
-} from './plugin-registry.js';
+import { COTERIE, pluginCode, PluginRegistry, pluginsOf, writeSystem } from './plugin-registry.js';
 
 const COTERIED = join(ROOT, 'packages/core/bin/coteried.js');
 const OLD = ['dependent@1', 'peer@1', 'tax@1'];
@@ -32,7 +26,7 @@ describe("A change of a system package's plugins with npm 9.2", function () {
     host = mkdtempSync(join(registry.folder, 'host-'));
     plugins = folder;
     writeSystem(host, plugins);
-    writeFileSync(join(host, 'corosync.conf'), configuration(await freeUdpPort()));
+    writeFileSync(join(host, 'corosync.conf'), minimalConf(await freeUdpPort()));
     await change('add @acme/tax@1');
   }
 

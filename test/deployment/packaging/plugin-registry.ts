@@ -135,11 +135,6 @@ export function pluginsOf(project: string): string[] {
   return added.map(({ manifest, version }) => `${manifest.name}@${version[0]}`).sort();
 }
 
-export function configuration(port: number): string {
-  return `totem {\nversion: 2\ntransport: udpu\ncrypto_cipher: none\n}\nlogging {\nto_syslog: no\n}
-nodelist {\nnode {\nnodeid: 1\nring0_addr: 127.0.0.1\nring0_port: ${port}\n}\n}\n`;
-}
-
 /** Fills a folder with a daemon that, like the system package, has its further plugins in `plugins`. */
 export function writeSystem(folder: string, plugins: string): void {
   const dependencies = { '@coterie/core': '*', '@coterie/transport-udp': '*' };

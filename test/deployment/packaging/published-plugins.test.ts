@@ -3,6 +3,7 @@ import { spawn } from 'node:child_process';
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { freeUdpPort, ROOT, temporaryFolder, until } from '@coterie/test-support';
+import { minimalConf } from '@coterie/test-support/cluster/corosync-conf';
 import { MemberProgram } from '@coterie/test-support/members/member-program';
 import { LocalRegistry } from '@coterie/test-support/projects/registry';
 import { changeJson, Publisher } from './published-plugins.js';
@@ -84,8 +85,7 @@ describe('Plugins that a third party has published', function () {
     await registry.type(folder, `${COTERIE} generate daemon daemon --yes`);
     writeFileSync(
       join(places.daemon, 'corosync.conf'),
-      `totem {\nversion: 2\ntransport: udpu\ncrypto_cipher: none\n}\nquorum {\nprovider: corosync_votequorum\n}
-nodelist {\nnode {\nnodeid: 1\nring0_addr: 127.0.0.1\nring0_port: ${await freeUdpPort()}\n}\n}\nlogging {\nto_syslog: no\n}\n`,
+      `${minimalConf(await freeUdpPort())}quorum {\nprovider: corosync_votequorum\n}\n`,
     );
     await inDaemon('npm install @acme/guests @acme/audit @acme/quorum');
     await assert.rejects(inDaemon('coterie plugins --installed'), { stdout: /COTERIE_E_PLUGIN_RESERVED/ });

@@ -3,7 +3,8 @@ import { mkdtempSync, readFileSync, realpathSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path';
 import { readPlugins } from '@coterie/core';
 import { freeUdpPort, ROOT } from '@coterie/test-support';
-import { configuration, COTERIE, PluginRegistry, writeSystem } from './plugin-registry.js';
+import { minimalConf } from '@coterie/test-support/cluster/corosync-conf';
+import { COTERIE, PluginRegistry, writeSystem } from './plugin-registry.js';
 
 const { version } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')) as { version: string };
 const peerDependencies = { '@coterie/sdk': `^${version}`, '@coterie/cli-kit': `^${version}` };
@@ -39,7 +40,7 @@ for (const manager of ['npm 9.2', 'npm 12'] as const)
       host = mkdtempSync(join(registry.folder, 'host-'));
       plugins = join(registry.folder, 'plugins');
       writeSystem(host, plugins);
-      writeFileSync(join(host, 'corosync.conf'), configuration(await freeUdpPort()));
+      writeFileSync(join(host, 'corosync.conf'), minimalConf(await freeUdpPort()));
     });
     afterEach(() => assert.deepEqual(registry.ownRequests, []));
     after(() => registry.stop());

@@ -3,6 +3,7 @@ import { spawn } from 'node:child_process';
 import { cpSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { freeUdpPort, ROOT } from '@coterie/test-support';
+import { minimalConf } from '@coterie/test-support/cluster/corosync-conf';
 import { MemberProgram } from '@coterie/test-support/members/member-program';
 import { listedDaemon } from '@coterie/test-support/projects/listed-daemon';
 import { Workshop } from '@coterie/test-support/projects/workshop';
@@ -59,11 +60,7 @@ describe('The tools, for a daemon of your own', function () {
       return folder;
     });
     listedDaemon(project, ['core', 'transport-udp', ...ours], own);
-    writeFileSync(
-      join(project, 'corosync.conf'),
-      `totem {\nversion: 2\ntransport: udpu\ncrypto_cipher: none\n}\nlogging {\nto_syslog: no\n}
-nodelist {\nnode {\nnodeid: 1\nring0_addr: 127.0.0.1\nring0_port: ${await freeUdpPort()}\n}\n}\n${sections}`,
-    );
+    writeFileSync(join(project, 'corosync.conf'), minimalConf(await freeUdpPort()) + sections);
   }
 
   function start(program: string, ...args: string[]): MemberProgram {

@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ROOT, until } from '@coterie/test-support';
+import { minimalConf } from '@coterie/test-support/cluster/corosync-conf';
 import { freePorts } from '@coterie/test-support/cluster/loopback';
 import { DaemonFolder } from '@coterie/test-support/projects/daemon-folder';
 import { Workshop } from '@coterie/test-support/projects/workshop';
@@ -35,12 +36,9 @@ describe('An engine of a third party, installed from its tarball', function () {
     folder = join(workshop.folder, 'daemon');
     const installed = new DaemonFolder(folder).install(join(engine, 'package'));
     withOwnOclif(installed);
-    const [port] = await freePorts(1);
     writeFileSync(
       join(folder, 'corosync.conf'),
-      'totem {\nversion: 2\ntransport: udpu\ncrypto_cipher: none\ncluster_name: board\n}\n' +
-        `nodelist {\nnode {\nnodeid: 1\nring0_addr: 127.0.0.1\nring0_port: ${port}\n}\n}\n` +
-        'logging {\nto_syslog: no\n}\nboard {\nkeep: 9000\n}\n',
+      `${minimalConf(...(await freePorts(1)))}board {\nkeep: 9000\n}\n`,
     );
     writeFileSync(join(folder, 'spy.cjs'), SPY);
     const coteried = ['--require', './spy.cjs', join(ROOT, 'packages/core/bin/coteried.js')];

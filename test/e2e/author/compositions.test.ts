@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describeWith, program, until } from '@coterie/test-support';
+import { minimalConf } from '@coterie/test-support/cluster/corosync-conf';
 import { freePorts } from '@coterie/test-support/cluster/loopback';
 import { coteried } from '@coterie/test-support/cluster/nodes';
 import { messages } from '@coterie/test-support/cluster/scenarios';
@@ -20,13 +21,8 @@ describeWith([program('setpriv')], 'a daemon', function () {
 
   it('with only core and one transport forms a ring, and stops cleanly', async () => {
     const project = listedDaemon(join(workshop.folder, 'bare'), ['core', 'transport-udp']);
-    const ports = await freePorts(2);
-    const nodes = ports.map(
-      (port, i) => `node {\nnodeid: ${i + 1}\nring0_addr: 127.0.0.1\nring0_port: ${port}\n}\n`,
-    );
     const config = join(project, 'corosync.conf');
-    const totem = 'totem {\nversion: 2\ntransport: udpu\ncrypto_cipher: none\n}\n';
-    writeFileSync(config, `${totem}nodelist {\n${nodes.join('')}}\nlogging {\nto_syslog: no\n}\n`);
+    writeFileSync(config, minimalConf(...(await freePorts(2))));
     const daemons = ['1', '2'].map((id) => {
       const folder = join(project, id);
       mkdirSync(folder);

@@ -50,6 +50,19 @@ export function corosyncConf(
   ].join('\n');
 }
 
+/** Returns the least that daemons at these ports of 127.0.0.1 need: udpu, without a key and without quorum. */
+export function minimalConf(...ports: readonly number[]): string {
+  const nodes = ports.flatMap((port, i) =>
+    section('node', [`nodeid: ${i + 1}`, 'ring0_addr: 127.0.0.1', `ring0_port: ${port}`]),
+  );
+  return [
+    ...section('totem', ['version: 2', 'transport: udpu', 'crypto_cipher: none']),
+    ...section('nodelist', nodes),
+    ...section('logging', ['to_syslog: no']),
+    '',
+  ].join('\n');
+}
+
 function device(host: string): string[] {
   const net = section('net', [`host: ${host}`, 'algorithm: ffsplit', 'tls: off']);
   return section('device', ['model: net', 'votes: 1', ...net]);

@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { freeUdpPort } from '@coterie/test-support';
-import { configuration, COTERIE, MANAGERS, pluginsOf, type Manager } from '../plugin-registry.js';
+import { minimalConf } from '@coterie/test-support/cluster/corosync-conf';
+import { COTERIE, MANAGERS, pluginsOf, type Manager } from '../plugin-registry.js';
 import { setUp } from './setup.js';
 
 export function describeManager(manager: Manager): void {
@@ -15,7 +16,7 @@ export function describeManager(manager: Manager): void {
         const { registry, root, project, type } = place(manager, isWorkspace);
         const local = registry.publish('local', '1.0.0', { scripts: { postinstall: 'exit 1' } });
         await type(`${COTERIE} generate daemon my-daemon --directory .`, `cd ${root}`, `${name} install`);
-        writeFileSync(join(project, 'corosync.conf'), configuration(await freeUdpPort()));
+        writeFileSync(join(project, 'corosync.conf'), minimalConf(await freeUdpPort()));
         assert.doesNotMatch(
           await type(`coterie plugins add --ignore-scripts @acme/tax@1 ${local}`),
           /COTERIE_/,

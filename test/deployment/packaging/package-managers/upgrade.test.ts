@@ -2,9 +2,10 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { freeUdpPort } from '@coterie/test-support';
+import { minimalConf } from '@coterie/test-support/cluster/corosync-conf';
 import { commitOf, releasedProject } from '@coterie/test-support/projects/released';
 import { releases } from '@coterie/test-support/projects/releases';
-import { configuration, COTERIE, pluginsOf } from '../plugin-registry.js';
+import { COTERIE, pluginsOf } from '../plugin-registry.js';
 import { setUp } from './setup.js';
 
 describe('Plugins across an upgrade:', function () {
@@ -17,7 +18,7 @@ describe('Plugins across an upgrade:', function () {
       `node ${released}/packages/cli/bin/coterie.js generate daemon old --directory .`,
       'npm install @acme/tax@1',
     );
-    writeFileSync(join(project, 'corosync.conf'), configuration(await freeUdpPort()));
+    writeFileSync(join(project, 'corosync.conf'), minimalConf(await freeUdpPort()));
     await assert.rejects(registry.type('npm 9.2', project, 'npm install'), /Invalid comparator/);
     await registry.type('npm 9.2', project, `${COTERIE} generate upgrade`, 'npm ci --omit=dev', 'npm test');
     assert.deepEqual(pluginsOf(project), ['dependent@1', 'peer@1', 'tax@1']);

@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { freeUdpPort } from '@coterie/test-support';
-import { configuration, COTERIE, MANAGERS, pluginsOf } from '../plugin-registry.js';
+import { minimalConf } from '@coterie/test-support/cluster/corosync-conf';
+import { COTERIE, MANAGERS, pluginsOf } from '../plugin-registry.js';
 import { setUp } from './setup.js';
 
 describe('Plugins of a workspace:', function () {
@@ -19,7 +20,7 @@ describe('Plugins of a workspace:', function () {
         `${COTERIE} generate daemon my-daemon --directory .`,
         `${COTERIE} generate engine @acme/limiter --directory ../limiter`,
       );
-      writeFileSync(join(project, 'corosync.conf'), configuration(await freeUdpPort()));
+      writeFileSync(join(project, 'corosync.conf'), minimalConf(await freeUdpPort()));
       await type(`cd ${root}`, `${name} install`, 'cd apps/limiter', `${name} run build`);
       assert.doesNotMatch(
         await type(`coterie plugins add '@acme/limiter@${version}'`, `${name} test 2>&1`),
