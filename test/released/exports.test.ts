@@ -68,7 +68,8 @@ describe('A released entry exports what it exported', () => {
 });
 
 function exportsOf(entry: string): ReadonlySet<string> {
-  const page = new URL(`docs/api/${entry.split('/')[1]}.md`, ROOT_URL);
+  const [, ...names] = entry.split('/');
+  const page = new URL(`docs/api/${names[0] === 'sdk' ? names.join('-') : names[0]}.md`, ROOT_URL);
   const [, text = ''] = readFileSync(page, 'utf8').split(`\n## ${entry}\n`);
   // Below that line are types that nobody can import.
   const [own = ''] = text.split(/^(?:## |Not exported)/m);
