@@ -208,7 +208,6 @@ export default defineConfig({
     '!scripts/build/',
     '**/prebuilds/',
     'coverage/',
-    'apidocs/',
     'templates/',
   ],
   rules: {
@@ -250,6 +249,13 @@ export default defineConfig({
           },
         ],
       },
+    },
+    {
+      files: ['scripts/**'],
+      rules: imports({
+        regex: '^(?:\\.\\./)+packaging/',
+        message: 'packaging/ builds on scripts/: move what both need to scripts/.',
+      }),
     },
     ...[0, 1, 2, 3].map((depth) => ({
       files: [`test/*/${'*/'.repeat(depth)}*.{ts,mjs}`],

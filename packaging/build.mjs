@@ -29,6 +29,8 @@ import { buildRpm } from './rpm.mjs';
  * @property {readonly string[]} [configuration] files that keep the changes of administrators
  * @property {(folder: string, target: Target) => void | Promise<void>} install writes the files of the package below `folder`, as
  * they are to be below /
+ *
+ * @typedef {Package & Record<'version' | 'license' | 'scripts', string>} Description with the defaults, and its folder
  */
 
 const here = import.meta.dirname;
@@ -92,7 +94,7 @@ else {
   progress('done');
 }
 
-/** @param {Package} description */
+/** @param {Description} description */
 async function build(description, target) {
   const work = mkdtempSync(join(tmpdir(), 'coterie-package-'));
   try {

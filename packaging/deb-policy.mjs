@@ -28,7 +28,7 @@ export function followPolicy(name, architecture, folder) {
   if (binaries.length === 0) return;
   const options = ['--strip-unneeded', '--remove-section=.comment'];
   const { error, status } = spawnSync(STRIP[architecture], [...options, ...binaries], { stdio: 'inherit' });
-  if (error?.code === 'ENOENT')
+  if (error && 'code' in error && error.code === 'ENOENT')
     console.error(`There is no ${STRIP[architecture]} (binutils): the binaries keep their symbols.`);
   else if (status !== 0) throw new Error(`${STRIP[architecture]} failed with code ${status}`);
 }

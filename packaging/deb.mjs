@@ -7,7 +7,7 @@ import { followPolicy } from './deb-policy.mjs';
 const ARCHITECTURES = { x64: 'amd64', arm64: 'arm64' };
 
 /**
- * @param {import('./build.mjs').Package} description
+ * @param {import('./build.mjs').Description} description
  * @returns the path of the new file
  */
 export function buildDeb(description, { architecture }, { folder, output }) {

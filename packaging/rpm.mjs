@@ -6,7 +6,7 @@ import { basename, join } from 'node:path';
 const ARCHITECTURES = { x64: 'x86_64', arm64: 'aarch64' };
 
 /**
- * @param {import('./build.mjs').Package} description
+ * @param {import('./build.mjs').Description} description
  * @returns the path of the new file
  */
 export function buildRpm(description, { architecture }, { work, folder, output }) {

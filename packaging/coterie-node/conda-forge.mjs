@@ -9,7 +9,7 @@ const pins = readFileSync(join(import.meta.dirname, 'conda-forge-x64.txt'), 'utf
   .split('\n');
 const urls = pins.map((pin) => `${CHANNEL}/${pin}`);
 
-export const [version] = /(?<=\/nodejs-)[\d.]+/.exec(urls.join());
+export const [version] = /** @type {string[]} */ (/(?<=\/nodejs-)[\d.]+/.exec(urls.join()));
 
 /** As in nodejs-org.mjs. */
 export function download({ architecture, work, home, licenses }) {

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { USAGE } from '../../packages/core/dist/adapters/command-line.js';
 import { sections } from '../../scripts/docs/settings.mjs';
-import { readCommands } from './commands.mjs';
+import { readCommands } from '../../scripts/docs/help.mjs';
 import { below, table } from './markdown.mjs';
 import { entry, heading, literal, page, paragraph, subheading } from './roff.mjs';
 

@@ -1,6 +1,6 @@
 /** What a shell can propose for each word of a command line of coterie. */
 import { sections } from '../../scripts/docs/settings.mjs';
-import { readCommands, readTopics } from './commands.mjs';
+import { readCommands, readTopics } from '../../scripts/docs/help.mjs';
 
 /**
  * Prints the numbers and names of the nodes in corosync.conf: all three shells run it. Names with other characters would have
@@ -60,11 +60,12 @@ export async function proposals() {
   };
 }
 
-function byWord([a], [b]) {
-  return a < b ? -1 : 1;
+function byWord(a, b) {
+  return a[0] < b[0] ? -1 : 1;
 }
 
-function option(command, { name, char, summary, description = '', type, allowNo, options, helpValue }) {
+function option(command, flag) {
+  const { name, char, summary, description = '', type, allowNo, options, helpValue } = flag;
   const text = summary ?? description;
   const names = [`--${name}`, ...(char === undefined ? [] : [`-${char}`])];
   if (type === 'option') return { names, text, value: valueOf(command, options, helpValue) };

@@ -53,7 +53,7 @@ export function literal(text) {
 function flow(text) {
   const lines = [''];
   for (const word of inline(text.replace(/\s+/g, ' ')).split(' ')) {
-    const line = lines.at(-1);
+    const line = lines[lines.length - 1];
     if (line === '') lines[lines.length - 1] = word;
     else if (line.length + 1 + word.length > WIDTH || /[.?!]$/.test(line)) lines.push(word);
     else lines[lines.length - 1] = `${line} ${word}`;

@@ -1,8 +1,8 @@
 /** The manual and the files that it links, as `files` in package.json lists them. */
 import { readFileSync, readdirSync, statSync } from 'node:fs';
 import { join, matchesGlob } from 'node:path';
+import { root } from './ready.mjs';
 
-const root = join(import.meta.dirname, '../..');
 /** npm packs these whatever `files` says. */
 const ALWAYS = ['README.md', 'LICENSE'];
 const CODE = /^(bin|dist)(\/|$)/;
@@ -11,6 +11,7 @@ const CODE = /^(bin|dist)(\/|$)/;
 export function shippedDocuments() {
   const { files } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
   const excluded = files.filter((pattern) => pattern.startsWith('!')).map((pattern) => pattern.slice(1));
+  /** @type {(path: string, pattern: string[]) => string[]} */
   const expand = (path, [part, ...rest]) => {
     if (excluded.some((pattern) => matchesGlob(path, pattern))) return [];
     if (!statSync(join(root, path)).isDirectory()) return part === undefined ? [path] : [];

@@ -27,7 +27,7 @@ export function libraries(name, dist) {
       filter: { id: /^[^.\0]/ },
       handler(id, importer) {
         if (isAbsolute(id) || isBuiltin(id) || !importer?.startsWith(dist)) return undefined;
-        return INLINED[name]?.includes(NAME.exec(id)[0])
+        return INLINED[name]?.includes(NAME.exec(id)?.[0])
           ? undefined
           : { id: SHARED[id] ?? id, external: true };
       },

@@ -20,7 +20,11 @@ const LIB = /\/node_modules\/@oclif\/core\/lib\//;
 const MAIN = "require.resolve('@oclif/core')";
 const REQUIRE = `require('node:module').createRequire(${MAIN})`;
 
-/** Each has a text of oclif, and returns its replacement in a file of this folder. */
+/**
+ * Each has a text of oclif, and returns its replacement in a file of this folder.
+ *
+ * @type {[string, (folder: string) => string][]}
+ */
 const PATCHES = [
   ['__dirname', (folder) => `require('node:path').join(${MAIN}, '../${folder}')`],
   // It loads all of semver, and Coterie needs a later Node.js than oclif does.

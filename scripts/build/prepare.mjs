@@ -17,7 +17,7 @@ const {
 /** pnpm runs `npm install` in a temporary clone. */
 const forPnpm = PNPM_SCRIPT_SRC_DIR !== undefined && basename(root).startsWith('_tmp_');
 /** In a clone, `npx coterie` links it into its cache. A build that failed there would break that entry for good. */
-const linkedByNpx = command === 'exec' && /^(null$|file:)/.test(resolved);
+const linkedByNpx = command === 'exec' && /^(null$|file:)/.test(resolved ?? '');
 
 if ((resolved !== undefined || forPnpm) && !linkedByNpx && COTERIE_PREPARED === undefined) {
   if (!(await buildPlugins())) process.exit(1);

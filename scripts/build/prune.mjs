@@ -8,7 +8,8 @@ import { join } from 'node:path';
 /** Removes from a folder what was compiled from files that no longer exist. Source maps say which those were. */
 export function prune(output) {
   if (!existsSync(output)) return;
-  for (const path of readdirSync(output, { recursive: true }).filter((name) => name.endsWith('.js.map'))) {
+  const paths = readdirSync(output, { recursive: true, encoding: 'utf8' });
+  for (const path of paths.filter((name) => name.endsWith('.js.map'))) {
     if (path.startsWith('bundle/')) continue;
     const map = join(output, path);
     const [source] = JSON.parse(readFileSync(map, 'utf8')).sources;

@@ -44,7 +44,7 @@ async function useSchemas() {
 /** The code of each file. */
 async function compile() {
   const { _ } = await import('ajv/dist/2020.js');
-  const { default: standaloneCode } = await import('ajv/dist/standalone/index.js');
+  const { default: standaloneCode } = (await import('ajv/dist/standalone/index.js')).default;
   const { createAjv, notPrecompiled } = await import('@coterie/contract/internal');
   const files = {};
   for (const [key, { file, schema, options }] of notPrecompiled) {

@@ -30,7 +30,8 @@ export function slim(folder) {
   ]);
   const singleModules = new Set();
   const loaded = new Set();
-  for (const [path, home, name, inner] of [...paths].map((each) => IN_PACKAGE.exec(each)).filter(Boolean)) {
+  const matches = [...paths].map((each) => IN_PACKAGE.exec(each)).filter((match) => match !== null);
+  for (const [path, home, name, inner] of matches) {
     const file = join(folder, path);
     if (!/^(@coterie\/|create-coterie$)/.test(name)) {
       if (!isNeededOfLibrary(name, inner)) rmSync(file, { force: true });

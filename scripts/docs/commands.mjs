@@ -1,6 +1,6 @@
 /** docs/reference/commands.md, from the same sources as --help and the man pages. */
 import { USAGE } from '../../packages/core/dist/adapters/command-line.js';
-import { readCommands } from '../../packaging/manual/commands.mjs';
+import { readCommands } from './help.mjs';
 
 /** @param table prints a head and rows */
 export async function commandsPage(table) {

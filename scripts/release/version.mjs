@@ -7,7 +7,9 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { build, install } from '../build/ready.mjs';
 
-const { npm_old_version: old, npm_new_version: version } = process.env;
+const { npm_old_version: old, npm_new_version: version } = /** @type {Record<string, string>} */ (
+  process.env
+);
 const UNRELEASED = '## [Unreleased]\n';
 
 if (process.argv.includes('--before')) {

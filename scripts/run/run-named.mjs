@@ -12,8 +12,8 @@ import { runProgram } from './run-program.mjs';
  */
 export async function runNamed(commands) {
   const names = Object.keys(commands);
-  const args = process.argv.slice(2);
-  const name = args.length === 0 || args[0].startsWith('-') ? names[0] : args.shift();
+  const given = process.argv.slice(2);
+  const [name, ...args] = given.length === 0 || given[0].startsWith('-') ? [names[0], ...given] : given;
   if (!names.includes(name)) {
     console.error(`There is no "${name}". Choose one of: ${names.join(', ')}.`);
     return 2;

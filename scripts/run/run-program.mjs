@@ -17,10 +17,9 @@ const GRACE_MS = 3000;
 export async function runProgram([program, ...args], { background = false, env, signal } = {}) {
   // A new clone has no packages yet when this module is loaded.
   const { onExit } = await import('signal-exit');
-  // Pipes, so that tests behave the same with and without a terminal.
-  const stdio = ['ignore', 'pipe', 'pipe'];
   const detached = background || signal !== undefined;
-  const child = spawn(program, args, { cwd: root, env, stdio, detached });
+  // Pipes, so that tests behave the same with and without a terminal.
+  const child = spawn(program, args, { cwd: root, env, stdio: ['ignore', 'pipe', 'pipe'], detached });
   child.stdout.on('data', (chunk) => process.stdout.write(chunk));
   child.stderr.on('data', (chunk) => process.stderr.write(chunk));
   if (background) demote(child.pid);

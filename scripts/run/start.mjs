@@ -16,13 +16,14 @@ if (process.env.npm_lifecycle_event === undefined) clearInterval(watch);
 watch.unref();
 
 process.argv.splice(2, 0, 'dev');
-await import('../../packages/cli/bin/coterie.js');
+// The type checker would follow a literal path into the bundle.
+await import(import.meta.resolve('../../packages/cli/bin/coterie.js'));
 
 /** The parent of a process; undefined if the process has ended or there is no /proc. */
 function parentOf(pid) {
   try {
     // The fields behind the name of the command in brackets are the state and the parent.
-    return readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ').at(-1).split(' ')[1];
+    return readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ').at(-1)?.split(' ')[1];
   } catch {
     return undefined;
   }

@@ -6,6 +6,7 @@ import Mocha from 'mocha';
 
 const MIN_TIMEOUT_MS = 300_000;
 
+/** @type {{ timeout: Function }} Both a getter and a setter. */
 const { timeout } = Mocha.Runnable.prototype;
 Mocha.Runnable.prototype.timeout = function (...args) {
   return timeout.apply(

@@ -53,9 +53,9 @@ function matcherOf(target) {
   return (file) => file === path || file.startsWith(`${path}/`);
 }
 
-/** @param {string} file @returns {import('./suites.mjs').Group} */
+/** @param {string} file */
 export function groupOf(file) {
-  return GROUPS.find(({ files }) => files.test(file));
+  return /** @type {import('./suites.mjs').Group} */ (GROUPS.find(({ files }) => files.test(file)));
 }
 
 function testFiles() {

@@ -39,7 +39,7 @@ async function runStages(targets, options, verdict) {
   let others = targets.includes('ci') ? filesOf(['slow']).filter((file) => !files.includes(file)) : [];
   if (options.shard !== undefined) [files, others] = [files, others].map((all) => shard(all, options.shard));
   const progress = options.resume ? await resume([files, options.title], verdict) : undefined;
-  const how = { runtime, title: options.title, progress };
+  const how = { runtime, title: options.title, progress, deadline: undefined };
   await runFiles(files, how, verdict);
   if (others.length > 0) await runUntilDeadline(others, how, verdict);
   progress?.finish();

@@ -59,11 +59,11 @@ export function shuffled(files, seed) {
  */
 export function* rounds({ changed, related, all }, minutesLeft) {
   const taken = new Set();
-  for (const [files, share] of [
-    [changed, 2 / 3],
-    [related, 1],
-    [changed, 1],
-    [all, 1],
+  for (const { files, share } of [
+    { files: changed, share: 2 / 3 },
+    { files: related, share: 1 },
+    { files: changed, share: 1 },
+    { files: all, share: 1 },
   ]) {
     const left = minutesLeft();
     const fitting = files.filter((file) => !taken.has(file) && minutesOf([file]) <= left);

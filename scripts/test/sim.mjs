@@ -37,4 +37,5 @@ if (progress?.file !== undefined) {
   });
 }
 process.argv.splice(2, Infinity, 'sim', ...args);
-await import('../../packages/cli/bin/coterie.js');
+// The type checker would follow a literal path into the bundle.
+await import(import.meta.resolve('../../packages/cli/bin/coterie.js'));

@@ -15,7 +15,7 @@ import { recorded } from './verdict.mjs';
 const DEBOUNCE_MS = 200;
 const [DURATIONS, FAILURES] = ['durations', 'failures'].map((name) => join(root, `build/test-${name}.json`));
 
-const [text, flag] = [{ type: 'string' }, { type: 'boolean' }];
+const [text, flag] = /** @type {const} */ ([{ type: 'string' }, { type: 'boolean' }]);
 const { values, positionals } = parseArgs({
   allowPositionals: true,
   options: { title: text, shard: text, failed: flag, watch: flag, resume: flag },
@@ -31,11 +31,12 @@ if (values.failed) {
 let onSave = () => {};
 if (values.watch) {
   for (const project of projects()) {
-    const folder = [join(root, project, 'src'), join(root, project)].find(existsSync);
-    watch(folder, { recursive: true }, (_, file) => /(?<!\.d)\.ts$/.test(file) && onSave());
+    const folder = join(root, project, existsSync(join(root, project, 'src')) ? 'src' : '');
+    watch(folder, { recursive: true }, (_, file) => /(?<!\.d)\.ts$/.test(file ?? '') && onSave());
   }
 }
 for (;;) {
+  /** @type {Promise<void>} */
   const saved = new Promise((resolve) => (onSave = resolve));
   const verdict = await runTests(targets, { resume: targets.includes('all'), ...values });
   // A part of a file says nothing about the whole.

@@ -107,6 +107,8 @@ const cases: readonly Case[] = [
   ['examples/shop/src', "import '@coterie/engine-cpg/client';"],
   ['packages/core/src/adapters', "import 'node:fs';"],
   ['packages/core/src/adapters', "import '@coterie/platform';"],
+  ['scripts/docs', "import '../../packaging/manual/a.mjs';", imports],
+  ['packaging/manual', "import '../../scripts/docs/a.mjs';"],
   ['test/e2e', "import '../interop/a.js';", imports],
   ['test/e2e', "export type { A } from '../support/a.js';", imports],
   ['test/e2e/author', "import '../../faults/a.js';", imports],

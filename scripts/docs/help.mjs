@@ -46,7 +46,9 @@ class Help extends CommandHelp {
       groups: Object.fromEntries(
         Object.entries(flagGroups).map(([name, group]) => [name, pairs(this.flags(group))]),
       ),
-      examples: examples.map((example) => this.render(example)),
+      examples: examples.map((example) =>
+        this.render(typeof example === 'string' ? example : example.command),
+      ),
       manifest: { args, flags, strict: this.command.strict },
     };
   }
