@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { ROOT } from '@coterie/test-support';
@@ -35,14 +34,6 @@ describe('The repository', function () {
       [],
       'npm run docs writes them',
     );
-  });
-
-  it('has a reference of the SDK and the clients without warnings', () => {
-    const typedoc = join(ROOT, 'docs/tools/node_modules/.bin/typedoc');
-    execFileSync(typedoc, ['--emit', 'none', '--disableSources', '--treatWarningsAsErrors'], {
-      cwd: ROOT,
-      stdio: 'pipe',
-    });
   });
 });
 

@@ -1,0 +1,51 @@
+import { slug } from 'github-slugger';
+import { defineConfig } from 'vitepress';
+import { literalBraces, repositoryLinks } from '../markdown.mjs';
+import { PAGES } from '../pages.mjs';
+import { sidebar } from '../sidebar.mjs';
+
+export default defineConfig({
+  title: 'Coterie',
+  description: 'A cluster engine, and a framework for replicated services in Node.js',
+  srcDir: PAGES,
+  outDir: 'dist',
+  metaChunk: true,
+  ignoreDeadLinks: 'localhostLinks',
+  // Otherwise browsers request /favicon.ico.
+  head: [['link', { rel: 'icon', href: 'data:,' }]],
+  markdown: {
+    anchor: { slugify: slug },
+    attrs: { disable: true },
+    // corosync.conf, as plain text.
+    languages: [{ name: 'conf', scopeName: 'source.conf', patterns: [], repository: {} }],
+    config: (md) => void md.disable('emoji').use(repositoryLinks).use(literalBraces),
+  },
+  themeConfig: {
+    nav: [
+      { text: 'Manual', link: '/docs/', activeMatch: '^/docs/' },
+      { text: 'Examples', link: '/examples/', activeMatch: '^/examples/' },
+      { text: 'Changelog', link: '/CHANGELOG' },
+    ],
+    sidebar: sidebar(),
+    outline: [2, 3],
+    search: {
+      provider: 'local',
+      options: {
+        miniSearch: {
+          searchOptions: {
+            combineWith: 'AND',
+            // The many short sections of the generated pages would hide the guides.
+            boostDocument: (id) =>
+              /\/(start|concepts|building|operating)\//.test(id)
+                ? 2
+                : /\/(api\/|CHANGELOG)/.test(id)
+                  ? 0.3
+                  : 1,
+          },
+        },
+      },
+    },
+  },
+  // The search index is one chunk, which loads at the first search.
+  vite: { build: { chunkSizeWarningLimit: 3000 } },
+});
