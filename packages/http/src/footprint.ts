@@ -1,5 +1,5 @@
 /*
- * The memory that requests hold, in all threads of a node. docs/building/http.md states it, and `npm run bench -- http
+ * The memory that requests hold, in all threads of a node. `npm run bench -- http
  * --parts memory` measures it.
  */
 import type { IncomingMessage } from 'node:http';

@@ -1,7 +1,7 @@
 import { systemMemory, type MemoryLimits } from '@coterie/sdk/host';
 import { argumentOutOfRange } from '@coterie/sdk/portable';
 
-/* What one node takes. docs/building/http.md states these. */
+/* What one node takes. docs/reference/http-api.md states these. */
 
 const MIB = 1024 * 1024;
 const MIN_BUDGET_MIB = 32;

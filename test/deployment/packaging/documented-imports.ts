@@ -1,6 +1,6 @@
 import { files, text } from '@coterie/test-support/sources';
 
-/** The entry of the package `coterie` that stands for one of a scoped package, as docs/operating/installing.md lists them. */
+/** The entry of the package `coterie` that stands for one of a scoped package, as docs/reference/packages.md lists them. */
 function entryFor(specifier: string): string {
   if (specifier === '@coterie/engine-confdb/objects') return 'coterie/objects';
   if (/^@coterie\/(member|(engine|store)-\w+\/client)$/.test(specifier)) return 'coterie';
