@@ -16,7 +16,10 @@ const clients = new WeakMap<DaemonOptions, Client>();
 export function clientOf(node: DaemonOptions): Client {
   const client =
     clients.get(node) ??
-    use(web, node, { timeout: TIMEOUT_MS }).withOptions({ inline: true, independent: true });
+    use(web, node, { timeout: TIMEOUT_MS, callSites: false }).withOptions({
+      inline: true,
+      independent: true,
+    });
   clients.set(node, client);
   return client;
 }

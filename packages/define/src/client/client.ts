@@ -42,8 +42,8 @@ export interface UseOptions {
    */
   readonly failWhenBlocked?: boolean;
   /**
-   * Whether the error of a call has the stack of its call site. Default true.
-   * @internal for the HTTP gateway, whose callers are elsewhere
+   * Whether the error of a call has the stack of its call site. Default true. Every call has to capture it, so a busy
+   * adapter or gateway, whose calls all come from one place, saves CPU time with false.
    */
   readonly callSites?: boolean;
 }
