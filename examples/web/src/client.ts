@@ -13,7 +13,13 @@ export type Client = EngineClient<typeof web>;
 const clients = new WeakMap<DaemonOptions, Client>();
 
 /** The adapters of a member or a daemon share one client, so that their writes travel together. */
-export function clientOf(node: DaemonOptions): Client {
+export function clientOf(node: DaemonOptions & { use?(engine: typeof web): unknown }): Client {
+  if (['prefix', 'exact', 'maxBytes'].some((option) => option in node))
+    throw new TypeError(
+      'the options are the second argument: the first is a member, or {} for the local daemon',
+    );
+  // A member that lacks the engine says so now, and not at the first request.
+  node.use?.(web);
   const client =
     clients.get(node) ??
     use(web, node, { timeout: TIMEOUT_MS, callSites: false }).withOptions({

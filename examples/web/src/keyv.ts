@@ -19,6 +19,7 @@ export class KeyvStore {
     node: DaemonOptions = {},
     { maxBytes = DEFAULT_MAX_BYTES }: { readonly maxBytes?: number } = {},
   ) {
+    if (!(maxBytes >= 0)) throw new TypeError(`maxBytes is a number of bytes, and not ${maxBytes}`);
     this.client = clientOf(node);
     this.maxBytes = maxBytes;
   }

@@ -33,6 +33,8 @@ export async function createAdapter(
   cpg: Groups,
   { group: name = 'socket.io' }: { readonly group?: string } = {},
 ): Promise<typeof Adapter> {
+  if (typeof cpg.join !== 'function')
+    throw new TypeError('pass the result of `await CpgClient.connect(member)`');
   const namespaces = new Map<string, GroupAdapter>();
   const nameOf = ({ nodeId, pid }: Process): string => `${nodeId} ${pid}`;
 

@@ -6,6 +6,8 @@ const BLOCK_SHARE = 1 / 50;
 const ROW_BYTES = 100;
 /** So many of the longest keys fit into one transaction. */
 const PAGE_ROWS = 50;
+/** Parsing more would approach the time limit of a command. */
+const PAGE_CHARS = 500_000;
 
 interface Row<Value> {
   value: Value;
@@ -105,7 +107,12 @@ export const web = defineEngine({
     /** Returns the cursor for the next call, or null at the end. */
     removePage(context, name: Name, prefix: string, after: string | null): string | null {
       const ids = [...context[name].keys({ prefix, gt: after, limit: PAGE_ROWS })];
-      for (const id of ids) remove(context, name, id);
+      let chars = 0;
+      for (const id of ids) {
+        chars += String(context[name].get(id)!.value).length;
+        remove(context, name, id);
+        if (chars > PAGE_CHARS) return id;
+      }
       return ids[PAGE_ROWS - 1] ?? null;
     },
   },

@@ -37,6 +37,17 @@ describe('The engine web', () => {
     assert.equal((await one.reserveHits('ann', 60_000, 1000)).last, 1);
   });
 
+  it('removes large rows in several commands', async () => {
+    const [, one] = await running();
+    for (const id of ['a', 'b'])
+      await one.saveSession(id, 'x'.repeat(id === 'a' ? 600_000 : 1), 60_000, false);
+    assert.deepEqual(
+      [await one.removePage('sessions', '', null), await one.removePage('sessions', '', 'a')],
+      ['a', null],
+    );
+    assert.equal(await one.session('b'), undefined);
+  });
+
   it('keeps no outdated value in a full cache, and has room again after an expiry', async () => {
     const [c, one, two] = await running();
     const set = (key: string, bytes: number) => one.setCached(key, [key, 'x'.repeat(bytes)], 2000, 2000);

@@ -92,6 +92,14 @@ describe('The adapters of the example web', function () {
     assert.deepEqual(new Set(await here.get(keys)), new Set([undefined]));
   });
 
+  it('name the mistakes in their arguments', async () => {
+    await using bare = (await join.local(1))[0]!;
+    assert.throws(() => new SessionStore(bare), /add it to "engines"/);
+    assert.throws(() => new SessionStore({ prefix: 'a' } as never), /second argument/);
+    assert.throws(() => new KeyvStore(one, { maxBytes: '1mb' as never }), /number of bytes/);
+    await assert.rejects(createAdapter(one as never), /CpgClient.connect/);
+  });
+
   it('fail without quorum, and never report a session as missing', async () => {
     await sessionsOf(one).set('id', DATA);
     await two.close();

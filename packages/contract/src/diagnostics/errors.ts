@@ -316,7 +316,8 @@ export const errors = {
   },
   COTERIE_E_PLUGIN_MISMATCH: {
     meaning: 'The manifest of a plugin says something else than its code.',
-    remedy: 'Make the manifest in package.json agree with the decorators and with definePlugin.',
+    remedy:
+      'Make the manifest in package.json agree with the code. Its "services" are the engines of definePlugin.',
   },
   COTERIE_E_PLUGIN_NAME: {
     meaning: 'A plugin has the same name as a section of corosync.conf that belongs to the daemon.',

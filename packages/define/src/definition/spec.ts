@@ -377,7 +377,7 @@ declare const typed: unique symbol;
 export interface EngineDefinition<S = unknown, Calls = unknown, E = unknown, U = unknown>
   extends Plugin, EngineDescription {
   readonly [typed]?: { readonly calls: Calls; readonly events: E; readonly auth: U };
-  /** The engine's class, for tests: `node.engine(limiter.engine).state`. */
+  /** The engine's class, for `engines` of `definePlugin`, and for tests: `node.engine(limiter.engine).state`. */
   readonly engine: Injectable<{ readonly state: S }>;
   /** The definition itself, so that it has the shape that the testkit expects of a plugin. */
   readonly plugin: Plugin;
