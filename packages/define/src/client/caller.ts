@@ -41,11 +41,10 @@ import {
   withIdentity,
 } from '../wire/index.js';
 import { ParkedQueries } from './parked-queries.js';
+import { ResendDelay } from './resend-delay.js';
 import type { Subscriptions } from './subscriptions.js';
 import { writeValue } from '../wire/values.js';
 
-/** The delay before a refused call is retried. */
-const RESEND_DELAY_MS = 50;
 const MAX_PENDING_CALLS = 100_000;
 /** The maximum number of queries in flight: their answers have to fit into the daemon's queue. */
 const QUERY_WINDOW = 32;
@@ -86,6 +85,7 @@ export class Caller {
   private readonly signals = new Map<AbortSignal, number>();
   private readonly queryNames: ReadonlySet<string>;
   private readonly policy = ReconnectPolicy.unbounded();
+  private readonly resendDelay = new ResendDelay();
   private id: string;
   /** Whether an attach with {@link id} has succeeded, so that the members should know it. */
   private known = false;
@@ -511,7 +511,7 @@ export class Caller {
     this.host.waiting(this.commands.size + this.queries.size, isTransient && this.subscriptions.any);
   }
 
-  private wait(waitReason: string, milliseconds = RESEND_DELAY_MS): void {
+  private wait(waitReason: string, milliseconds = this.resendDelay.next(this.host.now())): void {
     this.waitReason = waitReason;
     if (!this.pause.running) this.pause.start(milliseconds);
   }
