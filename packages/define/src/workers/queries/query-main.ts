@@ -76,11 +76,7 @@ export function main(_source: undefined, hasChanged = (): boolean => false): voi
   const { progress, nice, processBytes } = workerData as ThreadData;
   const tracker = new EngineTracker(progress);
   const collector = new GarbageCollector(processBytes);
-  // Only Linux has a priority for each thread.
-  if (process.platform === 'linux') {
-    attempt(() => getPriority() < nice && setPriority(nice));
-    progress[THREAD_ID] = Number(attempt(() => readlinkSync('/proc/thread-self').split('/').at(-1)) ?? 0);
-  }
+  progress[THREAD_ID] = Number(attempt(() => readlinkSync('/proc/thread-self').split('/').at(-1)) ?? 0);
   refuseExit(() => true);
   const threw = (engine: number, error: unknown): void =>
     environmentOf(engine).threw('a promise or callback that a handler has left behind', error, false);
@@ -88,6 +84,8 @@ export function main(_source: undefined, hasChanged = (): boolean => false): voi
   process.on('unhandledRejection', (error, promise) => threw(tracker.creatorOf(promise), error));
 
   const imported = (result: ImportResult): void => {
+    // Only Linux has a priority for each thread. The first import does not yield, because a query waits for it.
+    if (process.platform === 'linux') attempt(() => getPriority() < nice && setPriority(nice));
     Atomics.store(progress, RUNNING, FINISHED);
     tell(result);
   };

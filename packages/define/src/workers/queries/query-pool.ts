@@ -5,8 +5,8 @@ import { QueryThread, type Batch, type Tenant } from './query-thread.js';
 import type { ThreadBudget } from './thread-budget.js';
 import { TICK_MS } from './thread-watchdog.js';
 
-/** Commands and short queries get the CPU first. */
-const LONG_NICE = 10;
+/** Commands and short queries get the CPU first. At 10, a busy host would give a report a tenth of its share. */
+const LONG_NICE = 5;
 /** A thread is stalled when its request has taken this long. Other engines then get another thread. */
 const STALLED_BATCH_MS = 50;
 const STALLED_IMPORT_MS = 500;
