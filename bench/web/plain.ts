@@ -27,7 +27,7 @@ export async function connect({ peers, index }: ReplicaOptions): Promise<Backend
     set = callbackify((id: string, data: SessionData) => open.save(id, JSON.stringify(data)));
     destroy = callbackify((id: string) => open.logout(id));
     override touch(id: string, _: SessionData, done?: () => void): void {
-      open.touch(id).then(done, done);
+      void open.touch(id).then(done, done);
     }
   }
   return {

@@ -20,13 +20,17 @@ export function clientOf(node: DaemonOptions & { use?(engine: typeof web): unkno
     );
   // A member that lacks the engine says so now, and not at the first request.
   node.use?.(web);
-  const client =
-    clients.get(node) ??
-    use(web, node, { timeout: TIMEOUT_MS, callSites: false }).withOptions({
-      inline: true,
-      independent: true,
-    });
-  clients.set(node, client);
+  if (!clients.has(node)) clients.set(node, connect(node));
+  return clients.get(node)!;
+}
+
+function connect(node: DaemonOptions): Client {
+  const client = use(web, node, { timeout: TIMEOUT_MS, callSites: false }).withOptions({
+    inline: true,
+    independent: true,
+  });
+  // The first command and the first query set up connections, for which no request should wait. No row has this id.
+  void Promise.allSettled([client.remove('hits', ''), client.session('')]);
   return client;
 }
 

@@ -16,8 +16,11 @@ export class SessionStore extends session.Store {
   private readonly client: Client;
   private readonly linearizable: Client;
   private readonly prefix: string;
-  /** A request that began before a logout must not bring its session back, so these are only ever updated. */
-  private readonly stored = new WeakSet<SessionData>();
+  /**
+   * When each session that was read or saved expires, by the monotonic clock. These are only ever updated, so that a
+   * request which began before a logout does not bring its session back.
+   */
+  private readonly expiries = new WeakMap<SessionData, number>();
   private leaseEnd = 0;
 
   /** @param node a member, or where the daemon is */
@@ -31,10 +34,14 @@ export class SessionStore extends session.Store {
   get(sid: string, callback: Callback<SessionData | null>): void {
     settle(callback, async () => {
       const id = idOf(this.prefix, sid);
-      const row = await (performance.now() < this.leaseEnd
+      const now = performance.now();
+      const row = await (now < this.leaseEnd
         ? this.client.session(id)
         : this.renewing(() => this.linearizable.session(id)));
-      return row === undefined ? null : (JSON.parse(row.json) as SessionData);
+      if (row === undefined) return null;
+      const data = JSON.parse(row.json) as SessionData;
+      this.expiries.set(data, now + row.ttl);
+      return data;
     });
   }
 
@@ -43,18 +50,17 @@ export class SessionStore extends session.Store {
       const id = idOf(this.prefix, sid);
       const ttl = Math.ceil(ttlOf(data) * TTL_SLACK);
       return this.renewing(async () => {
-        await this.client.saveSession(id, JSON.stringify(data), ttl, this.stored.has(data));
-        if ('req' in data) this.stored.add(data);
+        await this.client.saveSession(id, JSON.stringify(data), ttl, this.expiries.has(data));
+        if ('req' in data) this.expiries.set(data, performance.now() + ttl);
       });
     });
   }
 
   override touch(sid: string, data: SessionData, callback?: Callback): void {
     settle(callback, async () => {
-      const id = idOf(this.prefix, sid);
-      const row = await this.client.session(id);
       const ttl = ttlOf(data);
-      if (row !== undefined && row.ttl < ttl) await this.client.extendSession(id, Math.ceil(ttl * TTL_SLACK));
+      if ((this.expiries.get(data) ?? 0) < performance.now() + ttl)
+        await this.client.extendSession(idOf(this.prefix, sid), Math.ceil(ttl * TTL_SLACK));
     });
   }
 
@@ -69,7 +75,7 @@ export class SessionStore extends session.Store {
   /** express-session calls this with what `get` has found. */
   override createSession(...args: Parameters<session.Store['createSession']>): session.Session & SessionData {
     const data = super.createSession(...args);
-    this.stored.add(data);
+    this.expiries.set(data, this.expiries.get(args[1]) ?? 0);
     return data;
   }
 

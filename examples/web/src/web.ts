@@ -2,6 +2,8 @@ import { defineEngine, table } from '@coterie/sdk/define';
 
 /** A replica reserves at most this share of the hits that a limit has left. */
 const BLOCK_SHARE = 1 / 50;
+/** Blocks grow with a client's use, so that the count of an occasional one stays close to the truth. */
+const FIRST_BLOCK = 20;
 /** What a row of the cache costs besides its text. */
 const ROW_BYTES = 100;
 /** So many of the longest keys fit into one transaction. */
@@ -85,7 +87,7 @@ export const web = defineEngine({
     /** Counts one hit, or a block of them far below `limit`. Returns their numbers within the window. */
     reserveHits(context, id: string, windowMs: number, limit: number) {
       const { value: used = 0, expires = context.now + windowMs } = live(context.hits, id, context.now) ?? {};
-      const last = used + Math.max(1, Math.min(used, Math.floor((limit - used) * BLOCK_SHARE)));
+      const last = used + Math.max(1, Math.min(used + FIRST_BLOCK, Math.floor((limit - used) * BLOCK_SHARE)));
       const ttl = expires - context.now;
       put(context, 'hits', id, last, ttl);
       return { next: used + 1, last, ttl };

@@ -34,7 +34,7 @@ describe('The engine web', () => {
     }
     assert.ok(writes < 250, `${writes} writes`);
     await c.run(60_000);
-    assert.equal((await one.reserveHits('ann', 60_000, 1000)).last, 1);
+    assert.equal((await one.reserveHits('ann', 60_000, 1000)).next, 1);
   });
 
   it('removes large rows in several commands', async () => {

@@ -76,8 +76,9 @@ describe('The adapters of the example web', function () {
     assert.equal(admitted, 2000);
     await stores[0]!.resetKey('ann');
     assert.equal((await stores[1]!.increment('ann')).totalHits, 1);
+    const { totalHits } = (await stores[0]!.get('ann'))!;
     await stores[0]!.decrement('ann');
-    assert.equal((await stores[1]!.get('ann'))?.totalHits, 0);
+    assert.equal((await stores[1]!.get('ann'))?.totalHits, totalHits - 1);
   });
 
   it('cache long keys, and clear more than a page', async () => {

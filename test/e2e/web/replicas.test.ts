@@ -111,7 +111,7 @@ describe('Three replicas of a web application', function () {
     const user: User = { name: 'ann' };
     await site.send(user, 'POST /login', 2);
     // The replica then has reserved hits, so its limiter does not wait for the ring.
-    for (let count = 0; count < 20; count++) assert.equal((await site.send(user, PAGE, 2)).status, 200);
+    for (let count = 0; count < 5; count++) assert.equal((await site.send(user, PAGE, 2)).status, 200);
     process.kill(site.programs[2]!.pid, 'SIGSTOP');
     assert.equal((await site.send(user, 'POST /logout', 0)).status, 200);
     const late = site.send(user, PAGE, 2);
