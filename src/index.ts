@@ -7,7 +7,14 @@ export * from '@coterie/engine-history/client';
 export * from '@coterie/engine-locks/client';
 export * from '@coterie/engine-quorum/client';
 export * from '@coterie/engine-sam/client';
-export { jwt } from '@coterie/http';
+export {
+  jwt,
+  type Authenticate,
+  type Authenticated,
+  type HttpHandler,
+  type HttpOptions,
+  type JwtOptions,
+} from '@coterie/http';
 export { RemoteError, remote } from '@coterie/http/client';
 export * from '@coterie/member';
 export { backup } from '@coterie/store-leveldb/client';
