@@ -56,7 +56,7 @@ for (const host of HOSTS)
       await Deployment.of(host, source, async (deployment) => {
         const file = join(deployment.engineFolder(1), 'broken');
         writeFileSync(file, '');
-        await deployment.client(1).call('query');
+        await deployment.client(1).call('report');
         await deployment.status(1, /cannot load them: not now/);
         renameSync(file, `${file}.gone`);
         await deployment.status(1, /All is well\./);
@@ -70,7 +70,7 @@ describe("a member's program", function () {
   beforeEach(() => void (app = new MemberProject()));
   afterEach(() => app.remove());
 
-  /** Runs a program that prints what a query and an action return. */
+  /** Runs a program that prints what a long query and an action return. Both load the engine only when called. */
   async function run(engine: string, beforeCalls: string, ...flags: string[]): Promise<string[]> {
     writeFileSync(join(app.folder, 'engine.mjs'), engine);
     const start = joining({ members: onPorts(await freePorts(1)), node: 1 }).replace(
@@ -84,7 +84,7 @@ describe("a member's program", function () {
       await client.command();
       ${beforeCalls}
       await client.act(1);
-      console.log('got', (await client.query())[0]);
+      console.log('got', (await client.report())[0]);
       for await (const row of client.get.watch(1)) if (row) console.log('got', row[0], row[1].startsWith(process.pid) ? 'here' : 'apart');`;
     const started = app.start(code, (node, file) => [node!, ...flags, file!]);
     await started.says(/^got \S+ \w+$/m);
