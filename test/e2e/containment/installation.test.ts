@@ -16,8 +16,8 @@ export const plugin = defineEngine({
   internal: { put: ({ rows }, key, value) => void rows.set(key, value) },
   actions: { note: ({ call }, key) => call('put', key, where()) },
   commands: { command: where, act: ({ after }, key) => after(0, 'note', key) },
-  queryTimeout: { report: 30_000 },
-  queries: { report() { for (const end = Date.now() + 1500; Date.now() < end; ); return where(); }, query: where, get: ({ rows }, key) => rows.get(key) },
+  queryTimeout: { report: 30_000, long: 30_000 },
+  queries: { report() { for (const end = Date.now() + 1500; Date.now() < end; ); return where(); }, query: where, long: where, get: ({ rows }, key) => rows.get(key) },
 });`;
 
 type Where = [version: string, thread: string];
@@ -56,7 +56,7 @@ for (const host of HOSTS)
       await Deployment.of(host, source, async (deployment) => {
         const file = join(deployment.engineFolder(1), 'broken');
         writeFileSync(file, '');
-        await deployment.client(1).call('report');
+        await deployment.client(1).call('long');
         await deployment.status(1, /cannot load them: not now/);
         renameSync(file, `${file}.gone`);
         await deployment.status(1, /All is well\./);
@@ -84,7 +84,7 @@ describe("a member's program", function () {
       await client.command();
       ${beforeCalls}
       await client.act(1);
-      console.log('got', (await client.report())[0]);
+      console.log('got', (await client.long())[0]);
       for await (const row of client.get.watch(1)) if (row) console.log('got', row[0], row[1].startsWith(process.pid) ? 'here' : 'apart');`;
     const started = app.start(code, (node, file) => [node!, ...flags, file!]);
     await started.says(/^got \S+ \w+$/m);
