@@ -44,7 +44,9 @@ describe("The example's adapter for keyv", function () {
     writeFileSync(join(folder, 'suite.mjs'), PRELUDE + code);
     const { stdout } = await run(process.execPath, ['--test-reporter=tap', 'suite.mjs'], {
       cwd: folder,
-    }).catch((error: Error & { stdout: string }) => assert.fail(error.message + (/^not ok[^]*?stack:/m.exec(error.stdout)?.[0] ?? '')));
+    }).catch((error: Error & { stdout: string }) =>
+      assert.fail(error.message + (/^not ok[^]*?stack:/m.exec(error.stdout)?.[0] ?? '')),
+    );
     return Number(/^# pass (\d+)$/m.exec(stdout)?.[1]);
   }
 
