@@ -79,21 +79,16 @@ export async function createAdapter(
     }
   }
 
-  // Socket.IO runs the application's listeners, whose exceptions must not end the membership: hence `nextTick`.
   const join = (): ReturnType<Groups['join']> =>
     cpg.join(name, {
       pid: randomInt(1, 2 ** 31),
-      onDeliver(data, from) {
-        try {
+      onDeliver: (data, from) =>
+        guarded(`a message of node ${from.nodeId}`, () => {
           const message = decode(data) as ClusterMessage;
-          const adapter = namespaces.get(message.nsp);
-          process.nextTick(() => adapter?.receive(message, from));
-        } catch (error) {
-          warn(`node ${from.nodeId} has sent a foreign message to the group ${name}`, error);
-        }
-      },
+          namespaces.get(message.nsp)?.receive(message, from);
+        }),
       onConfiguration: ({ joined, left }) =>
-        process.nextTick(() => {
+        guarded('a change of the group', () => {
           for (const adapter of namespaces.values()) {
             for (const each of left) adapter.forget(each);
             if (joined.length > 0) adapter.init();
@@ -108,7 +103,7 @@ export async function createAdapter(
       await sleep(REJOIN_MS, undefined, { ref: false });
       try {
         group = await join();
-        warn('broadcasts stayed on their replicas for a while', 'the node has restarted');
+        warn('broadcasts stayed on their replicas for a while', 'the connection to the node was lost');
         for (const adapter of namespaces.values()) adapter.init();
       } catch (error) {
         if (FINAL_ERRORS.includes((error as { code?: string }).code)) return;
@@ -120,6 +115,15 @@ export async function createAdapter(
   let group: Awaited<ReturnType<typeof join>> | undefined = await join();
   void stayJoined();
   return GroupAdapter;
+}
+
+/** All replicas get the same events, so one uncaught exception would end them all, with the data in their memory. */
+function guarded(what: string, handle: () => void): void {
+  try {
+    handle();
+  } catch (error) {
+    warn(`${what} has failed`, error);
+  }
 }
 
 function warn(what: string, cause: unknown): void {

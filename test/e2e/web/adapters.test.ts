@@ -113,6 +113,28 @@ describe('The adapters of the example web', function () {
     await Promise.all(calls.map((call) => assert.rejects(call, /no quorum/)));
   });
 
+  it('relay again after a malformed message, and after a lost connection', async () => {
+    const streams: ReturnType<Member['open']>[] = [];
+    const open: Member['open'] = () => streams[streams.push(two.open()) - 1]!;
+    const [here, there] = [await CpgClient.connect(one), await CpgClient.connect({ open })];
+    const sender = new Server(createServer(), { adapter: await createAdapter(here) });
+    const receiver = new Server(createServer(), { adapter: await createAdapter(there) });
+    const heard = new Set<string>();
+    receiver.on('note', (text: string) => heard.add(text));
+    const relays = (text: string): Promise<void> =>
+      until(() => (sender.serverSideEmit('note', text), heard.has(text)), text);
+    try {
+      const warned = once(process, 'warning', { signal: AbortSignal.timeout(30_000) });
+      await (await here.join('socket.io')).send(Buffer.from('{"nsp":"/","type":3}'));
+      assert.match(String(await warned), /a message of node 1/);
+      await relays('after the message');
+      for (const stream of streams.splice(0)) stream.destroy();
+      await relays('after the loss');
+    } finally {
+      await Promise.all([sender.close(), receiver.close()]);
+    }
+  });
+
   it('give the clients of all servers the same data, and forget a server that is gone', async () => {
     const servers: Server[] = [];
     const clients = [];
