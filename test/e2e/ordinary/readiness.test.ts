@@ -36,6 +36,27 @@ describe('A member that is ready', function () {
   it('has none for an engine without short queries', () =>
     run(engineWith('queries: { sum: () => 1 }, queryTimeout: { sum: 9000 }'), 'assert.equal(imports(), 2)'));
 
+  it('answers although the import hangs in that thread', () =>
+    run(
+      engineWith('queries: { get: () => 1 }', 'await setTimeout(600_000)'),
+      'assert.equal(await member.use(engines.notes).withOptions({ timeout: 5000 }).get(), 1)',
+    ));
+
+  it('answers for all engines although one import ends their shared thread', () => {
+    const modules = ['one', 'two', 'three'].map((name) => {
+      const source = engineWith(
+        'queries: { get: () => 1 }',
+        name === 'two' ? "throw new Error('not here')" : '',
+      );
+      project.write(`${name}.mjs`, source.replaceAll('notes', name));
+      return `export * from './${name}.mjs';`;
+    });
+    return run(
+      modules.join(''),
+      'for (const each of Object.values(engines)) assert.equal(await member.use(each).get(), 1)',
+    );
+  });
+
   it('answers although that thread cannot import the engine', () =>
     run(
       engineWith('queries: { get: () => 1 }', "throw new Error('not here')"),

@@ -23,7 +23,6 @@ import { ThreadLane, type LaneOwner } from '../../workers/queries/thread-lane.js
 import type { NodePools } from './node-pools.js';
 import { RingLane } from './ring-lane.js';
 import type { SafeVersion } from './safe-version.js';
-import { warmUp } from './warm-up.js';
 
 export interface ReadSource {
   readonly safe: SafeVersion;
@@ -67,7 +66,7 @@ export class NodeReads {
       loadEnded: (jobs) => this.loadEnded(jobs),
     };
     this.threads = threads.node.pools.map((pool) => new ThreadLane(owner, pool));
-    if (version.queries.size > version.queryTimeouts.size) warmUp(this.threads[0]!, ports);
+    if (version.queries.size > version.queryTimeouts.size) this.warmUp(this.threads[0]!);
   }
 
   /** Whether there is a version to read. Otherwise queries have to wait until a step is safe. */
@@ -96,6 +95,14 @@ export class NodeReads {
   stop(): void {
     for (const thread of this.threads ?? []) thread.stop();
     reportProblem(this.ports.Database, this.version.spec.name, 'queries', undefined);
+  }
+
+  /** The node is not ready until a thread has imported the engine, or its queries have moved to the ring's thread. */
+  private warmUp(lane: ThreadLane): void {
+    // The definition may inject the engine's own owner, and give that a reason too.
+    const owner = this.ports.Owner?.child();
+    owner?.setUnready('its query thread is starting');
+    lane.preload(() => void owner?.end('its queries are loaded'));
   }
 
   private readonly hold = (): HeldView | undefined => {
