@@ -5,7 +5,7 @@ import { applyFault } from './apply.js';
 import type { PromptnessCheck } from './promptness-check.js';
 import { checkFailover } from './failover-check.js';
 import { checkSeparation } from './separation-check.js';
-import { endQuarantine } from './sick-node.js';
+import { awaitStops, endQuarantine } from './sick-node.js';
 import type { Workload } from './workload.js';
 
 /** Virtual milliseconds between two evaluations of an expensive condition. */
@@ -62,6 +62,7 @@ export class Convergence {
     }
     for (const id of world.ids) world.disk(id).full = world.disk(id).syncFails = false;
     await world.runUntil(() => world.nodes.every(({ process }) => !process.paused));
+    if (this.target.hasQuarantine) await awaitStops(this.target);
     // Nodes notice the loss of a token only after its timeout.
     await world.run(this.longest + this.linksUp);
     for (const node of world.ids) applyFault({ kind: 'start', node }, this.target);

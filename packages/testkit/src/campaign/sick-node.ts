@@ -8,6 +8,8 @@ const OUTAGES = 3;
 const OUTAGE_MS = 3000;
 const PERIOD_MS = 4000;
 const MAX_QUARANTINE_MS = 60_000;
+/** Containers are killed after that. */
+const MAX_STOP_MS = 10_000;
 const POLL_INTERVAL_MS = 100;
 
 /** Returns the faults of a node that is half alive, each with its delay after the one before. */
@@ -26,6 +28,12 @@ export function drawSickness(node: NodeId, random: Prng): (readonly [delay: numb
     ...more.map((fault) => [0, fault] as const),
     [OUTAGE_MS, heal!] as const,
   ]);
+}
+
+/** A stopping node waits for quarantined ones whose votes are needed. Checks that it ends all the same (L9). */
+export async function awaitStops({ world }: FaultTarget): Promise<void> {
+  if (!(await world.runUntil(() => !world.nodes.some(({ isLeaving }) => isLeaving), MAX_STOP_MS)))
+    world.trace.violate('L9', 'a node is still stopping 10 s after the last fault');
 }
 
 /**

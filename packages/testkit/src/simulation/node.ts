@@ -79,6 +79,8 @@ export class SimulatedNode {
   synchronised = false;
   /** The ring's state. Empty before the start. */
   state: RingState | '' = '';
+  /** Whether {@link leave} was called. @internal */
+  isLeaving = false;
   /** Why the executive ended. */
   ending: Ending | undefined;
   /** The last lines at levels error to info. */
@@ -159,6 +161,7 @@ export class SimulatedNode {
 
   /** Leaves the ring and ends. */
   leave(): void {
+    this.isLeaving = true;
     void this.executive.leave('asked');
   }
 

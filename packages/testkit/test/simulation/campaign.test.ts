@@ -37,6 +37,29 @@ describe('random schedules', function () {
     }
   });
 
+  it('converge after a stop that waits for a quarantined node', async () => {
+    const { trace, violations } = await runScript({
+      cluster: { nodes: 3, seed: 1, config: { totem: { token: 400, quarantine: 'yes' } } },
+      token: 400,
+      forgetful: false,
+      latency: 1,
+      talk: { every: 100, chance: 0.5, size: 100, share: 1, seed: 1 },
+      ring: true,
+      steps: [
+        ...[1000, 5000, 9000].flatMap((at): Script['steps'] => [
+          { at, fault: { kind: 'deafen', node: 2 } },
+          { at: at + 3000, fault: { kind: 'heal' } },
+        ]),
+        { at: 12_200, fault: { kind: 'crash', node: 2 } },
+        { at: 12_300, fault: { kind: 'leave', node: 1 } },
+      ],
+    });
+    assert.deepEqual(violations, []);
+    const end = trace.events.find(({ kind, node }) => kind === 'fail' && node === 1)!;
+    assert.ok(end.at < trace.events.find(({ kind }) => kind === 'quiet')!.at, 'the checks begin after it');
+    assert.ok(end.at > 13_000, 'the stop has waited');
+  });
+
   it('are described by what led to the first violation, one line an event, and by all violations', async () => {
     const outcome = await runSchedule(7);
     const { events } = outcome.trace;
