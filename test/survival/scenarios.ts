@@ -101,6 +101,17 @@ export const SCENARIOS: readonly Scenario[] = [
     ],
   },
   {
+    title: 'the rollout of a new engine that begins with a non-voter',
+    setup: { size: 4, nonVoters: [4], host: 'member', replication: 'tables' },
+    steps: [
+      { do: 'uninstall', nodes: ALL },
+      { do: 'start', nodes: [...ALL, 4] },
+      PROBE,
+      { do: 'install', nodes: ALL },
+      RECOVER,
+    ],
+  },
+  {
     title: 'a crash of all nodes, of which two start again',
     setup: { replication: 'snapshot' },
     steps: [RECOVER, { do: 'crash', nodes: ALL }, { do: 'start', nodes: [1, 2] }, PROBE],

@@ -19,19 +19,19 @@ const config = {
   next: [],
   delegations: [],
 };
+const empty: Report = {
+  ring,
+  incarnation: 1,
+  flags: Flag.quorate | Flag.catchesUp,
+  saved: 0,
+  wall: 0,
+  listed: ALL,
+  version: [],
+  config: [],
+};
 
 /** Nodes 2 and 3 join node 1. The result lets nodes save a step, and returns the next voters. */
 function grow(flagsOfFirst: number): (step: number, nodes: readonly number[]) => readonly number[] {
-  const empty: Report = {
-    ring,
-    incarnation: 1,
-    flags: Flag.quorate | Flag.catchesUp,
-    saved: 0,
-    wall: 0,
-    listed: ALL,
-    version: [],
-    config: [],
-  };
   const first: Report = {
     ...empty,
     flags: Flag.quorate | Flag.votes | Flag.durable | flagsOfFirst,
@@ -87,4 +87,24 @@ describe('joint consensus', () => {
 
   it('begins at once beside a member of release 0.1.1, which decides so', () =>
     assert.deepEqual(grow(0)(1, [1]), ALL));
+});
+
+describe('the first voters of an engine that only non-voters run', () => {
+  function found(flagsOfLast: number, corosync: readonly number[] = []): readonly number[] {
+    const view = { ring, members: [...ALL, 4, 5], joined: [], left: [] };
+    const reports = new Map([
+      [4, { ...empty, flags: empty.flags | Flag.foundersVote }],
+      [5, { ...empty, flags: empty.flags | flagsOfLast }],
+    ]);
+    const peers = { corosync, suspended: [], retired: [] };
+    return new EpochDecision({ view, speakers: [4, 5], reports, winner: undefined, ...peers }).config!.voters;
+  }
+
+  it('are those nodes', () => assert.deepEqual(found(Flag.foundersVote), [4, 5]));
+
+  it('are the listed nodes beside a member of release 0.1.5, which decides so', () =>
+    assert.deepEqual(found(0), ALL));
+
+  it('are the listed nodes if all of them run corosync', () =>
+    assert.deepEqual(found(Flag.foundersVote, ALL), ALL));
 });

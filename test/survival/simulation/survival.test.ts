@@ -118,6 +118,29 @@ describe('Acknowledged writes in the simulator survive', function () {
     }
   });
 
+  for (const storage of [{}, { durable: false }, { durable: false, folders: false }])
+    it(`each step of a new engine's rollout from the non-voters down, with ${JSON.stringify(storage)}`, async () => {
+      const nodes = [5, 4, 3, 2, 1];
+      const setup = { ...THREE_DAEMONS, host: 'member', size: 5, nonVoters: [4, 5], ...storage } as const;
+      const driver = new SimulatedDriver(setup, 1);
+      const run = new Run(driver, setup);
+      const rollOut = async (): Promise<void> => {
+        await run.play([{ do: 'uninstall', nodes }, { do: 'start', nodes }, PROBE, { do: 'install', nodes }]);
+        for (const node of nodes) {
+          await run.play([
+            { do: 'stop', nodes: [node] },
+            { do: 'start', nodes: [node] },
+          ]);
+          const updated = nodes.filter((other) => other >= node);
+          assert.deepEqual(await run.workload.probe(), new Set(updated), run.story.join('\n'));
+        }
+        await run.play([{ do: 'kill', nodes: [3, 4, 5] }]);
+        assert.deepEqual(await run.workload.probe(), new Set([1, 2]), run.story.join('\n'));
+        assert.deepEqual([...run.fleet.oracle.violations], []);
+      };
+      await driver.time.run(rollOut());
+    });
+
   describe('three new voters beside two', () => {
     const [nodes, five] = [
       [1, 2, 5],

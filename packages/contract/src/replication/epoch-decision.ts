@@ -226,7 +226,10 @@ export class EpochDecision {
 
   protected firstVoters(listed: readonly NodeId[]): readonly NodeId[] {
     const running = listed.filter((node) => this.reports.has(node));
-    return running.length > 0 ? running : listed;
+    if (running.length > 0) return running;
+    // A rollout may bring a new engine to the non-voters first. Listed nodes without it could confirm no further epoch.
+    const mayFollow = listed.some((node) => !this.round.corosync.includes(node));
+    return mayFollow && this.every(Flag.foundersVote) ? [...this.reports.keys()] : listed;
   }
 
   /** Joint consensus (Ongaro and Ousterhout, In Search of an Understandable Consensus Algorithm, 6). */

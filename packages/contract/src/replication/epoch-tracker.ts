@@ -445,6 +445,7 @@ export class EpochTracker implements Custodian, Ballots {
       node.flags |
       Flag.catchesUp |
       Flag.sparesNonVoters |
+      Flag.foundersVote |
       flagsOf({
         quorate,
         lenient: !byMajority,

@@ -51,6 +51,8 @@ export const Flag = {
   nonVotersLeft: 262144,
   /** The member has seen a non-voter get the state again after a restart, outside any epoch. */
   nonVoterReturned: 524288,
+  /** The member's release lets non-voters be an engine's first voters. That too needs the flag from all members. */
+  foundersVote: 1048576,
 } as const;
 
 export const REPORT = 0xfff8;
