@@ -17,6 +17,8 @@ export interface Heap {
 interface Report extends Heap {
   /** The thread's folder in /proc, which disappears with it. */
   readonly task: string;
+  /** Tells the thread from a later one with its id: ids wrap around within a run. */
+  readonly started: number;
 }
 
 export function startHeapProbe(folder: string, periodMs: number): void {
@@ -30,7 +32,7 @@ export function startHeapProbe(folder: string, periodMs: number): void {
     const code = getHeapCodeStatistics();
     const heap = heapUsed - code.code_and_metadata_size - code.bytecode_and_metadata_size;
     // Only `arrayBuffers` has the SharedArrayBuffers, and only `external` has the strings outside the heap.
-    const values: Report = { task, heap, external: Math.max(external, arrayBuffers) };
+    const values: Report = { task, started: startOf(task), heap, external: Math.max(external, arrayBuffers) };
     writeFileSync(`${file}.new`, JSON.stringify(values));
     renameSync(`${file}.new`, `${file}.json`);
     if (!existsSync(`${file}.snapshot`)) return;
@@ -45,5 +47,14 @@ export function heapsOf(pid: number, folder: string): Heap[] {
   return readdirSync(folder)
     .filter((name) => name.startsWith(`${pid}-`) && name.endsWith('.json'))
     .map((name) => JSON.parse(readFileSync(join(folder, name), 'utf8')) as Report)
-    .filter(({ task }) => existsSync(task));
+    .filter(({ task, started }) => startOf(task) === started);
+}
+
+/** The start time of a thread in clock ticks, field 22 of proc_pid_stat(5). NaN if it has ended. */
+export function startOf(task: string): number {
+  try {
+    return Number(readFileSync(`${task}/stat`, 'utf8').split(') ').at(-1)!.split(' ')[19]);
+  } catch {
+    return NaN;
+  }
 }
