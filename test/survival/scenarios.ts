@@ -32,6 +32,14 @@ export const SOLE_VOTER: readonly Step[] = [
   { do: 'install', nodes: [2, 3] },
 ];
 
+/** Only node 4, a non-voter, runs the engine. The others have it from their next start on. */
+export const NON_VOTER_FIRST: readonly Step[] = [
+  { do: 'uninstall', nodes: ALL },
+  { do: 'start', nodes: [...ALL, 4] },
+  PROBE,
+  { do: 'install', nodes: ALL },
+];
+
 export const SCENARIOS: readonly Scenario[] = [
   {
     title: 'a node that starts with the folder of an older trial cluster',
@@ -103,11 +111,16 @@ export const SCENARIOS: readonly Scenario[] = [
   {
     title: 'the rollout of a new engine that begins with a non-voter',
     setup: { size: 4, nonVoters: [4], host: 'member', replication: 'tables' },
+    steps: [...NON_VOTER_FIRST, RECOVER],
+  },
+  {
+    title: 'the rollout of a new engine to the voters, while the non-voter that has its state is down',
+    setup: { size: 4, nonVoters: [4] },
     steps: [
-      { do: 'uninstall', nodes: ALL },
-      { do: 'start', nodes: [...ALL, 4] },
+      ...NON_VOTER_FIRST,
+      { do: 'crash', nodes: [...ALL, 4] },
+      { do: 'start', nodes: ALL },
       PROBE,
-      { do: 'install', nodes: ALL },
       RECOVER,
     ],
   },

@@ -4,7 +4,7 @@ import { DOWN, type Status } from '../driver.js';
 import { generate } from '../generate.js';
 import type { Rule } from '../oracle.js';
 import { Run } from '../run.js';
-import { ALL, PROBE, RECOVER, SCENARIOS, SOLE_VOTER, THREE_DAEMONS } from '../scenarios.js';
+import { ALL, NON_VOTER_FIRST, PROBE, RECOVER, SCENARIOS, SOLE_VOTER, THREE_DAEMONS } from '../scenarios.js';
 import { CLUSTER, type Schedule, type Step } from '../schedule.js';
 import { SimulatedDriver } from './driver.js';
 import { simulate } from './simulate.js';
@@ -140,6 +140,47 @@ describe('Acknowledged writes in the simulator survive', function () {
       };
       await driver.time.run(rollOut());
     });
+
+  describe('a new engine that only a non-voter has run', () => {
+    const setup = { ...THREE_DAEMONS, size: 4, nonVoters: [4] };
+    const restart = (nodes: readonly NodeId[]): Step[] => [
+      { do: 'crash', nodes },
+      { do: 'start', nodes },
+      PROBE,
+    ];
+    const away: Step = { do: 'crash', nodes: [4] };
+
+    it('while that node cannot open its files', () => {
+      const steps: Step[] = [
+        ...NON_VOTER_FIRST,
+        away,
+        { do: 'disk', nodes: [4], state: 'full' },
+        ...restart([...ALL, 4]),
+        RECOVER,
+      ];
+      return mustHold({ seed: 1, incidents: [], setup, steps });
+    });
+
+    it('without that node, once a voter has the engine', async () => {
+      const driver = new SimulatedDriver(setup, 1);
+      const run = new Run(driver, setup);
+      await driver.time.run(run.play([...NON_VOTER_FIRST, ...restart([3]), away, ...restart(ALL)]));
+      assert.deepEqual(await driver.time.run(run.workload.probe()), new Set(ALL), run.story.join('\n'));
+      assert.deepEqual([...run.fleet.oracle.violations], []);
+    });
+
+    it('unless an operator gives that node up', async () => {
+      const driver = new SimulatedDriver(setup, 1);
+      const run = new Run(driver, setup);
+      await driver.time.run(run.play([...NON_VOTER_FIRST, away, ...restart(ALL)]));
+      assert.match(
+        await driver.time.run(run.fleet.describe()),
+        /waits for node 4, which may have a state already/,
+      );
+      await driver.time.run(run.fleet.force(1));
+      assert.deepEqual(await driver.time.run(run.workload.probe()), new Set(ALL), run.story.join('\n'));
+    });
+  });
 
   describe('three new voters beside two', () => {
     const [nodes, five] = [

@@ -86,6 +86,8 @@ export interface Custody {
   readonly byMajority: boolean;
   /** Whether what {@link save} stores is lost when the process ends. */
   readonly volatile: boolean;
+  /** The non-voters that ran the engine before any voter did. Undefined once this node knows its voters. */
+  readonly founders?: readonly NodeId[] | undefined;
   /** How long a majority without any state waits for the other nodes, in milliseconds. May be Infinity. */
   readonly foundingTimeout: number;
   /** Milliseconds since the Unix epoch. */

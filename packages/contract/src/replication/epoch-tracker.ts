@@ -438,7 +438,10 @@ export class EpochTracker implements Custodian, Ballots {
   private report({ ring }: View): boolean {
     const { incarnation, saved, timedOut, forces, node } = this;
     const custody = this.custody!;
-    const { listed, quorate, byMajority } = custody;
+    const { founders = [], speakers, quorate, byMajority } = custody;
+    // The members of every release wait for a listed node before they found a state.
+    const awaited = founders.filter((id) => !speakers.includes(id) && !custody.listed.includes(id));
+    const listed = [...custody.listed, ...awaited];
     const leaving = this.leaving !== undefined;
     const countsMessages = custody.regular !== undefined;
     const flags =

@@ -26,6 +26,8 @@ export class EngineCustody implements Custody, RingFollower {
   private ended = false;
   /** Cached for each nodelist, because each batch of transactions asks. */
   private voters: { readonly nodes: object; readonly ids: readonly NodeId[] } | undefined;
+  /** Read once, because each report asks. */
+  private seen: Pick<Custody, 'founders'> | undefined;
   private votes: Votes | undefined;
   private handedOver: () => void = () => undefined;
   /** The custodian that hands the state over when the node leaves. */
@@ -69,11 +71,15 @@ export class EngineCustody implements Custody, RingFollower {
     return this.instance.volatile ?? false;
   }
 
-  get foundingTimeout(): number {
+  get founders(): readonly NodeId[] | undefined {
     const { participation, inventory, identity } = this.instance;
+    if (participation.custodian?.voters?.length !== 0) return undefined;
+    return (this.seen ??= { founders: inventory.seen.founders(identity.name) }).founders;
+  }
+
+  get foundingTimeout(): number {
     // The first voters of an engine may be a minority of the nodes, so a majority without them proves nothing.
-    if (participation.custodian?.voters?.length === 0 && inventory.wasSeenElsewhere(identity.name))
-      return Infinity;
+    if (this.founders !== undefined) return Infinity;
     return (this.setting('founding_timeout') ?? FOUNDING_TIMEOUT_MS) || Infinity;
   }
 

@@ -13,10 +13,10 @@ import {
 import type { Peers } from '@coterie/contract/host';
 import { attempt } from '@coterie/contract/internal';
 import type { RunningEngine } from './running-engine.js';
-import { fileOf, hasUsedFolder, stemOf, storesIn } from './state-folder.js';
+import { SeenEngines } from './seen-engines.js';
+import { hasUsedFolder, stemOf, storesIn } from './state-folder.js';
 
 export const RETIRED = 'quorum.retired_engines';
-const SEEN = 'seen';
 const NAME = /^\w[\w-]{0,99}$/;
 /** Far more engines than a node can synchronise. */
 const MAX_ITEMS = 1024;
@@ -43,13 +43,13 @@ interface Missing {
  */
 export class Inventory {
   engines: readonly RunningEngine[] = [];
+  readonly seen: SeenEngines;
   /** Why an installed engine was not even constructed, by its name. */
   readonly banned = new Map<string, string>();
   /** The stores in this node's folder that have no engine here, by the name of the engine. */
   private orphans = new Map<string, string>();
   private members = new Map<NodeId, ReadonlyMap<string, Item>>();
   private incarnations = new Map<NodeId, number>();
-  private readonly marked = new Set<string>();
   private corosync: readonly NodeId[] = [];
 
   constructor(
@@ -58,7 +58,9 @@ export class Inventory {
     private readonly database: Database,
     private readonly nodelist: Nodelist,
     private readonly storage: Storage,
-  ) {}
+  ) {
+    this.seen = new SeenEngines(me, storage);
+  }
 
   /** Scans the folder. Returns whether it has stores without an engine. */
   findOrphans(): boolean {
@@ -116,13 +118,8 @@ export class Inventory {
       this.members.set(node, new Map(named.filter(([name]) => NAME.test(name))));
       this.incarnations.set(node, incarnation);
     }
-    for (const name of this.missing().keys()) this.markSeen(name);
+    for (const name of this.missing().keys()) this.seen.mark(name, this.foundersOf(name));
     return [...before].filter(([node, was]) => this.incarnations.get(node) !== was).map(([node]) => node);
-  }
-
-  /** Returns whether this node has seen the engine on other members while it did not have it itself. */
-  wasSeenElsewhere(engine: string): boolean {
-    return attempt(() => this.storage.read(fileOf(engine, this.me, SEEN))) !== undefined;
   }
 
   /** See the SDK's `Recovery.peers`. */
@@ -141,14 +138,13 @@ export class Inventory {
   /** Returns the engines of the cluster that this node does not have, by name. */
   missing(): ReadonlyMap<string, Missing> {
     const found = new Map<string, Missing>();
-    const listed = this.nodelist.nodes.filter(({ votes }) => votes > 0);
+    const { listed } = this;
     for (const [member, items] of this.members)
       for (const [name, { status, voters }] of items) {
         if (status !== Status.current || found.get(name)?.needed || this.has(name)) continue;
         // During a rollout, an engine's voters are only the nodes that already have it.
         const needed =
-          voters.includes(this.me) ||
-          (voters.length > 0 && listed.every(({ nodeId }) => voters.includes(nodeId)));
+          voters.includes(this.me) || (voters.length > 0 && listed.every((node) => voters.includes(node)));
         found.set(name, { why: `node ${member} runs it${needed ? ' and counts on this node' : ''}`, needed });
       }
     for (const [name, file] of this.orphans)
@@ -157,12 +153,18 @@ export class Inventory {
     return found;
   }
 
-  private markSeen(engine: string): void {
-    const { marked, storage, me } = this;
-    if (marked.has(engine) || marked.size >= MAX_ITEMS) return;
-    marked.add(engine);
-    // The next synchronisation tries again.
-    storage.save(fileOf(engine, me, SEEN), new Uint8Array()).catch(() => marked.delete(engine));
+  /** The members that run an engine, if no listed node does or votes for it. */
+  private foundersOf(name: string): readonly NodeId[] {
+    const running = [...this.members].filter(([, items]) => items.get(name)?.status === Status.current);
+    const involved = new Set(running.flatMap(([node, items]) => [node, ...items.get(name)!.voters]));
+    const { listed } = this;
+    return listed.length === 0 || listed.some((node) => involved.has(node))
+      ? []
+      : running.map(([node]) => node);
+  }
+
+  private get listed(): readonly NodeId[] {
+    return this.nodelist.nodes.filter(({ votes }) => votes > 0).map(({ nodeId }) => nodeId);
   }
 
   private get retired(): readonly string[] {
