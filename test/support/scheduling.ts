@@ -7,7 +7,13 @@ export const Policy = { other: 0, fifo: 1, rr: 2 } as const;
 export function schedulingPolicies(pid: number): number[] {
   const threads = `/proc/${pid}/task`;
   const others = readdirSync(threads).filter((id) => id !== `${pid}`);
-  return [pid, ...others].map((id) =>
-    Number(readFileSync(`${threads}/${id}/stat`, 'latin1').split(') ')[1]!.split(' ')[38]),
-  );
+  return [pid, ...others].flatMap((id) => {
+    try {
+      return Number(readFileSync(`${threads}/${id}/stat`, 'latin1').split(') ')[1]!.split(' ')[38]);
+    } catch (error) {
+      // A thread may have ended since the listing.
+      if (id !== pid && /^(ENOENT|ESRCH)$/.test((error as NodeJS.ErrnoException).code ?? '')) return [];
+      throw error;
+    }
+  });
 }
