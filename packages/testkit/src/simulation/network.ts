@@ -145,7 +145,9 @@ export class SimulatedNetwork {
   /** Whether packets can pass in this direction on at least one of the first `links` links. */
   passes(from: NodeId, to: NodeId, links: number): boolean {
     if (!this.connected(from, to)) return false;
-    for (let link = 0; link < links; link++) if (!this.isCut(from, to, link)) return true;
+    for (let link = 0; link < links; link++)
+      if (!this.isCut(from, to, link) && this.interface(from, link).up && this.interface(to, link).up)
+        return true;
     return false;
   }
 

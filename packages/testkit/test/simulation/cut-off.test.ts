@@ -86,6 +86,20 @@ const cuts: Record<string, (world: SimulatedCluster, id: NodeId) => void> = {
 };
 
 describe('the checker of Q8', () => {
+  it('reports a quorate node whose interface is down, as with two_node', async () => {
+    const config = { quorum: { two_node: 1 } };
+    const { world, token } = await new Watched({ nodes: 2, transport: 'udpu', config }).form();
+    world.network.interface(2, 0).up = false;
+    await world.run(3 * token);
+    assert.match(
+      world.trace
+        .finish()
+        .map(({ message }) => message)
+        .join(),
+      /is cut off and still quorate/,
+    );
+  });
+
   it('accepts a node that has disconnected its programs in order to stop', async () => {
     const trial = await new Watched({ nodes: 3 }).form();
     const { world, token } = trial;
