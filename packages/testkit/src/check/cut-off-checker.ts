@@ -8,6 +8,8 @@ type Quorum = Extract<TraceEvent, { kind: 'quorum' }>;
 export interface Circumstances {
   /** Whether no packet of `from` reaches `to`. */
   cut(from: NodeId, to: NodeId): boolean;
+  /** Whether all links from `from` to `to` are down at this moment, as a flapping one is half of the time. Default: false. */
+  isDown?(from: NodeId, to: NodeId): boolean;
   /** Whether the node's process has stalled at any time since `at`. */
   pausedSince(node: NodeId, at: number): boolean;
   /** Whether any program is connected to the node. One that stops disconnects them first. Default: true. */
@@ -73,7 +75,8 @@ export class CutOffChecker implements Checker {
       if (this.circumstances.hasClients?.(id) === false) continue;
       if (this.circumstances.pausedSince(id, Math.min(workedAt, event.at))) continue;
       const deafened = (member: NodeId): boolean =>
-        heard.includes(member) && this.circumstances.cut(member, id);
+        heard.includes(member) &&
+        (this.circumstances.cut(member, id) || this.circumstances.isDown?.(member, id) === true);
       if (workedAt !== Infinity && members.every(deafened)) continue;
       const remembers = (member: NodeId): boolean =>
         (this.lives.get(member)?.shared.get(id) ?? 0) >= verdict.ring.sequence;

@@ -100,6 +100,24 @@ describe('the checker of Q8', () => {
     );
   });
 
+  it('accepts a mute node that misses its eviction on a flapping link, and resigns within the consensus timeout', async () => {
+    const trial = await new Watched({ nodes: 3, transport: 'udpu' }).form();
+    const { world, token } = trial;
+    const own = new QuorumProgram(world, world.node(2));
+    const other = new QuorumProgram(world, world.node(1));
+    trial.talk(1);
+    await world.run(100);
+    world.network.mute(2);
+    assert.ok(await world.runUntil(() => world.node(2).state === 'gather'));
+    // Joins that end this early look as if their senders had got a commit token.
+    await world.run(190);
+    for (const from of [1, 3]) world.network.line(from, 2, 0).flapping = 100 * token;
+    assert.ok(await world.runUntil(() => other.verdict?.members.length === 2));
+    assert.equal(own.verdict?.quorate, true);
+    assert.ok(await world.runUntil(() => own.verdict?.quorate === false, 1.2 * token));
+    assert.deepEqual(world.trace.finish(), []);
+  });
+
   it('accepts a node that has disconnected its programs in order to stop', async () => {
     const trial = await new Watched({ nodes: 3 }).form();
     const { world, token } = trial;
