@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import {
+  DirectAck,
   HoldCancel,
   MCAST_ENCAPSULATED,
   MCAST_SIZE,
@@ -10,6 +11,7 @@ import {
   checkHeader,
   commitTokenSize,
   decodeCommitToken,
+  decodeDirectAck,
   decodeGapReport,
   decodeHoldCancel,
   decodeJoin,
@@ -18,15 +20,19 @@ import {
   decodeOrfToken,
   encodeCommitToken,
   encodeCrashLeave,
+  encodeDirectAck,
   encodeGapReport,
   encodeHoldCancel,
   encodeJoin,
   encodeMcastHeader,
   encodeMergeDetect,
   encodeOrfToken,
+  isDirectAck,
   joinSize,
 } from '@coterie/totem/internal';
 import type { DropReason } from '@coterie/totem/internal';
+import { encodeNotice, Notice, noticeOf } from '../dist/wire/notice.js';
+import { decodePing, encodePing } from '../dist/wire/ping.js';
 
 /** Decodes the packet and encodes it again. Returns the bytes, or the reason why the packet is refused. */
 export function reencode(packet: Uint8Array): Uint8Array | DropReason {
@@ -39,6 +45,7 @@ export function reencode(packet: Uint8Array): Uint8Array | DropReason {
     case PacketType.mcast:
       return reencodeMcast(packet, from);
     case PacketType.mergeDetect: {
+      if (isDirectAck(from, 0, packet.length)) return reencodeDirectAck(packet, from);
       const report = decodeGapReport(from, 0, packet.length);
       return viaObject(packet, from, new MergeDetect(), decodeMergeDetect, (head, into, offset) =>
         report ? encodeGapReport(head, report, into, offset) : encodeMergeDetect(head, into, offset),
@@ -59,7 +66,7 @@ export function reencode(packet: Uint8Array): Uint8Array | DropReason {
       return encoded(commitTokenSize(token.members.length), (into) => encodeCommitToken(token, into, 0));
     }
     case PacketType.holdCancel:
-      return viaObject(packet, from, new HoldCancel(), decodeHoldCancel, encodeHoldCancel);
+      return reencodeHoldCancel(packet, from);
   }
 }
 
@@ -97,6 +104,27 @@ function reencodeMcast(packet: Uint8Array, from: DataView): Uint8Array | DropRea
   if (typeof inside === 'string') return inside;
   const head = encoded(MCAST_SIZE, (into) => encodeMcastHeader(header, into, 0));
   return Buffer.concat([head, inside]);
+}
+
+function reencodeDirectAck(packet: Uint8Array, from: DataView): Uint8Array | DropReason {
+  const ack = new DirectAck();
+  decodeDirectAck(from, 0, ack);
+  return viaObject(packet, from, ack, decodeMergeDetect, encodeDirectAck);
+}
+
+function reencodeHoldCancel(packet: Uint8Array, from: DataView): Uint8Array | DropReason {
+  const cancel = new HoldCancel();
+  const reason = decodeHoldCancel(from, 0, packet.length, cancel);
+  if (reason !== undefined) return reason;
+  const notice = noticeOf(from, 0, packet.length);
+  const ping = decodePing(from, 0, packet.length);
+  return encoded(undefined, (into) => {
+    if (notice === Notice.disk || notice === Notice.keepalive)
+      return encodeNotice(notice, cancel.nodeId, into, 0);
+    if ((notice === Notice.ping || notice === Notice.pong) && ping !== undefined)
+      return encodePing(notice, cancel.nodeId, ping, into, 0);
+    return encodeHoldCancel(cancel, into, 0);
+  });
 }
 
 /** The bytes that `encode` writes into memory that holds other bytes. */

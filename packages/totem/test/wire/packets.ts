@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import {
+  DirectAck,
   HoldCancel,
   MAX_RTR,
   MCAST_ENCAPSULATED,
@@ -9,6 +10,7 @@ import {
   MergeDetect,
   OrfToken,
   encodeCommitToken,
+  encodeDirectAck,
   encodeHoldCancel,
   encodeJoin,
   encodeMcastHeader,
@@ -16,6 +18,8 @@ import {
   encodeOrfToken,
 } from '@coterie/totem/internal';
 import type { CommitToken, Join } from '@coterie/totem/internal';
+import { encodeNotice, Notice } from '../../dist/wire/notice.js';
+import { encodePing } from '../../dist/wire/ping.js';
 
 /** Arbitrary packets of every type, as an honest node may send them. */
 
@@ -122,5 +126,31 @@ export const sizedPackets: fc.Arbitrary<Uint8Array> = fc.oneof(
   holdCancels.map((packet) => bytesOf((into) => encodeHoldCancel(packet, into, 0))),
 );
 
+const accusation = record({
+  node: nodeId,
+  flags: fc.nat({ max: 7 }),
+  missedPercent: fc.nat({ max: 100 }),
+  outages: fc.nat({ max: 0xffff }),
+});
+const pings = record({ incarnation: u32, round: u32, ringSequence, accusations: fc.array(accusation) });
+
+/** Packets that corosync reads as a hold cancel or a merge detect, and that have more fields behind those. */
+const extensions = fc.oneof(
+  fc
+    .tuple(fc.constantFrom(Notice.disk, Notice.keepalive), nodeId)
+    .map(([notice, from]) => bytesOf((into) => encodeNotice(notice, from, into, 0))),
+  fc
+    .tuple(fc.constantFrom(Notice.ping, Notice.pong), nodeId, pings)
+    .map(([notice, from, ping]) => bytesOf((into) => encodePing(notice, from, ping, into, 0))),
+  fc
+    .tuple(mergeDetects, record({ delivered: u32, service: u32, position: ringSequence }))
+    .map((fields) => bytesOf((into) => encodeDirectAck(Object.assign(new DirectAck(), ...fields), into, 0))),
+);
+
 /** The bytes of any packet. */
-export const packets: fc.Arbitrary<Uint8Array> = fc.oneof(sizedPackets, plainMcasts, encapsulatedMcasts);
+export const packets: fc.Arbitrary<Uint8Array> = fc.oneof(
+  sizedPackets,
+  plainMcasts,
+  encapsulatedMcasts,
+  extensions,
+);
