@@ -78,6 +78,30 @@ view 9 1:10,3:30 2:20:4 -`;
     );
   });
 
+  it('lets only a corosync miss a message of a sender whose absence it has not reported', () => {
+    const before = `
+view 1 1:10,2:20 - 1:10:1,2:20:1
+ring 1 1.4 1,2
+got 4 2:20 0 2500 ok`;
+    const absence = `
+view 5 2:20 1:10:3 -
+view 5 1:10,2:20 - 1:10:4`;
+    const after = `
+ring 6 1.c 1,2
+got 7 2:20 1 2500 ok
+got 7 2:20 2 2500 ok
+got 7 2:20 3 2500 ok
+got 7 2:20 4 2500 ok`;
+    const problems = (missed: number, kind: Log['kind'], seenBySender: string): string => {
+      const receiver = `start 1 1:10${before}${changed(after, [`\ngot 7 2:20 ${missed} 2500 ok`, ''])}`;
+      return check([log(receiver, kind), log(`start 1 2:20${before}${seenBySender}${after}`)]).join();
+    };
+    assert.equal(problems(1, 'corosync', absence), '');
+    assert.match(problems(1, 'coteried', absence), /where 1 should come/);
+    assert.match(problems(1, 'corosync', ''), /where 1 should come/);
+    assert.match(problems(3, 'corosync', absence), /where 3 should come/);
+  });
+
   it('completes the counters of short messages after the absence of their sender', () => {
     const one = `
 start 1 1:10

@@ -33,7 +33,7 @@ interface Era {
 export function check(logs: readonly Log[]): string[] {
   const problems: string[] = [];
   const histories = new Map<Log, Era[]>();
-  for (const log of logs) histories.set(log, readHistory(log, problems));
+  for (const log of logs) histories.set(log, readHistory(log, rejoinsOf(log, logs), problems));
   checkOrder([...histories.values()].map(deliveries), problems);
   checkAtomicity(histories, problems);
   checkOwn(histories, problems);
@@ -41,8 +41,34 @@ export function check(logs: readonly Log[]): string[] {
   return problems;
 }
 
-/** Checks the log of a client by itself, and divides it into eras. */
-function readHistory(log: Log, problems: string[]): Era[] {
+/** A member that was apart from a client, and the ring on which it saw that client return. */
+interface Rejoin {
+  readonly ring: string;
+  readonly member: string;
+}
+
+/**
+ * A corosync does not report that a node has left if the node returns before a synchronisation has completed: its downlist
+ * covers only the last change of the ring. So for its clients, these come from the logs of the other members.
+ */
+function rejoinsOf({ self, kind }: Log, logs: readonly Log[]): Rejoin[] {
+  if (kind !== 'corosync') return [];
+  const rejoins: Rejoin[] = [];
+  for (const { self: member, lines } of logs) {
+    let returned = false;
+    for (const line of lines) {
+      if (line.kind === 'view') returned ||= line.joined.includes(`${self}:${NODE_UP}`);
+      else if (line.kind === 'ring' && returned) {
+        rejoins.push({ ring: line.ring, member });
+        returned = false;
+      }
+    }
+  }
+  return rejoins;
+}
+
+/** Checks the log of a client, and divides it into eras. */
+function readHistory(log: Log, rejoins: readonly Rejoin[], problems: string[]): Era[] {
   const eras: Era[] = [];
   const next = new Map<string, number>();
   const last = new Map<string, number>();
@@ -56,6 +82,11 @@ function readHistory(log: Log, problems: string[]): Era[] {
       if (ring === '' && eras.length === 1) eras[0] = { ...eras[0]!, name: line.ring + eras[0]!.name };
       else times = new Map();
       ring = line.ring;
+      for (const { member } of rejoins.filter((rejoin) => rejoin.ring === line.ring)) {
+        next.delete(member);
+        newcomers.add(member);
+        eras.at(-1)?.newcomers.add(member);
+      }
     } else if (line.kind === 'view') {
       checkChange(eras.at(-1)?.view, line, log.self, wrong);
       for (const gone of line.left) next.delete(process(gone));
@@ -85,6 +116,8 @@ function readHistory(log: Log, problems: string[]): Era[] {
 
 /** The cpg_reason_t of a process that has joined by itself, and not with its node. */
 const JOIN = 1;
+/** The cpg_reason_t of a process that has joined with its node. */
+const NODE_UP = 4;
 
 function process(change: string): string {
   return change.slice(0, change.lastIndexOf(':'));
