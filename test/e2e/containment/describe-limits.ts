@@ -5,7 +5,14 @@ import { join } from 'node:path';
 import { remote } from '@coterie/http/client';
 import type { EngineClient } from '@coterie/sdk/define';
 import { describeWith, program, until } from '@coterie/test-support';
-import { Deployment, HOSTS, NAME, NODES, PATIENCE_MS, TOKEN } from '@coterie/test-support/members/deployment';
+import {
+  Deployment,
+  NAME,
+  NODES,
+  PATIENCE_MS,
+  TOKEN,
+  type Host,
+} from '@coterie/test-support/members/deployment';
 
 const sourceOf = (options = ''): string => `
 import { defineEngine, event, table } from '@coterie/sdk/define';
@@ -58,7 +65,7 @@ async function fill(client: EngineClient, ...args: unknown[]): Promise<unknown> 
   }
 }
 
-for (const host of HOSTS)
+export function describeLimits(host: Host): void {
   describeWith([program('setpriv')], `the limits of ${host}s`, function () {
     this.timeout(5 * PATIENCE_MS);
 
@@ -170,3 +177,4 @@ for (const host of HOSTS)
         heapOf(512),
       ));
   });
+}

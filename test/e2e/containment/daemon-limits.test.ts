@@ -1,0 +1,3 @@
+import { describeLimits } from './describe-limits.js';
+
+describeLimits('daemon');
