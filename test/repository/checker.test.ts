@@ -102,6 +102,26 @@ got 7 2:20 4 2500 ok`;
     assert.match(problems(3, 'corosync', absence), /where 3 should come/);
   });
 
+  for (const [when, between] of [
+    ['in the view of that ring', 'view 5 1:10,2:20,3:30 - 3:30:4\nring 6 1.c 1,2,3'],
+    ['in a later view', 'ring 6 1.c 1,2,3\nview 6 1:10,2:20,3:30 - 3:30:1'],
+  ] as const)
+    it(`lets such a corosync deliver less than the sender ${when}`, () => {
+      const history = (self: string, absence: string, first: string): string => `
+start 1 ${self}
+view 1 1:10,2:20 - 1:10:1,2:20:1
+ring 1 1.4 1,2
+got 4 2:20 0 2500 ok${absence}
+${between}${first}
+got 7 2:20 2 2500 ok
+view 8 1:10,2:20 3:30:2 -`;
+      const absence = '\nview 5 2:20 1:10:3 -\nview 5 1:10,2:20 - 1:10:4';
+      const sender = log(history('2:20', absence, '\ngot 7 2:20 1 2500 ok'));
+      const receiver = history('1:10', '', '');
+      assert.deepEqual(check([log(receiver, 'corosync'), sender]), []);
+      assert.match(check([log(receiver, 'coteried'), sender]).join(), /of 2 messages of 2:20, 1:10 lacks 1/);
+    });
+
   it('completes the counters of short messages after the absence of their sender', () => {
     const one = `
 start 1 1:10
