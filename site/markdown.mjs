@@ -22,3 +22,14 @@ export function literalBraces({ renderer: { rules } }) {
     rules[name] = (...args) => render?.(...args).replaceAll('{{', '&#123;&#123;') ?? '';
   }
 }
+
+/** The search index renders each page again, and highlighting is the slowest part of that. @param {MarkdownRenderer} md */
+export function cachedHighlighting({ options }) {
+  const { highlight } = options;
+  const cache = new Map();
+  options.highlight = (...args) => {
+    const key = args.join('\0');
+    if (!cache.has(key)) cache.set(key, highlight?.(...args));
+    return cache.get(key);
+  };
+}

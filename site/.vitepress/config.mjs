@@ -1,6 +1,6 @@
 import { slug } from 'github-slugger';
 import { defineConfig } from 'vitepress';
-import { literalBraces, repositoryLinks } from '../markdown.mjs';
+import { cachedHighlighting, literalBraces, repositoryLinks } from '../markdown.mjs';
 import { PAGES } from '../pages.mjs';
 import { sidebar } from '../sidebar.mjs';
 
@@ -18,7 +18,7 @@ export default defineConfig({
     attrs: { disable: true },
     // corosync.conf, as plain text.
     languages: [{ name: 'conf', scopeName: 'source.conf', patterns: [], repository: {} }],
-    config: (md) => void md.disable('emoji').use(repositoryLinks).use(literalBraces),
+    config: (md) => void md.disable('emoji').use(repositoryLinks).use(literalBraces).use(cachedHighlighting),
   },
   themeConfig: {
     nav: [

@@ -33,7 +33,7 @@ describeWith([browser], 'The site of the manual', function () {
     const log = join(temporaryFolder('coterie-site-'), 'log');
     const said = (): string => readFileSync(log, 'utf8');
     server = launch([process.execPath, 'site/main.mjs', '--port', `${port}`], { cwd: ROOT, log });
-    await until(() => server.exitCode !== null || said().includes(origin), said, BUILD_MS);
+    await until(() => server.exitCode !== null || said().includes(origin), said, BUILD_MS, 500);
     assert.equal(server.exitCode, null, said());
     chromium = await openBrowser();
   });
