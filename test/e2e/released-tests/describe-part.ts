@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { describeWith, oneIn, program, ROOT, temporaryFolder } from '@coterie/test-support';
+import { ALL_VARIANTS, describeWith, oneIn, program, ROOT, temporaryFolder } from '@coterie/test-support';
 import { RELEASES, releasedProject } from '@coterie/test-support/projects/released';
 import { releases } from '@coterie/test-support/projects/releases';
 import { compiled, overlay, publicTests } from './overlay.js';
@@ -19,8 +19,15 @@ interface Report {
   readonly failures: readonly { readonly fullTitle: string; readonly err: { readonly stack?: string } }[];
 }
 
-/** @param prefixes those of the paths of the release's tests */
-export function describePart(part: string, prefixes: readonly string[]): void {
+/**
+ * @param prefixes those of the paths of the release's tests
+ * @param omitted returns a pattern of the titles that need not run, given the folder with the release's tests and manual
+ */
+export function describePart(
+  part: string,
+  prefixes: readonly string[],
+  omitted?: (folder: string) => string | undefined,
+): void {
   describeWith([program('setpriv')], 'The unchanged tests of the previous release', function () {
     this.timeout(1_200_000);
     const differences = DIFFERENCES[releases.at(-1)!.name] ?? {};
@@ -39,17 +46,12 @@ export function describePart(part: string, prefixes: readonly string[]): void {
       const picked = oneIn(10, repeated);
       const files = all.filter((file) => !repeated.includes(file) || picked.includes(file));
       const output = join(folder, 'report.json');
+      const pattern = ALL_VARIANTS ? undefined : omitted?.(folder);
       const args = [
-        '--exit',
+        ...['--exit', '--timeout', '300000', '--reporter', 'json', '--reporter-option', `output=${output}`],
         // This replaces the flags of .mocharc.json, so that they load the bundles, as users do.
-        '--node-option',
-        'enable-source-maps',
-        '--timeout',
-        '300000',
-        '--reporter',
-        'json',
-        '--reporter-option',
-        `output=${output}`,
+        ...['--node-option', 'enable-source-maps'],
+        ...(pattern === undefined ? [] : ['--invert', '--grep', pattern]),
       ];
       const mocha = join(ROOT, 'node_modules/mocha/bin/mocha.js');
       const child = spawn(process.execPath, [mocha, ...args, ...files.map(compiled)], {
