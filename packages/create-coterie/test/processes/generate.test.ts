@@ -18,6 +18,8 @@ import { CoterieError } from '@coterie/sdk';
 import { validateManifest } from '@coterie/sdk/manifest';
 import { KINDS, askFor, generate, installCommand, type Asker } from 'create-coterie';
 import { withLocalPackages } from '../../dist/local-packages.js';
+import { decide, type Wishes } from '../../dist/project.js';
+import { filesOf } from '../../dist/templates.js';
 
 const PROGRAM = fileURLToPath(new URL('../../bin/create-coterie.js', import.meta.url));
 
@@ -26,7 +28,11 @@ describe('generate', () => {
   beforeEach(() => (folder = mkdtempSync(join(tmpdir(), 'coterie-generate-'))));
   afterEach(() => rmSync(folder, { recursive: true }));
 
-  it('writes a project without placeholders of the template', () => {
+  /** One file of a project, without the cost of packing its tarballs. */
+  const textOf = (file: string, wishes: Wishes): string =>
+    filesOf(decide(wishes, folder)).find(({ path }) => path === file)!.text;
+
+  it('writes a project without placeholders of the template, and with a manifest that a daemon accepts', () => {
     for (const kind of KINDS) {
       const { project, files } = generate({ kind, packageName: `@acme/my-${kind}` }, folder);
       assert.equal(project.directory, join(folder, `my-${kind}`));
@@ -35,37 +41,27 @@ describe('generate', () => {
         const text = readFileSync(join(project.directory, path), 'utf8');
         assert.doesNotMatch(path + text, /__[A-Za-z]+__/, path);
       }
+      if (kind === 'daemon') continue;
+      const result = validateManifest(
+        JSON.parse(readFileSync(join(project.directory, 'package.json'), 'utf8')).coterie,
+      );
+      assert.ok('manifest' in result, JSON.stringify(result));
+      assert.equal(result.manifest.name, `my-${kind}`);
     }
   });
 
   it('gives a daemon the plugins that the manual shows', () => {
     const namesIn = (json: string) => Object.keys(JSON.parse(json).dependencies).sort();
     const page = readFileSync(new URL('../../../../docs/reference/daemon.md', import.meta.url), 'utf8');
-    const { project } = generate({ kind: 'daemon', packageName: 'my-daemon' }, folder);
     assert.deepEqual(
-      namesIn(readFileSync(join(project.directory, 'package.json'), 'utf8')),
+      namesIn(textOf('package.json', { kind: 'daemon', packageName: 'my-daemon' })),
       namesIn(/```json\n([^]*?)```/.exec(page)![1]!),
     );
   });
 
-  it('writes manifests that a daemon accepts', () => {
-    for (const kind of ['engine', 'transport'] as const) {
-      const { project } = generate({ kind, packageName: 'x1', directory: kind, service: 1024 }, folder);
-      const json = JSON.parse(readFileSync(join(project.directory, 'package.json'), 'utf8')) as {
-        coterie: unknown;
-      };
-      const result = validateManifest(json.coterie);
-      assert.ok('manifest' in result, JSON.stringify(result));
-      assert.equal(result.manifest.name, 'x1');
-    }
-  });
-
   it('makes the nodes of a daemon encrypt their packets, with a new key', () => {
-    const write = (directory: string, encrypt?: boolean) => {
-      const { project, files } = generate(
-        { kind: 'daemon', packageName: 'my-daemon', directory, encrypt },
-        folder,
-      );
+    const write = (directory: string) => {
+      const { project, files } = generate({ kind: 'daemon', packageName: 'my-daemon', directory }, folder);
       const conf = readFileSync(join(project.directory, 'corosync.conf'), 'utf8');
       assert.match(conf, /^ {2}transport: knet$/m);
       return { key: join(project.directory, 'authkey'), conf, listed: files.includes('authkey') };
@@ -77,9 +73,6 @@ describe('generate', () => {
     );
     assert.ok(one.listed);
     assert.notDeepEqual(readFileSync(one.key), readFileSync(other.key));
-    const clear = write('clear', false);
-    assert.match(clear.conf, /^ {2}crypto_cipher: none$/m);
-    assert.deepEqual([clear.listed, existsSync(clear.key)], [false, false]);
   });
 
   it('derives a service number for third parties from the name, always the same one', () => {
@@ -93,10 +86,10 @@ describe('generate', () => {
   });
 
   it('names the definition after the engine, unless that name cannot be declared', () => {
-    const declared = ['rate-limiter', 'class', 'plugin', 'await'].map((packageName) => {
-      const { directory } = generate({ kind: 'engine', packageName }, folder).project;
-      return /const (\w+) = defineEngine/.exec(readFileSync(join(directory, 'src/engine.ts'), 'utf8'))?.[1];
-    });
+    const declared = ['rate-limiter', 'class', 'plugin', 'await'].map(
+      (packageName) =>
+        /const (\w+) = defineEngine/.exec(textOf('src/engine.ts', { kind: 'engine', packageName }))?.[1],
+    );
     assert.deepEqual(declared, ['rateLimiter', 'classEngine', 'pluginEngine', 'awaitEngine']);
   });
 
@@ -121,8 +114,7 @@ describe('generate', () => {
 
   it('never overwrites a file, and then writes none at all', () => {
     const directory = join(folder, 'my-daemon');
-    generate({ kind: 'daemon', packageName: 'my-daemon' }, folder);
-    rmSync(join(directory, 'package.json'));
+    mkdirSync(directory);
     writeFileSync(join(directory, 'corosync.conf'), 'mine');
     assert.throws(
       () => generate({ kind: 'daemon', packageName: 'my-daemon' }, folder),
@@ -132,16 +124,17 @@ describe('generate', () => {
         /corosync\.conf/.test(error.message),
     );
     assert.equal(readFileSync(join(directory, 'corosync.conf'), 'utf8'), 'mine');
-    assert.ok(!existsSync(join(directory, 'package.json')));
+    assert.deepEqual(readdirSync(directory), ['corosync.conf']);
   });
 
   it('writes a unit that systemd accepts, whatever the name of the folder is', () => {
     for (const directory of ['plain', 'with space', `100%n "odd" 'one' $HOME`]) {
-      const { project } = generate({ kind: 'daemon', packageName: 'my-daemon', directory }, folder);
-      const path = join(project.directory, 'my-daemon.service');
-      const unit = readFileSync(path, 'utf8');
+      const unit = textOf('my-daemon.service', { kind: 'daemon', packageName: 'my-daemon', directory });
+      const path = join(folder, directory, 'my-daemon.service');
+      mkdirSync(dirname(path));
+      writeFileSync(path, unit);
       const place = /^WorkingDirectory=(.*)$/m.exec(unit)?.[1];
-      assert.equal(place?.replaceAll('%%', '%'), project.directory);
+      assert.equal(place?.replaceAll('%%', '%'), dirname(path));
       assert.doesNotMatch(place.replaceAll('%%', ''), /%/);
       // The path of the program must not contain quotes, and needs quotes around blanks, see systemd.service(5).
       assert.match(
@@ -257,13 +250,20 @@ describe('The program create-coterie', () => {
       readFileSync(join(folder, 'my-engine/src/engine.ts'), 'utf8'),
       /myEngine = defineEngine[^]*service: 1027,/,
     );
-    assert.equal(create('engine', 'board', '--low-level', '--service', '1028').status, 0);
-    assert.match(readFileSync(join(folder, 'board/src/messages.ts'), 'utf8'), /SERVICE = 1028;/);
   });
 
-  it('prints a cd command that works in a shell for every folder', () => {
+  it('writes the low-level form on request, and prints a cd command that works for every folder', () => {
     const directory = "it's here";
-    const { stdout } = create('engine', 'my-engine', '--yes', '--directory', directory);
+    const { stdout } = create(
+      'engine',
+      'board',
+      '--low-level',
+      '--service',
+      '1028',
+      '--directory',
+      directory,
+    );
+    assert.match(readFileSync(join(folder, directory, 'src/messages.ts'), 'utf8'), /SERVICE = 1028;/);
     const [, cd = ''] = /^ {2}(cd .*)$/m.exec(stdout) ?? [];
     const there = spawnSync('sh', ['-c', `${cd} && pwd -P`], { cwd: folder, encoding: 'utf8' });
     assert.equal(there.stdout, `${realpathSync(join(folder, directory))}\n`, there.stderr);
@@ -292,6 +292,7 @@ describe('The program create-coterie', () => {
 
   it('writes a project without encryption on request', () => {
     assert.equal(create('daemon', 'plain', '--yes', '--no-encrypt').status, 0);
+    assert.match(readFileSync(join(folder, 'plain/corosync.conf'), 'utf8'), /^ {2}crypto_cipher: none$/m);
     assert.ok(!existsSync(join(folder, 'plain', 'authkey')));
   });
 });
