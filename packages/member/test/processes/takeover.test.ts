@@ -43,8 +43,8 @@ describe('the process that runs a shared member is killed', function () {
     for (const { child } of programs.splice(0)) child.kill('SIGKILL');
   });
 
-  /** For each kill, the milliseconds from the holder's loss until another node's program has the lock. */
-  async function gaps(kills: number, busyMs: number): Promise<number[]> {
+  // The order in which the kernel closes the sockets of the dead process varies, and a busy holder loses that race more often.
+  it('and a holder in the process that takes over, busy or not, loses its lock before another node grants it', async () => {
     const [ports, folder] = [await freePorts(3), temporaryFolder('coterie-takeover-')];
     const start = async (node: number, busy = 0): Promise<Program> => {
       const program = new Program([node, join(folder, `${node}`), busy, ...ports]);
@@ -53,29 +53,19 @@ describe('the process that runs a shared member is killed', function () {
       return program;
     };
     const [first, waiter] = await Promise.all([start(1), start(2), start(3)]);
-    const found: number[] = [];
-    for (let primary = first; found.length < kills;) {
+    let primary = first;
+    for (const busyMs of [0, 40, 40, 0, 40, 40, 0, 40, 40]) {
       const holder = await start(1, busyMs);
       holder.order('acquire');
       await holder.reports('holds');
       waiter.order('acquire');
       await holder.reports('wanted');
       primary.child.kill('SIGKILL');
-      found.push((await waiter.reports('holds')) - (await holder.reports('lost')));
+      const gapMs = (await waiter.reports('holds')) - (await holder.reports('lost'));
+      assert.ok(gapMs > 0, `${gapMs} ms, with ${busyMs} ms between the turns of its event loop`);
       waiter.order('release');
       await waiter.reports('released');
       primary = holder;
     }
-    console.log(`      gaps in ms: ${found.map(Math.round).join(' ')}`);
-    return found;
-  }
-
-  // The order in which the kernel closes the sockets of the dead process varies.
-  it('and a holder in the process that takes over loses its lock before another node grants it', async () => {
-    assert.ok(Math.min(...(await gaps(12, 0))) > 0);
-  });
-
-  it('and so does a holder whose event loop turns only every 40 ms', async () => {
-    assert.ok(Math.min(...(await gaps(6, 40))) > 0);
   });
 });
