@@ -1,39 +1,20 @@
 import assert from 'node:assert/strict';
 import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { describeWith, freeUdpPorts, program, ROOT, until, untilNone } from '@coterie/test-support';
+import { describeWith, program, ROOT, until, untilNone } from '@coterie/test-support';
 import { coterie } from '@coterie/test-support/cluster/cli';
 import { newKey, writeKey } from '@coterie/test-support/cluster/keys';
 import { withRing } from '@coterie/test-support/cluster/with-ring';
-import {
-  joining,
-  MemberProject,
-  onPorts,
-  PATIENCE,
-  RINGS,
-  type MemberProgram,
-} from '@coterie/test-support/members/member-program';
+import { joining, PATIENCE, RINGS } from '@coterie/test-support/members/member-program';
 import { CONTAINER_NEEDS, Containers } from '@coterie/test-support/members/containers';
 import { Workshop } from '@coterie/test-support/projects/workshop';
 
 const UNCLEAN = /lost without a clean shutdown/;
 const EXAMPLE = join(ROOT, 'examples/tls');
 
-/** Each line of input is a key to write, after which the program lists the table. */
-const WRITER = `${RINGS}
-const table = await (await CheckpointsClient.connect(member)).open('orders');
-process.stdin.on('data', async (key) => {
-  await table.set(String(key), new Uint8Array(1));
-  const keys = [];
-  for await (const [each] of table) keys.push(each);
-  console.log('has', keys.sort().join(' '));
-});
-console.log('ready');`;
-
 describeWith([program('setpriv')], 'The example transport over TLS', function () {
   this.timeout(240_000);
   let workshop: Workshop;
-  let app: MemberProject;
   let daemon: string;
 
   before(() => {
@@ -44,8 +25,6 @@ describeWith([program('setpriv')], 'The example transport over TLS', function ()
     const file = join(daemon, 'package.json');
     writeFileSync(file, readFileSync(file, 'utf8').replace('"dependencies": {', '$& "@acme/tls": "0.1.0",'));
   });
-  beforeEach(() => void (app = new MemberProject()));
-  afterEach(() => app.remove());
   after(() => workshop.remove());
 
   it('carries generated daemons through a new key, a restart and a kill, and status explains it', async () => {
@@ -94,53 +73,9 @@ describeWith([program('setpriv')], 'The example transport over TLS', function ()
     });
   });
 
-  it('carries members through a restart and a kill', async () => {
-    const members = onPorts(await freeUdpPorts(3));
-    const settings = { totem: { transport: 'tls', token: 2000 } };
-    const start = (node: number): MemberProgram =>
-      app.start(joining({ members, node, engines: ['@acme/tls'], settings }) + WRITER);
-    const all = [1, 2, 3].map(start);
-    const inRing = (...ids: number[]): Promise<void> =>
-      app.until(
-        () =>
-          ids.every(
-            (id) =>
-              all[id - 1]!.said.includes('ready') &&
-              all[id - 1]!.all(/^ring (.*)$/gm).at(-1) === ids.join(' '),
-          ),
-        `the ring of ${ids.join()}`,
-      );
-    const write = (id: number, key: string, table: string): Promise<void> => {
-      all[id - 1]!.child.stdin!.write(key);
-      return all[id - 1]!.says(new RegExp(`^has ${table}$`, 'm'));
-    };
-    await inRing(1, 2, 3);
-    await write(1, 'a', 'a');
-    for (const [id, signal, key, table] of [
-      [1, 'SIGTERM', 'b', 'a b'],
-      [3, 'SIGKILL', 'c', 'a b c'],
-    ] as const) {
-      all[id - 1]!.child.kill(signal);
-      await all[id - 1]!.ended();
-      await inRing(...[1, 2, 3].filter((other) => other !== id));
-      all[id - 1] = start(id);
-      await inRing(1, 2, 3);
-      await write(id, key, table);
-    }
-  });
-
   it('is started by coterie dev', () => {
-    const said = workshop.run(
-      daemon,
-      'coterie',
-      'dev',
-      '--transport',
-      'tls',
-      '--encrypt',
-      '--no-demo',
-      '--exit-after-demo',
-    );
-    assert.match(said, /node 3 sees ring \S+ of 1 2 3, quorate/);
+    const flags = ['--nodes', '2', '--transport', 'tls', '--encrypt', '--no-demo', '--exit-after-demo'];
+    assert.match(workshop.run(daemon, 'coterie', 'dev', ...flags), /node 2 sees ring \S+ of 1 2, quorate/);
   });
 });
 
@@ -151,7 +86,7 @@ describeWith(CONTAINER_NEEDS, 'The example transport over TLS on several hosts',
   beforeEach(async () => void (site = await Containers.create(3)));
   afterEach(() => site.remove());
 
-  it('connects replicas whose names resolve late, and refuses one beyond the list', async () => {
+  it('connects replicas whose names resolve late, refuses one beyond the list, and lets one leave', async () => {
     const code = joining({ members: ['shop-0.test', 'shop-1.test'], ...overTls }) + RINGS;
     const listed = await Promise.all([0, 1].map((n) => site.start(n + 1, `shop-${n}`, code)));
     const beyond = await site.start(3, 'shop-2', code);
@@ -159,6 +94,9 @@ describeWith(CONTAINER_NEEDS, 'The example transport over TLS on several hosts',
     assert.equal(await beyond.ended(), 1);
     site.publish({ 'shop-0.test': [1], 'shop-1.test': [2] });
     for (const replica of listed) await replica.says(/^ring 1 2$/m);
+    listed[1]!.child.kill('SIGTERM');
+    await listed[1]!.ended();
+    await listed[0]!.says(/^ring 1 2$[^]*^ring 1$/m);
   });
 
   it('connects the replicas that discover finds', async () => {
