@@ -32,30 +32,30 @@ describe('A generated project', function () {
     assert.deepEqual(tested(engine), { passes: 20, failures: 0, pending: 0 });
   });
 
-  for (const [code, rule] of [
-    ['Math.random()', 'no-restricted-properties'],
-    ['Date.now()', 'no-restricted-globals'],
-    ['new Date()', 'no-restricted-globals'],
-    ['0; Promise.resolve()', 'no-floating-promises'],
-  ] as const) {
-    it(`has a lint that names the line of ${code}`, () => {
-      const spoilt = workshop.spoil(engine, 'src/engine.ts', '', `\n\nexport const value = ${code};\n`);
-      assert.throws(
-        () => workshop.run(spoilt, 'oxlint', '--format', 'unix'),
-        new RegExp(`src/engine\\.ts:3:.*${rule}`),
-      );
+  it('has a lint that names the lines of nondeterministic code and of a floating promise', () => {
+    const mistakes = Object.entries({
+      'Math.random()': 'no-restricted-properties',
+      'Date.now()': 'no-restricted-globals',
+      'new Date()': 'no-restricted-globals',
+      '0; Promise.resolve()': 'no-floating-promises',
     });
-  }
+    const lines = mistakes.map(([code], i) => `export const value${i} = ${code};\n`);
+    const findings = mistakes.map(([, rule], i) => `(?=[^]*src/engine\\.ts:${i + 1}:.*${rule})`);
+    const spoilt = workshop.spoil(engine, 'src/engine.ts', '', lines.join(''));
+    assert.throws(
+      () => workshop.run(spoilt, 'oxlint', '--format', 'unix'),
+      new RegExp(`^${findings.join('')}`),
+    );
+  });
 
-  it('builds, lints and passes its tests without changes: an engine in the short form', () => {
+  // test/e2e/readme.test.ts runs its tests.
+  it('builds and lints without changes: an engine in the short form', () => {
     const short = workshop.generate('engine', '@acme/rate-limiter');
     const manifest = readFileSync(join(short, 'package.json'), 'utf8');
     workshop.run(short, 'tsc', '-b', '.', 'test');
     workshop.run(short, 'coterie', 'generate', 'manifest');
     assert.equal(readFileSync(join(short, 'package.json'), 'utf8'), manifest);
     workshop.run(short, 'oxlint');
-    const { passes, ...others } = tested(short);
-    assert.deepEqual([passes > 10, others], [true, { failures: 0, pending: 0 }]);
   });
 
   it('builds, lints and passes its tests without changes: a transport', () => {
