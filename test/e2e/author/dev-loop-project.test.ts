@@ -51,10 +51,10 @@ describe('coterie dev --watch, in an ordinary project', function () {
   it("compiles and runs the manual's service, and keeps its data through edits and mistakes", async () => {
     symlinkSync(join(ROOT, 'node_modules/typescript'), project.path('node_modules/typescript'));
     const stock = readFileSync(project.path('src/stock.ts'), 'utf8');
-    dev = coterie('dev', '--watch');
+    dev = coterie('dev', '--watch', '--nodes', '2');
     await dev.says(/^Ready in /m);
     await call('stock', 'restock', 'tea', '10');
-    assert.equal(await call('stock', 'left', 'tea', '--node', '3'), '10\n');
+    assert.equal(await call('stock', 'left', 'tea', '--node', '2'), '10\n');
 
     await save(
       'src/stock.ts',

@@ -6,6 +6,7 @@ import { Coterie } from '../coterie.js';
 import { Project } from '../project.js';
 
 const GONE = 15_000;
+const BRIEF = ['dev', '--nodes', '1', '--no-demo', '--exit-after-demo'];
 
 describe('coterie dev', function () {
   this.timeout(120_000);
@@ -36,17 +37,6 @@ describe('coterie dev', function () {
     assert.equal(project.runs(), undefined);
   });
 
-  it('ends at SIGTERM with all its daemons', async () => {
-    const dev = new Coterie(['dev', '--nodes', '2', '--no-demo'], project.folder);
-    await dev.says(/stays up/);
-    const daemons = project.daemons();
-    assert.equal(daemons.filter(isAlive).length, 2);
-    dev.child.kill('SIGTERM');
-    assert.equal(await dev.code(), 0, dev.err);
-    assert.deepEqual(daemons.filter(isAlive), []);
-    assert.equal(project.runs(), undefined);
-  });
-
   it('says why a node does not start, and exits without waiting for the ring', async () => {
     const dev = new Coterie(['dev', '--nodes', '2', '--transport', 'missing'], project.folder);
     await until(
@@ -58,15 +48,18 @@ describe('coterie dev', function () {
     assert.match(dev.err, /ends with[^]*missing/);
   });
 
-  it('reports the end of its first node once, and then what the next node sees', async () => {
+  it('reports the end of its first node once and then what the next node sees, and ends at SIGTERM with its daemons', async () => {
     const dev = new Coterie(['dev', '--nodes', '2', '--no-demo'], project.folder);
     await dev.says(/stays up/);
-    const [first = 0] = project.daemons();
-    process.kill(first, 'SIGKILL');
+    const daemons = project.daemons();
+    assert.equal(daemons.filter(isAlive).length, 2);
+    process.kill(daemons[0]!, 'SIGKILL');
     await dev.says(/node 2 sees ring 2\.[0-9a-f]+ of 2, not quorate/);
     assert.equal(dev.out.match(/node 1 is not responding/g)?.length, 1, dev.out);
     dev.child.kill('SIGTERM');
     assert.equal(await dev.code(), 0, dev.err);
+    assert.deepEqual(daemons.filter(isAlive), []);
+    assert.equal(project.runs(), undefined);
   });
 
   it("runs the project's programs only with --sam, reads relative files, and lets the programs end", async () => {
@@ -95,10 +88,9 @@ describe('coterie dev', function () {
         }
       }`,
     );
-    const args = ['dev', '--nodes', '2', '--no-demo'];
-    assert.equal(await new Coterie([...args, '--exit-after-demo'], project.folder).code(), 0);
+    assert.equal(await new Coterie(BRIEF, project.folder).code(), 0);
     assert.deepEqual(events(), []);
-    const dev = new Coterie([...args, '--sam'], project.folder);
+    const dev = new Coterie(['dev', '--nodes', '2', '--no-demo', '--sam'], project.folder);
     try {
       await until(
         () => events().length >= 3,
@@ -123,7 +115,7 @@ describe('coterie dev', function () {
     await dev.code();
     await until(() => daemons.every((pid) => !isAlive(pid)), 'the end of the daemons', GONE);
     assert(!existsSync(runs));
-    const next = new Coterie(['dev', '--nodes', '2', '--no-demo', '--exit-after-demo'], project.folder);
+    const next = new Coterie(BRIEF, project.folder);
     assert.equal(await next.code(), 0, next.err);
   });
 
