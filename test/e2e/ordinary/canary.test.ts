@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { freeUdpPort } from '@coterie/test-support';
+import { freeUdpPorts, rotate } from '@coterie/test-support';
 import { KEY, onPorts, type MemberProgram } from '@coterie/test-support/members/member-program';
 import { Project } from './project.js';
 
@@ -65,9 +65,7 @@ describe('A rollout after a canary without a vote has run a new engine', functio
   async function runCanary(setup: { durable: boolean; folders: boolean; note?: string }): Promise<void> {
     project.write('engines.mjs', engines(setup.durable));
     project.write('app.mjs', APP);
-    const ports = new Set<number>();
-    while (ports.size < CANARY) ports.add(await freeUdpPort());
-    members = onPorts([...ports]);
+    members = onPorts(await freeUdpPorts(CANARY));
     members[CANARY] = { ...members[CANARY], quorum_votes: 0 };
     hasFolders = setup.folders;
     await Promise.all(VOTERS.map((node) => notesOf(start(node, { isNew: false }))));
@@ -75,8 +73,9 @@ describe('A rollout after a canary without a vote has run a new engine', functio
   }
 
   for (const [what, signal, setup] of [
-    ['has written to memory', 'SIGTERM', { durable: false, note: 'canary' }],
-    ['has written to memory', 'SIGKILL', { durable: false, note: 'canary' }],
+    ...rotate('the end of a canary', ['SIGTERM', 'SIGKILL'] as const).map(
+      (signal) => ['has written to memory', signal, { durable: false, note: 'canary' }] as const,
+    ),
     ['has written nothing durable', 'SIGTERM', { durable: true }],
   ] as const)
     it(`ends if the canary ${what}, and was deleted with ${signal}`, async () => {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
-import { describeWith, program, root, until } from '@coterie/test-support';
+import { describeWith, program, root, rotate, until } from '@coterie/test-support';
 import type { Order, State } from '../remote.js';
 
 const SUBNET = '10.213.7';
@@ -50,7 +50,9 @@ class RemoteNode {
   }
 }
 
-for (const path of ['native', 'dgram']) {
+const PATHS = ['native', 'dgram'];
+
+for (const path of PATHS) {
   describeWith([root, program('ip')], `two network namespaces, ${path} sockets`, function () {
     this.timeout(30_000);
     const [here, there] = [`coterie-${process.pid}-1`, `coterie-${process.pid}-2`] as const;
@@ -59,29 +61,13 @@ for (const path of ['native', 'dgram']) {
     beforeEach(() => {
       ip('netns', 'add', here);
       ip('netns', 'add', there);
-      ip(
-        '-n',
-        here,
-        'link',
-        'add',
-        'ring0',
-        'mtu',
-        `${MTU}`,
-        'type',
-        'veth',
-        'peer',
-        'name',
-        'ring0',
-        'netns',
-        there,
-      );
+      ip('-n', here, 'link', 'add', 'ring0', 'type', 'veth', 'peer', 'name', 'ring0', 'netns', there);
       for (const [index, namespace] of [here, there].entries()) {
         ip('-n', namespace, 'addr', 'add', `${SUBNET}.${index + 1}/24`, 'brd', '+', 'dev', 'ring0');
         ip('-n', namespace, 'addr', 'add', `fd77::${index + 1}/64`, 'dev', 'ring0', 'nodad');
         ip('-n', namespace, 'link', 'set', 'ring0', 'mtu', `${MTU}`, 'up');
         ip('-n', namespace, 'link', 'set', 'lo', 'up');
       }
-      ip('-n', there, 'link', 'set', 'ring0', 'mtu', `${MTU}`);
     });
 
     afterEach(async () => {
@@ -144,7 +130,8 @@ for (const path of ['native', 'dgram']) {
       });
     }
 
-    for (const name of ['udpu', 'udp'] as const) {
+    // The two kinds of sockets get different transports.
+    for (const name of rotate(PATHS.indexOf(path), ['udpu', 'udp'] as const)) {
       it(`${name}: survives the loss of the interface, and delivers to itself meanwhile`, async () => {
         const [a, b] = (await ring(name, v4)) as [RemoteNode, RemoteNode];
         ip('-n', here, 'link', 'set', 'ring0', 'down');
