@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
-import { cpSync, mkdirSync, writeFileSync } from 'node:fs';
+import { cpSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { freeUdpPort, ROOT } from '@coterie/test-support';
 import { minimalConf } from '@coterie/test-support/cluster/corosync-conf';
@@ -8,6 +8,7 @@ import { MemberProgram } from '@coterie/test-support/members/member-program';
 import { listedDaemon } from '@coterie/test-support/projects/listed-daemon';
 import { Workshop } from '@coterie/test-support/projects/workshop';
 import { pluginIn } from '@coterie/testkit';
+import { writePlugin } from './small-plugins.js';
 
 const SCHEMA = {
   type: 'object',
@@ -38,26 +39,8 @@ describe('The tools, for a daemon of your own', function () {
   ): Promise<void> {
     project = join(workshop.folder, `daemon-${++projects}`);
     const own = Object.entries(provides).map(([name, provision]) => {
-      const folder = `${project}-${name}`;
-      const coterie = {
-        manifest: 1,
-        kind: 'service',
-        name,
-        entry: './plugin.js',
-        sdk: '^0.1.0',
-        config: './schema.json',
-      };
-      mkdirSync(folder);
-      writeFileSync(
-        join(folder, 'package.json'),
-        JSON.stringify({ name, version: '1.0.0', type: 'module', coterie }),
-      );
-      writeFileSync(join(folder, 'schema.json'), JSON.stringify(SCHEMA));
-      writeFileSync(
-        join(folder, 'plugin.js'),
-        `import * as sdk from '@coterie/sdk';\nexport const plugin = sdk.definePlugin({ provides: [${provision}] });`,
-      );
-      return folder;
+      const code = `export const plugin = sdk.definePlugin({ provides: [${provision}] });`;
+      return writePlugin(workshop.folder, { name, code, schema: SCHEMA });
     });
     listedDaemon(project, ['core', 'transport-udp', ...ours], own);
     writeFileSync(join(project, 'corosync.conf'), minimalConf(await freeUdpPort()) + sections);
@@ -101,9 +84,9 @@ describe('The tools, for a daemon of your own', function () {
     const speaker = `sdk.provide(sdk.token('Speaker'), { inject: { config: sdk.Config, database: sdk.Database },
       useFactory: ({ config, database }) => database.set('speaker.said', sdk.value.string(config.section.word)) })`;
     await compose(['engine-cpg', 'engine-confdb'], { speaker }, 'speaker {\n  word: ahoy\n}\n');
-    await start('coterie', 'dev', '--no-demo').says(/Ctrl-C/);
+    await start('coterie', 'dev', '--no-demo', '--nodes', '2').says(/Ctrl-C/);
     assert.equal(await run('coterie', 'db', 'get', 'speaker.said', '--node', '2'), 'ahoy\nexit 0');
-    assert.match(await run('coterie', 'status'), /^All is well[^]*3 of 3 nodes[^]*exit 0$/);
+    assert.match(await run('coterie', 'status'), /^All is well[^]*2 of 2 nodes[^]*exit 0$/);
   });
 
   it('offer under -t what the daemon injects, and warn of two providers as the daemon does', async () => {

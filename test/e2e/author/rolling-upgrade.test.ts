@@ -24,8 +24,9 @@ describeWith([program('setpriv')], 'a generated engine whose messages change', f
 
   before(() => {
     workshop = new Workshop();
-    first = generated(workshop, 'first');
-    second = generated(workshop, 'second');
+    workshop.run(workshop.folder, 'coterie', 'generate', 'engine', '@acme/my-board', '--low-level', '--yes');
+    first = join(workshop.folder, 'my-board');
+    second = workshop.spoil(first, 'package.json', '"version": "0.1.0"', '"version": "0.2.0"');
     speakVersionTwo(second);
     for (const folder of [first, second]) workshop.run(folder, 'tsc', '-b');
   });
@@ -86,18 +87,9 @@ describeWith([program('setpriv')], 'a generated engine whose messages change', f
   });
 });
 
-function generated(workshop: Workshop, directory: string): string {
-  const command = ['generate', 'engine', '@acme/my-board', '--low-level', '--yes', '--directory', directory];
-  workshop.run(workshop.folder, 'coterie', ...command);
-  return join(workshop.folder, directory);
-}
-
 /** Adds version 2 of the engine's messages, in which a new message names the process of a line. Version 1 still works. */
 function speakVersionTwo(folder: string): void {
-  edit(folder, 'package.json', [
-    ['"version": "0.1.0"', '"version": "0.2.0"'],
-    ['"max": 1', '"max": 2'],
-  ]);
+  edit(folder, 'package.json', [['"max": 1', '"max": 2']]);
   edit(folder, 'src/messages.ts', [
     ['boundedString,', 'boundedString, i32,'],
     [

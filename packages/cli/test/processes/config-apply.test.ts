@@ -15,7 +15,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { AdminClient } from '@coterie/engine-admin/client';
 import { CfgClient } from '@coterie/engine-cfg/client';
-import { freeUdpPorts, until } from '@coterie/test-support';
+import { freeUdpPorts, killAll, until } from '@coterie/test-support';
 import { Coterie } from '../coterie.js';
 
 const root = join(import.meta.dirname, '../../../..');
@@ -73,13 +73,6 @@ describe('coterie config apply and reload, with a file for each daemon', functio
     daemons.set(node, child);
   }
 
-  async function kill(node: number): Promise<void> {
-    const child = daemons.get(node);
-    if (child === undefined || child.exitCode !== null || child.signalCode !== null) return;
-    child.kill('SIGKILL');
-    await once(child, 'exit');
-  }
-
   async function coterie(node: number, ...args: string[]): Promise<{ code: number | null; all: string }> {
     const command = new Coterie([...args, '--run-dir', runDir(node)], folder);
     const code = await command.code();
@@ -100,11 +93,11 @@ describe('coterie config apply and reload, with a file for each daemon', functio
       const unchanged = result.nodes.filter(({ changed }) => !changed.includes('totem.token'));
       return result.applied && result.nodes.length === nodes.length && unchanged.length === nodes.length;
     };
-    const pause = (): Promise<boolean> => new Promise((resolve) => setTimeout(resolve, 100, false));
     await until(
-      async () => (await check().catch(() => false)) || pause(),
+      () => check().catch(() => false),
       () => [...logs.values()].map((log) => log.slice(-2000)).join('\n\n'),
       60_000,
+      250,
     );
   }
 
@@ -121,7 +114,7 @@ describe('coterie config apply and reload, with a file for each daemon', functio
   });
 
   afterEach(async () => {
-    await Promise.all(ALL.map(kill));
+    await killAll([...daemons.values()]);
     rmSync(folder, { recursive: true, force: true });
   });
 
@@ -186,16 +179,12 @@ describe('coterie config apply and reload, with a file for each daemon', functio
   });
 
   it('reports files that differ in what must agree, and removes a running node', async () => {
-    const differences = (): ReturnType<typeof coterie> => coterie(1, 'status');
     const difference = new RegExp(
       'totem.token is \\d+ on nodes 1, 2 but \\d+ on node 3'.replaceAll(' ', '\\s+'),
     );
+    const isReported = async (): Promise<boolean> => difference.test((await coterie(1, 'status')).all);
     writeFileSync(path(3), text(2500));
-    await until(
-      async () => difference.test((await differences()).all),
-      'the difference, before a reload',
-      60_000,
-    );
+    await until(isReported, 'the difference, before a reload', 60_000, 1500);
     const differing = await coterie(1, 'reload');
     assert.equal(differing.code, 0, differing.all);
     assert.match(differing.all, difference);
@@ -203,7 +192,7 @@ describe('coterie config apply and reload, with a file for each daemon', functio
 
     writeFileSync(path(3), text(2000, [3, 2, 1], 'on'));
     assert.match((await coterie(1, 'reload')).all, /All nodes use the new configuration/);
-    await until(async () => !difference.test((await differences()).all), 'the end of the difference', 60_000);
+    await until(async () => !(await isReported()), 'the end of the difference', 60_000, 1500);
 
     writeFileSync(path(3), text(2000, [1, 2]));
     assert.equal((await coterie(1, 'reload')).code, 1);

@@ -74,8 +74,7 @@ describe('a program as a member', function () {
       await Promise.all(members.map((member) => quorate(member, 3)));
       const ring = await quorate(members[0]!, 3);
       // Nothing else runs in this thread meanwhile.
-      const end = performance.now() + 5000;
-      while (performance.now() < end);
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 5000);
       assert.equal(await quorate(members[0]!, 3), ring);
     } finally {
       await Promise.all(members.map((member) => member.close()));
