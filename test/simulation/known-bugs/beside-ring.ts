@@ -176,7 +176,7 @@ export const rows: readonly KnownBug[] = [
       'Keys stayed in memory, links could be spoofed, and reassembled packets could exceed their buffer.',
     tests: [
       {
-        file: 'packages/transport-knet/test/links.test.ts',
+        file: 'packages/transport-knet/test/links.long.test.ts',
         test: 'drops packets with a wrong source, and counts them by reason',
         property:
           'A packet counts for a link only if it comes from the address that the nodelist has for its sender on that link.',

@@ -35,7 +35,7 @@ export const rows: readonly KnownBug[] = [
   }),
   leftOut('79f43112', 'A program without a callback for messages crashed at a fragment.', inLibrary),
   found('15b2e94c', 'Programs could send while the ring synchronised.', {
-    file: `${core}/routing/client-router.test.ts`,
+    file: `${core}/routing/client-router.long.test.ts`,
     test: 'holds requests that need room during synchronisation, and runs the others',
     property: 'Such requests wait until synchronisation ends.',
     finds: ['15b2e94c-sends-during-synchronisation'],
@@ -84,7 +84,7 @@ export const rows: readonly KnownBug[] = [
     },
   ),
   found('b34c1e28', 'Programs that connected early received random data.', {
-    file: `${core}/routing/client-router.test.ts`,
+    file: `${core}/routing/client-router.long.test.ts`,
     test: 'lets nobody in before the first synchronisation, nor to an engine that is not here',
     property: 'Such programs get TRY_AGAIN.',
     finds: ['b34c1e28-early-clients'],
@@ -96,19 +96,19 @@ export const rows: readonly KnownBug[] = [
     'Cannot occur: the buffers belong to libqb. Tests of Coterie’s own socket try frames up to the largest (core/test/ipc).',
   ),
   found('1135c911', 'Flow control could block a connection for ever.', {
-    file: `${core}/routing/client-router.test.ts`,
+    file: `${core}/routing/client-router.long.test.ts`,
     test: 'lets those who wait for room continue in turn',
     property: 'All waiting programs continue when there is room.',
     finds: ['1135c911-held-for-ever'],
   }),
   found('3b320c17', 'When the daemon had no file descriptor left, its clients were not told.', {
-    file: `${core}/routing/client-router.test.ts`,
+    file: `${core}/routing/client-router.long.test.ts`,
     test: 'lets in 64 connections of a user and 1,024 in all, and more when some have gone',
     property: 'Programs get NO_RESOURCES at a limit far below the number of file descriptors.',
     finds: ['3b320c17-connections-without-end'],
   }),
   found('libqb c89b11c, 7f56f58', 'Connections that never finished their handshake were kept.', {
-    file: `${core}/ipc/stream-server.test.ts`,
+    file: `${core}/ipc/stream-server.long.test.ts`,
     test: 'ends what does not finish its handshake in five seconds',
     property: 'Such connections end after five seconds.',
     finds: ['c89b11c-half-open-connections'],

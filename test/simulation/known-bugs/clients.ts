@@ -11,7 +11,7 @@ export const rows: readonly KnownBug[] = [
       'The daemon accepted a size that was negative or larger than the request, and read foreign memory (libqb).',
     tests: [
       {
-        file: 'packages/core/test/routing/client-router.test.ts',
+        file: 'packages/core/test/routing/client-router.long.test.ts',
         test: 'answers bad requests with INVALID_PARAM and keeps the connection',
         property: 'A request whose size field is wrong is refused.',
         finds: ['h2-size-believed'],
