@@ -9,7 +9,6 @@ import { builtFrom } from './built.js';
 import type { Attempt, Finding } from './try-planted.js';
 
 const program = new URL('try-planted.js', import.meta.url);
-const root = ROOT_URL;
 
 describe('The known bugs', function () {
   this.timeout(600_000);
@@ -20,9 +19,17 @@ describe('The known bugs', function () {
         scenarios.map((scenario) => ({ row, ...scenario })),
       );
       for (const { row, name, run } of found) it(`${row}: ${name}`, () => run());
-      rediscovery(area);
     });
   }
+
+  const attempts = areas.flatMap(attemptsOf);
+  let findings: Promise<(Finding | null)[]> | undefined;
+  for (const [index, { bug }] of attempts.entries())
+    it(`are found again: ${bug}`, async () => {
+      const finding = (await (findings ??= withPlanted(undefined, program, attempts)))[index];
+      assert.ok(finding, 'nothing was found wrong');
+      assert.ok(finding.property, finding.message);
+    });
 
   it('are those of the catalogue', () => {
     const rows = areas.flatMap((area) => area.rows.map(({ row }) => row));
@@ -42,7 +49,7 @@ describe('The known bugs', function () {
   it('name suites that are there', () => {
     const tests = areas.flatMap((area) => area.rows.flatMap(({ tests = [] }) => tests));
     assert.deepEqual(
-      tests.filter(({ file }) => !existsSync(new URL(file, root))),
+      tests.filter(({ file }) => !existsSync(new URL(file, ROOT_URL))),
       [],
     );
   });
@@ -55,9 +62,8 @@ describe('The known bugs', function () {
   });
 });
 
-/** Plants each bug of the area, and sees that what is to find it does. */
-function rediscovery({ file, rows }: Area): void {
-  const attempts: Attempt[] = rows.flatMap(({ scenarios = [], tests = [] }) => [
+function attemptsOf({ file, rows }: Area): Attempt[] {
+  return rows.flatMap(({ scenarios = [], tests = [] }) => [
     ...scenarios.flatMap(({ name, finds }) =>
       finds.map((bug) => ({ bug, module: new URL(`${file}.js`, import.meta.url).href, scenario: name })),
     ),
@@ -65,15 +71,4 @@ function rediscovery({ file, rows }: Area): void {
       each.finds.map((bug) => ({ bug, module: builtFrom(each.file).href, test: each.test })),
     ),
   ]);
-  let findings: (Finding | null)[] = [];
-  before(async () => {
-    findings = await withPlanted(undefined, program, attempts, 500_000);
-  });
-  attempts.forEach(({ bug }, i) => {
-    it(`finds again: ${bug}`, () => {
-      const finding = findings[i];
-      assert.ok(finding, 'nothing was found wrong');
-      assert.ok(finding.property, finding.message);
-    });
-  });
 }

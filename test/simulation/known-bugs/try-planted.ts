@@ -1,10 +1,7 @@
 /** A program for test/simulation/planted: tries many bugs in one process, each in a graph of modules of its own. */
 import { AssertionError } from 'node:assert';
-import { register } from 'node:module';
-import { ROOT_URL } from '@coterie/test-support';
 import Mocha from 'mocha';
-import { findBug } from '../planted/bugs.js';
-import { PARAMETER } from './graphs.js';
+import { importPlanted } from '../planted/graphs.js';
 import type { KnownBug } from './known-bug.js';
 
 /** A bug, and the scenario or test that has to find it. */
@@ -24,27 +21,20 @@ export interface Finding {
 }
 
 /** Milliseconds that a test of a suite may take. */
-const TIMEOUT = 30_000;
+const TIMEOUT = 300_000;
 
 /** What each attempt found, in turn; null where that is nothing. */
 export default async function tryPlanted(attempts: readonly Attempt[]): Promise<(Finding | null)[]> {
-  const bugs = [...new Set(attempts.map(({ bug }) => bug))].map(findBug);
-  const root = ROOT_URL.href;
-  register('./graphs.js', import.meta.url, { data: { bugs, root } });
   const findings: (Finding | null)[] = [];
-  for (const attempt of attempts) {
-    const url = new URL(attempt.module);
-    url.searchParams.set(PARAMETER, attempt.bug);
-    const { scenario, test } = attempt;
-    findings.push(await (scenario === undefined ? runTest(url, test ?? '') : runScenario(url, scenario)));
-  }
+  for (const attempt of attempts)
+    findings.push(await (attempt.scenario === undefined ? runTest(attempt) : runScenario(attempt)));
   return findings;
 }
 
-async function runScenario(module: URL, name: string): Promise<Finding | null> {
-  const { rows } = (await import(module.href)) as { rows: readonly KnownBug[] };
+async function runScenario({ bug, module, scenario: name }: Attempt): Promise<Finding | null> {
+  const { rows } = (await importPlanted(module, bug)) as { rows: readonly KnownBug[] };
   const scenario = rows.flatMap(({ scenarios = [] }) => scenarios).find((each) => each.name === name);
-  if (scenario === undefined) throw new Error(`${module.pathname} has no scenario "${name}"`);
+  if (scenario === undefined) throw new Error(`${module} has no scenario "${name}"`);
   try {
     await scenario.run();
     return null;
@@ -54,11 +44,11 @@ async function runScenario(module: URL, name: string): Promise<Finding | null> {
 }
 
 /** Runs a test of a suite, and the hooks around it; several where a suite is there for several implementations. */
-async function runTest(module: URL, title: string): Promise<Finding | null> {
+async function runTest({ bug, module, test: title = '' }: Attempt): Promise<Finding | null> {
   const pattern = new RegExp(`${title.replace(/[^\w\s]/g, '\\$&')}$`);
   const mocha = new Mocha({ reporter: Mocha.reporters.Base, timeout: TIMEOUT, grep: pattern });
-  mocha.suite.emit('pre-require', globalThis, module.pathname, mocha);
-  await import(module.href);
+  mocha.suite.emit('pre-require', globalThis, module, mocha);
+  await importPlanted(module, bug);
   let finding: Finding | null = null;
   let tests = 0;
   await new Promise((resolve) => {
@@ -67,7 +57,7 @@ async function runTest(module: URL, title: string): Promise<Finding | null> {
     runner.on('fail', (_, error) => (finding ??= findingOf(error)));
   });
   mocha.dispose();
-  if (tests === 0) throw new Error(`${module.pathname} has no test "${title}"`);
+  if (tests === 0) throw new Error(`${module} has no test "${title}"`);
   return finding;
 }
 

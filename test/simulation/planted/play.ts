@@ -1,11 +1,15 @@
 import { builtFrom } from '../known-bugs/built.js';
-import type { Schedules } from './bug.js';
+import type { Area, Schedules } from './bug.js';
+import { importPlanted } from './graphs.js';
 
-/** A program for `withPlanted`: runs a script, and returns its violations. */
-export default async function play([schedules, script]: readonly [string, string]): Promise<
-  readonly string[]
-> {
-  const { scripts } = (await import(builtFrom(schedules).href)) as Schedules;
-  if (scripts[script] === undefined) throw new Error(`${schedules} has no script ${script}`);
-  return scripts[script]();
+/** A program for `withPlanted`: runs the script of each bug with that bug, and returns the violations of each. */
+export default async function play({ schedules, bugs }: Area): Promise<(readonly string[])[]> {
+  const found: (readonly string[])[] = [];
+  for (const { name, script } of bugs) {
+    // If the process fails, its output names the bug.
+    console.error(`${script} with ${name}`);
+    const { scripts } = (await importPlanted(builtFrom(schedules).href, name)) as Schedules;
+    found.push(await scripts[script]!());
+  }
+  return found;
 }

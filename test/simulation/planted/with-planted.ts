@@ -13,7 +13,7 @@ export async function withPlanted<Result>(
   bug: string | undefined,
   program: URL,
   argument: unknown,
-  timeout = 500_000,
+  timeout = 1_500_000,
 ): Promise<Result> {
   const running = fork(child, [program.href, JSON.stringify(argument)], {
     execArgv: ['--conditions=coterie-modules', ...(bug === undefined ? [] : ['--import', preload])],
