@@ -24,6 +24,8 @@ const TYPICAL_SECONDS = { quick: 0.5, long: 8 };
 const TYPICAL_LOAD = 0.5;
 /** The cores of a machine with two that a run keeps busy. */
 const BUSY_CORES = 1.8;
+/** Simulations share a process up to this CPU time, because a new one takes seconds to load and to warm up. */
+const BATCH_SECONDS = 150;
 
 /** @param {string} file @returns {{ seconds: number, cpuSeconds: number }} */
 export function costOf(file) {
@@ -38,12 +40,14 @@ export function costOf(file) {
 /** @param {readonly string[]} files @returns {Job[]} the longest first, so that all end at about the same time */
 export function jobsOf(files) {
   const jobs = new Map();
+  let batch = 0;
   for (const file of files.toSorted()) {
-    const group = groupOf(file);
-    const key = PORTABLE.includes(group.suite) || group.together ? group : file;
+    const [group, { seconds, cpuSeconds }] = [groupOf(file), costOf(file)];
     const background = group.suite === 'simulation';
+    if (background && jobs.get(batch)?.cpuSeconds + cpuSeconds > BATCH_SECONDS) batch++;
+    const key = background ? batch : PORTABLE.includes(group.suite) || group.together ? group : file;
     if (!jobs.has(key)) jobs.set(key, { ...group, background, files: [], seconds: 0, cpuSeconds: 0 });
-    const [job, { seconds, cpuSeconds }] = [jobs.get(key), costOf(file)];
+    const job = jobs.get(key);
     job.files.push(file);
     job.seconds += seconds;
     job.cpuSeconds += cpuSeconds;

@@ -1,7 +1,7 @@
 /**
  * Which tests run when. A test's folder decides its suite. In a package, `test/simulation/` is for long runs of the
  * simulated cluster, `test/processes/` for tests that start daemons and other processes, and all else belongs to `npm
- * test`. Only a file `NAME.long.test.ts` there does not: it takes over four seconds, and is in the suite `long`.
+ * test`. Only a file `NAME.long.test.ts` there does not: it takes over two seconds, and is in the suite `long`.
  */
 
 /** What `.ci/run` runs for every change. An entry that matches nothing is a failure. */
@@ -104,7 +104,7 @@ export const TESTS_OF_PACKAGE = {
 };
 
 /**
- * @typedef {object} Group Test files. Each gets a process of its own, unless its suite is portable or it is `together`.
+ * @typedef {object} Group Test files. Each gets a process of its own, unless it is portable, a simulation or `together`.
  * @property {string} suite
  * @property {RegExp} files
  * @property {boolean} [together] its files run one after the other

@@ -55,6 +55,12 @@ describe('The test runner', () => {
     assert.deepEqual(tooLong, [], `split what takes over ${left.toFixed(1)} minutes: ${tooLong.join(' ')}`);
   });
 
+  it('lets simulations share processes, of which there are enough for several cores', () => {
+    const files = filesOf('simulation');
+    const { length } = jobsOf(files);
+    assert.ok(length >= 4 && length < files.length / 3, `${length} processes`);
+  });
+
   it('puts each file into one shard, and balances the shards', () => {
     const all = filesOf('all');
     const shards = ['1/3', '2/3', '3/3'].map((which) => shard(all, which));
