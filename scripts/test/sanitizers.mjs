@@ -71,6 +71,7 @@ export async function runSanitizers({ node, env }, total) {
 
 async function buildAddon(native, environment) {
   const command = ['npx', 'node-gyp', 'rebuild', '--silent', '--jobs', 'max', '--directory', native];
-  const env = { ...environment, CXXFLAGS: `${FLAGS} -O1`, LDFLAGS: FLAGS };
+  // Optimising would more than double the time of the build, and the tests spend little time in the addons.
+  const env = { ...environment, CXXFLAGS: `${FLAGS} -O0`, LDFLAGS: FLAGS };
   if ((await runProgram(command, { env })) !== 0) throw new Error(`the sanitized build of ${native}`);
 }

@@ -1,6 +1,7 @@
-import assert from 'node:assert/strict';
 import { describeWith, oneIn, program } from '@coterie/test-support';
-import { verify } from './spin.js';
+import { assertHolds, assertViolates } from './spin.js';
+
+const MODEL = 'epochs.pml';
 
 const WITHOUT_FOLDERS = 'STEPS=4 RESTARTS=1 RESTARTING=1';
 const WITH_FOLDERS = 'STEPS=3 RESTARTS=1 FOLDERS=7';
@@ -51,23 +52,15 @@ const mutants = {
 describeWith([program('spin'), program('gcc')], 'The model of replicated state', function () {
   this.timeout(300_000);
 
-  for (const [what, macros] of oneIn(4, Object.entries(configurations))) {
-    it(`loses no acknowledged write with ${what}`, () => {
-      verify(macros, (report) => {
-        assert.match(report, /errors: 0/);
-        assert.doesNotMatch(report, /Search not completed|depth too small/);
-      });
-    });
-  }
+  for (const [what, macros] of oneIn(4, Object.entries(configurations)))
+    it(`loses no acknowledged write with ${what}`, () => assertHolds(MODEL, macros));
 
   for (const [what, macros] of Object.entries(mutants))
-    it(`loses one if ${what}`, () => verify(macros, (report) => assert.match(report, /assertion violated/)));
+    it(`loses one if ${what}`, () => assertViolates(MODEL, macros));
 
   it('leaves all nodes waiting if the voters change before the next ones have caught up', () =>
-    verify(`NO_CATCH_UP ${DURABLE_GROWING}`, (report) => assert.match(report, /assertion violated.*wipes/)));
+    assertViolates(MODEL, `NO_CATCH_UP ${DURABLE_GROWING}`, /wipes/));
 
   it('leaves a majority with its disks waiting if a store has to know the last epoch', () =>
-    verify(`DISKS_NEED_LAST_EPOCH ${DURABLE}`, (report) =>
-      assert.match(report, /assertion violated.*wipes/),
-    ));
+    assertViolates(MODEL, `DISKS_NEED_LAST_EPOCH ${DURABLE}`, /wipes/));
 });

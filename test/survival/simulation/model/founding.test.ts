@@ -1,6 +1,7 @@
-import assert from 'node:assert/strict';
 import { describeWith, program } from '@coterie/test-support';
-import { verify } from './spin.js';
+import { assertHolds, assertViolates } from './spin.js';
+
+const MODEL = 'founding.pml';
 
 const configurations = {
   'without folders': 'FOLDERS=0',
@@ -19,18 +20,10 @@ const mutants = {
 
 describeWith([program('spin'), program('gcc')], 'The model of founding', function () {
   this.timeout(300_000);
-  const search = (macros: string, check: (report: string) => void): void =>
-    verify(macros, check, 'founding.pml');
 
   for (const [what, macros] of Object.entries(configurations))
-    it(`holds ${what}`, () =>
-      search(macros, (report) => {
-        assert.match(report, /errors: 0/);
-        assert.doesNotMatch(report, /Search not completed|depth too small/);
-      }));
+    it(`holds ${what}`, () => assertHolds(MODEL, macros));
 
   for (const [what, [macros, property]] of Object.entries(mutants))
-    it(what, () =>
-      search(macros, (report) => assert.match(/assertion violated.*/.exec(report)?.[0] ?? '', property)),
-    );
+    it(what, () => assertViolates(MODEL, macros, property));
 });

@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import {
@@ -29,11 +30,26 @@ function besideModels(use: (run: Run, cwd: string) => string): string {
   }
 }
 
+/** Searches all states of a model with these macros. */
+export function assertHolds(model: string, macros: string): void {
+  verify(model, macros, '-O1', (report) => {
+    assert.match(report, /errors: 0/);
+    assert.doesNotMatch(report, /Search not completed|depth too small/);
+  });
+}
+
+/** This search ends at the first violation, so optimising it would take longer than it saves. */
+export function assertViolates(model: string, macros: string, assertion = /./): void {
+  verify(model, macros, '-O0', (report) =>
+    assert.match(/assertion violated.*/.exec(report)?.[0] ?? '', assertion, report),
+  );
+}
+
 /**
  * Gives `check` the report of a search. A report that has passed is reused while the search has the same inputs, unless
  * `COTERIE_SPIN=all`.
  */
-export function verify(macros: string, check: (report: string) => void, model = 'epochs.pml'): void {
+function verify(model: string, macros: string, level: string, check: (report: string) => void): void {
   const hash = createHash('sha256')
     .update(`${model} ${macros}`)
     .update(execFileSync('spin', ['-V']));
@@ -44,18 +60,18 @@ export function verify(macros: string, check: (report: string) => void, model = 
   const report =
     existsSync(file) && process.env['COTERIE_SPIN'] !== 'all'
       ? readFileSync(file, 'utf8')
-      : search(model, macros);
+      : search(model, macros, level);
   rmSync(file, { force: true });
   check(report);
   mkdirSync(PASSED, { recursive: true });
   writeFileSync(file, report);
 }
 
-/** Searches all states of a model with these macros, and returns the report of spin. */
-function search(model: string, macros: string): string {
+/** Returns the report of spin. @param level that of gcc's optimisation */
+function search(model: string, macros: string, level: string): string {
   return besideModels((run) => {
     run('spin', ...macros.split(' ').map((macro) => `-D${macro}`), '-a', model);
-    run('gcc', '-w', '-O1', '-DSAFETY', '-DNOREDUCE', '-o', 'pan', 'pan.c');
+    run('gcc', '-w', level, '-DSAFETY', '-DNOREDUCE', '-o', 'pan', 'pan.c');
     return run('./pan', '-m10000', '-n');
   });
 }
