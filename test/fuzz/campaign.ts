@@ -44,13 +44,15 @@ export interface CampaignOptions {
   readonly count: number;
   readonly seed: number;
   readonly progress?: Progress<RunRecord>;
+  /** Repeats only the inputs that seem to take too long, which is faster, but makes `slowest` an upper bound. */
+  readonly isRough?: boolean;
   /** Called from time to time with the number of inputs so far. */
   onProgress?(done: number): void;
 }
 
 /** Gives the target `count` inputs, or fewer if one of them fails. The same seed gives the same inputs. */
 export async function campaign(target: Target, options: CampaignOptions): Promise<Campaign> {
-  const { count, seed, progress, onProgress } = options;
+  const { count, seed, progress, isRough, onProgress } = options;
   const random = new Prng(seed);
   const outcomes = new Map<string, number>();
   const heaps = new Map<number, number[]>();
@@ -77,7 +79,7 @@ export async function campaign(target: Target, options: CampaignOptions): Promis
     const inputs = length - source.left;
     if (memory.heap.length === looks) memory.passed(done + inputs);
     if (error === undefined) {
-      const slow = await slowestOf(target, source, slowest);
+      const slow = await slowestOf(target, source, isRough ? maxInputMs() : slowest);
       slowest = Math.max(slowest, slow.took);
       if (slow.took > maxInputMs()) find = { inputs: slow.inputs, error: tookTooLong(slow.took) };
     } else {

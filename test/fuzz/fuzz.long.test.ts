@@ -14,7 +14,7 @@ describe('hostile input', () => {
   for (const target of targets) {
     const count = Math.ceil(target.inputs * SHARE);
     it(`causes no failure: ${count} ${target.about}`, async () => {
-      const { inputs, find, outcomes } = await campaign(target, { count, seed: 1 });
+      const { inputs, find, outcomes } = await campaign(target, { count, seed: 1, isRough: true });
       assert.ifError(find?.error);
       assert.equal(inputs, count);
       for (const outcome of target.expected ?? []) assert.ok(outcomes.has(outcome), `never: ${outcome}`);
@@ -90,7 +90,7 @@ describe('a campaign', () => {
       return '';
     };
     const slow = decoder({ ...about, generate: (random) => mutator.next(random, { seeds }), decode });
-    const { find } = await campaign(slow, { count: 20, seed: 1 });
+    const { find } = await campaign(slow, { count: 20, seed: 1, isRough: true });
     assert.match(find?.error.message ?? '', /^an input took \d/);
   });
 });
