@@ -5,9 +5,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { describeWith, type Need } from '@coterie/test-support';
+import { describeWith, oneIn, type Need } from '@coterie/test-support';
 
-const SEEDS = ['3001', '3020'];
+const SEEDS = oneIn(
+  3,
+  Array.from({ length: 20 }, (_, i) => `${3001 + i}`),
+);
 /** The npm package with the Node.js program for this machine. */
 const NEWER = `node-${process.platform}-${process.arch}`;
 const NEWER_VERSION = '26.10.0';
@@ -39,7 +42,7 @@ describe('a seed gives the same trace', function () {
 
   it('in another process, with another locale and time zone', async () => {
     const first = await here();
-    assert.equal(first.length, 20);
+    assert.equal(first.length, SEEDS.length);
     assert.equal(new Set(first).size, first.length);
     const env = { LC_ALL: 'tr_TR.UTF-8', LANG: 'tr_TR.UTF-8', TZ: 'Asia/Kathmandu' };
     assert.deepEqual(await hashes(process.execPath, env), first);

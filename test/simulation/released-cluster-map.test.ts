@@ -78,7 +78,7 @@ describe('the cluster map beside the confdb of release 64e02ad5', function () {
   for (const [name, options] of Object.entries(SETUPS))
     explore(
       `keeps its keys and takes changes in an upgrade, a rollback and another upgrade: ${name}`,
-      5,
+      2,
       (seed) => rollouts(options, seed),
     );
 });

@@ -10,6 +10,7 @@ const at = (path: string) => join(ROOT, `${path}`);
 const coterie = at('packages/cli/bin/coterie.js');
 const preload = new URL('./planted/preload.js', import.meta.url).href;
 const schedules = at('test/simulation/schedules');
+const BATCH = 5;
 
 describe('coterie sim with a planted bug', function () {
   this.timeout(600_000);
@@ -55,7 +56,11 @@ describe('coterie sim with a planted bug', function () {
   it('prints the seed, the violation, its trace, the shortest schedule, and the commands that repeat it', async () => {
     const bug = 'b10-delivers-behind-gap';
     const results = join(folder, 'results.json');
-    const campaign = await sim(bug, '--seeds', '1..30', '--workers', '2', '--results', results);
+    // Each failure costs a search for its shortest schedule, so the seeds end soon after the first.
+    const upTo = (last: number) => sim(bug, '--seeds', `1..${last}`, '--workers', '1', '--results', results);
+    let last = BATCH;
+    let campaign = await upTo(last);
+    while (campaign.code === 0 && last < 30) campaign = await upTo((last += BATCH));
     assert.equal(campaign.code, 1, campaign.out);
     const seed = /^Schedule (\d+): violation$/m.exec(campaign.out)?.[1];
     assert.ok(seed !== undefined, campaign.out);
@@ -72,7 +77,7 @@ describe('coterie sim with a planted bug', function () {
     assert.equal(violated(shrunk.out), property);
     assert.ok(shrunk.out.length < replayed.out.length);
 
-    const continued = await sim(bug, '--seeds', '1..30', '--results', results);
+    const continued = await upTo(last);
     assert.equal(continued.code, 1, 'failures of before still count');
   });
 });

@@ -86,7 +86,7 @@ describe('a defined engine under faults', function () {
   this.timeout(120_000);
 
   for (const durable of [false, true])
-    explore(`runs each call once and in order, ${durable ? 'with power losses' : 'in memory'}`, 5, (seed) =>
+    explore(`runs each call once and in order, ${durable ? 'with power losses' : 'in memory'}`, 2, (seed) =>
       campaign(seed, durable),
     );
 

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { defineEngine, table } from '@coterie/sdk/define';
+import { rotate } from '@coterie/test-support';
 import { Prng } from '@coterie/testkit';
 import { agreed, deployed, logged } from '../defined-engines.js';
 import { addressOf, deskOf, migrated, problems, toEmail, watching, type User } from '../desk.js';
@@ -20,7 +21,7 @@ describe('a migration that renames a unique field', function () {
     await assert.rejects(c.use(second).put(2, 'ada'), { unique: ['email'] });
   });
 
-  for (const seed of [1, 3])
+  for (const seed of rotate(0, [1, 3]))
     it(`keeps lookups and the constraint in the rollout, the rollback and the migration, seed ${seed}`, async () => {
       const { c, install } = await deployed(first, { seed });
       const random = new Prng(seed);

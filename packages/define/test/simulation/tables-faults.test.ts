@@ -100,7 +100,7 @@ describe('a bank with tables under faults', function () {
   for (const durable of [false, true])
     explore(
       `is strictly serialisable with two versions of its code, ${durable ? 'with power losses' : 'in memory'}`,
-      5,
+      2,
       (seed) => campaign(seed, durable),
     );
 

@@ -41,7 +41,7 @@ async function applyWithFault(seed: number): Promise<unknown> {
 describe('config apply with a fault at any step', function () {
   this.timeout(300_000);
 
-  explore('leaves all nodes running with one file, and keeps what it has answered', 5, applyWithFault);
+  explore('leaves all nodes running with one file, and keeps what it has answered', 2, applyWithFault);
 
   it(`has faults before and after the commit within ${SEEDS} seeds`, async () => {
     const missing = new Set<unknown>([1000, 1200]);

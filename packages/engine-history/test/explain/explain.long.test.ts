@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { Cluster, ServiceEngine, definePlugin, inject, type Synchroniser } from '@coterie/sdk';
+import { rotate } from '@coterie/test-support';
 import { cluster } from '@coterie/testkit';
 import { readHistory } from '@coterie/sdk/history';
 import { explain } from '../../dist/explain/explain.js';
@@ -14,7 +15,7 @@ describe('The verdict on a changed membership', function () {
 
   for (const name of Object.keys(faults) as FaultName[]) {
     it(`names a fault: ${name}`, async () => {
-      for (const seed of SEEDS) {
+      for (const seed of rotate(name, SEEDS)) {
         const { verdict, namesNode } = await verdictOn(name, seed);
         assert.equal(verdict?.cause, faults[name].cause, `seed ${seed}: ${JSON.stringify(verdict)}`);
         assert.ok(namesNode, `seed ${seed}: ${verdict.summary}`);

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import { rotate } from '@coterie/test-support';
+import { oneIn, rotate } from '@coterie/test-support';
 import { describeRun, runCampaign, runSchedule, runScript, type Script } from '@coterie/testkit';
 
 /** The batches of seeds. `coterie sim` runs others, and more. */
-const SEEDS = { firsts: [1000, 1030, 1060, 1090, 1120, 1150], batch: 30 };
+const SEEDS = { firsts: Array.from({ length: 18 }, (_, i) => 1000 + 10 * i), batch: 10 };
 
 describe('random schedules', function () {
   this.timeout(600_000);
@@ -31,7 +31,7 @@ describe('random schedules', function () {
   });
 
   it('are the same when they are run again step by step, read from JSON', async () => {
-    for (let seed = 2000; seed < 2010; seed++) {
+    for (const seed of oneIn(3, [2000, 2001, 2002, 2003, 2004, 2005, 2006, 2007, 2008, 2009])) {
       const { script, trace } = await runSchedule(seed);
       const again = await runScript(JSON.parse(JSON.stringify(script)) as Script);
       assert.equal(again.trace.text(), trace.text());

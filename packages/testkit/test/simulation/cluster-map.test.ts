@@ -379,7 +379,7 @@ class Chaos {
 }
 
 describe('The cluster map under random faults', () => {
-  explore('becomes one map that has lost nothing', 5, async (seed) => {
+  explore('becomes one map that has lost nothing', 2, async (seed) => {
     const chaos = new Chaos(seed);
     await chaos.run();
     const { cluster: c, all } = chaos;

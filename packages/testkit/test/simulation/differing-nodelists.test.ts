@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import type { NodeId } from '@coterie/sdk';
+import { rotate } from '@coterie/test-support';
 import { CpgProgram, cluster, type SectionSettings, type SimulatedCluster } from '@coterie/testkit';
 
 /** corosync's default timeouts. */
@@ -42,8 +43,10 @@ function assertRing(world: SimulatedCluster, members: readonly NodeId[]): void {
 }
 
 const wirings = [
-  ['knet', 'knet', {}],
-  ['udpu', 'udpu', {}],
+  ...rotate(0, [
+    ['knet', 'knet', {}],
+    ['udpu', 'udpu', {}],
+  ] as const),
   ['udpu without block_unlisted_ips', 'udpu', { block_unlisted_ips: 'no' }],
 ] as const;
 

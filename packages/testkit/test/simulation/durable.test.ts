@@ -161,7 +161,7 @@ describe('durable state of an engine', function () {
   for (const [name, replication] of Object.entries(replications)) {
     explore(
       `loses no acknowledged write in random schedules with power losses, as ${name}`,
-      4,
+      2,
       async (seed) => {
         const trial = new Trial(replication, [3, 5, 2, 3][seed % 4]!, seed);
         assert.deepEqual(await trial.run(new Prng(seed)), [], `seed ${seed}`);

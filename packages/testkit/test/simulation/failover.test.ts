@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { rotate } from '@coterie/test-support';
+import { ALL_VARIANTS, rotate } from '@coterie/test-support';
 import { cluster, type SimulatedCluster } from '@coterie/testkit';
 
 /** corosync's default timeouts. */
@@ -99,12 +99,17 @@ for (const transport of rotate(0, ['udpu', 'knet'] as const)) {
   });
 }
 
-describe('a ring of 128 nodes', function () {
+describe('a large ring', function () {
   this.timeout(600_000);
 
-  it('forms within a second, evicts a dead machine, takes it back, and loses a killed daemon', async () => {
-    const meter = new Meter(128, 'udpu', FAILURE);
-    await meter.within(1000, 400_000, (world) => world.start());
+  it('of 128 nodes forms within a second, with few datagrams', () =>
+    new Meter(128, 'udpu', FAILURE).within(1000, 400_000, (world) => world.start()));
+
+  // Each change of a ring of 128 nodes costs as much CPU time as its formation.
+  const nodes = ALL_VARIANTS ? 128 : 40;
+  it(`of ${nodes} nodes evicts a dead machine, takes it back, and loses a killed daemon`, async () => {
+    const meter = new Meter(nodes, 'udpu', FAILURE);
+    await meter.within(1000, Infinity, (world) => world.start());
     await meter.world.run(1000);
     await meter.within(4400, Infinity, (world) => world.crash(2));
     await meter.within(1000, Infinity, (world) => world.start(2));

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { rotate } from '@coterie/test-support';
 import { cluster, type ClusterOptions, type SimulatedCluster } from '@coterie/testkit';
 
 /** corosync's default timeouts. */
@@ -46,8 +47,8 @@ async function withholdGoodbye(world: SimulatedCluster): Promise<Uint8Array> {
 describe('the LEAVE for a killed daemon', function () {
   this.timeout(120_000);
 
-  for (const transport of [undefined, 'udpu', 'knet'] as const) {
-    for (const nodes of [2, 16]) {
+  for (const [index, transport] of ([undefined, 'udpu', 'knet'] as const).entries()) {
+    for (const nodes of rotate(index, [2, 16])) {
       it(`ends the stall of ${nodes} nodes within 250 ms, over ${transport ?? 'sim'}`, async () => {
         const world = await started({ nodes, ...(transport && { transport }) });
         const since = world.trace.events.length;

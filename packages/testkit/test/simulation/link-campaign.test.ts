@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { rotate } from '@coterie/test-support';
 import {
   decodeScript,
   exhaustiveNames,
@@ -9,9 +10,10 @@ import {
   type SocketTransportName,
 } from '@coterie/testkit';
 
-/** Seeds of every run of the tests; `coterie sim --transport` runs others, and more. */
+/** ring.campaign.test.ts and `coterie sim --transport` run others, and more. */
 const SEEDS: readonly (readonly [SocketTransportName, number, number])[] = [
-  ['knet', 1000, 1007],
+  ['knet', 1000, 1003],
+  ['knet', 1004, 1007],
   ['udpu', 1000, 1003],
 ];
 /** One of so many systematic schedules is run. */
@@ -20,7 +22,7 @@ const EACH = 2000;
 describe('schedules of faults over transports with sockets', function () {
   this.timeout(600_000);
 
-  for (const [transport, from, to] of SEEDS) {
+  for (const [transport, from, to] of rotate(0, SEEDS)) {
     it(`leave everything as it should be over ${transport} (seeds ${from} to ${to})`, async () => {
       const accounts: (string | undefined)[] = [];
       const { figures, failures } = await runCampaign({

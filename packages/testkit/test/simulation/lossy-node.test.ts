@@ -56,10 +56,10 @@ describe('a node that loses packets in both directions', function () {
     [5, 'knet'],
     [16, 'udpu'],
   ] as const))
-    for (const [rate, limit] of [
+    for (const [rate, limit] of rotate(0, [
       [0.1, 150],
       [0.3, 400],
-    ] as const)
+    ] as const))
       it(`keeps the p99 of ${nodes} nodes over ${transport} below ${limit} ms at ${100 * rate} %, wherever it and the sender are`, async () => {
         const results = new Map<string, number[]>();
         const add = (name: string, times: number[]): unknown =>

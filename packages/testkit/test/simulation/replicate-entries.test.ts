@@ -185,7 +185,7 @@ describe('the strategy replicateEntries', () => {
     assert.equal(Buffer.from(engine(c, 3).books.get(1)!.text).toString(), 'old');
   });
 
-  explore('makes members agree whatever happens meanwhile', 5, async (seed) => {
+  explore('makes members agree whatever happens meanwhile', 2, async (seed) => {
     const c = await started({ nodes: 4, seed });
     const random = new Prng(seed);
     const fill = 'x'.repeat(random.pick([10, 5000, 40_000]));

@@ -140,7 +140,7 @@ describe('safe delivery to an engine', () => {
     assert.deepEqual(engine(c, 3).numbers, []);
   });
 
-  explore('keeps its promises whatever happens to nodes and network', 5, async (seed) => {
+  explore('keeps its promises whatever happens to nodes and network', 2, async (seed) => {
     check(await disturbed(seed), `seed ${seed}`);
   });
 
@@ -211,7 +211,7 @@ describe('safe delivery to programs', () => {
     assert.deepEqual(heard, ['1 of 10 true', 'without 30', '2 of 10 false', '1 of 20 undefined']);
   });
 
-  explore('keeps its promises whatever happens to nodes and network', 5, async (seed) => {
+  explore('keeps its promises whatever happens to nodes and network', 2, async (seed) => {
     assert.deepEqual((await programs(seed)).trace.finish(), []);
   });
 

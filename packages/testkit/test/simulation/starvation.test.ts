@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import type { NodeId } from '@coterie/sdk';
+import { rotate } from '@coterie/test-support';
 import {
   CpgProgram,
   Prng,
@@ -120,7 +121,7 @@ describe('nodes that are paused repeatedly', function () {
     assert.deepEqual(trial.tokens, NOWHERE);
   });
 
-  for (const seed of [1, 2, 3]) {
+  for (const seed of rotate(0, [1, 2, 3])) {
     it(`lengthen their timeouts, keep working, and shorten them later (seed ${seed})`, async () => {
       const trial = await new Trial(MEMBER, seed).form();
       const { world } = trial;

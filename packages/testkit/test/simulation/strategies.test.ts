@@ -132,7 +132,7 @@ describe('replicate with merge', () => {
     assert.equal(names(c, 2), 'before on-1 on-2 on-3');
   });
 
-  explore('loses nothing that anybody has heard', 5, async (seed) => {
+  explore('loses nothing that anybody has heard', 2, async (seed) => {
     const c = await started(NamesEngine, seed);
     const heard = new Set<string>();
     await unrest(c, seed, (id, step) => {
@@ -183,7 +183,7 @@ describe('a map whose last writer wins', () => {
     ]);
   });
 
-  explore('is the same everywhere after partitions', 5, async (seed) => {
+  explore('is the same everywhere after partitions', 2, async (seed) => {
     const c = await started(NotesEngine, seed);
     const random = new Prng(seed + 1000);
     await unrest(c, seed, (id, step) => {

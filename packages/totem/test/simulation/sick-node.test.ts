@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { rotate } from '@coterie/test-support';
 import { SickRing, TIMEOUTS, type Fault } from '../sick-ring.js';
 
 const STEPS = 60;
@@ -7,8 +8,8 @@ const SICK_MS = 60_000;
 describe('A sick node separates no healthy ones', function () {
   this.timeout(600_000);
 
-  for (const [name, timeouts] of Object.entries(TIMEOUTS)) {
-    for (const fault of ['cut', 'mute', 'deaf', 'pause', 0.5, 0.8] as const) {
+  for (const [index, fault] of (['cut', 'mute', 'deaf', 'pause', 0.5, 0.8] as const).entries()) {
+    for (const [name, timeouts] of rotate(index, Object.entries(TIMEOUTS))) {
       it(`with the timeouts of ${name}, at each length of the fault "${fault}"`, () => {
         for (let step = 0; step < STEPS; step++) {
           const size = step % 5 === 0 ? 5 : 3;

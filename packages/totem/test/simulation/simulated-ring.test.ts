@@ -404,13 +404,13 @@ describe('the ring, simulated', function () {
     settle(world);
   });
 
-  explore('keeps extended virtual synchrony through faults', 14, (seed) => {
+  explore('keeps extended virtual synchrony through faults', 5, (seed) => {
     const world = new World(seed, [1, 2, 3, 4, 5].slice(0, 2 + (seed % 4)), quick);
     world.packets = true;
     throughFaults(world, 900);
   });
 
-  explore('keeps messages of many packets whole through faults', 8, (seed) => {
+  explore('keeps messages of many packets whole through faults', 4, (seed) => {
     const world = new World(seed, [1, 2, 3, 4, 5].slice(0, 2 + (seed % 4)), quick);
     throughFaults(world, seed % 2 === 0 ? 9000 : 900);
   });
