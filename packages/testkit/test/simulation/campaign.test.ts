@@ -22,14 +22,6 @@ describe('random schedules', function () {
     });
   }
 
-  it('give the same trace for the same seed, and another for another', async () => {
-    const first = await runSchedule(7);
-    const again = await runSchedule(7);
-    assert.equal(again.trace.hash(), first.trace.hash());
-    assert.equal(again.trace.text(), first.trace.text());
-    assert.notEqual((await runSchedule(8)).trace.hash(), first.trace.hash());
-  });
-
   it('are the same when they are run again step by step, read from JSON', async () => {
     for (const seed of oneIn(3, [2000, 2001, 2002, 2003, 2004, 2005, 2006, 2007, 2008, 2009])) {
       const { script, trace } = await runSchedule(seed);

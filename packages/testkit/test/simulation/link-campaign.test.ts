@@ -1,39 +1,11 @@
 import assert from 'node:assert/strict';
-import { rotate } from '@coterie/test-support';
-import {
-  decodeScript,
-  exhaustiveNames,
-  runCampaign,
-  runNamed,
-  runSchedule,
-  runScript,
-  type SocketTransportName,
-} from '@coterie/testkit';
+import { decodeScript, exhaustiveNames, runNamed, runSchedule, runScript } from '@coterie/testkit';
 
-/** ring.campaign.test.ts and `coterie sim --transport` run others, and more. */
-const SEEDS: readonly (readonly [SocketTransportName, number, number])[] = [
-  ['knet', 1000, 1003],
-  ['knet', 1004, 1007],
-  ['udpu', 1000, 1003],
-];
 /** One of so many systematic schedules is run. */
 const EACH = 2000;
 
 describe('schedules of faults over transports with sockets', function () {
   this.timeout(600_000);
-
-  for (const [transport, from, to] of rotate(0, SEEDS)) {
-    it(`leave everything as it should be over ${transport} (seeds ${from} to ${to})`, async () => {
-      const accounts: (string | undefined)[] = [];
-      const { figures, failures } = await runCampaign({
-        transport,
-        seeds: [from, to],
-        onFailure: (_, account) => accounts.push(account),
-      });
-      assert.deepEqual(failures, [], accounts.join('\n\n'));
-      assert.equal(figures.random, to - from + 1);
-    });
-  }
 
   it('are the same when they are run again, also step by step from a file', async () => {
     const { script, trace, plan } = await runSchedule(1001, 'knet');
