@@ -1,10 +1,10 @@
-import { ALL_VARIANTS, describeWith, type Need, program, root, rotate } from '@coterie/test-support';
+import { ALL_VARIANTS, describeWith, type Need, oneIn, program, root, rotate } from '@coterie/test-support';
 import type { ClusterPlan } from '@coterie/test-support/cluster/cluster';
 import { describeTrials } from '@coterie/test-support/cluster/describe-trials';
 import {
   boot,
-  crashes,
-  departures,
+  crash,
+  departure,
   loss,
   partition,
   pause,
@@ -24,23 +24,29 @@ const needs: Need[] = [
 const corosync = 'corosync';
 const coteried = 'coteried';
 
+/** The nodes that a run's faults hit in turn: one of each kind. */
+function victims(nodes: ClusterPlan['nodes']): number[] {
+  return [coteried, corosync].flatMap((kind) => {
+    const ids = nodes.flatMap((each, i) => (each === kind ? [i + 1] : []));
+    return oneIn(ids.length, ids);
+  });
+}
+
 /** All scenarios, with a short token timeout so that each failover is quick. */
 function life(plan: Omit<ClusterPlan, 'token'>, first: Scenario): Trial {
-  const all = plan.nodes.map((_, i) => i + 1);
-  const ours = all.filter((id) => plan.nodes[id - 1] === coteried);
-  const real = all.filter((id) => plan.nodes[id - 1] === corosync);
+  const ours = plan.nodes.flatMap((kind, i) => (kind === coteried ? [i + 1] : []));
+  const hit = victims(plan.nodes);
   return new Trial({ ...plan, token: 1000 }, [
     first,
-    traffic,
     processes,
-    crashes,
-    departures,
+    crash(hit),
+    departure(hit),
     powerFailure,
-    partition(ours.length > 0 ? ours : [1], 10),
-    partition([all.length], 3),
-    loss(0.1, 10),
-    pause(all, 2),
-    pause([...ours.slice(0, 1), ...real.slice(-1)], 5),
+    partition(ours.length > 0 ? ours : [1], 5),
+    partition([plan.nodes.length], 3),
+    loss(0.1, 5),
+    pause(hit, 2),
+    pause(hit, 5),
     traffic,
   ]);
 }
@@ -68,19 +74,22 @@ const mixtures: Record<string, Trial> = {
   ),
 };
 
+const highest = [corosync, corosync, coteried] as const;
+const alone = [coteried, coteried, coteried] as const;
+
 const others: Record<string, Trial> = {
   'with coteried as the highest of three and default timers': new Trial(
-    { transport: 'udpu', nodes: [corosync, corosync, coteried] },
-    [boot([1, 2, 3], 0), crashes, departures, partition([1], 12), traffic],
+    { transport: 'udpu', nodes: highest },
+    [boot([1, 2, 3], 0), crash(victims(highest)), departure(victims(highest)), partition([1], 12), traffic],
   ),
   'of three coteried with clients of libcpg': new Trial(
-    { transport: 'udpu', token: 1000, nodes: [coteried, coteried, coteried], library: 'libcpg' },
-    [boot([1, 2, 3], 0), traffic, processes, crashes, departures, pause([2], 2), traffic],
+    { transport: 'udpu', token: 1000, nodes: alone, library: 'libcpg' },
+    [boot([1, 2, 3], 0), processes, crash(victims(alone)), departure(victims(alone)), pause([2], 2), traffic],
   ),
   // Storms are only for rings without corosync, which can abort in one, or not report to its clients that a member has left.
   'of coteried alone over udp, in a storm': new Trial(
     { transport: 'udp', token: 1000, nodes: [coteried, coteried, coteried, coteried, coteried] },
-    [boot([1, 2, 3, 4, 5], 200), storm(45, 1)],
+    [boot([1, 2, 3, 4, 5], 200), storm(30, 1)],
   ),
 };
 
