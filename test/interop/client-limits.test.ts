@@ -15,7 +15,7 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { ConfdbClient } from '@coterie/engine-confdb/client';
 import { CpgClient, type Change, type ConfigurationEvent } from '@coterie/engine-cpg/client';
-import { cSource, describeWith, program, root, untilNone } from '@coterie/test-support';
+import { cSource, describeWith, program, root, rotate, untilNone } from '@coterie/test-support';
 import { Cluster } from '@coterie/test-support/cluster/cluster';
 import { Hosts } from '@coterie/test-support/cluster/hosts';
 import { halfHello } from './stream-say.js';
@@ -241,7 +241,10 @@ describeWith(needs, 'coteried and untrusted programs', function () {
       );
     });
 
-    for (const bytes of ['1000', '300000', '3000000']) {
+    /** Each run has all sizes, on alternate nodes. */
+    const here = (...sizes: string[]) => sizes.filter((_, i) => rotate(i, nodes).includes(node));
+
+    for (const bytes of here('1000', '300000', '3000000')) {
       it(`accepts the messages of a member that reads nothing, ${bytes} bytes at a time, by ${type}`, async () => {
         const nothingLeft = holdings(node);
         assert.equal(await run(node, 'cpg', 'deaf', bytes), '1 1 1 1');
@@ -254,7 +257,7 @@ describeWith(needs, 'coteried and untrusted programs', function () {
     });
 
     // libcpg does not report the end of the connection for messages in several parts.
-    for (const bytes of ['1000', '300000']) {
+    for (const bytes of here('1000', '300000')) {
       it(`disconnects a program that never reads, ${bytes} bytes at a time, by ${type}`, async () => {
         const nothingLeft = holdings(node);
         const before = resident(cluster.node(node).pid);

@@ -296,6 +296,8 @@ static cs_error_t shout(cpg_handle_t cpg, long bytes, long long most)
 		error = cpg_mcast_joined(cpg, CPG_TYPE_AGREED, &piece, 1);
 		if (error == CS_OK)
 			most -= bytes;
+		else
+			usleep(100);
 	}
 	return error;
 }
