@@ -48,32 +48,23 @@ describeWith(needs, 'The Debian package on Debian 13, whose Node.js is new enoug
 
   it('runs keepers in the sandbox of its unit', () => supervises(system));
 
-  it('runs plugins that an administrator has added', async () => {
-    const given = join(system.folder, 'mnt');
-    packExample('counter', given);
-    assert.equal(system.run('npm', '--version'), '9.2.0\n');
-    system.run('coterie', 'plugins', 'add', '/mnt/acme-counter-0.1.0.tgz');
-    system.run('systemctl', 'restart', 'coterie');
-    await isReady(system);
-    assert.match(system.run('coterie', 'plugins'), /^counter +engine /m);
-    assert.match(system.run('coterie', 'plugins', '--json'), /"\/etc\/coterie\/plugins\//);
-  });
-
   for (const name of rotate('generated engines', ['short', 'low-level']))
-    it(`runs a generated engine of the kind ${name} from its tarball`, async () => {
+    it(`runs plugins that an administrator has added, with a generated engine of the kind ${name}`, async () => {
+      const given = join(system.folder, 'mnt');
+      packExample('counter', given);
       const workshop = new Workshop();
       try {
         const cwd = workshop.generate('engine', name, name === 'low-level');
-        execFileSync('npm', ['pack', '--pack-destination', join(system.folder, 'mnt')], {
-          cwd,
-          stdio: 'pipe',
-        });
+        execFileSync('npm', ['pack', '--pack-destination', given], { cwd, stdio: 'pipe' });
       } finally {
         workshop.remove();
       }
-      system.run('coterie', 'plugins', 'add', `/mnt/${name}-0.1.0.tgz`);
+      assert.equal(system.run('npm', '--version'), '9.2.0\n');
+      system.run('coterie', 'plugins', 'add', '/mnt/acme-counter-0.1.0.tgz', `/mnt/${name}-0.1.0.tgz`);
       system.run('systemctl', 'restart', 'coterie');
       await isReady(system);
+      assert.match(system.run('coterie', 'plugins'), /^counter +engine /m);
+      assert.match(system.run('coterie', 'plugins', '--json'), /"\/etc\/coterie\/plugins\//);
       if (name === 'low-level') system.run('coterie', name, 'say', 'hello');
       else assert.equal(system.run('coterie', 'call', name, 'take', 'a', '1', '60000'), 'true\n');
       // It has state in memory, whose loss the next restart would report.

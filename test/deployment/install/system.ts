@@ -1,9 +1,9 @@
 import { execFileSync, spawn, spawnSync, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { copyFileSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { copyFileSync, existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { program, root, until, type Need } from '@coterie/test-support';
+import { memoryFolder } from '@coterie/test-support/projects/memory';
 import { cached, sharedSync, THIS_WEEK } from '@coterie/test-support/projects/shared';
 
 export const needs: readonly Need[] = [
@@ -13,7 +13,7 @@ export const needs: readonly Need[] = [
 
 export const APT = ['apt-get', '-qq', '-y', '--no-install-recommends'];
 /** Milliseconds between two checks of a condition. Each check starts programs. */
-export const POLL_MS = 500;
+export const POLL_MS = 1000;
 
 /** What every container gets: this machine needs no systemd for it, and does not notice it. */
 const APART = [
@@ -41,7 +41,7 @@ const HIERARCHIES = existsSync('/sys/fs/cgroup/unified')
 
 /** A fresh Debian in a folder. While it runs, its only network is its own 127.0.0.1, or the namespace that it is given. */
 export class System {
-  readonly folder = mkdtempSync(join(tmpdir(), 'coterie-system-'));
+  readonly folder = memoryFolder('coterie-system-');
   private container: ChildProcess | undefined;
   private leader = '';
   private output = '';

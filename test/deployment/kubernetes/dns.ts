@@ -18,5 +18,5 @@ export async function lookUp(cluster: Kubernetes, name: string): Promise<readonl
 /** Waits until CoreDNS has just cached a name, so that it hides a change for the longest time. */
 export async function freshlyCached(cluster: Kubernetes, name: string): Promise<void> {
   const isFresh = async (): Promise<boolean> => (await lookUp(cluster, name))[0]!.ttl >= DNS_TTL_SECONDS - 1;
-  await until(isFresh, `a fresh answer for ${name}`, 4000 * DNS_TTL_SECONDS);
+  await until(isFresh, `a fresh answer for ${name}`, 4000 * DNS_TTL_SECONDS, 500);
 }

@@ -12,7 +12,10 @@ import {
 import { delimiter, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
-import { type Need, program, ROOT, temporaryFolder } from '@coterie/test-support';
+import { type Need, program, ROOT } from '@coterie/test-support';
+import { keyOfFiles } from '@coterie/test-support/projects/checkout';
+import { memoryFolder } from '@coterie/test-support/projects/memory';
+import { cached, shared } from '@coterie/test-support/projects/shared';
 import { archiveOf } from '../install/system.js';
 import { PAUSE_IMAGE } from './settings.js';
 
@@ -25,13 +28,39 @@ const BASES = {
   node: 'docker.io/library/node:24-slim',
 };
 
+/** What the slim images lack too. Each byte of a base is copied and hashed several times. */
+const UNNEEDED = ['./var/cache/apt', './var/lib/apt/lists', './usr/share/doc', './usr/share/locale'];
+
+/** Options of tar. overlayfs marks opaque folders with extended attributes. */
+const ATTRIBUTES = '--numeric-owner --xattrs --xattrs-include="*"';
+
 const output = (command: string): string => execFileSync('sh', ['-c', command], { encoding: 'utf8' }).trim();
 
 /** A store of images. Its `docker build` is buildah, which needs no daemon. */
 export class Images {
-  private readonly folder = temporaryFolder('coterie-images-');
+  private readonly folder = memoryFolder('coterie-images-');
 
-  constructor() {
+  /** Returns a store that has the base images. They are built once, and copied from a shared archive. */
+  static async withBases(): Promise<Images> {
+    const images = new Images();
+    const sources = keyOfFiles(/^(packaging\/coterie-node\/|test\/deployment\/kubernetes\/(bases|images)\.)/);
+    const inputs = [
+      archiveOf('trixie'),
+      output('npm --version; buildah --version'),
+      process.env['COTERIE_NODE_SOURCE'],
+    ];
+    const bases = await shared(cached('bases', sources, inputs), async (draft) => {
+      await images.buildBases();
+      await images.type(
+        `tar -c ${ATTRIBUTES} -f "${draft}/storage.tar" storage; rm -r storage run`,
+        images.folder,
+      );
+    });
+    await images.type(`tar -x ${ATTRIBUTES} -f "${bases}/storage.tar"`, images.folder);
+    return images;
+  }
+
+  private constructor() {
     const { folder } = this;
     // npm in a build reaches the registry as that of this machine does, and shares its cache.
     const certificates = process.env['NODE_EXTRA_CA_CERTS'];
@@ -52,10 +81,10 @@ exec unshare --mount buildah --root "$here/storage" --runroot "$here/run" --stor
     writeFileSync(join(folder, 'bin/docker'), script, { mode: 0o755 });
   }
 
-  async buildBases(): Promise<void> {
+  private async buildBases(): Promise<void> {
     const context = join(this.folder, 'context');
     mkdirSync(context);
-    copyFileSync(archiveOf('trixie'), join(context, 'debian.tar'));
+    await this.type(`tar --delete ${UNNEEDED.join(' ')} <"${archiveOf('trixie')}" >debian.tar`, context);
     copyFileSync(output('command -v catatonit'), join(context, 'catatonit'));
     cpSync(join(realpathSync(output('command -v npm')), '../..'), join(context, 'npm'), { recursive: true });
     process.env['COTERIE_NODE_SOURCE'] ??= 'conda-forge';

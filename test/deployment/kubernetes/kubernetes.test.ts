@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
-import { mkdirSync, rmSync } from 'node:fs';
-import { join } from 'node:path';
-import { describeWith, oneOf, program, ROOT, temporaryFolder, until } from '@coterie/test-support';
+import { copyFileSync, mkdirSync, rmSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { describeWith, oneOf, program, ROOT, until } from '@coterie/test-support';
 import { copyCheckout } from '@coterie/test-support/projects/checkout';
-import { packagesFolder, packExample } from '../install/packages.js';
+import { memoryFolder } from '@coterie/test-support/projects/memory';
+import { packageFile, packExample } from '../install/packages.js';
 import { freshlyCached, lookUp } from './dns.js';
 import { IMAGE_NEEDS, Images } from './images.js';
 import { KUBERNETES_NEEDS, Kubernetes } from './kubernetes.js';
@@ -24,13 +25,12 @@ describeWith([...KUBERNETES_NEEDS, ...IMAGE_NEEDS, program('curl')], 'On Kuberne
   let cluster: Kubernetes;
 
   before(async () => {
-    const copy = temporaryFolder('coterie-copy-');
+    const copy = memoryFolder('coterie-copy-');
     copyCheckout(copy, 'dist', 'node_modules');
     example = join(copy, 'examples/shop');
-    images = new Images();
-    // Kubernetes starts while the images are built.
+    images = await Images.withBases();
+    // Kubernetes starts while the image is built.
     cluster = new Kubernetes();
-    await images.buildBases();
     await images.type(recipe('Deploy')[0]!, example);
     await cluster.ready();
     for (const name of [PAUSE_IMAGE, IMAGE]) await cluster.load(await images.save(name));
@@ -46,6 +46,7 @@ describeWith([...KUBERNETES_NEEDS, ...IMAGE_NEEDS, program('curl')], 'On Kuberne
     if (example) rmSync(join(example, '../..'), { recursive: true });
   });
 
+  // The shop stays until the end, because mocha runs a nested suite last.
   describe('the shop, by the commands of its README,', () => {
     let shop: Shop;
     const [scaleUp, fiveVoters, threeVoters] = recipe('Scale') as [string, string, string];
@@ -75,11 +76,6 @@ kubectl expose pod payments --port 80 --target-port 8080
 kubectl label namespace default pod-security.kubernetes.io/enforce=restricted`);
       shop = await Shop.deploy(cluster);
     });
-
-    after(() =>
-      type(`kubectl delete -f kubernetes.yaml --cascade=foreground
-kubectl label namespace default pod-security.kubernetes.io/enforce-`),
-    );
 
     it('has a doctor that checks the member', async () => {
       const report = await inPod(1, 'coterie doctor');
@@ -204,9 +200,12 @@ kubectl wait --timeout 2m --for condition=Ready pod/shop-1`);
         string,
       ];
       const [build] = /^docker build .*/m.exec(image)!;
-      await images.type(build.replace('build/packages', packagesFolder('deb')), ROOT);
       const tarballs = join(cluster.folder, 'tarballs');
-      mkdirSync(tarballs);
+      const packages = join(cluster.folder, 'packages');
+      for (const folder of [tarballs, packages]) mkdirSync(folder);
+      for (const file of ['coterie', 'coterie-node'].map((name) => packageFile('deb', name)))
+        copyFileSync(file, join(packages, basename(file)));
+      await images.type(build.replace('build/packages', packages), ROOT);
       packExample('limiter', tarballs);
       await images.type(withPlugins.replace('../tarballs', tarballs), ROOT);
       await cluster.load(await images.save('my-coterie:latest'));

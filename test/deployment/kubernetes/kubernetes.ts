@@ -2,17 +2,8 @@ import { execFile, type ChildProcess } from 'node:child_process';
 import { mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { promisify } from 'node:util';
-import {
-  childrenOf,
-  file,
-  killAll,
-  launch,
-  program,
-  root,
-  temporaryFolder,
-  until,
-} from '@coterie/test-support';
-import type { Need } from '@coterie/test-support';
+import { childrenOf, file, killAll, launch, program, root, type Need, until } from '@coterie/test-support';
+import { memoryFolder } from '@coterie/test-support/projects/memory';
 import { Cgroups, cgroupV1 } from './cgroups.js';
 import { CNI_PLUGINS } from './settings.js';
 
@@ -31,7 +22,7 @@ export const KUBERNETES_NEEDS: readonly Need[] = [
 
 /** A real Kubernetes of one node, in namespaces and cgroups of its own. It ends with this process. */
 export class Kubernetes {
-  readonly folder = temporaryFolder('coterie-kubernetes-');
+  readonly folder = memoryFolder('coterie-kubernetes-');
   readonly env: NodeJS.ProcessEnv = {
     ...process.env,
     PATH: `${PROGRAMS}${delimiter}${process.env['PATH']}`,
@@ -62,7 +53,7 @@ export class Kubernetes {
   /** Waits until it can run pods with volumes. */
   async ready(): Promise<void> {
     const said = (): string => readFileSync(this.log, 'utf8');
-    await until(() => /^started$/m.test(said()) || this.node.exitCode !== null, said, TIMEOUT);
+    await until(() => /^started$/m.test(said()) || this.node.exitCode !== null, said, TIMEOUT, 200);
     if (this.node.exitCode !== null) throw new Error(`Kubernetes does not start:\n${said()}`);
     await this.apply(...Array.from({ length: VOLUMES }, (_, i) => this.volume(`volume-${i}`)));
     await this.type('kubectl wait --timeout 3m --for create node/node serviceaccount/default');

@@ -8,7 +8,9 @@ import { API_SERVER, NODE_ADDRESS, POD_NETWORK, SERVICE_NETWORK, writeSettings }
 function start(program: string, options: Readonly<Record<string, string | number | boolean>>): void {
   const log = openSync(`/var/log/${program}.log`, 'a');
   const args = Object.entries(options).map(([name, value]) => `--${name}=${value}`);
-  spawn(program, args, { stdio: ['ignore', log, log] }).once('exit', (code) => {
+  // With the default of 100, Go's garbage collector runs four times as often.
+  const env = { ...process.env, GOGC: '400' };
+  spawn(program, args, { env, stdio: ['ignore', log, log] }).once('exit', (code) => {
     throw new Error(`${program} has ended with ${code}`);
   });
 }
@@ -30,7 +32,12 @@ start('kube-apiserver', {
   'tls-private-key-file': 'tls.key',
   'token-auth-file': 'tokens.csv',
 });
-await until(() => spawnSync('kubectl', ['get', '--raw', '/readyz']).status === 0, 'the API server', 180_000);
+await until(
+  () => spawnSync('kubectl', ['get', '--raw', '/readyz']).status === 0,
+  'the API server',
+  180_000,
+  1000,
+);
 
 const client = { kubeconfig: 'kubeconfig' };
 start('kube-controller-manager', {

@@ -3,9 +3,9 @@ import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { mkdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { temporaryFolder } from '../launch.js';
 import { ROOT } from '../root.js';
 import { files } from '../sources.js';
+import { memoryFolder } from './memory.js';
 import { cached, sharedSync } from './shared.js';
 
 /** Copies the project's files, and the ignored folders with these names. The times stay, so a build has nothing to do. */
@@ -29,23 +29,31 @@ export function copyCheckout(
   );
 }
 
-let hashed: string | undefined;
-
-/** A hash of Node's version and of the project's files, apart from the test files that no package ships. */
-export function checkoutKey(): string {
-  if (hashed !== undefined) return hashed;
-  const hash = createHash('sha256').update(process.version);
-  for (const path of files(/^(?!(test|packages)\/.*\.test\.ts$)./).sort()) {
+/** A hash of the project's files whose paths match. */
+export function keyOfFiles(pattern: RegExp): string {
+  const hash = createHash('sha256');
+  for (const path of files(pattern).sort()) {
     const { mode, size } = statSync(join(ROOT, path));
     hash.update(`${path}\0${mode}\0${size}\0`).update(readFileSync(join(ROOT, path)));
   }
-  return (hashed = hash.digest('hex'));
+  return hash.digest('hex');
 }
 
-/** Returns the shared folder that a shell script has filled. The script runs in a built copy, and `$0` is that folder. */
-export function builtBy(name: string, script: string, ...inputs: readonly unknown[]): string {
-  return sharedSync(cached(name, checkoutKey(), script, ...inputs), (draft) => {
-    const cwd = temporaryFolder('coterie-copy-');
+let hashed: string | undefined;
+
+/** Stands for Node's version and the project's files, apart from the test files that no package ships. */
+export function checkoutKey(): string {
+  return (hashed ??= process.version + keyOfFiles(/^(?!(test|packages)\/.*\.test\.ts$)./));
+}
+
+/**
+ * Returns the shared folder that a shell script has filled. The script runs in a built copy, and `$0` is that folder.
+ * @param key stands for all files that the result depends on
+ */
+export function builtBy(name: string, script: string, key = checkoutKey()): string {
+  return sharedSync(cached(name, key, script), (draft) => {
+    const work = memoryFolder('coterie-copy-');
+    const cwd = join(work, 'checkout');
     try {
       copyCheckout(cwd, 'dist', 'dist-test', 'node_modules');
       // The npm that runs these tests names the original as its project.
@@ -54,12 +62,12 @@ export function builtBy(name: string, script: string, ...inputs: readonly unknow
       );
       execFileSync('sh', ['-ec', script, draft], {
         cwd,
-        env: Object.fromEntries(env),
+        env: { ...Object.fromEntries(env), TMPDIR: work },
         stdio: 'pipe',
         maxBuffer: 1 << 26,
       });
     } finally {
-      rmSync(cwd, { recursive: true, force: true });
+      rmSync(work, { recursive: true, force: true });
     }
   });
 }
