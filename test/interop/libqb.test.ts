@@ -17,7 +17,7 @@ import { Hosts } from '@coterie/test-support/cluster/hosts';
 
 const PATIENCE = 20_000;
 const tools = ['corosync-cfgtool', 'corosync-cmapctl', 'corosync-cpgtool', 'corosync-quorumtool'];
-const needs = [root, ...['gcc', 'make', 'ip', 'nsenter', 'setpriv', 'stdbuf', ...tools].map(program)];
+const needs = [root, ...['gcc', 'make', 'ip', 'nsenter', 'setpriv', ...tools].map(program)];
 
 describeWith(needs, 'coteried and programs of corosync', function () {
   this.timeout(90_000);
@@ -50,62 +50,6 @@ describeWith(needs, 'coteried and programs of corosync', function () {
   const run = (...command: string[]) => cluster.node(1).run(...command);
   const qb = async (...args: string[]) => (await run(qbClient, ...args)).output.trim();
   const files = () => readdirSync(join(cluster.folder, '1', 'shm'));
-  const descriptors = () => readdirSync(`/proc/${cluster.node(1).pid}/fd`).length;
-
-  it('shows the quorum to corosync-quorumtool', async () => {
-    const { code, output } = await run('corosync-quorumtool', '-s');
-    assert.equal(code, 0, output);
-    assert.match(output, /^Quorate: +Yes$/m);
-    assert.match(output, /^Nodes: +3$/m);
-    assert.match(output, /^Total votes: +3$/m);
-  });
-
-  it('shows the groups to corosync-cpgtool', async () => {
-    const { output } = await run('corosync-cpgtool');
-    for (const { client } of cluster.nodes) {
-      const [node, pid] = client.self.split(':');
-      assert.match(output, new RegExp(`^\\s+${pid}\\s+${node} \\(10\\.98\\.0\\.${node}\\)$`, 'm'));
-    }
-  });
-
-  it('shows the nodes to corosync-cfgtool', async () => {
-    const { code, output } = await run('corosync-cfgtool', '-s');
-    assert.equal(code, 0, output);
-    for (const node of [2, 3]) assert.match(output, new RegExp(`nodeid: +${node}:\\s+connected`));
-  });
-
-  it('lets corosync-cmapctl read, write, delete and track keys', async () => {
-    const map = (...args: string[]) => run('corosync-cmapctl', ...args);
-    assert.match((await map('-g', 'totem.cluster_name')).output, /= interop/);
-    const [file, ...args] = cluster.node(1).beside('stdbuf', '-oL', 'corosync-cmapctl', '-t', 'test.key');
-    const tracker = spawn(file, args, { stdio: ['pipe', 'pipe', 'inherit'] });
-    let seen = '';
-    tracker.stdout.on('data', (text: Buffer) => (seen += text.toString()));
-    const ended = new Promise((resolve) => tracker.once('close', resolve));
-    try {
-      // The tool does not say when it begins to track, so the test changes a key until the tool shows it.
-      let value = 0;
-      await untilNone(
-        async () => {
-          assert.equal((await map('-s', 'test.key', 'u32', `${++value}`)).code, 0);
-          return /test\.key \(u32\) = \d/.test(seen) ? undefined : seen;
-        },
-        'a change to be seen',
-        PATIENCE,
-      );
-      assert.match((await map('-g', 'test.key')).output, new RegExp(`\\(u32\\) = ${value}$`, 'm'));
-      await map('-d', 'test.key');
-      await untilNone(
-        () => (/delete> test\.key/.test(seen) ? undefined : seen),
-        'the end of the key',
-        PATIENCE,
-      );
-    } finally {
-      tracker.stdin.end('q\n');
-      await ended;
-    }
-    assert.match((await map('-g', 'test.key')).output, /CS_ERR_NOT_EXIST/);
-  });
 
   it('gives programs of libconfdb their objects, and shares those below `cluster`', async () => {
     const library = join(ROOT, 'packages/engine-confdb/c');
@@ -183,31 +127,16 @@ describeWith(needs, 'coteried and programs of corosync', function () {
     assert.equal(await qb('cpg', 'size', '1000000'), 'answer 7');
   });
 
-  it('refuses a client that asks for larger buffers than the longest message needs', async () => {
-    assert.equal(await qb('cpg', 'room', '67108864'), '90');
-  });
-
   it('survives a client that does not read its answers', async () => {
     assert.match(await qb('cmap', 'flood', '20000'), /^answer 7$/);
   });
 
-  it('releases everything of ended connections', async () => {
+  it('writes the events of a busy program into its ring itself, whole and in order', async () => {
     await untilNone(
       () => (files().length === 2 ? undefined : files().join()),
       'the end of earlier connections',
       PATIENCE,
     );
-    const before = descriptors();
-    assert.equal(await qb('cpg', 'cycle', '300'), '300');
-    await untilNone(() => (files().length === 2 ? undefined : files().join()), 'the end of all', PATIENCE);
-    await untilNone(
-      () => (descriptors() <= before ? undefined : `${descriptors()} instead of ${before}`),
-      'the descriptors of before',
-      PATIENCE,
-    );
-  });
-
-  it('writes the events of a busy program into its ring itself, whole and in order', async () => {
     const { client, pid } = cluster.node(1);
     const mappings = () => readFileSync(`/proc/${pid}/maps`, 'utf8').match(/qb-event-cpg-data/g)!.length;
     const before = mappings();

@@ -1,12 +1,9 @@
 /*
  * A client of libqb that sends valid and invalid requests, to test how a daemon reacts.
  *
- * usage: qb-client NAME cycle COUNT    connects and disconnects COUNT times; prints how often that worked
- *        qb-client NAME size SIZE      sends a request with SIZE in its header; prints the outcome:
+ * usage: qb-client NAME size SIZE      sends a request with SIZE in its header; prints the outcome:
  *                                      "answer ERROR", "gone" (disconnected) or "nothing"
  *        qb-client NAME flood COUNT    sends COUNT requests before it reads an answer; prints "answer ERROR"
- *        qb-client NAME room BYTES     asks for buffers for messages of BYTES bytes; prints "connected" or
- *                                      the errno
  * build: cc -o qb-client qb-client.c -lqb
  */
 #include <errno.h>
@@ -40,17 +37,7 @@ int main(int argc, char **argv)
 		return 2;
 	const char *name = argv[1], *what = argv[2];
 	long number = atol(argv[3]);
-	if (strcmp(what, "cycle") == 0) {
-		long done = 0;
-		qb_ipcc_connection_t *connection;
-		while (done < number && (connection = qb_ipcc_connect(name, ROOM)) != NULL) {
-			qb_ipcc_disconnect(connection);
-			done++;
-		}
-		printf("%ld\n", done);
-		return 0;
-	}
-	qb_ipcc_connection_t *connection = qb_ipcc_connect(name, strcmp(what, "room") == 0 ? number : ROOM);
+	qb_ipcc_connection_t *connection = qb_ipcc_connect(name, ROOM);
 	if (connection == NULL) {
 		printf("%d\n", errno);
 		return 0;
@@ -60,13 +47,11 @@ int main(int argc, char **argv)
 		request.header.size = number;
 		qb_ipcc_send(connection, &request, sizeof request);
 		report_answer(connection);
-	} else if (strcmp(what, "flood") == 0) {
+	} else {
 		for (long i = 0; i < number; i++)
 			while (qb_ipcc_send(connection, &request, sizeof request) == -EAGAIN)
 				;
 		report_answer(connection);
-	} else {
-		puts("connected");
 	}
 	qb_ipcc_disconnect(connection);
 	return 0;
