@@ -2,8 +2,7 @@
  * Runs the tests of test/deployment/infiniband, in emulated machines with soft-RoCE devices that
  * test/deployment/infiniband/run starts.
  */
-import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { root } from '../build/ready.mjs';
 import { runProgram } from '../run/run-program.mjs';
@@ -38,17 +37,21 @@ export async function runInfiniband({ env }, total) {
 
 /** Runs the tests of some files in an emulated machine of this architecture. */
 async function runInGuest(environment, total, architecture, files, settings) {
+  const { memoryFolder } = await import('../../test/support/dist/projects/memory.js');
+  // With the flags of .mocharc.json, mocha would start a second process, and load the unbundled modules with their source maps.
+  const options = '--no-config --timeout 120000 --exit';
   const reporter = '--reporter scripts/test/reporter.mjs --reporter-option account=/run/out';
   const commands = files.map((file, index) => {
     const words = file.replace(/^\w+/, 'test/dist-test/deployment/infiniband/$&.guest.js');
-    return `node node_modules/mocha/bin/mocha.js --exit ${reporter}/${index} ${words} || code=1`;
+    return `node node_modules/mocha/bin/mocha.js ${options} ${reporter}/${index} ${words} || code=1`;
   });
   const mocha = [settings, 'code=0', ...commands, 'exit $code'].join('\n');
-  const out = mkdtempSync(join(tmpdir(), 'coterie-guest-'));
+  const out = memoryFolder('coterie-guest-');
   const env = {
     GUEST_TIMEOUT: '1800',
     ...environment,
     GUEST_OUT: out,
+    TMPDIR: out,
     GUEST_ARCHITECTURE: architecture,
   };
   const code = await runProgram([join(root, 'test/deployment/infiniband/run'), 'bash', '-c', mocha], { env });
