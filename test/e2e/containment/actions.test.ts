@@ -1,16 +1,10 @@
 import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
-import { describeWith, freeTcpPort, program, rotate, until } from '@coterie/test-support';
-import {
-  Deployment,
-  HOSTS,
-  NAME,
-  NODES,
-  PATIENCE_MS,
-  type StartOptions,
-} from '@coterie/test-support/members/deployment';
+import { describeWith, freeTcpPort, program, rotate } from '@coterie/test-support';
+import { Deployment, HOSTS, NAME, NODES, PATIENCE_MS } from '@coterie/test-support/members/deployment';
 
 const SOURCE = `
 import { execFileSync } from 'node:child_process';
@@ -21,7 +15,7 @@ import { defineEngine, table } from '@coterie/sdk/define';
 const HARMS = {
   exit: () => process.exit(3),
   abort: () => process.kill(process.pid, 'SIGKILL'),
-  allocate: () => new Array(1e8).fill(0),
+  allocate: () => 'x'.repeat(2e8).split(''),
   loop() { for (;;); },
   async starve() { for (;;) await null; },
   throwLater: () => new Promise(() => setTimeout(() => { throw new Error('from a callback'); })),
@@ -46,7 +40,7 @@ export const plugin = defineEngine({
     async compute({ call }, file) {
       appendFileSync(file + '.started', process.pid + '\\n');
       while (!existsSync(file));
-      await call('put', 'computed', true);
+      await call('put', file, true);
     },
     run: sleepInShell,
     runBriefly: sleepInShell,
@@ -79,7 +73,7 @@ export const plugin = defineEngine({
 async function rowOf(deployment: Deployment, key: string, node = 1): Promise<unknown> {
   const client = deployment.client(node);
   let row: unknown;
-  await until(async () => (row = await client.call('get', key)) !== undefined, `the row ${key}`, PATIENCE_MS);
+  await deployment.until(async () => (row = await client.call('get', key)) !== undefined, `the row ${key}`);
   return row;
 }
 
@@ -90,11 +84,11 @@ async function allMustServe(deployment: Deployment): Promise<void> {
 
 /** Schedules an action that goes on until a file exists. Returns that file, and the process of the attempt. */
 async function begin(deployment: Deployment, name: string): Promise<[string, number]> {
-  const file = join(deployment.folder, name);
+  const file = join(deployment.folder, randomUUID());
   await deployment.client(1).call('after', name, file);
   const started = (): string =>
     existsSync(`${file}.started`) ? readFileSync(`${file}.started`, 'utf8') : '';
-  await until(() => started() !== '', 'the start of the action', PATIENCE_MS);
+  await deployment.until(() => started() !== '', 'the start of the action');
   return [file, Number.parseInt(started())];
 }
 
@@ -115,7 +109,7 @@ async function survivesUnhandledRejections(deployment: Deployment): Promise<void
   await client.call('after', 'fetchBoth', `http://127.0.0.1:${port}/`);
   const failedTwice = (): boolean =>
     NODES.some((node) => /failed in attempt [2-9]/.test(deployment.log(node)));
-  await until(failedTwice, 'a second attempt', PATIENCE_MS);
+  await deployment.until(failedTwice, 'a second attempt');
   await allMustServe(deployment);
   await deployment.status(2, /has failed work, such as fetchBoth: .*fetch failed/);
   const server = createServer((_, response) => response.end()).listen(port, '127.0.0.1');
@@ -129,39 +123,37 @@ async function survivesUnhandledRejections(deployment: Deployment): Promise<void
 for (const host of rotate(0, HOSTS))
   describeWith([program('setpriv')], `actions on ${host}s`, function () {
     this.timeout(5 * PATIENCE_MS);
-    const run = (test: (deployment: Deployment) => Promise<void>, options?: StartOptions): Promise<void> =>
-      Deployment.of(host, SOURCE, test, options);
+    const run = Deployment.shared(host, SOURCE);
 
-    it('cost only attempts with an unhandled rejection', () => run(survivesUnhandledRejections));
+    // A node limits its warnings about late errors, so this would suppress the one that another test expects.
+    it('cost only attempts with an unhandled rejection', () =>
+      Deployment.of(host, SOURCE, survivesUnhandledRejections));
 
     if (host === 'member')
       it('cost only attempts with an unhandled rejection in the thread of the program', () =>
-        run(survivesUnhandledRejections, { join: { thread: 'program' } }));
+        Deployment.of(host, SOURCE, { join: { thread: 'program' } }, survivesUnhandledRejections));
 
     it('keep neither a writer nor another action waiting while they compute', () =>
       run(async (deployment) => {
         const [file] = await begin(deployment, 'compute');
         await allMustServe(deployment);
         writeFileSync(file, '');
-        assert.equal(await rowOf(deployment, 'computed'), true);
+        assert.equal(await rowOf(deployment, file), true);
         for (const node of NODES) assert.doesNotMatch(deployment.log(node), /watchdog|failed in attempt/);
       }));
 
     it('are repeated after an exit, a signal, a fatal allocation, a loop or a throw in a callback', () =>
-      run(
-        async (deployment) => {
-          for (const how of ['exit', 'abort', 'allocate', 'loop', 'starve', 'throwLater']) {
-            await deployment.client(1).call('after', 'harm', how);
-            assert.ok(((await rowOf(deployment, how)) as number) > 1, how);
-            await allMustServe(deployment);
-          }
-          await deployment.client(1).call('after', 'leaveBehind');
-          const logs = (): string => NODES.map((node) => deployment.log(node)).join('');
-          await until(() => /after the end of its attempt: .*after the end/.test(logs()), logs, PATIENCE_MS);
+      run(async (deployment) => {
+        for (const how of ['exit', 'abort', 'allocate', 'loop', 'starve', 'throwLater']) {
+          await deployment.client(1).call('after', 'harm', how);
+          assert.ok(((await rowOf(deployment, how)) as number) > 1, how);
           await allMustServe(deployment);
-        },
-        { flags: ['--max-old-space-size=200'] },
-      ));
+        }
+        await deployment.client(1).call('after', 'leaveBehind');
+        const logs = (): string => NODES.map((node) => deployment.log(node)).join('');
+        await deployment.until(() => /after the end of its attempt: .*after the end/.test(logs()), logs);
+        await allMustServe(deployment);
+      }));
 
     it('use what the engine injects', () =>
       run(async (deployment) => {
@@ -190,22 +182,22 @@ for (const host of rotate(0, HOSTS))
           const node = nodeOf(deployment, pid);
           if (how === 'stop') await deployment.stop(node);
           else deployment.process(node).kill('SIGKILL');
-          await until(() => (statOf(pid)?.[0] ?? 'Z') === 'Z', 'the end of the process', PATIENCE_MS);
+          await deployment.until(() => (statOf(pid)?.[0] ?? 'Z') === 'Z', 'the end of the process');
           writeFileSync(file, '');
-          assert.equal(await rowOf(deployment, 'computed', (node % NODES.length) + 1), true);
+          assert.equal(await rowOf(deployment, file, (node % NODES.length) + 1), true);
         }));
 
     for (const cause of ['its timeout', 'the death of its node'])
       it(`take their programs with them when ${cause} kills them`, () =>
-        run(async (deployment) => {
+        Deployment.of(host, SOURCE, { size: 1 }, async (deployment) => {
           const [, pid] = await begin(deployment, cause === 'its timeout' ? 'runBriefly' : 'run');
-          if (cause !== 'its timeout') await deployment.kill(...NODES);
-          await until(() => (statOf(pid)?.[0] ?? 'Z') === 'Z', 'the end of the program', PATIENCE_MS);
+          if (cause !== 'its timeout') await deployment.kill(1);
+          await deployment.until(() => (statOf(pid)?.[0] ?? 'Z') === 'Z', 'the end of the program');
         }));
 
     it('run in their node, with a warning, if no other process can import them', () => {
       const source = `if (process.argv[1].endsWith('action-main.js')) throw new Error('not here');${SOURCE}`;
-      return Deployment.of(host, source, async (deployment) => {
+      return Deployment.of(host, source, { size: 1 }, async (deployment) => {
         await deployment.client(1).call('after', 'useInjected');
         assert.deepEqual(await rowOf(deployment, 'injected'), [2, NAME]);
         await deployment.status(1, /run in the thread of the ring, because .*not here/);

@@ -9,8 +9,8 @@ import {
   Deployment,
   HOSTS,
   NAME,
-  NODES,
   PATIENCE_MS,
+  type DeploymentTest,
   type Host,
 } from '@coterie/test-support/members/deployment';
 import { SECRET, User } from '@coterie/test-support/members/http-user';
@@ -28,21 +28,14 @@ export const plugin = defineEngine({
 });`;
 
 /** Node 1 has a real memory limit, and has to survive the test. */
-async function inContainer(
-  host: Host,
-  mebibytes: number,
-  test: (deployment: Deployment) => Promise<void>,
-): Promise<void> {
+async function inContainer(host: Host, mebibytes: number, size: number, test: DeploymentTest): Promise<void> {
   await using cgroup = new MemoryCgroup(mebibytes);
   const file = join(temporaryFolder('coterie-secret-'), 'secret');
   writeFileSync(file, SECRET);
-  const survived = async (deployment: Deployment): Promise<void> => {
+  const prefix = (node: number): string[] => (node === 1 ? cgroup.prefix : []);
+  await Deployment.of(host, SOURCE, { prefix, jwt: { key: SECRET, file }, size }, async (deployment) => {
     await test(deployment);
-    assert.deepEqual([deployment.running, cgroup.kills], [NODES, 0]);
-  };
-  await Deployment.of(host, SOURCE, survived, {
-    prefix: (node) => (node === 1 ? cgroup.prefix : []),
-    jwt: { key: SECRET, file },
+    assert.deepEqual([deployment.running, cgroup.kills], [deployment.nodes, 0]);
   });
 }
 
@@ -51,7 +44,7 @@ describeWith([program('setpriv'), memoryCgroups], 'the limits of a node', functi
 
   for (const host of rotate(4, HOSTS)) {
     it(`admit 4,000 streams, or 1,200 users with four watches each, on a ${host} with 512 MiB`, () =>
-      inContainer(host, 512, async (deployment) => {
+      inContainer(host, 512, 1, async (deployment) => {
         {
           await using crowd = new Crowd(deployment.url(1));
           assert.equal(await crowd.addStreams(4000), 4000);
@@ -61,7 +54,7 @@ describeWith([program('setpriv'), memoryCgroups], 'the limits of a node', functi
       }));
 
     it(`refuse the streams that a ${host} with 256 MiB has no memory for, and say so`, () =>
-      inContainer(host, 256, async (deployment) => {
+      inContainer(host, 256, 3, async (deployment) => {
         await using crowd = new Crowd(deployment.url(1));
         assert.ok((await crowd.addStreams(4000)) < 4000);
         assert.ok(await new User(deployment.url(1), 'ann', () => true).call('get', '[1]'));

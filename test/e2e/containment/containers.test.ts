@@ -38,67 +38,58 @@ describeWith([program('setpriv'), memoryCgroups], 'a container of 512 MiB', func
       await using third = new MemoryCgroup(512, true);
       const cgroups = [first, second, third];
       const options = { prefix: (node: number) => cgroups[node - 1]!.prefix };
-      await Deployment.of(
-        host,
-        SOURCE,
-        async (deployment) => {
-          const client = deployment.client(1);
-          let rows = 0;
-          const fill = async (): Promise<void> => {
-            for (; ; rows += BATCH_ROWS) await client.call('write', rows);
-          };
-          const rewrite = async (): Promise<void> => {
-            for (let from = 0; from < rows; from += BATCH_ROWS) await client.call('write', from);
-          };
-          const restart = async (...nodes: number[]): Promise<void> => {
-            for (const node of nodes) deployment.start(node, options);
-            for (const node of nodes) await deployment.ready(node);
-            for (const node of nodes) assert.equal(await deployment.client(node).call('size'), rows);
-          };
-          await assert.rejects(fill(), { code: 'COTERIE_E_CALL_MEMORY' });
-          assert.ok(rows * ROW_BYTES >= 64 * 1024 * 1024, `${rows} rows`);
-          await deployment.kill(...NODES);
-          await restart(...NODES);
+      await Deployment.of(host, SOURCE, options, async (deployment) => {
+        const client = deployment.client(1);
+        let rows = 0;
+        const fill = async (): Promise<void> => {
+          for (; ; rows += BATCH_ROWS) await client.call('write', rows);
+        };
+        const rewrite = async (): Promise<void> => {
+          for (let from = 0; from < rows; from += BATCH_ROWS) await client.call('write', from);
+        };
+        const restart = async (...nodes: number[]): Promise<void> => {
+          for (const node of nodes) deployment.start(node, options);
+          for (const node of nodes) await deployment.ready(node);
+          for (const node of nodes) assert.equal(await deployment.client(node).call('size'), rows);
+        };
+        await assert.rejects(fill(), { code: 'COTERIE_E_CALL_MEMORY' });
+        assert.ok(rows * ROW_BYTES >= 64 * 1024 * 1024, `${rows} rows`);
+        await deployment.kill(...NODES);
+        await restart(...NODES);
 
-          await deployment.stop(2);
-          const backup = deployment.coterie(1, 'backup', join(deployment.folder, 'full.backup'));
-          await rewrite();
-          assert.match(await backup, /^Wrote a backup/);
-          let isJoining = true;
-          const trickle = async (): Promise<void> => {
-            for (; isJoining; await sleep(WRITE_INTERVAL_MS)) await client.call('write', 0);
-          };
-          await Promise.all([restart(2).finally(() => (isJoining = false)), trickle()]);
+        await deployment.stop(2);
+        const backup = deployment.coterie(1, 'backup', join(deployment.folder, 'full.backup'));
+        await rewrite();
+        assert.match(await backup, /^Wrote a backup/);
+        let isJoining = true;
+        const trickle = async (): Promise<void> => {
+          for (; isJoining; await sleep(WRITE_INTERVAL_MS)) await client.call('write', 0);
+        };
+        await Promise.all([restart(2).finally(() => (isJoining = false)), trickle()]);
 
-          assert.deepEqual(deployment.running, NODES);
-          await deployment.kill(3);
-          rmSync(deployment.stateDir(3), { recursive: true });
-          await restart(3);
-          await deployment.status(3, /The engine app is full/);
-          assert.deepEqual(deployment.running, NODES);
-          assert.deepEqual(
-            cgroups.map(({ kills }) => kills),
-            [0, 0, 0],
-          );
-        },
-        options,
-      );
+        assert.deepEqual(deployment.running, NODES);
+        await deployment.kill(3);
+        rmSync(deployment.stateDir(3), { recursive: true });
+        await restart(3);
+        await deployment.status(3, /The engine app is full/);
+        assert.deepEqual(deployment.running, NODES);
+        assert.deepEqual(
+          cgroups.map(({ kills }) => kills),
+          [0, 0, 0],
+        );
+      });
     });
 
   it('that is only the parent of a node limits the rows', async () => {
     await using cgroup = new MemoryCgroup(256, true);
-    await Deployment.of(
-      'member',
-      SOURCE,
-      async (deployment) => {
-        const client = deployment.client(1);
-        const fill = async (): Promise<void> => {
-          for (let rows = 0; ; rows += BATCH_ROWS) await client.call('write', rows);
-        };
-        await assert.rejects(fill(), /for which node 3 has memory/);
-        assert.deepEqual([deployment.running, cgroup.kills], [NODES, 0]);
-      },
-      { prefix: (node) => (node === 3 ? cgroup.prefix : []) },
-    );
+    const prefix = (node: number): string[] => (node === 3 ? cgroup.prefix : []);
+    await Deployment.of('member', SOURCE, { prefix }, async (deployment) => {
+      const client = deployment.client(1);
+      const fill = async (): Promise<void> => {
+        for (let rows = 0; ; rows += BATCH_ROWS) await client.call('write', rows);
+      };
+      await assert.rejects(fill(), /for which node 3 has memory/);
+      assert.deepEqual([deployment.running, cgroup.kills], [NODES, 0]);
+    });
   });
 });

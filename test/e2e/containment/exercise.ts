@@ -2,20 +2,20 @@ import assert from 'node:assert/strict';
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { remote } from '@coterie/http/client';
-import { freeTcpPort, until } from '@coterie/test-support';
+import { freeTcpPort } from '@coterie/test-support';
 import {
   Deployment,
-  type HOSTS,
+  type Host,
   NAME,
   NODES,
   PATIENCE_MS,
+  type StartOptions,
   TOKEN,
 } from '@coterie/test-support/members/deployment';
 import { IMPORTS, MISTAKES, uninterruptibleThreads } from './mistakes.js';
 
 const KINDS = ['command', 'query', 'timer', 'action'] as const;
 type Kind = (typeof KINDS)[number];
-const OPTIONS = { flags: ['--max-old-space-size=200'] };
 
 /** Each handler makes its mistake until a file says that it has been corrected. Work notes in a row that it is done. */
 function sourceOf(names: readonly string[]): string {
@@ -57,6 +57,7 @@ class Exercise {
   constructor(
     private readonly deployment: Deployment,
     private readonly closedPort: number,
+    private readonly options: StartOptions,
   ) {
     const urls = NODES.map((node) => deployment.url(node));
     this.client = remote({ engine: NAME, urls, token: TOKEN, timeout: PATIENCE_MS }) as unknown as Calls;
@@ -67,28 +68,27 @@ class Exercise {
     const key = `${name}_${kind}`;
     const input = { folder: deployment.folder, closedPort: this.closedPort };
     const isScheduled = kind === 'timer' || kind === 'action';
+    // Earlier mistakes have logged tens of megabytes.
+    deployment.skipLogs();
     if (isScheduled) {
       await client['after']!(key, input);
-      await until(
-        async () => (await this.isDone(key)) || this.hasFailed(key),
-        `a run of ${key}`,
-        PATIENCE_MS,
-      );
+      await deployment.until(async () => (await this.isDone(key)) || this.hasFailed(key), `a run of ${key}`);
     } else if (await this.succeeds(key, input)) this.acknowledged.push(...(kind === 'command' ? [key] : []));
     const threads = NODES.flatMap((node) => uninterruptibleThreads(deployment.log(node)));
-    await until(() => !threads.some(existsSync), `the end of the threads of ${key}`, PATIENCE_MS);
+    await deployment.until(() => !threads.some(existsSync), `the end of the threads of ${key}`);
     const serving = await this.serving(key);
     const needed = MISTAKES[name]!.costsNode && kind !== 'action' ? 2 : 3;
     assert.ok(serving.length >= needed, `after ${key}, only the nodes ${serving} serve`);
     writeFileSync(join(deployment.folder, key), '');
     for (const node of NODES.filter((each) => !serving.includes(each))) {
       await deployment.kill(node);
-      deployment.start(node, OPTIONS);
+      deployment.start(node, this.options);
       await deployment.ready(node);
     }
     if (isScheduled && !(await this.isDone(key))) {
-      await deployment.coterie(1, 'action', 'retry', NAME, '--all');
-      await until(() => this.isDone(key), `the corrected ${key}`, PATIENCE_MS);
+      await using operator = deployment.client(1);
+      await operator.call('$retry', {});
+      await deployment.until(() => this.isDone(key), `the corrected ${key}`);
     }
     assert.deepEqual(await client['missing']!(this.acknowledged), []);
   }
@@ -137,14 +137,9 @@ class Exercise {
 export const TIMEOUT_MS = 10 * PATIENCE_MS;
 
 /** Makes each of these mistakes in each kind of handler. */
-export function exercise(host: (typeof HOSTS)[number], names: readonly string[]): Promise<void> {
-  return Deployment.of(
-    host,
-    sourceOf(names),
-    async (deployment) => {
-      const each = new Exercise(deployment, await freeTcpPort());
-      for (const name of names) for (const kind of KINDS) await each.run(name, kind);
-    },
-    OPTIONS,
-  );
+export function exercise(host: Host, names: readonly string[], flags: readonly string[]): Promise<void> {
+  return Deployment.of(host, sourceOf(names), { flags }, async (deployment) => {
+    const each = new Exercise(deployment, await freeTcpPort(), { flags });
+    for (const name of names) for (const kind of KINDS) await each.run(name, kind);
+  });
 }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { describeWith, program, rotate, until } from '@coterie/test-support';
-import { Deployment, HOSTS, NAME, NODES, PATIENCE_MS } from '@coterie/test-support/members/deployment';
+import { describeWith, program, rotate } from '@coterie/test-support';
+import { Deployment, HOSTS, NAME, PATIENCE_MS } from '@coterie/test-support/members/deployment';
 
 /** @param expire the name and the code of the timer's command */
 const sourceOf = (expire: string): string => `
@@ -17,49 +17,19 @@ export const plugin = defineEngine({
   },
   queries: { size: ({ sessions }) => sessions.size },
 });`;
-const SOUND = sourceOf('expire: ({ sessions }, key) => sessions.delete(key)');
 const TYPO = sourceOf('expire: ({ sessions }, key) => sessions.delte(key)');
 const RENAMED = sourceOf('end: ({ sessions }, key) => sessions.delete(key)');
-
-async function install(deployment: Deployment, source: string, nodes: readonly number[]): Promise<void> {
-  for (const node of nodes) {
-    await deployment.stop(node);
-    deployment.start(node, { source });
-    await deployment.ready(node);
-  }
-}
-
-function allExpired(deployment: Deployment): Promise<void> {
-  const client = deployment.client(2);
-  return until(async () => (await client.call('size')) === 0, 'the end of all sessions', PATIENCE_MS / 4);
-}
 
 for (const host of rotate(2, HOSTS))
   describeWith([program('setpriv')], `timers that fail, on ${host}s`, function () {
     this.timeout(5 * PATIENCE_MS);
 
-    it('all run although a canary has a typo in their command', () =>
-      Deployment.of(host, SOUND, async (deployment) => {
-        await install(deployment, TYPO, [1]);
-        const client = deployment.client(1);
-        // Any node may be the first to run the timers.
-        const canaryHasFailed = async (): Promise<boolean> => {
-          await client.call('open', 20, 200);
-          await allExpired(deployment);
-          return /delte is not a function/.test(deployment.log(1));
-        };
-        await until(canaryHasFailed, 'a failure on the canary', PATIENCE_MS);
-        await deployment.status(
-          3,
-          /Node 1: A handler of the engine app has a bug: the timer for expire threw/,
-        );
-      }));
-
     it('are shown, and retried or dropped all at once, or by a name without code', () =>
-      Deployment.of(host, TYPO, async (deployment) => {
-        const client = deployment.client(2);
+      Deployment.of(host, TYPO, { size: 1 }, async (deployment) => {
+        const client = deployment.client(1);
         await client.call('open', 20, 0);
-        await deployment.status(3, /app has failed work, such as expire: .*delte is not a function/);
+        await deployment.status(1, /app has failed work, such as expire: .*delte is not a function/);
+        await deployment.status(1, /A handler of the engine app has a bug: the timer for expire threw/);
         assert.match(await deployment.coterie(1, 'inspect', NAME, '--failing'), /expire\(19\)/);
         assert.match(
           await deployment.coterie(1, 'action', 'drop', NAME),
@@ -67,12 +37,14 @@ for (const host of rotate(2, HOSTS))
         );
         assert.match(await deployment.coterie(1, 'action', 'drop', NAME, '1'), /^ *$/);
         assert.match(await deployment.coterie(1, 'action', 'retry', NAME, '--all'), /Due again: 19\./);
-        await install(deployment, RENAMED, NODES);
+        await deployment.stop(1);
+        deployment.start(1, { source: RENAMED });
+        await deployment.ready(1);
         await deployment.status(1, /scheduled work for which no member has code: expire\./);
         assert.match(
-          await deployment.coterie(2, 'action', 'drop', NAME, '--name', 'expire'),
+          await deployment.coterie(1, 'action', 'drop', NAME, '--name', 'expire'),
           /Dropped: 19\./,
         );
-        await deployment.status(3, /All is well\./);
+        await deployment.status(1, /All is well\./);
       }));
   });

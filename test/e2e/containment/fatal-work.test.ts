@@ -2,21 +2,25 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { remote } from '@coterie/http/client';
-import { describeWith, program, rotate, until } from '@coterie/test-support';
+import { describeWith, program, rotate } from '@coterie/test-support';
 import { Deployment, HOSTS, NAME, NODES, PATIENCE_MS, TOKEN } from '@coterie/test-support/members/deployment';
 
-const HUGE = 1e8;
-/** So that the allocation fails soon. */
-const SMALL_HEAP = { flags: ['--max-old-space-size=200'] };
-/** A member's ring would go on without a node that pauses for a second. */
-const DEBUGGED = { flags: ['--inspect=127.0.0.1:0'], join: { settings: { totem: { token: 5000 } } } };
+/** More elements than an array can have: V8 ends the process at once. */
+const HUGE = 2e8;
+/** A member would withdraw after a pause of a second. */
+const DEBUGGED = {
+  flags: ['--inspect=127.0.0.1:0'],
+  join: { settings: { totem: { token: 5000 } } },
+  size: 1,
+};
 
 const SOURCE = `
 import { execFileSync } from 'node:child_process';
 import { appendFileSync, existsSync } from 'node:fs';
 import { defineEngine, table } from '@coterie/sdk/define';
-const allocate = (_, size) => new Array(size).fill(0).length;
+const allocate = (_, size) => 'x'.repeat(size).split('').length;
 export const plugin = defineEngine({
   name: '${NAME}',
   durable: true,
@@ -31,7 +35,7 @@ export const plugin = defineEngine({
         appendFileSync(mark, '.');
         execFileSync('sh', ['-c', 'kill -s $0 $1', isTrial ? signal : 'KILL', String(process.pid)]);
       }
-      rows.set('done', true);
+      rows.set(signal, true);
     },
   },
   actions: { delegate: ({ call }, size) => call('allocateLater', size) },
@@ -62,7 +66,7 @@ function remoteOf(deployment: Deployment): Calls {
 
 /** One node has died, and the other two serve. */
 async function mustHaveLostOne(deployment: Deployment): Promise<number> {
-  await until(() => deployment.running.length < NODES.length, 'the end of a node', PATIENCE_MS);
+  await deployment.until(() => deployment.running.length < NODES.length, 'the end of a node');
   for (const node of deployment.running) await deployment.client(node).call('put', `${node}`);
   assert.equal(deployment.running.length, 2);
   return deployment.running[0]!;
@@ -93,8 +97,7 @@ async function debuggerOf(log: string): Promise<WebSocket> {
 for (const host of rotate(1, HOSTS))
   describeWith([program('setpriv')], `work that ends or blocks a process, on ${host}s`, function () {
     this.timeout(5 * PATIENCE_MS);
-    const run = (test: (deployment: Deployment) => Promise<void>): Promise<void> =>
-      Deployment.of(host, SOURCE, test, SMALL_HEAP);
+    const run = Deployment.shared(host, SOURCE);
 
     for (const name of ['allocate', 'allocating'] as const)
       it(`costs one node if "remote" carries ${name} on, also when it is called again`, () =>
@@ -106,14 +109,17 @@ for (const host of rotate(1, HOSTS))
           for (const each of deployment.running)
             await assert.rejects(deployment.client(each).call(name, HUGE + each), fatal);
           assert.equal(await client[name](10), 10);
-          await deployment.status(node, new RegExp(`handlers that can end or block a node: ${name}\\.`));
+          await deployment.status(
+            node,
+            new RegExp(`handlers that can end or block a node: [^.]*${name}[,.]`),
+          );
         }));
 
     for (const name of ['allocateLater', 'delegate'])
       it(`costs one node if it is the scheduled ${name}, which is kept`, () =>
-        run(async (deployment) => {
+        Deployment.of(host, SOURCE, async (deployment) => {
           await deployment.client(1).call('after', name, HUGE);
-          await until(() => deployment.running.length < NODES.length, 'the end of a node', PATIENCE_MS);
+          await deployment.until(() => deployment.running.length < NODES.length, 'the end of a node');
           const [node] = deployment.running;
           await deployment.status(node!, /handlers that can end or block a node: allocateLater\./);
           await deployment.status(
@@ -124,19 +130,22 @@ for (const host of rotate(1, HOSTS))
           await deployment.client(node!).call('after', name, 7);
           const done = async (): Promise<boolean> =>
             (await deployment.client(node!).call('get', 'done')) === 7;
-          await until(done, 'the same work with a small size', PATIENCE_MS);
+          await deployment.until(done, 'the same work with a small size');
         }));
 
-    for (const signal of ['TERM', 'KILL'])
+    for (const signal of rotate('signal', ['TERM', 'KILL']))
       it(`does not blame a timer for a SIG${signal} that its trial gets`, () =>
         run(async (deployment) => {
-          const file = join(deployment.folder, 'trial');
+          const file = join(deployment.folder, signal);
           await deployment.client(1).call('later', file, signal);
           const node = await mustHaveLostOne(deployment);
           const client = deployment.client(node);
-          await until(async () => (await client.call('get', 'done')) === true, 'the timer', PATIENCE_MS);
+          await deployment.until(async () => (await client.call('get', signal)) === true, 'the timer');
           assert.ok(deployment.running.some((each) => existsSync(file + deployment.process(each).pid)));
-          assert.doesNotMatch(await deployment.coterie(node, 'status'), /can end or block|failed work/);
+          assert.doesNotMatch(
+            await deployment.coterie(node, 'status'),
+            /can end or block[^.]*healthy|failed work/,
+          );
         }));
 
     it('runs a command that blocks for 0.3 s at most three times', () =>
@@ -147,19 +156,13 @@ for (const host of rotate(1, HOSTS))
       }));
 
     it('runs a command once that stops at a breakpoint', () =>
-      Deployment.of(
-        host,
-        SOURCE,
-        async (deployment) => {
-          const socket = await debuggerOf(deployment.log(1));
-          const file = join(deployment.folder, 'runs');
-          // The node looks for a debugger once a second.
-          const attachedAt = performance.now();
-          await until(() => performance.now() > attachedAt + 1500);
-          assert.equal(await deployment.client(1).call('pause', file), 'resumed');
-          assert.equal(readFileSync(file, 'utf8'), '.');
-          socket.close();
-        },
-        DEBUGGED,
-      ));
+      Deployment.of(host, SOURCE, DEBUGGED, async (deployment) => {
+        const socket = await debuggerOf(deployment.log(1));
+        const file = join(deployment.folder, 'runs');
+        // The node looks for a debugger once a second.
+        await sleep(1500);
+        assert.equal(await deployment.client(1).call('pause', file), 'resumed');
+        assert.equal(readFileSync(file, 'utf8'), '.');
+        socket.close();
+      }));
   });

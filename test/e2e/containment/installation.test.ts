@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { cpSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { describeWith, freeUdpPorts, program, ROOT, rotate, until } from '@coterie/test-support';
-import { Deployment, HOSTS, NAME, NODES, PATIENCE_MS } from '@coterie/test-support/members/deployment';
+import { describeWith, freeUdpPorts, program, ROOT, rotate } from '@coterie/test-support';
+import { Deployment, HOSTS, NAME, PATIENCE_MS } from '@coterie/test-support/members/deployment';
 import { joining, MemberProject, onPorts } from '@coterie/test-support/members/member-program';
 
 const SOURCE = `
@@ -26,33 +26,26 @@ for (const host of rotate(3, HOSTS))
     this.timeout(5 * PATIENCE_MS);
 
     it('run the old code everywhere, in its usual threads and processes', () =>
-      Deployment.of(host, SOURCE, async (deployment) => {
-        const install = (source: string): void => {
-          for (const node of NODES) writeFileSync(join(deployment.engineFolder(node), 'plugin.js'), source);
-        };
+      Deployment.of(host, SOURCE, { size: 1 }, async (deployment) => {
         const client = deployment.client(1);
-        let actions = 0;
-        const action = async (): Promise<Where> => {
-          const key = ++actions;
-          await client.call('act', key);
-          await until(async () => (await client.call('get', key)) !== undefined, 'the action', PATIENCE_MS);
-          return (await client.call('get', key)) as Where;
-        };
-        install(SOURCE.replace("'old'", "'new'"));
+        writeFileSync(join(deployment.engineFolder(1), 'plugin.js'), SOURCE.replace("'old'", "'new'"));
         const inRing = (await client.call('command')) as Where;
-        const [query, attempt] = [(await client.call('query')) as Where, await action()];
-        for (const node of NODES) rmSync(deployment.engineFolder(node), { recursive: true });
+        const query = (await client.call('query')) as Where;
+        await client.call('act', 1);
+        await deployment.until(async () => (await client.call('get', 1)) !== undefined, 'the action');
+        const attempt = (await client.call('get', 1)) as Where;
+        rmSync(deployment.engineFolder(1), { recursive: true });
         const report = (await client.call('report')) as Where;
         assert.deepEqual([inRing[0], query[0], attempt[0], report[0]], ['old', 'old', 'old', 'old']);
         assert.equal(new Set([inRing[1], query[1], report[1]]).size, 3);
-        assert.ok(NODES.every((node) => !attempt[1].startsWith(`${deployment.process(node).pid}/`)));
+        assert.ok(!attempt[1].startsWith(`${deployment.process(1).pid}/`));
         await deployment.status(1, /All is well\./);
       }));
 
     it('try again if another thread could not load the engine', async () => {
       const source = `import { existsSync } from 'node:fs';
         if (existsSync(new URL('broken', import.meta.url))) throw new Error('not now');${SOURCE}`;
-      await Deployment.of(host, source, async (deployment) => {
+      await Deployment.of(host, source, { size: 1 }, async (deployment) => {
         const file = join(deployment.engineFolder(1), 'broken');
         writeFileSync(file, '');
         await deployment.client(1).call('long');

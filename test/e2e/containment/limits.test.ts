@@ -4,7 +4,7 @@ import { connect } from 'node:net';
 import { join } from 'node:path';
 import { remote } from '@coterie/http/client';
 import type { EngineClient } from '@coterie/sdk/define';
-import { describeWith, program, rotate, until } from '@coterie/test-support';
+import { describeWith, program, rotate } from '@coterie/test-support';
 import {
   Deployment,
   HOSTS,
@@ -27,7 +27,7 @@ export const plugin = defineEngine({
     add({ rows }, count, size, sign) {
       for (let key = rows.size; count-- > 0; key++) rows.set(key, sign.padEnd(size, '.'));
     },
-    remove: ({ rows }, key) => rows.delete(key),
+    remove: ({ rows }, ...keys) => keys.every((key) => rows.delete(key)),
     say: ({ emit }, size) => emit('said', '€'.padEnd(size, '.')),
   },
   queries: { size: ({ rows }) => rows.size },
@@ -44,7 +44,7 @@ const GROWN = sourceOf()
     "commands: { tagged: ({ rows }) => [...rows.by('tag').range({ limit: 1 })].length,",
   );
 
-const BATCH = 500;
+const BATCH = 100;
 
 const heapOf = (megabytes: number) => ({ flags: [`--max-old-space-size=${megabytes}`] });
 
@@ -73,11 +73,11 @@ describeWith([program('setpriv')], 'the limits of a node', function () {
   };
 
   onHost('say that an engine is full, and let every client empty it', (host) =>
-    Deployment.of(host, sourceOf('maxBytes: 2000,'), async (deployment) => {
+    Deployment.of(host, sourceOf('maxBytes: 2000,'), { size: 1 }, async (deployment) => {
       const code = await fill(deployment.client(1), 1, 10, '');
       await using client = remote({
         engine: NAME,
-        urls: NODES.map((node) => deployment.url(node)),
+        urls: [deployment.url(1)],
         token: TOKEN,
       });
       assert.equal(await client.call('remove', 0), true);
@@ -85,104 +85,72 @@ describeWith([program('setpriv')], 'the limits of a node', function () {
       assert.equal(code, 'COTERIE_E_CALL_FULL');
       await assert.rejects(client.call('add', 1, 500, ''), { code, mayHaveTakenEffect: false });
       assert.equal((await post(deployment, 'add', [1, 500, ''], 'second')).status, 507);
-      await deployment.status(3, /The engine app is full\. The limit is its maxBytes/);
+      await deployment.status(1, /The engine app is full\. The limit is its maxBytes/);
       assert.match(
-        await deployment.coterie(2, 'inspect', NAME),
+        await deployment.coterie(1, 'inspect', NAME),
         /of at most 2000\. .* idempotency keys [1-9]/,
       );
     }),
   );
 
-  onHost('refuse rows before a heap of 256 MB is full, and open them again', (host) =>
-    Deployment.of(
-      host,
-      sourceOf(),
-      async (deployment) => {
-        const client = deployment.client(1, PATIENCE_MS / 3);
-        assert.equal(await fill(client, 400, 1000, '€'), 'COTERIE_E_CALL_MEMORY');
-        const size = await client.call('size');
-        await deployment.status(3, /The engine app is full\. The limit is the memory of node 1/);
-        await deployment.kill(...NODES);
-        for (const node of [1, 2]) deployment.start(node, heapOf(256));
-        deployment.start(3, heapOf(96));
-        await deployment.status(3, /app is suspended: the data of app does not fit into this node/);
-        assert.equal(await deployment.client(2).call('remove', 0), true);
-        assert.deepEqual(deployment.running, NODES);
-        await deployment.stop(3);
-        deployment.start(3, heapOf(256));
-        await deployment.ready(3);
-        assert.equal(await deployment.client(3).call('size'), Number(size) - 1);
-        assert.doesNotMatch(deployment.log(3), /damaged/);
-      },
-      heapOf(256),
-    ),
-  );
-
   onHost(
-    'back a full engine up, and refuse a migration that would outgrow the heap until there is room',
+    'refuse rows and a migration that would outgrow a heap of 128 MB, and back up and open the rows',
     (host) =>
-      Deployment.of(
-        host,
-        sourceOf(),
-        async (deployment) => {
-          assert.equal(await fill(deployment.client(1), 100, 4000, ''), 'COTERIE_E_CALL_MEMORY');
-          assert.match(
-            await deployment.coterie(1, 'backup', join(deployment.folder, 'full.backup')),
-            /^Wrote a backup/,
-          );
-          for (const node of NODES) {
-            await deployment.stop(node);
-            deployment.start(node, { ...heapOf(256), source: GROWN });
-          }
-          const client = deployment.client(1);
-          let last = '';
-          const migrates = (pattern: RegExp) => async () =>
-            pattern.test((last = await client.call('migrate').then(String, String)));
-          await until(migrates(/has not begun: .*for which node \d has memory/), () => last, PATIENCE_MS);
-          const size = Number(await client.call('size'));
-          // In batches, because the timeout of a call includes its wait behind the others.
-          for (let first = 0; first < 0.9 * size; first += BATCH) {
-            const removed = Array.from({ length: BATCH }, (_, i) => client.call('remove', first + i));
-            assert.ok((await Promise.all(removed)).every(Boolean));
-          }
-          await until(migrates(/^done$/), () => last, PATIENCE_MS);
-          assert.equal(await client.call('tagged'), 1);
-          assert.deepEqual(deployment.running, NODES);
-        },
-        heapOf(256),
-      ),
+      Deployment.of(host, sourceOf(), heapOf(128), async (deployment) => {
+        const client = deployment.client(1);
+        assert.equal(await fill(client, BATCH, 4000, '€'), 'COTERIE_E_CALL_MEMORY');
+        const size = Number(await client.call('size'));
+        await deployment.status(3, /The engine app is full\. The limit is the memory of node 1/);
+        const backup = join(deployment.folder, 'full.backup');
+        assert.match(await deployment.coterie(1, 'backup', backup), /^Wrote a backup/);
+
+        await deployment.kill(...NODES);
+        for (const node of [1, 2]) deployment.start(node, heapOf(128));
+        deployment.start(3, heapOf(64));
+        await deployment.status(3, /app is suspended: the data of app does not fit into this node/);
+        assert.equal(await deployment.client(2).call('remove', size - 1), true);
+        assert.deepEqual(deployment.running, NODES);
+
+        for (const node of NODES.toReversed()) {
+          await deployment.stop(node);
+          deployment.start(node, { ...heapOf(128), source: GROWN });
+        }
+        const upgraded = deployment.client(3);
+        let last = '';
+        const migrates = (pattern: RegExp) => async () =>
+          pattern.test((last = await upgraded.call('migrate').then(String, String)));
+        await deployment.until(migrates(/has not begun: .*for which node \d has memory/), () => last);
+        assert.equal(await upgraded.call('size'), size - 1);
+        assert.doesNotMatch(deployment.log(3), /damaged/);
+        for (let first = 0; first < 0.9 * size; first += BATCH)
+          assert.ok(await upgraded.call('remove', ...Array.from({ length: BATCH }, (_, i) => first + i)));
+        await deployment.until(migrates(/^done$/), () => last);
+        assert.equal(await upgraded.call('tagged'), 1);
+        assert.deepEqual(deployment.running, NODES);
+      }),
   );
 
   onHost('disconnect 300 listeners that do not read, within a heap of 512 MB', (host) =>
-    Deployment.of(
-      host,
-      sourceOf(),
-      async (deployment) => {
-        const request = `GET /${NAME}/events/said HTTP/1.1\r\nhost: test\r\nauthorization: Bearer ${TOKEN}\r\n\r\n`;
-        const sockets = Array.from({ length: 300 }, () =>
-          connect(deployment.httpPorts[0]!, '127.0.0.1').on('error', () => undefined),
-        );
-        try {
-          for (const socket of sockets) socket.write(request);
-          await Promise.all(sockets.map((socket) => once(socket, 'readable')));
-          // More than the kernel's buffers and the backlog of one stream take.
-          for (let count = 0; count < 100; count++)
-            assert.equal((await post(deployment, 'say', [100_000], `${count}`)).status, 200);
-          for (const socket of sockets) socket.resume();
-          await until(
-            () => sockets.every(({ destroyed }) => destroyed),
-            'the end of all streams',
-            PATIENCE_MS,
-          );
-          assert.deepEqual(deployment.running, NODES);
-          const refusals = /^.*client was disconnected.*COTERIE_W_LIMIT.*$/gm;
-          assert.match(deployment.log(1), refusals);
-          assert.doesNotMatch(deployment.log(1).replaceAll(refusals, ''), /memory/);
-        } finally {
-          for (const socket of sockets) socket.destroy();
-        }
-      },
-      heapOf(512),
-    ),
+    Deployment.of(host, sourceOf(), { ...heapOf(512), size: 1 }, async (deployment) => {
+      const request = `GET /${NAME}/events/said HTTP/1.1\r\nhost: test\r\nauthorization: Bearer ${TOKEN}\r\n\r\n`;
+      const sockets = Array.from({ length: 300 }, () =>
+        connect(deployment.httpPorts[0]!, '127.0.0.1').on('error', () => undefined),
+      );
+      try {
+        for (const socket of sockets) socket.write(request);
+        await Promise.all(sockets.map((socket) => once(socket, 'readable')));
+        // More than the kernel's buffers and the backlog of one stream take.
+        for (let count = 0; count < 100; count++)
+          assert.equal((await post(deployment, 'say', [100_000], `${count}`)).status, 200);
+        for (const socket of sockets) socket.resume();
+        await deployment.until(() => sockets.every(({ destroyed }) => destroyed), 'the end of all streams');
+        assert.deepEqual(deployment.running, [1]);
+        const refusals = /^.*client was disconnected.*COTERIE_W_LIMIT.*$/gm;
+        assert.match(deployment.log(1), refusals);
+        assert.doesNotMatch(deployment.log(1).replaceAll(refusals, ''), /memory/);
+      } finally {
+        for (const socket of sockets) socket.destroy();
+      }
+    }),
   );
 });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { cpSync, readFileSync, rmSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { describeWith, program, temporaryFolder, until } from '@coterie/test-support';
+import { ALL_VARIANTS, describeWith, program, temporaryFolder } from '@coterie/test-support';
 import { Deployment, NAME } from '@coterie/test-support/members/deployment';
 import { MemoryCgroup, memoryCgroups } from '@coterie/test-support/memory-cgroup';
 
@@ -17,6 +17,7 @@ export const plugin = defineEngine({
 const BATCH_ROWS = 400;
 /** What a node of this size has taken since 0.1.4. */
 const ROWS_IN_256_MIB = 24_800;
+const REJOINS = ALL_VARIANTS ? 10 : 3;
 const DURABLE_SOURCE = `
 import { randomBytes } from 'node:crypto';
 import { defineEngine, table } from '@coterie/sdk/define';
@@ -86,78 +87,63 @@ describeWith(
       using runtime = new ChargedRuntime(cgroup);
       const { copy, prefix } = runtime;
 
-      await Deployment.of(
-        'daemon',
-        SOURCE,
-        async (deployment) => {
-          const missing = (): number =>
-            codeOf(deployment.process(1).pid!).reduce((sum, { size, resident }) => sum + size - resident, 0);
-          assert.ok(codeOf(deployment.process(1).pid!).some(({ file }) => file === copy));
-          await until(
-            () => missing() === 0,
-            () => `all code in memory, but ${missing()} kB are not`,
-          );
-          assert.throws(() => runIn(cgroup, process.execPath, '-e', HOG), { signal: 'SIGKILL' });
-          assert.deepEqual([missing(), cgroup.kills], [0, 1]);
-          await deployment.stop(3);
-          await deployment.client(1).call('put', 1);
-          assert.match(await deployment.coterie(1, 'doctor'), /ok locked memory/);
-        },
-        { prefix },
-      );
+      await Deployment.of('daemon', SOURCE, { prefix }, async (deployment) => {
+        const missing = (): number =>
+          codeOf(deployment.process(1).pid!).reduce((sum, { size, resident }) => sum + size - resident, 0);
+        assert.ok(codeOf(deployment.process(1).pid!).some(({ file }) => file === copy));
+        await deployment.until(
+          () => missing() === 0,
+          () => `all code in memory, but ${missing()} kB are not`,
+        );
+        assert.throws(() => runIn(cgroup, process.execPath, '-e', HOG), { signal: 'SIGKILL' });
+        assert.deepEqual([missing(), cgroup.kills], [0, 1]);
+        await deployment.stop(3);
+        await deployment.client(1).call('put', 1);
+        assert.match(await deployment.coterie(1, 'doctor'), /ok locked memory/);
+      });
     });
 
-    it('survives ten rejoins when it is full, in 256 MiB that include its code', async function () {
+    it(`survives ${REJOINS} rejoins when it is full, in 256 MiB that include its code`, async function () {
       this.timeout(600_000);
       await using cgroup = new MemoryCgroup(256);
       using runtime = new ChargedRuntime(cgroup);
       const options = { prefix: runtime.prefix };
-      await Deployment.of(
-        'daemon',
-        DURABLE_SOURCE,
-        async (deployment) => {
-          const writer = deployment.client(2);
-          let rows = 0;
-          const fill = async (): Promise<void> => {
-            for (; ; rows += BATCH_ROWS) await writer.call('write', rows);
-          };
-          await assert.rejects(fill(), /for which node 1 has memory/);
-          assert.ok(rows >= ROWS_IN_256_MIB, `${rows} rows`);
+      await Deployment.of('daemon', DURABLE_SOURCE, options, async (deployment) => {
+        const writer = deployment.client(2);
+        let rows = 0;
+        const fill = async (): Promise<void> => {
+          for (; ; rows += BATCH_ROWS) await writer.call('write', rows);
+        };
+        await assert.rejects(fill(), /for which node 1 has memory/);
+        assert.ok(rows >= ROWS_IN_256_MIB, `${rows} rows`);
+        await deployment.stop(1);
+        const [state, outdated] = [deployment.stateDir(1), join(deployment.folder, 'outdated')];
+        cpSync(state, outdated, { recursive: true });
+        // No page stays the same, so in each rejoin the node holds two whole states.
+        for (let from = 0; from < rows; from += BATCH_ROWS) await writer.call('write', from);
+        for (let round = 1; round <= REJOINS; round++) {
           await deployment.stop(1);
-          const [state, outdated] = [deployment.stateDir(1), join(deployment.folder, 'outdated')];
-          cpSync(state, outdated, { recursive: true });
-          // No page stays the same, so in each rejoin the node holds two whole states.
-          for (let from = 0; from < rows; from += BATCH_ROWS) await writer.call('write', from);
-          for (let round = 1; round <= 10; round++) {
-            await deployment.stop(1);
-            rmSync(state, { recursive: true });
-            cpSync(outdated, state, { recursive: true });
-            deployment.start(1, options);
-            await deployment.ready(1);
-            await using reader = deployment.client(1);
-            assert.equal(await reader.call('size'), rows);
-            assert.equal(cgroup.kills, 0, `in rejoin ${round}`);
-          }
-          assert.match(await deployment.coterie(1, 'doctor'), /ok locked memory/);
-        },
-        options,
-      );
+          rmSync(state, { recursive: true });
+          cpSync(outdated, state, { recursive: true });
+          deployment.start(1, options);
+          await deployment.ready(1);
+          await using reader = deployment.client(1);
+          assert.equal(await reader.call('size'), rows);
+          assert.equal(cgroup.kills, 0, `in rejoin ${round}`);
+        }
+        assert.match(await deployment.coterie(1, 'doctor'), /ok locked memory/);
+      });
     });
 
     it('runs without the privilege to lock it, and the doctor says so', async () => {
       const prefix = (): string[] => ['prlimit', '--memlock=65536', 'setpriv', '--bounding-set=-ipc_lock'];
-      await Deployment.of(
-        'daemon',
-        SOURCE,
-        async (deployment) => {
-          await deployment.client(1).call('put', 1);
-          assert.match(
-            await deployment.coterie(1, 'doctor'),
-            /warning locked memory: .*ENOMEM.*LimitMEMLOCK=infinity/,
-          );
-        },
-        { prefix },
-      );
+      await Deployment.of('daemon', SOURCE, { prefix, size: 1 }, async (deployment) => {
+        await deployment.client(1).call('put', 1);
+        assert.match(
+          await deployment.coterie(1, 'doctor'),
+          /warning locked memory: .*ENOMEM.*LimitMEMLOCK=infinity/,
+        );
+      });
     });
   },
 );

@@ -8,5 +8,6 @@ describeWith([program('setpriv')], 'common mistakes in a command, query, timer o
   const names = Object.keys(MISTAKES).filter((name) => !MISTAKES[name]!.costsNode);
 
   for (const host of rotate(6, HOSTS))
-    it(`cost no ${host} and no work: ${names.length} of them`, () => exercise(host, names));
+    it(`cost no ${host} and no work: ${names.length} of them`, () =>
+      exercise(host, names, ['--max-old-space-size=200']));
 });

@@ -31,7 +31,7 @@ describeWith([program('setpriv')], '"coterie status" on another node', function 
         await deployment.status(1, /All is well\./);
       }));
 
-  it('names a daemon that cannot listen, until it can', () =>
+  it('names a daemon that cannot listen, until it can, and one on which the engine is missing', () =>
     Deployment.of('daemon', SOURCE, async (deployment) => {
       await deployment.stop(3);
       const squatter = createServer().listen(deployment.httpPorts[2], '127.0.0.1');
@@ -43,10 +43,6 @@ describeWith([program('setpriv')], '"coterie status" on another node', function 
         squatter.close();
       }
       await deployment.status(1, /All is well\./);
-    }));
-
-  it('names a daemon on which the engine is missing', () =>
-    Deployment.of('daemon', SOURCE, async (deployment) => {
       await deployment.stop(3);
       deployment.start(3, { withEngine: false });
       await deployment.status(1, /Node 3: The engine app is missing, but /);

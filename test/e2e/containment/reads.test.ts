@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';
 import { join as path } from 'node:path';
-import { setImmediate } from 'node:timers/promises';
+import { setImmediate, setTimeout as sleep } from 'node:timers/promises';
 import { threadId } from 'node:worker_threads';
 import { join, type Member } from '@coterie/member';
 import { use, type EngineClient } from '@coterie/sdk/define';
@@ -168,9 +168,12 @@ describe('the queries of members with real threads', function () {
   it('keep their version while they are blocked for a minute, and hold up no writer', async () => {
     const writers = [socket(1), socket(2), socket(3)];
     const blocked = Promise.all([own(1).blocked(BLOCKED_MS), socket(2).blocked(BLOCKED_MS)]);
-    const bursts = writers.map(
-      (writer) => () => Promise.all(Array.from({ length: 30 }, () => transfer(writer))),
-    );
+    let writes = 0;
+    const bursts = writers.map((writer) => async () => {
+      await Promise.all(Array.from({ length: 30 }, () => transfer(writer)));
+      // By then each page has been replaced several times.
+      if ((writes += 30) > 2 * ACCOUNTS) await sleep(2000);
+    });
     for (const [before, after] of await during(blocked, ...bursts)) {
       assert.deepEqual([after, after.sum, after.missing], [before, 0, 0]);
       assert.ok((await own(1).transfers()) > after.transfers + ACCOUNTS);

@@ -1,6 +1,17 @@
 import assert from 'node:assert/strict';
 import { execFile, type ChildProcess } from 'node:child_process';
-import { copyFileSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  closeSync,
+  copyFileSync,
+  fstatSync,
+  mkdirSync,
+  openSync,
+  readSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { serviceOf, use, type EngineClient, type EngineDefinition } from '@coterie/sdk/define';
@@ -26,7 +37,8 @@ export const NAME = 'app';
 export const TOKEN = 'token-of-the-test-cluster';
 
 /** The pause between two runs of `coterie`, each of which keeps a core busy for half a second. */
-const COMMAND_INTERVAL_MS = 1000;
+const COMMAND_INTERVAL_MS = 2000;
+const POLL_INTERVAL_MS = 50;
 
 /** The built checkout whose nodes run: another one shows that a test has failed before. */
 const CHECKOUT = process.env['SCENARIO_PROJECT'] ?? ROOT;
@@ -60,6 +72,15 @@ export interface StartOptions {
   readonly program?: string;
 }
 
+export interface DeploymentOptions extends StartOptions {
+  /** The number of nodes, at most 3. */
+  readonly size?: number;
+  /** The milliseconds that a node may take to start or to stop. */
+  readonly patience?: number;
+}
+
+export type DeploymentTest = (deployment: Deployment) => Promise<void>;
+
 /** Three members or daemons with default settings on this machine, which run one engine and serve it over HTTP. */
 export class Deployment {
   /** The definition of the first source, for clients. */
@@ -68,53 +89,62 @@ export class Deployment {
   private readonly children = new Map<number, ChildProcess>();
   private readonly projects = new Map<number, string>();
   private readonly clients: EngineClient[] = [];
+  private readonly logOffsets = new Map<number, number>();
   private installations = 0;
+  private hasFailed = false;
 
   private constructor(
     readonly host: Host,
     private readonly source: string,
     private readonly ringPorts: readonly number[],
     readonly httpPorts: readonly number[],
-    private readonly patience: number,
+    private readonly options: DeploymentOptions,
   ) {}
 
   /**
    * Runs a test on nodes that are ready. The logs stay if it fails.
    * @param source a module that exports the definition as `plugin`
-   * @param options `patience` has the milliseconds that a node may take to start or to stop
    */
   static async of(
     host: Host,
     source: string,
-    test: (deployment: Deployment) => Promise<void>,
-    options: StartOptions & { readonly patience?: number } = {},
+    ...rest: [DeploymentTest] | [DeploymentOptions, DeploymentTest]
   ): Promise<void> {
+    const [options, test] = rest.length === 1 ? [{}, ...rest] : rest;
+    const deployment = await Deployment.create(host, source, options);
+    await deployment.run(test).finally(() => deployment.remove());
+  }
+
+  /** As {@link of}, with one deployment for the tests of the current suite. Nodes that a test has ended start again. */
+  static shared(
+    host: Host,
+    source: string,
+    options: DeploymentOptions = {},
+  ): (test: DeploymentTest) => Promise<void> {
+    let deployment: Deployment | undefined;
+    after(() => deployment?.remove());
+    return async (test) => (deployment ??= await Deployment.create(host, source, options)).run(test);
+  }
+
+  private static async create(host: Host, source: string, options: DeploymentOptions): Promise<Deployment> {
     const httpPorts = [await freeTcpPort(), await freeTcpPort(), await freeTcpPort()];
-    const ringPorts = await freeUdpPorts(NODES.length);
-    const deployment = new Deployment(host, source, ringPorts, httpPorts, options.patience ?? PATIENCE_MS);
-    const { folder, clients } = deployment;
-    try {
-      const module = join(deployment.install(source, ROOT), 'node_modules', NAME, 'plugin.js');
-      deployment.engine = ((await import(pathToFileURL(module).href)) as { plugin: EngineDefinition }).plugin;
-      writeKey(folder, newKey());
-      writeFileSync(join(folder, 'tokens'), TOKEN);
-      for (const node of NODES) deployment.start(node, options);
-      for (const node of NODES) await deployment.ready(node);
-      await test(deployment);
-    } catch (cause) {
-      keepFolder(folder);
-      throw new Error(`${String(cause)}\nThe logs are in ${folder}`, { cause });
-    } finally {
-      await Promise.all(clients.map((client) => client.close()));
-      await deployment.kill(...NODES);
-    }
-    rmSync(folder, { recursive: true, force: true, maxRetries: 3 });
+    const ringPorts = await freeUdpPorts(options.size ?? NODES.length);
+    const deployment = new Deployment(host, source, ringPorts, httpPorts, options);
+    const module = join(deployment.install(source, ROOT), 'node_modules', NAME, 'plugin.js');
+    deployment.engine = ((await import(pathToFileURL(module).href)) as { plugin: EngineDefinition }).plugin;
+    writeKey(deployment.folder, newKey());
+    writeFileSync(join(deployment.folder, 'tokens'), TOKEN);
+    return deployment;
+  }
+
+  get nodes(): number[] {
+    return NODES.slice(0, this.ringPorts.length);
   }
 
   /** The nodes whose processes run. */
   get running(): number[] {
     return NODES.filter(
-      (node) => this.process(node).exitCode === null && this.process(node).signalCode === null,
+      (node) => this.children.get(node)?.exitCode === null && this.process(node).signalCode === null,
     );
   }
 
@@ -139,8 +169,17 @@ export class Deployment {
     return `http://127.0.0.1:${this.httpPorts[node - 1]}`;
   }
 
+  /** What the node has logged during this test, or since {@link skipLogs}. */
   log(node: number): string {
-    return readFileSync(join(this.folder, `node${node}.log`), 'utf8');
+    const [file, offset] = [openSync(this.logFile(node), 'r'), this.logOffsets.get(node) ?? 0];
+    const bytes = Buffer.alloc(fstatSync(file).size - offset);
+    readSync(file, bytes, { position: offset });
+    closeSync(file);
+    return bytes.toString();
+  }
+
+  skipLogs(): void {
+    for (const node of this.children.keys()) this.logOffsets.set(node, statSync(this.logFile(node)).size);
   }
 
   start(
@@ -170,7 +209,7 @@ export class Deployment {
       this.host === 'member'
         ? this.member(node, cwd, program, { ...more, jwtKey: jwt?.key })
         : this.daemon(node, cwd, state, jwt?.file);
-    const log = join(this.folder, `node${node}.log`);
+    const log = this.logFile(node);
     this.children.set(node, launch([...prefix(node), process.execPath, ...flags, ...args], { cwd, log }));
   }
 
@@ -180,7 +219,12 @@ export class Deployment {
 
   async stop(node: number): Promise<void> {
     this.process(node).kill('SIGTERM');
-    await until(() => !this.running.includes(node), `the end of node ${node}`, this.patience);
+    await this.until(() => !this.running.includes(node), `the end of node ${node}`);
+  }
+
+  /** Waits for a condition that is too costly to check every few milliseconds, such as the result of a call. */
+  until(condition: () => boolean | Promise<boolean>, what: string | (() => string)): Promise<void> {
+    return until(condition, what, this.options.patience ?? PATIENCE_MS, POLL_INTERVAL_MS);
   }
 
   /** Waits until the node answers for the engine over HTTP. */
@@ -189,14 +233,14 @@ export class Deployment {
     const migrates = (): Promise<boolean> =>
       fetch(`${this.url(node)}/${NAME}/migrate`, { method: 'POST', body: '[]', headers }).then(
         async (response) => (await response.text(), response.ok),
-        () => new Promise((resolve) => setTimeout(resolve, 100, false)),
+        () => false,
       );
     const log = (): string => `node ${node}: ${this.log(node).slice(-2000)}`;
-    await until(async () => !this.running.includes(node) || (await migrates()), log, this.patience);
+    await this.until(async () => !this.running.includes(node) || (await migrates()), log);
     assert.ok(this.running.includes(node), log());
   }
 
-  /** A client on this node's socket. It is closed with the deployment. */
+  /** A client on this node's socket. It is closed at the end of the test. */
   client(node: number, timeout = PATIENCE_MS): EngineClient {
     const client = use(
       this.engine,
@@ -222,6 +266,30 @@ export class Deployment {
     await until(matches, () => `${pattern} on node ${node}: ${shown}`, PATIENCE_MS, COMMAND_INTERVAL_MS);
   }
 
+  async run(test: DeploymentTest): Promise<void> {
+    this.skipLogs();
+    try {
+      for (const node of this.nodes) if (!this.running.includes(node)) this.start(node, this.options);
+      for (const node of this.nodes) await this.ready(node);
+      await test(this);
+    } catch (cause) {
+      this.hasFailed = true;
+      keepFolder(this.folder);
+      throw new Error(`${String(cause)}\nThe logs are in ${this.folder}`, { cause });
+    } finally {
+      await Promise.all(this.clients.splice(0).map((client) => client.close()));
+    }
+  }
+
+  async remove(): Promise<void> {
+    await this.kill(...NODES);
+    if (!this.hasFailed) rmSync(this.folder, { recursive: true, force: true, maxRetries: 3 });
+  }
+
+  private logFile(node: number): string {
+    return join(this.folder, `node${node}.log`);
+  }
+
   /** Returns a project with the source as its engine, and the packages of a checkout. */
   private install(source: string, checkout: string): string {
     const place = join(this.folder, `project${this.installations++}`);
@@ -240,7 +308,7 @@ export class Deployment {
 
   private member(node: number, cwd: string, program: string, more: object | undefined): string[] {
     const members = Object.fromEntries(
-      NODES.map((id) => [id, { ring0_addr: '127.0.0.1', ring0_port: this.ringPorts[id - 1] }]),
+      this.nodes.map((id) => [id, { ring0_addr: '127.0.0.1', ring0_port: this.ringPorts[id - 1] }]),
     );
     const places = { folder: this.stateDir(node), runDir: this.runDir(node), port: this.httpPorts[node - 1] };
     writeFileSync(join(cwd, 'member.mjs'), `${MEMBER_PROGRAM}\n${program}`);
@@ -253,7 +321,7 @@ export class Deployment {
       secretFile === undefined
         ? ''
         : `jwt_secret_file: ${secretFile}\njwt_issuer: login\njwt_audience: ${NAME}\n`;
-    const nodes = NODES.map(
+    const nodes = this.nodes.map(
       (id) => `node {\nnodeid: ${id}\nring0_addr: 127.0.0.1\nring0_port: ${this.ringPorts[id - 1]}\n}`,
     );
     const sections = [

@@ -51,25 +51,20 @@ export async function besideGreedyUser(host: Host, seconds: number): Promise<Out
   writeFileSync(file, SECRET);
   const options = { prefix: (node: number) => (node === 1 ? cgroup.prefix : []), jwt: { key: SECRET, file } };
   let outcome!: Outcome;
-  await Deployment.of(
-    host,
-    SOURCE,
-    async (deployment) => {
-      await deployment.client(1).call('fill');
-      const end = performance.now() + 1000 * seconds;
-      const isRunning = (): boolean => performance.now() < end && deployment.running.length === NODES.length;
-      const greedy = new User(deployment.url(1), 'eve', isRunning);
-      const probe = new Worker(new URL('probe-worker.js', import.meta.url), {
-        workerData: deployment.url(1),
-      });
-      const probed = once(probe, 'message') as Promise<[[number[], number[]]]>;
-      await Promise.all([overload(greedy), sleep(1000 * seconds).then(() => probe.postMessage('stop'))]);
-      const [[latencies, modest]] = await probed;
-      const statuses = { modest: modest.sort(), greedy: [...greedy.statuses].sort() };
-      outcome = { latencies, statuses, survivors: deployment.running, kills: cgroup.kills };
-    },
-    options,
-  );
+  await Deployment.of(host, SOURCE, options, async (deployment) => {
+    await deployment.client(1).call('fill');
+    const end = performance.now() + 1000 * seconds;
+    const isRunning = (): boolean => performance.now() < end && deployment.running.length === NODES.length;
+    const greedy = new User(deployment.url(1), 'eve', isRunning);
+    const probe = new Worker(new URL('probe-worker.js', import.meta.url), {
+      workerData: deployment.url(1),
+    });
+    const probed = once(probe, 'message') as Promise<[[number[], number[]]]>;
+    await Promise.all([overload(greedy), sleep(1000 * seconds).then(() => probe.postMessage('stop'))]);
+    const [[latencies, modest]] = await probed;
+    const statuses = { modest: modest.sort(), greedy: [...greedy.statuses].sort() };
+    outcome = { latencies, statuses, survivors: deployment.running, kills: cgroup.kills };
+  });
   return outcome;
 }
 
