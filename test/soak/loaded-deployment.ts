@@ -70,7 +70,7 @@ export class LoadedDeployment {
       cluster.countRings(quorum).catch(() => undefined);
       await run(cluster).finally(() => cluster.load.stop());
     };
-    await Deployment.of(host, source, test, { program, patience: PATIENCE_MS });
+    await Deployment.of(host, source, { program, patience: PATIENCE_MS }, test);
   }
 
   /** Takes the other two nodes in turn. Each is stopped and killed alternately. */

@@ -41,6 +41,6 @@ describe('a plugin that brings the SDK of an earlier release', function () {
         await until(async () => (await seen()).length === 3, 'the action', PATIENCE_MS);
         for (const url of await seen()) assert.ok(url.startsWith(`${pathToFileURL(ownSdk).href}/`), url);
       };
-      await Deployment.of(host, SOURCE, test, { ownSdk });
+      await Deployment.of(host, SOURCE, { ownSdk }, test);
     });
 });
