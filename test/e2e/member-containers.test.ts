@@ -89,7 +89,7 @@ describeWith(CONTAINER_NEEDS, 'Members in containers', function () {
     await write(running.get(6)!, 'c', 'a b c');
   });
 
-  it('have no resolver process while they are settled, and still find a new replica', async () => {
+  it('have no resolver process while settled, still find a spare, and give it the vote of a replica that is cut off', async () => {
     site.publish({ 'shop.test': [1, 2, 3] });
     const all = await Promise.all([1, 2].map((host) => discovering(host)));
     // The kernel keeps 15 characters of a name.
@@ -100,13 +100,9 @@ describeWith(CONTAINER_NEEDS, 'Members in containers', function () {
     await settled(all, [1, 2, 3]);
     await site.app.until(() => resolvers() === 0, 'the end of the resolvers');
     site.publish({ 'shop.test': [1, 2, 3, 4] });
-    await settled([...all, await discovering(4)], [1, 2, 3, 1001]);
-  });
-
-  it('give the vote of a replica that is cut off to a spare, and take it back as a spare', async () => {
-    site.publish({ 'shop.test': [1, 2, 3, 4] });
-    const all = await Promise.all([1, 2, 3, 4].map((host) => discovering(host)));
+    all.push(await discovering(4));
     await settled(all, [1, 2, 3, 1001]);
+
     const host = all.findIndex((replica) => readyAs(replica) === 2) + 1;
     const cut = all[host - 1]!;
     await write(cut, 'a', 'a');

@@ -146,17 +146,18 @@ describeWith([program('setpriv')], 'the bugs of an engine, on three daemons', fu
     assert.doesNotMatch(cluster.node(2).log().slice(before), /watchdog/);
   });
 
-  it('stops an endless loop on all nodes, names it, and keeps the clients of other engines', async () => {
+  it('stops an endless loop after the default timeout, names it, and keeps the clients of other engines', async () => {
     await assert.rejects(
-      act('looper', 'loops'),
+      act('looper', 'loops', 1),
       /the watchdog stopped delivery 0 \(act\) after 1\d\.\d s of CPU time/,
     );
     await logged(
       /\[LOOPER\].* the watchdog stopped delivery 0 \(act\).*COTERIE_E_ENGINE_LOOP[^]*at Object.loops .*buggy\/plugin.js:\d+/i,
+      [1],
     );
     await othersServe();
     assert.match(
-      await status(3),
+      await status(1),
       /The engine looper is suspended on this node: delivery 0 \(act\) exceeded its timeout/,
     );
   });
@@ -171,8 +172,9 @@ describeWith([program('setpriv')], 'the bugs of an engine, on three daemons', fu
     await act('phoenix', 'nothing', undefined, 2);
   });
 
-  it('stops a regular expression that backtracks without end', async () => {
-    await assert.rejects(act('regex', 'backtracks', 1), /the watchdog stopped delivery 0 \(act\)/);
+  it('stops a regular expression that backtracks without end on all nodes', async () => {
+    await assert.rejects(act('regex', 'backtracks'), /the watchdog stopped delivery 0 \(act\)/);
+    await logged(/regex is suspended: delivery 0 \(act\) exceeded its timeout/);
     await othersServe();
   });
 
