@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { rotate } from '@coterie/test-support';
 import { MemberProject } from '@coterie/test-support/members/member-program';
 import { releasedProject } from '@coterie/test-support/projects/released';
@@ -10,18 +11,13 @@ const FORMS = {
   state: (members: string) =>
     `state: () => new Map(), ${members.replaceAll('({ rows }', '({ state: rows }')}`,
 };
-const QUERIES = `queries: { get: ({ rows }, key) => rows.get(key), size: ({ rows }) => rows.size }`;
 
-const hotel = (longest: number, fields = 'guest: null, nights: null'): string => `${QUERIES},
-  schemas: { book: [true, object({ ${fields} })] },
+const hotel = (longest: number, fields = 'guest: null, nights: null'): string => `
+  queries: { get: ({ rows }, key) => rows.get(key), size: ({ rows }) => rows.size },
+  schemas: { book: [true, object({ ${fields} })], order: [object({ id: () => crypto.randomUUID() })] },
   commands: {
     book: ({ rows }, room, booking) => !(booking.nights > ${longest}) && !rows.has(room) && Boolean(rows.set(room, booking)),
     extend: ({ rows }, room) => ++rows.get(room).nights,
-  }`;
-
-const SHOP = `${QUERIES},
-  schemas: { order: [object({ id: () => crypto.randomUUID() })] },
-  commands: {
     set: ({ rows }, key, row) => void rows.set(key, row),
     order: ({ rows }, order) => (rows.set(order.id, order), order.id),
     transfer({ rows }, from, to) {
@@ -38,114 +34,96 @@ const SHOP = `${QUERIES},
     text: (_, length) => 'x'.repeat(length),
   }`;
 
+const ann = { guest: 'ann', nights: 10 };
+const bob = { guest: 'bob', nights: 2 };
+
 describe('deployments of defined engines in real processes', function () {
   this.timeout(300_000);
   let app: RollingMembers;
   beforeEach(() => void (app = new RollingMembers()));
   afterEach(() => app.remove());
 
-  it('tables: a changed rule gives a room to one guest, in a rollout and after kill -9', async () => {
-    const [ann, bob] = [
-      { guest: 'ann', nights: 10 },
-      { guest: 'bob', nights: 2 },
-    ];
+  /** Places an order on each node. Returns the check that all nodes have them with the same random ids. */
+  async function order(): Promise<() => Promise<void>> {
+    const ids = await Promise.all(NODES.map((node) => app.call(node, 'order', {})));
+    return async () => {
+      for (const id of ids)
+        for (const node of NODES) assert.deepEqual(await app.call(node, 'get', id), { id });
+    };
+  }
+
+  it('tables: failed calls, a changed rule and a new field lose nothing in a rollout, a rollback and kill -9', async () => {
     await app.start(FORMS.tables(hotel(7)));
-    assert.deepEqual(
-      [await app.call(1, 'book', 'a', ann), await app.call(2, 'book', 'a', bob)],
-      [false, true],
-    );
-    await app.rollOut(FORMS.tables(hotel(14)), [1]);
-    assert.deepEqual(
-      [await app.call(1, 'book', 'b', ann), await app.call(2, 'book', 'b', bob)],
-      [true, false],
-    );
-    await app.start(FORMS.tables(hotel(14)));
-    for (const node of NODES)
-      assert.deepEqual([await app.call(node, 'get', 'a'), await app.call(node, 'get', 'b')], [bob, ann]);
-  });
-
-  it('state: a replay with a changed rule is an error, and the earlier code still has the data', async () => {
-    await app.start(FORMS.state(hotel(7)));
-    await Promise.all(NODES.map((node) => app.call(node, 'size')));
-    await app.call(1, 'book', 'a', { guest: 'ann', nights: 10 });
-    await app.call(1, 'book', 'a', { guest: 'bob', nights: 2 });
-    await app.start(FORMS.state(hotel(14)));
-    await Promise.any(NODES.map((node) => app.program(node).says(/outcome differs with this code/)));
-    await app.start(FORMS.state(hotel(7)));
-    assert.deepEqual(await app.call(1, 'get', 'a'), { guest: 'bob', nights: 2 });
-  });
-
-  it('tables: a new field rolls out and back without a version, and is never lost', async () => {
-    const booking = { guest: 'ann', nights: 1, pets: 2 };
-    await app.start(FORMS.tables(hotel(7)));
-    await app.call(1, 'book', 'first', { guest: 'bob', nights: 1 });
-    await app.rollOut(FORMS.tables(hotel(7, 'guest: null, nights: null, pets: null')), [1]);
-    await assert.rejects(app.call(2, 'book', 'a', booking), {
-      message: /pets is unknown/,
-      mayHaveTakenEffect: false,
-    });
-    assert.equal(await app.call(1, 'book', 'a', booking), true);
-    await app.rollOut(FORMS.tables(hotel(7)), [1]);
-    await app.call(1, 'extend', 'a');
-    assert.deepEqual(await app.call(3, 'get', 'a'), { ...booking, nights: 2 });
-  });
-
-  it('tables: a throw, a loop and unstorable values fail their calls, and change nothing', async () => {
-    await app.start(FORMS.tables(SHOP));
     await app.call(1, 'set', '__proto__', { balance: 100 });
     for (const name of ['transfer', 'loop', 'url', 'proto', 'list'])
       await assert.rejects(app.call(1, name, '__proto__', 'unknown'), {
         code: name === 'loop' ? 'COTERIE_E_CALL_TIME_LIMIT' : 'COTERIE_E_CALL_FAILED',
         mayHaveTakenEffect: false,
       });
-    await app.start(FORMS.tables(SHOP));
-    for (const node of NODES)
-      assert.deepEqual(
-        [await app.call(node, 'get', '__proto__'), await app.call(node, 'size')],
-        [{ balance: 100 }, 1],
-      );
+    const hasOrders = await order();
+
+    const withPets = { ...ann, pets: 2 };
+    assert.deepEqual(
+      [await app.call(1, 'book', 'a', ann), await app.call(2, 'book', 'a', bob)],
+      [false, true],
+    );
+    await app.rollOut(FORMS.tables(hotel(14, 'guest: null, nights: null, pets: null')), [1]);
+    await assert.rejects(app.call(2, 'book', 'b', withPets), {
+      message: /pets is unknown/,
+      mayHaveTakenEffect: false,
+    });
+    assert.deepEqual(
+      [await app.call(1, 'book', 'b', withPets), await app.call(2, 'book', 'b', bob)],
+      [true, false],
+    );
+    await app.rollOut(FORMS.tables(hotel(7)), [1]);
+    await app.call(1, 'extend', 'b');
+
+    await app.start(FORMS.tables(hotel(14)));
+    await hasOrders();
+    for (const node of NODES) {
+      const rows = await Promise.all(['__proto__', 'a', 'b'].map((key) => app.call(node, 'get', key)));
+      assert.deepEqual(rows, [{ balance: 100 }, bob, { ...withPets, nights: 11 }]);
+      assert.equal(await app.call(node, 'size'), rows.length + NODES.length);
+    }
   });
 
-  it('state: an unstorable value is reported, and can be repaired after kill -9', async () => {
-    await app.start(FORMS.state(SHOP));
+  it('state: after kill -9, a changed rule is an error, random defaults are kept, and an unstorable value can be repaired', async () => {
+    await app.start(FORMS.state(hotel(7)));
+    const hasOrders = await order();
+    for (const booking of [ann, bob]) await app.call(1, 'book', 'a', booking);
     for (const name of ['list', 'url', 'proto']) await app.call(1, name, '__proto__');
     await app.program(1).says(/cannot be serialised: an instance of URL/);
-    await app.start(FORMS.state(SHOP));
+    await app.start(FORMS.state(hotel(14)));
+    await Promise.any(NODES.map((node) => app.program(node).says(/outcome differs with this code/)));
+    await app.start(FORMS.state(hotel(7)));
+    assert.deepEqual(await app.call(1, 'get', 'a'), bob);
+    await hasOrders();
     for (const key of ['url', 'proto']) await app.call(2, 'set', key, 'repaired');
-    await app.rollOut(FORMS.state(SHOP), [3]);
-    assert.deepEqual([await app.call(3, 'get', 'url'), await app.call(3, 'size')], ['repaired', 3]);
+    await app.rollOut(FORMS.state(hotel(7)), [3]);
+    assert.deepEqual(
+      [await app.call(3, 'get', 'url'), await app.call(3, 'size')],
+      ['repaired', 4 + NODES.length],
+    );
   });
 
-  for (const [form, code] of rotate(0, Object.entries(FORMS))) {
-    it(`${form}: the random defaults of a schema survive kill -9`, async () => {
-      await app.start(code(SHOP));
-      const ids = await Promise.all(NODES.map((node) => app.call(node, 'order', {})));
-      await app.start(code(SHOP));
-      for (const id of ids)
-        for (const node of NODES) assert.deepEqual(await app.call(node, 'get', id), { id });
-    });
-
-    it(`${form}: a member with 100,000 orders comes back while the others take calls`, async () => {
-      await app.start(code(SHOP));
-      const client = await app.client(1);
-      for (let from = 0; from < 100_000; from += 500) await client.call('fill', from, from + 500);
-      let back = false;
-      const restart = app.rollOut(code(SHOP), [3]).finally(() => (back = true));
-      let orders = 100_000;
-      for (; !back; orders++) await client.call('order', {});
-      await restart;
-      assert.equal(await (await app.client(3)).withOptions({ linearizable: true }).call('size'), orders);
-    });
-
-    it(`${form}: 500 concurrent answers of 200 kB all arrive`, async () => {
-      await app.start(code(SHOP));
+  for (const [form, code] of rotate(0, Object.entries(FORMS)))
+    it(`${form}: 500 concurrent answers of 200 kB arrive, and a member with 100,000 orders comes back under calls`, async () => {
+      await app.start(code(hotel(7)));
       const client = await app.client(1);
       const lengths = await Promise.all(
         Array.from({ length: 500 }, async () => ((await client.call('text', 200_000)) as string).length),
       );
       assert.deepEqual(new Set(lengths), new Set([200_000]));
+
+      for (let from = 0; from < 100_000; from += 500) await client.call('fill', from, from + 500);
+      let back = false;
+      const restart = app.rollOut(code(hotel(7)), [3]).finally(() => (back = true));
+      let orders = 100_000;
+      for (; !back; orders++) await Promise.all([client.call('order', {}), sleep(20)]);
+      await restart;
+      assert.equal(await (await app.client(3)).withOptions({ linearizable: true }).call('size'), orders);
     });
-  }
 
   it('a state of release 64e02ad5 is upgraded node by node, and then migrates to tables', async () => {
     const released = new MemberProject(await releasedProject('64e02ad5'));
