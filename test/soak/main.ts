@@ -28,6 +28,7 @@ console.log(`The soak takes ${values.minutes} minutes. Its samples go to ${value
 
 const { samples, clusters } = await soak({
   ...options,
+  hosts: ['daemon', 'member'],
   onSample: (sample) => appendFileSync(values.samples, `${JSON.stringify(sample)}\n`),
 });
 const all = levels(samples, seconds);

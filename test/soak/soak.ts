@@ -7,6 +7,8 @@ import { processUsage } from './resources.js';
 import type { Results } from './tally.js';
 
 export interface SoakOptions {
+  /** Each gets a cluster. */
+  readonly hosts: readonly Host[];
   readonly seconds: number;
   /** Multiplies the frequency of all work. */
   readonly rate: number;
@@ -30,33 +32,33 @@ export interface Soak {
 
 const SAMPLE_MS = 10_000;
 
-/** Runs a cluster of daemons and one of members side by side. It rejects if a node ends by itself, or does not come back. */
+/** Runs the clusters side by side. It rejects if a node ends by itself, or does not come back. */
 export async function soak(options: SoakOptions): Promise<Soak> {
   const shared = { folder: temporaryFolder('coterie-soak-'), rate: options.rate, sampleMs: SAMPLE_MS };
   const samples: Sample[] = [];
   let clusters: ClusterResults[] = [];
-  await LoadedDeployment.of('daemon', shared, (daemons) =>
-    LoadedDeployment.of('member', shared, async (members) => {
-      const both = [daemons, members];
-      const clock = new Clock(options.seconds);
-      const sample = (): void => {
-        const { seconds } = clock;
-        // Each `Deployment` imports the engine, so the generator has a heap probe too.
-        const generator = { subject: 'generator', seconds, ...processUsage(process.pid, shared.folder) };
-        for (const one of [...both.flatMap((cluster) => cluster.sample(seconds)), generator]) {
-          samples.push(one);
-          options.onSample?.(one);
-        }
-      };
-      const [idle] = await clock.run(
-        Promise.all(both.map((cluster) => findIdleWork(cluster, clock, options.periods))),
-        clock.every(SAMPLE_MS / 1000, sample),
-        ...both.map((cluster) => clock.every(options.restartSeconds, () => cluster.restartNext())),
-      );
-      await Promise.all(both.map((cluster) => cluster.drain()));
-      clusters = await Promise.all(both.map((cluster, n) => resultsOf(cluster, idle[n]!)));
-    }),
-  );
+  const run = async (all: readonly LoadedDeployment[]): Promise<void> => {
+    const host = options.hosts[all.length];
+    if (host !== undefined) return LoadedDeployment.of(host, shared, (next) => run([...all, next]));
+    const clock = new Clock(options.seconds);
+    const sample = (): void => {
+      const { seconds } = clock;
+      // Each `Deployment` imports the engine, so the generator has a heap probe too.
+      const generator = { subject: 'generator', seconds, ...processUsage(process.pid, shared.folder) };
+      for (const one of [...all.flatMap((cluster) => cluster.sample(seconds)), generator]) {
+        samples.push(one);
+        options.onSample?.(one);
+      }
+    };
+    const [idle] = await clock.run(
+      Promise.all(all.map((cluster) => findIdleWork(cluster, clock, options.periods))),
+      clock.every(SAMPLE_MS / 1000, sample),
+      ...all.map((cluster) => clock.every(options.restartSeconds, () => cluster.restartNext())),
+    );
+    await Promise.all(all.map((cluster) => cluster.drain()));
+    clusters = await Promise.all(all.map((cluster, n) => resultsOf(cluster, idle[n]!)));
+  };
+  await run([]);
   return { samples, clusters };
 }
 

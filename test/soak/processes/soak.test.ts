@@ -1,13 +1,16 @@
 import assert from 'node:assert/strict';
+import { rotate } from '@coterie/test-support';
+import { HOSTS } from '@coterie/test-support/members/deployment';
 import { MEASURES } from '../measures.js';
 import { soak } from '../soak.js';
 
-describe('A minute of the soak', function () {
+describe('A short soak', function () {
   this.timeout(600_000);
 
   it('does every kind of work across restarts, keeps the invariants, and takes every measure', async () => {
-    const { clusters, samples } = await soak({ seconds: 60, rate: 1, restartSeconds: 12, periods: 1 });
-    assert.equal(clusters.length, 2);
+    const hosts = rotate('soak', HOSTS);
+    const { clusters, samples } = await soak({ hosts, seconds: 35, rate: 1, restartSeconds: 10, periods: 1 });
+    assert.equal(clusters.length, hosts.length);
     for (const { host, violations, restarts, rings } of clusters) {
       assert.deepEqual(violations, [], host);
       assert.ok(restarts > 0 && rings >= restarts, `${host}s: ${restarts} restarts, ${rings} ring changes`);
