@@ -12,6 +12,7 @@ import { LoopDisk } from './loop-disk.js';
 
 const NODES = [1, 2, 3];
 const PATIENCE = 60_000;
+const HOUR = 3_600_000;
 /** A busy machine pauses a process for longer than the default token timeout of a member. */
 const STEADY = { settings: { totem: { token: 2000 } } };
 
@@ -64,6 +65,7 @@ describe('durable state in real processes', function () {
   const replicas = new Map<number, Replica>();
   const at = (node: number) => replicas.get(node)!;
   const stateOf = (node: number) => join(folder, `${node}`, 'state');
+  const alone = () => ({ ports: ports.slice(0, 1) });
 
   beforeEach(async () => {
     folder = mkdtempSync(join(tmpdir(), 'coterie-durable-'));
@@ -101,7 +103,7 @@ describe('durable state in real processes', function () {
   }
 
   it("passes none of its files on to a child of the member's program", async () => {
-    await boot();
+    await boot([1], alone);
     await at(1).call('set', 'k');
     const files = await at(1).call('filesOfChild');
     assert.match(files, / 1 -> /);
@@ -117,7 +119,19 @@ describe('durable state in real processes', function () {
       it('loses no acknowledged write when all disks lose power under load, whichever majority comes back', async () => {
         const acknowledged: string[] = [];
         let last = 0;
-        for (const nodes of [NODES, [3, 2], [1, 3], NODES]) {
+        await boot();
+        for (const nodes of [[3, 2], [1, 3], NODES]) {
+          const write = async (replica: Replica) => {
+            for (let key; ; acknowledged.push(key)) await replica.call('set', (key = `k${++last}`));
+          };
+          const writers = Promise.allSettled(
+            [...replicas.values()].flatMap((replica) => [1, 2, 3, 4].map(() => write(replica))),
+          );
+          const enough = acknowledged.length + 300;
+          await until(() => acknowledged.length > enough, 'writes', PATIENCE);
+          await killAll();
+          await writers;
+          for (const disk of disks) disk.losePower();
           await boot(nodes);
           const found = new Set(await at(nodes[0]!).call('keys'));
           assert.deepEqual(
@@ -125,17 +139,6 @@ describe('durable state in real processes', function () {
             [],
             `lost on nodes ${nodes.join()}`,
           );
-          const write = async (replica: Replica) => {
-            for (let key; ; acknowledged.push(key)) await replica.call('set', (key = `k${++last}`));
-          };
-          const writers = Promise.allSettled(
-            nodes.flatMap((node) => [1, 2, 3, 4].map(() => write(at(node)))),
-          );
-          const enough = acknowledged.length + 300;
-          await until(() => acknowledged.length > enough, 'writes', PATIENCE);
-          await killAll();
-          await writers;
-          for (const disk of disks) disk.losePower();
         }
       });
 
@@ -214,32 +217,37 @@ describe('durable state in real processes', function () {
   });
 
   it('is refused on a member without a folder', async () => {
-    const replica = start(1, { ports: ports.slice(0, 1), folder: undefined });
+    const replica = start(1, { ...alone(), folder: undefined });
     await replica.says('CS_ERR_NOT_SUPPORTED');
   });
 
   it('has fencing tokens and versions that grow past wrong clocks and new folders', async () => {
     const memory = { durable: false, folder: undefined };
-    const lives: Record<string, (node: number) => Partial<ReplicaOptions>> = {
-      'one clock is 3 h ahead': (node) => (node === 2 ? { ...memory, clockError: 3 * 3_600_000 } : memory),
-      'the clocks are right': () => memory,
-      'folders were added': () => ({ durable: false }),
-      'the clocks are 1 h behind': () => ({ durable: false, clockError: -3_600_000 }),
+    const lives: Record<string, () => Promise<void>> = {
+      'one clock is 3 h ahead': async () => {
+        await boot(NODES, (node) => ({ ...STEADY, ...memory, ...(node === 2 && { clockError: 3 * HOUR }) }));
+        await at(1).says('the clock of node 2 is ');
+        // The nodes do not read their clocks at the same moment.
+        assert.match(at(1).output, /the clock of node 2 is 10(79|80)\d s ahead/);
+      },
+      'the clock is right': () => boot([1], () => ({ ...alone(), ...memory })),
+      'a folder was added': async () => {
+        await boot([1], () => ({ ...alone(), durable: false }));
+        // A node serves before it has saved these.
+        for (const name of ['locks_1.clock', 'checkpoints_1.clock'])
+          await until(() => readdirSync(stateOf(1)).includes(name), name, PATIENCE);
+      },
+      'the clock is 1 h behind': () => boot([1], () => ({ ...alone(), durable: false, clockError: -HOUR })),
     };
     let [token, version] = [0n, 0];
-    for (const [what, options] of Object.entries(lives)) {
-      await boot(NODES, (node) => ({ ...STEADY, ...options(node) }));
+    for (const [what, begin] of Object.entries(lives)) {
+      await begin();
       const next = [BigInt(await at(1).call('token')), Number(await at(1).call('set', 'a'))] as const;
       assert.ok(
         next[0] > token && next[1] > version,
         `${next.join()} after ${token},${version} when ${what}`,
       );
       [token, version] = next;
-      if (options(2).clockError! > 0) {
-        await at(1).says('the clock of node 2 is ');
-        // The nodes do not read their clocks at the same moment.
-        assert.match(at(1).output, /the clock of node 2 is 10(79|80)\d s ahead/);
-      }
       await killAll();
     }
   });
