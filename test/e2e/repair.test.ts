@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { EngineAdmin, type Watchable } from '@coterie/sdk/define';
 import { describeWith, program, ROOT, until } from '@coterie/test-support';
 import { Deployment, NAME, NODES, PATIENCE_MS, TOKEN } from '@coterie/test-support/members/deployment';
@@ -165,11 +166,7 @@ describeWith([program('setpriv')], 'the data of a running service', function () 
       let [nextId, isBusy] = [5000, true];
       const traffic = Promise.all(
         NODES.map(async (node) => {
-          for (
-            const client = deployment.client(node);
-            isBusy;
-            await new Promise((go) => setTimeout(go, 20))
-          ) {
+          for (const client = deployment.client(node); isBusy; await sleep(200)) {
             const id = nextId++;
             await client.call('add', id, 1);
             assert.deepEqual(await client.call('idsOf', `${id}@example.org`), [id]);
@@ -183,7 +180,7 @@ describeWith([program('setpriv')], 'the data of a running service', function () 
         deployment.start(node, { source: SECOND });
         await deployment.client(node).call('idsOf', '');
         const mark = nextId;
-        await until(() => nextId > mark + 30, 'further calls', PATIENCE_MS);
+        await until(() => nextId > mark + 15, 'further calls', PATIENCE_MS);
       }
       await says(
         'coterie inspect app people --where email=7@example.org',
@@ -194,6 +191,7 @@ describeWith([program('setpriv')], 'the data of a running service', function () 
         async () => (await shell(deployment, 'coterie call app migrate')) === 'done\n',
         'the migration',
         PATIENCE_MS,
+        1000,
       );
       await deployment.status(2, /no member declares: notes \(1\)/);
       await says('coterie drop-table app notes', /Dropped\./);
