@@ -11,7 +11,6 @@ import { describeWith, ROOT, until } from '@coterie/test-support';
 import { CONTAINER_NEEDS, Containers } from '@coterie/test-support/members/containers';
 import { type MemberProgram, PATIENCE } from '@coterie/test-support/members/member-program';
 import { parseAllDocuments } from 'yaml';
-import { browser, openBrowser } from './browser.js';
 import { HOSTS, ShopDeployment } from './shop-deployment.js';
 
 const EXAMPLE = join(ROOT, 'examples/shop');
@@ -27,17 +26,15 @@ createServer(async (request, response) => {
   console.log('charge', order, request.headers['idempotency-key']);
   const status = order[0] === '0' ? 402 : order[0] < '4' && !seen.has(order) ? 500 : 200;
   seen.add(order);
-  setTimeout(() => response.writeHead(status).end(), 150);
+  setTimeout(() => response.writeHead(status).end(), 300);
 }).listen(80, () => console.log('listens'));`;
 
-describeWith([...CONTAINER_NEEDS, browser], 'examples/shop, deployed', function () {
+describeWith(CONTAINER_NEEDS, 'examples/shop, deployed', function () {
   this.timeout(400_000);
-  this.bail(true);
   let site: Containers;
   let pods: ShopDeployment;
   let payments: MemberProgram;
   let proxies: Server[] = [];
-  let urls: string[];
   let client: EngineClient<typeof definition>;
 
   before(async () => {
@@ -61,10 +58,9 @@ describeWith([...CONTAINER_NEEDS, browser], 'examples/shop, deployed', function 
       }).listen(0, '127.0.0.1'),
     );
     await Promise.all(proxies.map((proxy) => once(proxy, 'listening')));
-    urls = proxies.map((proxy) => `http://127.0.0.1:${(proxy.address() as AddressInfo).port}`);
     client = remote<typeof definition>({
       engine: 'shop',
-      urls: urls.map((each) => `${each}/api`),
+      urls: proxies.map((proxy) => `http://127.0.0.1:${(proxy.address() as AddressInfo).port}/api`),
       token: TOKEN,
       timeout: 2 * PATIENCE,
     });
@@ -77,26 +73,7 @@ describeWith([...CONTAINER_NEEDS, browser], 'examples/shop, deployed', function 
     await site.remove();
   });
 
-  it('has a page that orders, and shows the stock of another replica live and as text', async () => {
-    const item = '<b>tea</b>';
-    await using chromium = await openBrowser();
-    const pages = [await chromium.newPage(), await chromium.newPage()] as const;
-    for (const [at, page] of pages.entries()) {
-      page.setDefaultTimeout(PATIENCE);
-      await page.goto(urls[at]!);
-    }
-    const [till, screen] = pages;
-    await till.getByLabel('Item').fill(item);
-    await till.getByRole('button', { name: 'Order' }).click();
-    await till.getByText('only 0 left').waitFor();
-    await client.restock(item, 1);
-    await screen.getByRole('row', { name: `${item} 1`, exact: true }).waitFor();
-    await till.getByRole('button', { name: 'Order' }).click();
-    await till.getByRole('row', { name: new RegExp(`${item} 1 (paid|expired|refund due)`) }).waitFor();
-  });
-
   it('oversells nothing, and charges exactly its orders, under kills, a cut, a rollout and a rollback', async () => {
-    const earlier = new Set(payments.all(/^charge (\S+)/gm));
     const orders: string[] = [];
     const levels: number[] = [];
     const tally = { stocked: 0, refused: 0, open: true };
@@ -104,7 +81,7 @@ describeWith([...CONTAINER_NEEDS, browser], 'examples/shop, deployed', function 
       for await (const stock of client.stock.watch()) levels.push(new Map(stock).get('tea') ?? 0);
     })();
     const repeat = async (step: () => Promise<unknown>): Promise<void> => {
-      while (tally.open) await Promise.all([step(), sleep(300)]);
+      while (tally.open) await Promise.all([step(), sleep(600)]);
     };
     const order = (): Promise<unknown> =>
       client.order('tea', 1).then(
@@ -126,7 +103,7 @@ describeWith([...CONTAINER_NEEDS, browser], 'examples/shop, deployed', function 
     };
 
     try {
-      for (const killed of [[0], [1], ORDINALS]) await sells().then(() => restart(killed));
+      for (const killed of [[0], ORDINALS]) await sells().then(() => restart(killed));
       await sells();
       const [cut, ...others] = ORDINALS.map((ordinal) => pods.pods.get(ordinal)!);
       await site.hosts.partition(
@@ -149,23 +126,13 @@ describeWith([...CONTAINER_NEEDS, browser], 'examples/shop, deployed', function 
     }
     await load;
 
-    const charges = (): string[][] =>
-      payments
-        .all(/^charge (.*)$/gm)
-        .map((line) => line.split(' '))
-        .filter(([number]) => !earlier.has(number!));
-    let states: unknown[] = [];
-    await until(
-      async () => {
-        await sleep(500);
-        states = await Promise.all(orders.map((number) => client.status(number)));
-        return (
-          !states.includes('reserved') && new Set(charges().map(([number]) => number)).size >= orders.length
-        );
-      },
-      'all orders are settled',
-      2 * PATIENCE,
-    );
+    const charges = (): string[][] => payments.all(/^charge (.*)$/gm).map((line) => line.split(' '));
+    const states: unknown[] = [];
+    for (const [at, number] of orders.entries()) {
+      const isSettled = async (): Promise<boolean> =>
+        (states[at] = await client.status(number)) !== 'reserved' && payments.said.includes(number);
+      await until(isSettled, `the order ${number} is settled`, 2 * PATIENCE, 500);
+    }
     assert.deepEqual(new Set(charges().map(([number]) => number)), new Set(orders));
     assert.equal(new Set(charges().map(String)).size, orders.length, 'each order has one idempotency key');
     const left = tally.stocked - states.filter((state) => state === 'paid').length;

@@ -192,4 +192,14 @@ describeWith([browser, program('nginx')], 'the page of the example shop, behind 
       for (const tab of tabs.splice(0, 2)) await tab.close();
     }
   });
+
+  it('shows a refusal, and new stock live and as text', async () => {
+    const item = '<b>rice</b>';
+    await bob.getByLabel('Item').fill(item);
+    await bob.getByRole('button', { name: 'Order' }).click();
+    await bob.getByText('only 0 left').waitFor();
+    await operator.restock(item, 1);
+    await bob.getByRole('row', { name: `${item} 1`, exact: true }).waitFor();
+    await order(bob, item);
+  });
 });
