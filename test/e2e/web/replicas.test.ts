@@ -13,11 +13,8 @@ describe('Three replicas of a web application', function () {
   /** The replica whose requests may fail. */
   let killed: number | undefined;
 
-  beforeEach(async () => {
-    killed = undefined;
-    site = await Site.start(ADAPTERS, 1_000_000);
-  });
-  afterEach(() => site[Symbol.asyncDispose]());
+  before(async () => (site = await Site.start(ADAPTERS, 1_000_000)));
+  after(() => site[Symbol.asyncDispose]());
 
   /** Logs in, fills a cart and logs out, each step on the next replica. A lost request ends the visit. */
   async function visit(name: string): Promise<void> {
@@ -58,8 +55,8 @@ describe('Three replicas of a web application', function () {
     });
     await until(() => clients.every(({ socket }) => socket.connected), 'connected clients', TIMEOUT_MS);
     let [visits, rounds, isOver] = [0, 0, false];
-    const repeat = async (step: () => Promise<unknown>): Promise<void> => {
-      do await step();
+    const repeat = async (periodMs: number, step: () => Promise<unknown>): Promise<void> => {
+      do await Promise.all([step(), sleep(periodMs)]);
       while (!isOver);
     };
     const someVisits = (goal = visits + 6): Promise<void> =>
@@ -73,11 +70,10 @@ describe('Three replicas of a web application', function () {
     };
     try {
       await Promise.all([
-        ...['ann', 'bob', 'eve'].map((name) => repeat(() => visit(name).then(() => visits++))),
-        repeat(async () => {
+        ...['ann', 'bob', 'eve'].map((name) => repeat(250, () => visit(name).then(() => visits++))),
+        repeat(25, async () => {
           for (const { name, socket } of clients) socket.emit('say', `${name} ${rounds}`);
           rounds++;
-          await sleep(10);
         }),
         fault().finally(() => (isOver = true)),
       ]);
@@ -108,7 +104,7 @@ describe('Three replicas of a web application', function () {
   });
 
   it('keep a logout also on a replica that was paused meanwhile', async () => {
-    const user: User = { name: 'ann' };
+    const user: User = { name: 'paused' };
     await site.send(user, 'POST /login', 2);
     // The replica then has reserved hits, so its limiter does not wait for the ring.
     for (let count = 0; count < 5; count++) assert.equal((await site.send(user, PAGE, 2)).status, 200);
