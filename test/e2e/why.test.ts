@@ -52,23 +52,14 @@ describeWith([program('setpriv')], 'coterie why, after an earlier restart', func
       assert.equal(await headline(cluster, 1), 'crash 3');
     }));
 
-  it('says on a fenced node that this node vanished', () =>
-    withRing(PLAN, async (cluster) => {
-      await restart(cluster, 1);
-      await cluster.node(2).die();
-      await cluster.agree([1, 3], PATIENCE);
-      await cluster.start(2);
-      await cluster.agree([1, 2, 3], PATIENCE);
-      assert.equal(await headline(cluster, 2), 'crash 2');
-    }));
-
-  it('says so too before the daemon of the fenced node has started again', () =>
+  it('says on a fenced node that this node vanished, before and after its daemon has started again', () =>
     withRing(PLAN, async (cluster) => {
       await restart(cluster, 1);
       await until(
         async () => (await headline(cluster, 2)) === 'goodbye 1',
         'the restart in the history',
         PATIENCE,
+        1000,
       );
       await cluster.node(2).die();
       await cluster.agree([1, 3], PATIENCE);
@@ -80,5 +71,8 @@ describeWith([program('setpriv')], 'coterie why, after an earlier restart', func
       }
       // The folder alone could also be a copy from a running node.
       assert.match(whyWithoutDaemon(cluster, 2, ...folder), /ends without a shutdown/);
+      await cluster.start(2);
+      await cluster.agree([1, 2, 3], PATIENCE);
+      assert.equal(await headline(cluster, 2), 'crash 2');
     }));
 });
