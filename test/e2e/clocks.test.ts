@@ -147,11 +147,24 @@ describe('engines in real processes with wrong clocks', function () {
   }
 
   const shows = (node: number, args: string[], pattern: RegExp): Promise<unknown> =>
-    until(async () => pattern.test((await coterie(node, ...args)).stdout), `${pattern}`, PATIENCE);
+    until(async () => pattern.test((await coterie(node, ...args)).stdout), `${pattern}`, PATIENCE, 1000);
+  const shifts = (): Promise<void> =>
+    until(async () => `${await daysAhead()}` === '30', 'the shift', PATIENCE, 250);
 
-  it('keeps timers and keys when all restart, one a month ahead, and status names it', async () => {
+  it('keeps timers and keys when all clocks step ahead, after "coterie clock --reset", and in a restart with one clock ahead', async () => {
     start(NODES);
     const intact = await plant();
+    setClocks([MONTH, MONTH, MONTH]);
+    await shifts();
+    await intact();
+    setClocks([0, 0, 0]);
+    await shows(1, ['status'], /The time of the engine reminders is 30 d ahead of the clocks of most nodes/);
+    for (const name of ['reminders', 'tally']) {
+      await shows(1, ['clock', name], /Node 3 .* 30 d behind the engine[^]*back by 30 d\./);
+      assert.ok((await daysAhead()).includes(30));
+      assert.match((await coterie(1, 'clock', name, '--reset')).stdout, /The time is reset/);
+    }
+
     await kill(NODES);
     setClocks([MONTH, 0, 0]);
     start([1, 2]);
@@ -161,25 +174,6 @@ describe('engines in real processes with wrong clocks', function () {
     assert.deepEqual([withTwo, await daysAhead()], [[0], [0]]);
     await intact();
     await shows(2, ['status'], /The clock of node 1 is 30 d ahead of the time of the cluster/);
-  });
-
-  it('follows all clocks a month ahead without a loss, and comes back with "coterie clock --reset"', async () => {
-    start(NODES);
-    const intact = await plant();
-    setClocks([MONTH, MONTH, MONTH]);
-    await until(async () => `${await daysAhead()}` === '30', 'the shift', PATIENCE);
-    await intact();
-    setClocks([0, 0, 0]);
-    await shows(1, ['status'], /The time of the engine reminders is 30 d ahead of the clocks of most nodes/);
-    for (const name of ['reminders', 'tally']) {
-      await shows(1, ['clock', name], /Node 3 .* 30 d behind the engine[^]*back by 30 d\./);
-      assert.ok((await daysAhead()).includes(30));
-      assert.match((await coterie(1, 'clock', name, '--reset')).stdout, /The time is reset/);
-    }
-    await kill(NODES);
-    start(NODES);
-    assert.deepEqual(await daysAhead(), [0]);
-    await intact();
   });
 
   it('works beside the earlier release, shifts when that has gone, and can go back to it', async () => {
@@ -207,7 +201,7 @@ describe('engines in real processes with wrong clocks', function () {
     assert.deepEqual([refused.code, /earlier release: 3\./.test(refused.stdout)], [2, true]);
     await assertSameTallies();
     await replace(3, 'current');
-    await until(async () => `${await daysAhead()}` === '30', 'the shift', PATIENCE);
+    await shifts();
     for (const node of NODES) {
       await replace(node, 'earlier');
       assert.deepEqual(await daysAhead(), [30]);
