@@ -54,7 +54,7 @@ export class Pod {
   }
 
   async probe(): Promise<void> {
-    for (; this.program.end === undefined; await sleep(200)) {
+    for (; this.program.end === undefined; await sleep(400)) {
       const { status, body } = await this.ask('GET', '/readyz');
       [this.ready, this.lastProbe] = [status === 200, body];
     }
@@ -164,7 +164,7 @@ export class ShopDeployment {
   }
 
   private async customer(turn: number): Promise<void> {
-    for (; this.open; await sleep(30)) {
+    for (; this.open; await sleep(120)) {
       const ready = this.all.filter((pod) => pod.ready && !pod.terminating);
       const pod = ready[turn++ % ready.length];
       if (pod === undefined) continue;
