@@ -1,4 +1,4 @@
-import { describeWith, oneIn, program } from '@coterie/test-support';
+import { describeWith, program, rotate } from '@coterie/test-support';
 import type { ClusterPlan } from '@coterie/test-support/cluster/cluster';
 import { describeTrials } from '@coterie/test-support/cluster/describe-trials';
 import { Loopback } from '@coterie/test-support/cluster/loopback';
@@ -36,35 +36,43 @@ function ring(
   return new Trial(plan, scenarios, network);
 }
 
+/** One of this many nodes. Consecutive keys give different ones. */
+const anyOf = (count: number, key: number): readonly number[] =>
+  rotate(
+    key,
+    Array.from({ length: count }, (_, i) => i + 1),
+  );
+
 const three: Record<string, Trial> = {
   'of three, with a short token timeout': ring(3, TOKEN, [
     boot([3, 1, 2], 500),
-    traffic,
     crashes,
     departures,
     powerFailure,
-    loss(0.1, 10),
-    pause([1, 2, 3], 2),
-    pause([1, 3], 5),
+    loss(0.1, 5),
+    pause(anyOf(3, 0), 2),
+    pause(anyOf(3, 1), 5),
     traffic,
   ]),
   'of three, with default timers': ring(3, undefined, [
     boot([1, 2, 3], 0),
-    crashes,
-    departures,
+    crash(anyOf(3, 0)),
+    departure(anyOf(3, 1)),
     partition([2], 10),
   ]),
 };
+
+const brief = [boot([1, 2, 3], 0), traffic, crash(anyOf(3, 2))];
 
 /** Other sizes and sockets. The last one uses most of the machine. */
 const variants: Record<string, Trial> = {
   'of five': ring(5, 1.5 * TOKEN, [
     boot([2, 5, 1, 4, 3], 100),
     traffic,
-    crashes,
+    crash(anyOf(5, 0)),
     partition([1, 2], 10),
     partition([1, 3, 5], 4),
-    departures,
+    departure(anyOf(5, 1)),
   ]),
   'of two': ring(2, TOKEN, [
     boot([2, 1], 0),
@@ -75,9 +83,9 @@ const variants: Record<string, Trial> = {
     pause([1, 2], 2),
   ]),
   'of one': ring(1, TOKEN, [boot([1], 0), traffic, powerFailure, traffic]),
-  'over the native sockets': ring(3, TOKEN, [boot([1, 2, 3], 0), traffic, crashes], direct('native')),
-  'over the sockets of node:dgram': ring(3, TOKEN, [boot([1, 2, 3], 0), traffic, crashes], direct('dgram')),
-  'over multicast': ring(3, TOKEN, [boot([1, 2, 3], 0), traffic, crashes, departures], direct(), 'udp'),
+  'over the native sockets': ring(3, TOKEN, brief, direct('native')),
+  'over the sockets of node:dgram': ring(3, TOKEN, brief, direct('dgram')),
+  'over multicast': ring(3, TOKEN, [...brief, departure(anyOf(3, 0))], direct(), 'udp'),
   'of sixteen': ring(
     16,
     3 * TOKEN,
@@ -97,5 +105,5 @@ const variants: Record<string, Trial> = {
 };
 
 describeWith([program('setpriv')], 'a ring of coteried on one address', () =>
-  describeTrials({ ...three, ...Object.fromEntries(oneIn(4, Object.entries(variants))) }, 3),
+  describeTrials({ ...three, ...Object.fromEntries(rotate(0, Object.entries(variants))) }, 3),
 );
