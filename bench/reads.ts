@@ -15,6 +15,8 @@ import { nameOf } from './transactions/banks.js';
 
 const CALLERS = 64;
 const WARM_UP_ROUNDS = 2;
+/** The time for which each product has served one caller when its transfers count as warm. */
+const WARM_MS = 30_000;
 
 const { values } = parseArgs({
   options: {
@@ -27,6 +29,7 @@ const { values } = parseArgs({
 });
 const accounts = Number(values.accounts);
 const roundMs = 1000 * Number(values.seconds);
+const rounds = Number(values.rounds);
 
 const median = (all: readonly number[]): number => all.toSorted((a, b) => a - b)[all.length >> 1]!;
 const anyNumber = (): number => Math.floor(Math.random() * accounts);
@@ -76,6 +79,11 @@ type Row = (reader: Session, store: Store, column: string) => Promise<number> | 
 /** All ways to read Coterie have the same writes. */
 const hasOwnWrites = (column: string): boolean => !column.startsWith('independent') && column !== 'socket';
 
+/** It is measured before the other rows, which would warm the products up. */
+const FIRST_TITLE = 'a transfer, 1 caller, µs';
+const firstRow: Row = (_, store, column) =>
+  hasOwnWrites(column) ? store.writers(1).then(([writer]) => latency(() => transfer(writer!))) : undefined;
+
 const ROWS: Readonly<Record<string, Row>> = {
   'read one row, µs': (reader) => latency(() => reader.read(anyName())),
   'the same beside one writer, µs': async (reader, store) => {
@@ -96,8 +104,6 @@ const ROWS: Readonly<Record<string, Row>> = {
           () => reader.sum!(),
           () => store.writers(1).then(rate),
         ),
-  'a transfer, 1 caller, µs': (_, store, column) =>
-    hasOwnWrites(column) ? store.writers(1).then(([writer]) => latency(() => transfer(writer!))) : undefined,
   [`transfers a second, ${CALLERS} callers`]: (_, store, column) =>
     hasOwnWrites(column) ? store.writers(CALLERS).then(rate) : undefined,
 };
@@ -108,23 +114,38 @@ await using postgres = await startPostgres(values.folder, accounts);
 const columns = [coterie, redis, postgres].flatMap((store) =>
   Object.entries(store.readers).map(([name, reader]) => ({ name, reader, store })),
 );
-console.log(
-  `${cpus().length} x ${cpus()[0]!.model}, Node ${process.version}; medians of ${values.rounds} rounds`,
-);
-const table: Record<string, Record<string, number>> = {};
-for (const [title, row] of Object.entries(ROWS).filter(([each]) => each.includes(values.only))) {
+console.log(`${cpus().length} x ${cpus()[0]!.model}, Node ${process.version}; medians of ${rounds} rounds`);
+
+/** For each column, the figure of each round. */
+async function measure(row: Row, count: number): Promise<number[][]> {
   const figures = columns.map((): number[] => []);
-  for (let round = -WARM_UP_ROUNDS; round < Number(values.rounds); round++)
+  for (let round = 0; round < count; round++)
     for (const [at, { name, reader, store }] of columns.entries()) {
       const figure = await row(reader, store, name);
-      if (figure !== undefined && round >= 0) figures[at]!.push(figure);
+      if (figure !== undefined) figures[at]!.push(figure);
     }
-  table[title] = Object.fromEntries(
-    columns.flatMap(({ name }, at) =>
-      figures[at]!.length === 0 ? [] : [[name, Number(median(figures[at]!).toPrecision(3))]],
-    ),
+  return figures;
+}
+
+/** The medians of the rounds from `first` on, by column. */
+function medians(figures: readonly number[][], first: number): Record<string, number> {
+  return Object.fromEntries(
+    columns.flatMap(({ name }, at) => {
+      const counted = figures[at]!.slice(first, first + rounds);
+      return counted.length === 0 ? [] : [[name, Number(median(counted).toPrecision(3))]];
+    }),
   );
 }
+
+const table: Record<string, Record<string, number>> = {};
+if (FIRST_TITLE.includes(values.only)) {
+  const firstWarm = Math.ceil(WARM_MS / roundMs);
+  const figures = await measure(firstRow, firstWarm + rounds);
+  table[`${FIRST_TITLE}, fresh`] = medians(figures, 0);
+  table[`${FIRST_TITLE}, warm`] = medians(figures, firstWarm);
+}
+for (const [title, row] of Object.entries(ROWS).filter(([each]) => each.includes(values.only)))
+  table[title] = medians(await measure(row, WARM_UP_ROUNDS + rounds), WARM_UP_ROUNDS);
 console.table(
   table,
   columns.map(({ name }) => name),

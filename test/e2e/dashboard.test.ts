@@ -60,7 +60,7 @@ describeWith([browser, program('setpriv')], 'the dashboard in a browser', functi
     await page.getByText('3 of 3 votes, 2 needed').waitFor();
     assert.equal(await rows('Nodes').count(), 3);
     await page.getByRole('img', { name: '3 of 3 nodes are in the ring' }).waitFor();
-    cluster.load(300, 10);
+    cluster.load(300, 20_000);
     // More than "0" or "<1".
     await rows('Nodes')
       .first()

@@ -81,7 +81,7 @@ export interface DeploymentOptions extends StartOptions {
 
 export type DeploymentTest = (deployment: Deployment) => Promise<void>;
 
-/** Three members or daemons with default settings on this machine, which run one engine and serve it over HTTP. */
+/** Up to three members or daemons with default settings on this machine, which run one engine and serve it over HTTP. */
 export class Deployment {
   /** The definition of the first source, for clients. */
   engine!: EngineDefinition;
