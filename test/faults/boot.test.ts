@@ -135,7 +135,7 @@ describeScenarios('Boot', [
       await site.delivers();
     },
   },
-  ...[false, true].map((isIpv6): Scenario => ({
+  ...rotate(0, [false, true]).map((isIpv6): Scenario => ({
     title: `nodes find their entries by the IPv${isIpv6 ? 6 : 4} address of an interface that does not run`,
     byAddress: true,
     ...(isIpv6 ? ipv6 : {}),
@@ -169,17 +169,12 @@ describeScenarios('Boot', [
     nodes: 2,
     async run(site) {
       const node = site.node(2);
-      const status = (pattern: RegExp): Promise<void> =>
-        site.until(`${pattern} in status`, async () => {
-          const { output } = await node.coterie('status');
-          return pattern.test(output) ? undefined : output;
-        });
       await site.boot();
       for (const state of [noAddress, down]) {
         const end = await state(site, 2);
-        await status(/is down: 10\.98\.0\.2 is not on this machine, or its interface is down/);
+        await site.shows(2, /is down: 10\.98\.0\.2 is not on this machine, or its interface is down/);
         await end();
-        await status(/All is well/);
+        await site.shows(2, /All is well/);
       }
       assert.match(node.log(), /Link 0 is down: 10\.98\.0\.2 is not on this machine[^]*Link 0 is open/);
     },
@@ -194,10 +189,7 @@ describeScenarios('Boot', [
       assert.match(await node.machine.must(...node.daemon, '-t'), /would wait for it/);
       await site.boot([2]);
       await site.logs(2, /10\.98\.0\.2 is not an address of this machine: link 0 will be opened/);
-      await site.until('the cause in status', async () => {
-        const { output } = await node.coterie('status');
-        return /is down: 10\.98\.0\.2 is not an address/.test(output) ? undefined : output;
-      });
+      await site.shows(2, /is down: 10\.98\.0\.2 is not an address/);
       await node.stop();
       assert.match(node.log(), /ended: SIGTERM/);
     },

@@ -1,24 +1,7 @@
 import assert from 'node:assert/strict';
-import type { Node } from './node.js';
 import { describeScenarios } from './scenario.js';
-import type { Site } from './site.js';
 
 const METRICS = 'metrics {\n  listen: 127.0.0.1:9864\n}';
-
-/** Runs a command until its output matches, and returns that output. */
-async function shows(site: Site, node: Node, command: string, pattern: RegExp): Promise<string> {
-  let output = '';
-  await site.until(`${pattern} from ${command} on node ${node.id}`, async () => {
-    ({ output } = await node.coterie(command));
-    return pattern.test(output) ? undefined : output;
-  });
-  return output;
-}
-
-function scrape({ machine }: Node): Promise<string> {
-  const script = "fetch('http://127.0.0.1:9864/metrics').then((answer) => answer.text()).then(console.log)";
-  return machine.must(process.execPath, '--eval', script);
-}
 
 describeScenarios('Diagnoses of real faults', [
   {
@@ -29,9 +12,9 @@ describeScenarios('Diagnoses of real faults', [
       await site.boot();
       const node = site.node(1);
       await site.hosts.lose(3, 0.2);
-      await shows(site, node, 'status', /^Link 0 loses packets: of the recent pings, \d+ % to node 3\.$/m);
-      await site.until('the loss in the metrics', async () => {
-        const text = await scrape(node);
+      await site.shows(node.id, /^Link 0 loses packets: of the recent pings, \d+ % to node 3\.$/m);
+      await site.poll('the loss in the metrics', async () => {
+        const text = await node.get('metrics');
         const expected = [
           /^coterie_link_loss_ratio\{link="0",peer="3"\} 0\.\d+$/m,
           /^coterie_link_loss_ratio\{link="0",peer="2"\} 0$/m,
@@ -43,7 +26,7 @@ describeScenarios('Diagnoses of real faults', [
       });
       // With the first rule, this makes 60 %.
       await site.hosts.lose(3, 0.5);
-      await site.until('a loss of 40 % or more', async () => {
+      await site.poll('a loss of 40 % or more', async () => {
         const { output } = await node.coterie('status');
         assert.doesNotMatch(output, /carr(y|ies) only|large ones are dropped/);
         return /loses packets: .* [4-9]\d % to node 3/.test(output) ? undefined : output;
@@ -57,14 +40,14 @@ describeScenarios('Diagnoses of real faults', [
     async run(site) {
       await site.boot();
       const [other, node] = [site.node(1), site.node(2)];
-      const table = await shows(site, node, 'doctor', /MTU +1397\n(.*\n){2}.*node3 .*member \(corosync\)/);
+      const table = await site.shows(node.id, /MTU +1397\n(.*\n){2}.*node3 .*member \(corosync\)/, 'doctor');
       assert.doesNotMatch(table, /node[12] .*corosync\)/);
-      await shows(site, node, 'status', /node3 .*member \(corosync\)/);
+      await site.shows(node.id, /node3 .*member \(corosync\)/);
 
       await site.hosts.cable(2, 0).cut();
-      const cut = await shows(site, node, 'status', /^The link at \S+ is down: .* no carrier[^]*Not quorate/);
+      const cut = await site.shows(node.id, /^The link at \S+ is down: .* no carrier[^]*Not quorate/);
       assert.doesNotMatch(cut.split(/^Ring /m)[0]!, /nodes? ?[13]/i);
-      const why = await shows(site, node, 'why', /^node2 lost its network[^]*no carrier/m);
+      const why = await site.shows(node.id, /^node2 lost its network[^]*no carrier/m, 'why');
       assert.doesNotMatch(why, /stopped responding/);
       await site.logs(2, /warning .*not in the primary component/);
       await site.logs(1, /warning .*lost link 0 to node 2/);
@@ -72,11 +55,10 @@ describeScenarios('Diagnoses of real faults', [
       assert.doesNotMatch((await other.coterie('status')).output, /loses packets/);
 
       await node.machine.must('ip', 'link', 'set', 'eth0', 'down');
-      const down = await shows(
-        site,
-        node,
-        'doctor',
+      const down = await site.shows(
+        node.id,
         /daemon: The link at \S+ is down: .*its interface is down/,
+        'doctor',
       );
       assert.match(down, /links: The interface eth0 of this machine, .* is down/);
       assert.doesNotMatch(down, /Start node|Assign the address/);
@@ -94,9 +76,9 @@ describeScenarios('Diagnoses of real faults', [
       await site.logs(1, /warning .*members lost .*: 2$/m);
       assert.doesNotMatch(site.node(1).log(), /members lost .*: .*3/);
       await site.hosts.cable(1, 0).cut();
-      await shows(site, site.node(1), 'status', /^The link at \S+ is down: .* no carrier/);
+      await site.shows(1, /^The link at \S+ is down: .* no carrier/);
       await site.hosts.heal();
-      await shows(site, site.node(1), 'status', /^Not quorate.*\n +Start node2/);
+      await site.shows(1, /^Not quorate.*\n +Start node2/);
     },
   },
   {
@@ -107,10 +89,10 @@ describeScenarios('Diagnoses of real faults', [
       await site.hosts.cable(3, 0).slow(50);
       for (const node of site.nodes) {
         const slow = /^Node 3 (\(this node\) )?is slow: .* take \d{3,} ms/m;
-        assert.doesNotMatch(await shows(site, node, 'status', slow), /Node [12] .*is slow/);
+        assert.doesNotMatch(await site.shows(node.id, slow), /Node [12] .*is slow/);
       }
       await site.hosts.heal();
-      await shows(site, site.node(1), 'status', /^All is well/);
+      await site.shows(1, /^All is well/);
     },
   },
   {
@@ -139,7 +121,7 @@ describeScenarios('Diagnoses of real faults', [
       }
       assert.match((await why).output, /cannot ask the other nodes: .* has not responded/);
       node.signal('SIGCONT');
-      await shows(site, node, 'status', /^All is well/);
+      await site.shows(node.id, /^All is well/);
     },
   },
 ]);

@@ -64,15 +64,6 @@ async function lose({ nodes, hosts }: Site, node: number, share: number): Promis
   }
 }
 
-async function says(site: Site, id: number, command: string, pattern: RegExp): Promise<string> {
-  let output = '';
-  await site.until(`${pattern} from "coterie ${command}" on node ${id}`, async () => {
-    ({ output } = await site.node(id).coterie(...command.split(' ')));
-    return pattern.test(output) ? undefined : output;
-  });
-  return output;
-}
-
 const writes = (member: MemberProgram): number => member.all(/^(wrote)$/gm).length;
 
 describeScenarios('The quarantine does no harm', [
@@ -122,10 +113,7 @@ describeScenarios('The quarantine does no harm', [
       await site.boot();
       site.load([2]);
       await lose(site, 1, 0.5);
-      await Promise.all([
-        delay(OBSERVED_MS),
-        says(site, 2, 'status', /Link 0 (loses packets|to node 1 is down)/),
-      ]);
+      await Promise.all([delay(OBSERVED_MS), site.shows(2, /Link 0 (loses packets|to node 1 is down)/)]);
       await site.delivers();
       assert.doesNotMatch(site.node(1).log(), QUARANTINED);
     },
@@ -159,7 +147,7 @@ describeScenarios('The quarantine does no harm', [
       await site.until('the successor', () => (events().length >= 3 ? undefined : events().join()));
       assert.equal(events()[1], 'saved');
       for (const advice of ['quorum explain', 'force', 'status'])
-        assert.doesNotMatch(await says(site, holder, advice, /quarantined/), /quorum expected|coterie force/);
+        assert.doesNotMatch(await site.shows(holder, /quarantined/, advice), /quorum expected|coterie force/);
     },
   },
   {
@@ -172,7 +160,7 @@ describeScenarios('The quarantine does no harm', [
       await site.node(1).machine.must('tc', 'qdisc', 'add', 'dev', 'eth0', ...shaper);
       // The bursts fill most of the link, and lose no packet.
       site.load([1], 20_000, 450);
-      await says(site, 2, 'status', /The ring is slow: it has delayed messages for/);
+      await site.shows(2, /The ring is slow: it has delayed messages for/);
     },
   },
   {
@@ -184,7 +172,7 @@ describeScenarios('The quarantine does no harm', [
       await site.boot();
       site.load([2]);
       await lose(site, 1, 0.2);
-      await says(site, 2, 'status', /The network loses packets: .* % to node 1\./);
+      await site.shows(2, /The network loses packets: .* % to node 1\./);
       assert.doesNotMatch(site.node(1).log(), QUARANTINED);
     },
   },

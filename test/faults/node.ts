@@ -111,6 +111,11 @@ export class Node {
     return this.machine.run(process.execPath, join(project, 'packages/cli/bin/coterie.js'), ...args);
   }
 
+  /** Returns the response of the daemon's metrics server, with its status line and headers. */
+  get(path: string): Promise<string> {
+    return this.machine.must('curl', '--silent', '--include', `http://127.0.0.1:9864/${path}`);
+  }
+
   /** What all starts of the daemon have logged. */
   log(): string {
     return readFileSync(this.logFile, 'utf8');

@@ -22,7 +22,7 @@ const TIMEOUT = 900_000;
 
 const needs = [
   root,
-  ...['corosync', 'gcc', 'ip', 'iptables', 'nsenter', 'unshare', 'setpriv', 'hostname'].map(program),
+  ...['corosync', 'curl', 'gcc', 'ip', 'iptables', 'nsenter', 'unshare', 'setpriv', 'hostname'].map(program),
 ];
 
 /** The runs on corosync check the scenarios, not Coterie. How corosync fails is partly luck, so those run only on request. */

@@ -6,17 +6,6 @@ import type { Site } from './site.js';
 /** What `coterie cluster create` writes. */
 const GENERATED = ['failure_timeout: 3000', 'quarantine: yes'];
 
-async function says(site: Site, id: number, command: string, pattern: RegExp): Promise<void> {
-  await site.until(`${pattern} from "coterie ${command}" on node ${id}`, async () => {
-    const { output } = await site.node(id).coterie(command);
-    return pattern.test(output) ? undefined : output;
-  });
-}
-
-function get(site: Site, id: number, path: string): Promise<string> {
-  return site.node(id).machine.must('curl', '-s', `http://127.0.0.1:9864/${path}`);
-}
-
 /** Returns a check that these nodes have had quorum ever since. */
 function watchQuorum(site: Site, ids: readonly number[]): () => void {
   const seen = ids.map((id) => site.node(id).client.lines.length);
@@ -42,15 +31,15 @@ describeScenarios('Sick nodes', [
       await site.hosts.lose(1, 0.6);
       await site.logs(1, /this node is quarantined/, 60_000);
       await site.formed([2, 3]);
-      await says(site, 2, 'status', /Node 1 is quarantined: it has missed \d+ % of the pings/);
-      await says(site, 2, 'why', /was quarantined.*\n.*it has missed \d+ % of the pings/);
+      await site.shows(2, /Node 1 is quarantined: it has missed \d+ % of the pings/);
+      await site.shows(2, /was quarantined.*\n.*it has missed \d+ % of the pings/, 'why');
       assert.match(
-        await get(site, 2, 'metrics'),
+        await site.node(2).get('metrics'),
         /^coterie_node_sick\{node_id="1",state="quarantined"\} 1$/m,
       );
-      assert.match(await get(site, 1, 'readyz'), /^not ready: this node is quarantined: it has missed/);
+      assert.match(await site.node(1).get('readyz'), /^not ready: this node is quarantined: it has missed/m);
       await site.hosts.heal();
-      await says(site, 1, 'status', /Node 1 \(this node\) is quarantined/);
+      await site.shows(1, /Node 1 \(this node\) is quarantined/);
       await site.node(3).stop();
       await site.formed([1, 2]);
       assertQuorate();
@@ -108,7 +97,7 @@ describeScenarios('Sick nodes', [
         await site.formed();
       }
       assertQuorate();
-      await says(site, 2, 'status', /Node 1 is flapping: it was evicted \d times in two minutes/);
+      await site.shows(2, /Node 1 is flapping: it was evicted \d times in two minutes/);
     },
   },
 ]);

@@ -14,17 +14,12 @@ function configure(site: Site, command: string, ...settings: string[]): void {
 }
 
 async function allSay(site: Site, expected: RegExp): Promise<void> {
-  for (const id of site.ids)
-    await site.until(`${expected} in the status of node ${id}`, async () => {
-      const { output } = await site.node(id).coterie('status');
-      return expected.test(output) ? undefined : output;
-    });
+  for (const id of site.ids) await site.shows(id, expected);
 }
 
 function exportsMetric(site: Site, id: number, series: string): Promise<void> {
-  const scrape = `fetch('http://127.0.0.1:9864/metrics').then((answer) => answer.text()).then(console.log)`;
-  return site.until(series, async () => {
-    const text = await site.node(id).machine.must(process.execPath, '-e', scrape);
+  return site.poll(series, async () => {
+    const text = await site.node(id).get('metrics');
     return text.includes(series) ? undefined : 'it is missing';
   });
 }

@@ -21,10 +21,7 @@ function moves(title: string, ...faults: readonly (readonly [fault: Step, repair
         const next = await successorOf(site, node);
         await repair(site, node);
         await site.formed();
-        await site.until('the standby', async () => {
-          const { output } = await site.node(node).coterie('sam', 'list');
-          return new RegExp(`standby .* it runs on node ${next}`).test(output) ? undefined : output;
-        });
+        await site.shows(node, new RegExp(`standby .* it runs on node ${next}`), 'sam list');
         node = next;
       }
       assert.deepEqual(overlaps(site), []);

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { setImmediate, setTimeout as delay } from 'node:timers/promises';
 import { keepFolder, now, temporaryFolder, untilNone } from '@coterie/test-support';
 import type { Kind } from '@coterie/test-support/cluster/cluster';
+import { shareCompileCache } from '@coterie/test-support/cluster/compile-cache';
 import { Hosts } from '@coterie/test-support/cluster/hosts';
 import { newKey } from '@coterie/test-support/cluster/keys';
 import { Machine } from '@coterie/test-support/cluster/machine';
@@ -26,6 +27,7 @@ export class Site {
 
   /** Makes the machines and their files, and starts no daemon. */
   static async create(kind: Kind, setup: Setup): Promise<Site> {
+    shareCompileCache();
     const ids = Array.from({ length: setup.nodes ?? 3 }, (_, i) => i + 1);
     const hosts = await Hosts.create(ids, setup.wiring);
     const folder = temporaryFolder('coterie-faults-');
@@ -149,6 +151,26 @@ export class Site {
     const missing = (): string | undefined =>
       [id].flat().some((each) => pattern.test(this.node(each).log())) ? undefined : 'it is missing';
     await this.until(`${pattern} in the log of node ${String(id)}`, missing, patience);
+  }
+
+  /** Runs `coterie` on a node until its output matches, and returns that output. */
+  async shows(id: number, pattern: RegExp, command = 'status'): Promise<string> {
+    let output = '';
+    await this.poll(`${pattern} from "coterie ${command}" on node ${id}`, async () => {
+      ({ output } = await this.node(id).coterie(...command.split(' ')));
+      return pattern.test(output) ? undefined : output;
+    });
+    return output;
+  }
+
+  /** As {@link until}, for a check that starts a program. That costs CPU time, so the pauses grow with the wait. */
+  poll(what: string, check: () => Promise<string | undefined>): Promise<void> {
+    const began = now();
+    return this.until(what, async () => {
+      const missing = await check();
+      if (missing !== undefined) await delay(Math.min((now() - began) / 4, 2000));
+      return missing;
+    });
   }
 
   /** Waits until `check` returns undefined instead of what is missing. Fails at once if a daemon ends by itself. */

@@ -11,19 +11,6 @@ async function dropLongPackets(site: Site, id: number, chain: 'INPUT' | 'POSTROU
     .machine.must('iptables', '-w', ...where, '-m', 'length', '--length', '300:', '-j', 'DROP');
 }
 
-async function statusSays(site: Site, id: number, pattern: RegExp): Promise<void> {
-  await site.until(`${pattern} in the status of node ${id}`, async () => {
-    const { output } = await site.node(id).coterie('status');
-    return pattern.test(output) ? undefined : output;
-  });
-}
-
-async function readiness(site: Site, id: number): Promise<string> {
-  const ask =
-    'fetch("http://127.0.0.1:9864/readyz").then(async (r) => console.log(r.status, await r.text()))';
-  return site.node(id).machine.must(process.execPath, '-e', ask);
-}
-
 describeScenarios('Stalls', [
   {
     title: 'the others go on without a node that gets the token but no messages',
@@ -37,7 +24,7 @@ describeScenarios('Stalls', [
       await site.delivers([1, 2], 1000);
       await site.logs(1, /no progress for \d+ ms: it waits for node 3 to receive/);
       assert.equal(site.node(3).client.quorum?.quorate, false);
-      await statusSays(site, 3, /This node has left the ring/);
+      await site.shows(3, /This node has left the ring/);
     },
   },
   {
@@ -61,14 +48,17 @@ describeScenarios('Stalls', [
     corosync: 'cannot',
     async run(site) {
       await site.boot();
-      await statusSays(site, 1, /^All is well/);
+      await site.shows(1, /^All is well/);
       await dropLongPackets(site, 2, 'INPUT');
       site.node(1).client.send(1000, 0, 1);
-      await statusSays(site, 1, /^The ring is stalled: it waits for node 2 to receive/);
-      assert.match(await readiness(site, 1), /^503 not ready: the ring is stalled: it waits for node 2/);
+      await site.shows(1, /^The ring is stalled: it waits for node 2 to receive/);
+      assert.match(
+        await site.node(1).get('readyz'),
+        /^HTTP\S+ 503 [^]*\nnot ready: the ring is stalled: it waits for node 2/,
+      );
       await site.hosts.heal();
       await site.delivers();
-      await statusSays(site, 1, /^All is well/);
+      await site.shows(1, /^All is well/);
     },
   },
   {
@@ -85,8 +75,8 @@ describeScenarios('Stalls', [
         .machine.must('iptables', '-w', '-A', 'INPUT', '-i', 'eth0', ...messages, '-j', 'DROP');
       site.node(2).start();
       await site.logs(1, /no progress for \d+ ms: it waits for node 2/);
-      await statusSays(site, 1, /is stalled: it waits for node 2/);
-      await statusSays(site, 2, /is stalled: it waits for node 2/);
+      await site.shows(1, /is stalled: it waits for node 2/);
+      await site.shows(2, /is stalled: it waits for node 2/);
     },
   },
   {

@@ -1,15 +1,5 @@
 import assert from 'node:assert/strict';
 import { describeScenarios } from './scenario.js';
-import type { Site } from './site.js';
-
-async function statusSays(site: Site, pattern: RegExp): Promise<string> {
-  let output = '';
-  await site.until(`${pattern} in the status`, async () => {
-    ({ output } = await site.node(1).coterie('status'));
-    return pattern.test(output) ? undefined : output;
-  });
-  return output;
-}
 
 describeScenarios('Supervised programs', [
   {
@@ -23,8 +13,8 @@ describeScenarios('Supervised programs', [
       const terms = ['--name', 'flaky', '--backoff', '10', '--backoff-max', '10'];
       const supervisor = node.coterie('sam', 'run', ...terms, '--', 'sh', '-c', 'sleep 1; exit 3');
       await site.logs(1, /warning .*flaky, supervised by process \d+: it exited with code 3/, 40_000);
-      const status = await statusSays(
-        site,
+      const status = await site.shows(
+        1,
         /flaky keeps failing: it exited with code 3 \(\d+ consecutive failures/,
       );
       const [, id] = /coterie\s+sam\s+stop\s+(\d+)/.exec(status)!;

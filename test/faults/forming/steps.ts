@@ -116,17 +116,9 @@ export function startAgain(site: Site, node: Node): Promise<void> {
 }
 
 export function stopped(site: Site, { machine }: Node): Promise<void> {
-  return site.until('the end of the daemon', async () =>
+  return site.poll('the end of the daemon', async () =>
     (await machine.run('test', '-e', '/run/coterie/coteried.pid')).code === 0 ? 'it runs' : undefined,
   );
-}
-
-/** Waits until `coterie status` on a node matches. */
-export function shows(site: Site, node: Node, pattern: RegExp): Promise<void> {
-  return site.until(`${pattern} in the status of node ${node.id}`, async () => {
-    const { output } = await node.coterie('status');
-    return pattern.test(output) ? undefined : output;
-  });
 }
 
 /** Kills the daemon of a formed cluster, whose companion says goodbye. */

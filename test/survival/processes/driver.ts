@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { NodeId } from '@coterie/sdk';
 import { program, root, type Need } from '@coterie/test-support';
+import { shareCompileCache } from '@coterie/test-support/cluster/compile-cache';
 import { Hosts } from '@coterie/test-support/cluster/hosts';
 import type { Outcome } from '@coterie/test-support/cluster/nodes';
 import {
@@ -56,6 +57,7 @@ export class ProcessDriver implements Driver {
     timing: Timing,
     signal?: AbortSignal,
   ): Promise<ProcessDriver> {
+    shareCompileCache();
     return new ProcessDriver(await Hosts.create(MACHINES), setup, tuning, timing, signal);
   }
 
