@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
+import { rotate } from '@coterie/test-support';
 import { configure } from './overlaps.js';
 import { describeScenarios, type Scenario } from './scenario.js';
 
@@ -57,9 +58,11 @@ function stops(
 
 describeScenarios(
   'A stop of the whole cluster',
-  ['singleton', 'requires_quorum'].flatMap((setting) => [
-    stops(setting, 'at once', 0, (slowest, others) => [...others, slowest]),
-    stops(setting, 'if its node is the first', 1000, (slowest, others) => [slowest, ...others]),
+  ['singleton', 'requires_quorum'].flatMap((setting, i) => [
+    ...rotate(i, [
+      stops(setting, 'at once', 0, (slowest, others) => [...others, slowest]),
+      stops(setting, 'if its node is the first', 1000, (slowest, others) => [slowest, ...others]),
+    ]),
     stops(setting, 'if its node is the last', 2000, (slowest, others) => [...others, slowest]),
   ]),
 );

@@ -63,7 +63,6 @@ async function pauseAndDeafen(site: Site, id: number): Promise<void> {
 
 describeScenarios('A node that receives but cannot send', [
   { title: 'loses quorum before the other four go on', nodes: 5, run: (site) => mute(site, 3) },
-  { title: 'loses quorum first as the representative, too', nodes: 5, run: (site) => mute(site, 1) },
   {
     title: 'loses quorum before four corosync nodes go on',
     nodes: 5,
@@ -77,10 +76,10 @@ describeScenarios('A node that receives but cannot send', [
     corosync: /ms late/,
     run: (site) => mute(site, 3, () => pauseAndDeafen(site, 3)),
   },
-  ...rotate(0, ['udpu', 'udp'] as const).map((transport) => ({
+  ...rotate(0, ['knet', 'udpu', 'udp'] as const).map((transport) => ({
     title: `loses quorum first as the representative on ${transport}`,
     transport,
-    corosync: /ms late/,
+    ...(transport === 'knet' ? { nodes: 5 } : { corosync: /ms late/ }),
     run: (site: Site) => mute(site, 1),
   })),
 ]);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { childrenOf, companionsOf, now, ROOT } from '@coterie/test-support';
+import { childrenOf, companionsOf, now, ROOT, rotate } from '@coterie/test-support';
 import { newKey } from '@coterie/test-support/cluster/keys';
 import { releasedProject } from '@coterie/test-support/projects/released';
 import { describeScenarios, type Scenario } from './scenario.js';
@@ -30,10 +30,11 @@ async function goOnWithout2(site: Site): Promise<void> {
   for (const id of others) assert.deepEqual(site.node(id).client.view?.left, [`${self}:${NODE_DOWN}`]);
 }
 
-function beside(transport: 'knet' | 'udpu' | 'udp', nodes: number): Scenario {
+function beside(transport: 'knet' | 'udpu' | 'udp'): Scenario {
   return {
     title: `a corosync node goes on at once without a killed daemon, and takes it back, over ${transport}`,
-    nodes,
+    // Over multicast, corosync discards a LEAVE that comes while it handles a token. It then learns from the joins of node 3.
+    nodes: transport === 'udp' ? 3 : 2,
     transport,
     corosyncOn: [1],
     totem: [...TOKEN, ...(transport === 'knet' ? QUICK_LINK : [])],
@@ -50,10 +51,7 @@ function beside(transport: 'knet' | 'udpu' | 'udp', nodes: number): Scenario {
 }
 
 describeScenarios('The goodbye for a killed daemon', [
-  beside('knet', 2),
-  beside('udpu', 2),
-  // Over multicast, corosync discards a LEAVE that comes while it handles a token. It then learns from the joins of node 3.
-  beside('udp', 3),
+  ...rotate(0, ['knet', 'udpu', 'udp'] as const).map(beside),
   {
     title: 'a node of release 8205474 goes on at once without a killed daemon',
     nodes: 2,

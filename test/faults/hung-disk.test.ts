@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { now } from '@coterie/test-support';
+import { now, rotate } from '@coterie/test-support';
 import { compilePreload } from './preload.js';
 import { ReplicaSet } from './replicas/replica-set.js';
 import { describeScenarios, type Scenario } from './scenario.js';
@@ -7,6 +7,8 @@ import type { Site } from './site.js';
 
 const HANG_FSYNC = 'test/faults/hang-fsync.c';
 const SWITCH = '/run/hang-fsync';
+/** A member that stops beside a hung disk waits for its whole hand-over timeout. */
+const IMPATIENT = { handoverMs: 3000 };
 
 const hang = (site: Site, id: number): void => site.node(id).machine.write(SWITCH, '');
 const recover = (site: Site, id: number): Promise<string> => site.node(id).machine.must('rm', SWITCH);
@@ -20,11 +22,7 @@ async function bootAndHang(site: Site, hung: number): Promise<void> {
 }
 
 async function statusNamesDisk(site: Site, id: number, hung: number): Promise<void> {
-  let output = '';
-  await site.until(`the disk in the status of node ${id}`, async () => {
-    ({ output } = await site.node(id).coterie('status'));
-    return output.includes(`The disk of node ${hung}`) ? undefined : output;
-  });
+  const output = await site.shows(id, new RegExp(`The disk of node ${hung}`));
   assert.doesNotMatch(output, /firewall|check the network|whether the daemon is running/i);
 }
 
@@ -64,7 +62,7 @@ const restarts = (hung: number, corosyncOn: readonly number[] = []): Scenario =>
     await recover(site, hung);
     await site.formed();
     await site.delivers();
-    await site.until('a status without the disk', async () => {
+    await site.poll('a status without the disk', async () => {
       const { output } = await site.node(2).coterie('status');
       return output.includes('disk') ? output : undefined;
     });
@@ -77,13 +75,13 @@ const durable = (hung: number): Scenario => ({
   async run(site) {
     const preload = await compilePreload(site, HANG_FSYNC);
     const members = new ReplicaSet(site, 3, true, true);
-    await members.boot((id) => (id === hung ? { preload } : {}));
+    await members.boot((id) => (id === hung ? { preload } : IMPATIENT));
     const healthy = members.ids.filter((id) => id !== hung);
     hang(site, hung);
     await members.works(healthy);
     for (let round = 0; round < 2; round++) {
       await members.stop([2]);
-      members.start(2);
+      members.start(2, IMPATIENT);
       await members.works(healthy);
     }
     await recover(site, hung);
@@ -91,4 +89,8 @@ const durable = (hung: number): Scenario => ({
   },
 });
 
-describeScenarios('A disk that hangs', [restarts(3), restarts(1), restarts(3, [1]), durable(3), durable(1)]);
+describeScenarios('A disk that hangs', [
+  ...rotate(0, [3, 1]).map((hung) => restarts(hung)),
+  restarts(3, [1]),
+  ...rotate(1, [3, 1]).map(durable),
+]);

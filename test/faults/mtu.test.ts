@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { rotate } from '@coterie/test-support';
 import { inOneRing } from './one-ring.js';
 import { describeScenarios, type Scenario } from './scenario.js';
 import type { Site } from './site.js';
@@ -40,7 +41,7 @@ async function coterieLogs(site: Site, id: number, pattern: RegExp): Promise<voi
 
 /** Waits until knet on node 1 sends packets of about this size, and no larger ones, to node 2. */
 async function measures(site: Site, mtu: number, link = 0): Promise<void> {
-  await site.until(`an MTU of ${mtu}`, async () => {
+  await site.poll(`an MTU of ${mtu}`, async () => {
     const key = `stats.knet.node2.link${link}.mtu`;
     const { output } = await site.node(1).machine.run('corosync-cmapctl', '-m', 'stats', '-g', key);
     const payload = Number(/= (\d+)/.exec(output)?.[1]);
@@ -150,7 +151,7 @@ const knet: Scenario[] = [
   },
 ];
 
-const udp = (['udpu', 'udp'] as const).map((transport): Scenario => ({
+const udp = rotate(0, ['udpu', 'udp'] as const).map((transport): Scenario => ({
   title: `one node has an MTU of 1000, ${transport}`,
   transport,
   corosync: STUCK,

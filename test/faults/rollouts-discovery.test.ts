@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
-import { describeWith, oneIn } from '@coterie/test-support';
+import { describeWith, rotate } from '@coterie/test-support';
+import { shareCompileCache } from '@coterie/test-support/cluster/compile-cache';
 import { CONTAINER_NEEDS } from '@coterie/test-support/members/containers';
 import { runDeploy, type Deploy } from '@coterie/test-support/members/deploys';
 
@@ -21,8 +22,9 @@ const TABLE: readonly Row[] = [
 
 describeWith(CONTAINER_NEEDS, 'A deploy of replicas that discover each other', function () {
   this.timeout(400_000);
+  before(shareCompileCache);
 
-  for (const [order, signal, lists, late, interfaces] of [TABLE[0]!, ...oneIn(3, TABLE.slice(1))]) {
+  for (const [order, signal, lists, late, interfaces] of [TABLE[0]!, ...rotate(0, TABLE.slice(1))]) {
     const kept = signal === 'SIGTERM' ? 'all writes and quorum' : 'all writes';
     it(`keeps ${kept}: ${order}, ${signal}, DNS lists ${lists} ${late} s late, interfaces: ${interfaces}`, async () => {
       const deploy = { order, signal, lists, dnsDelayMs: 1000 * late, interfaces };

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import type { ChildProcess } from 'node:child_process';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { launch } from '@coterie/test-support';
+import { launch, rotate } from '@coterie/test-support';
 import { bootRecorder, overlaps, runsOf, successorOf } from './overlaps.js';
 import { describeScenarios, type Scenario } from './scenario.js';
 import type { Site } from './site.js';
@@ -71,7 +71,7 @@ async function cutOff(site: Site, node: number): Promise<void> {
 }
 
 describeScenarios('A singleton on two nodes with corosync-qnetd', [
-  ...['ffsplit', 'lms'].flatMap((algorithm) => [
+  ...rotate(0, ['ffsplit', 'lms']).flatMap((algorithm) => [
     scenario(algorithm, 'moves without an overlap when its node is cut off', (site, { holder }) =>
       cutOff(site, holder),
     ),

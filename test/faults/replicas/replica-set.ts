@@ -20,6 +20,8 @@ export interface Start {
   readonly project?: string;
   /** A library for `LD_PRELOAD`. */
   readonly preload?: string;
+  /** Its `quorum.handover_timeout`. By default a hand-over has all the time that it needs. */
+  readonly handoverMs?: number;
 }
 
 export const range = (first: number, last: number): number[] =>
@@ -66,7 +68,7 @@ export class ReplicaSet {
       // Many scenarios share the processors, so the token and a transfer take longer than on a machine of their own.
       settings: {
         totem: { token: 1000 },
-        ...(project === ROOT ? { quorum: { handover_timeout: PATIENCE } } : {}),
+        ...(project === ROOT ? { quorum: { handover_timeout: how.handoverMs ?? PATIENCE } } : {}),
       },
     };
     const places = new Map([...this.current].map(([each, { host: at }]) => [each, at])).set(id, host);
