@@ -10,7 +10,7 @@ import { crc32 } from 'node:zlib';
 import { formatRing } from '@coterie/sdk';
 import type { Change, Group, Process } from '@coterie/engine-cpg/client';
 import { QuorumClient } from '@coterie/engine-quorum/client';
-import { now, untilNone } from '../index.js';
+import { now, untilNone } from '../until.js';
 
 /** Bytes of the header of a message: counter, node id, pid, size and the crc of the message with zeros instead of the crc; u32 each. */
 const HEADER = 20;

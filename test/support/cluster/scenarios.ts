@@ -14,10 +14,11 @@ export const patience = (cluster: Cluster): number => 60_000 + 3_000 * cluster.n
 /**
  * The bytes of a message, and the microseconds between two messages of a client. Deliveries grow with the square of the ring's size, so
  * a large ring gets as many as one of five nodes. With more, a backlog grows for as long as the scenario lasts.
+ * Between messages that are under 10 ms apart the token never rests, which takes a whole core.
  */
 const load = ({ nodes }: Cluster): [size: number, interval: number] => [
   2500,
-  Math.max(20_000, 800 * nodes.length ** 2),
+  Math.max(60_000, 2400 * nodes.length ** 2),
 ];
 
 export const ids = (cluster: Cluster): number[] => cluster.nodes.map((node) => node.id);
