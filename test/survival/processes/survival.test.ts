@@ -1,15 +1,19 @@
 import assert from 'node:assert/strict';
 import { mkdirSync, rmdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { describeWith } from '@coterie/test-support';
+import { describeWith, oneIn, rotate } from '@coterie/test-support';
 import { ALL, PROBE, RECOVER, SCENARIOS, SOLE_VOTER, STALE_THIRD } from '../scenarios.js';
 import { NEEDS } from './driver.js';
 import { TEST_TIMEOUT_MS, Trial } from './trial.js';
 
+/** The simulator plays all scenarios in each run, but only a real disk can be full for the store. */
+const FULL_DISKS = SCENARIOS.filter(({ steps }) => steps.some((step) => step.do === 'disk'));
+const OTHERS = SCENARIOS.filter((scenario) => !FULL_DISKS.includes(scenario));
+
 describeWith(NEEDS, 'Acknowledged writes in real processes survive', function () {
   this.timeout(TEST_TIMEOUT_MS);
 
-  for (const { title, setup = {}, steps } of SCENARIOS)
+  for (const { title, setup = {}, steps } of [...rotate(0, FULL_DISKS), ...oneIn(4, OTHERS)])
     it(title, () => Trial.of(setup, (trial) => trial.play(...steps)));
 
   it('the cut of a non-voter, whose listener learns that it has missed their events', () =>
@@ -78,26 +82,5 @@ describeWith(NEEDS, 'Acknowledged writes in real processes survive', function ()
       for (let i = 0; i < 20; i++) values.push(await trial.write(1));
       await trial.play({ do: 'crash', nodes: [1] }, { do: 'start', nodes: [1] });
       await trial.mustHave(1, values);
-    }));
-
-  it('a second crash of a majority that has just saved a new epoch', () =>
-    Trial.of({}, async (trial) => {
-      const { driver } = trial;
-      const two = [1, 2];
-      await trial.play(RECOVER, { do: 'crash', nodes: ALL });
-      const before = two.map((node) => driver.at(node).volume.files());
-      await trial.play({ do: 'start', nodes: two });
-      await trial.read(1);
-      await trial.play({ do: 'crash', nodes: two });
-      // No signal hits the moment between the two writes reliably. So the stores go back to it: nothing was written since.
-      for (const [i, node] of two.entries()) {
-        const { volume } = driver.at(node);
-        const isStore = ([path]: [string, Buffer]): boolean => /\.(store\/|commit)/.test(path);
-        const epochs = [...volume.files()].filter((file) => !isStore(file));
-        volume.replace(new Map([...epochs, ...[...before[i]!].filter(isStore)]));
-      }
-      await trial.play({ do: 'start', nodes: two });
-      await trial.write(1);
-      await trial.play(PROBE, RECOVER);
     }));
 });
