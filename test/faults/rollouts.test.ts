@@ -6,7 +6,7 @@ import { ReplicaSet, range, type Start } from './replicas/replica-set.js';
 import { describeScenarios, type Scenario } from './scenario.js';
 import type { Site } from './site.js';
 
-/** How long a fault lasts once it has taken effect. Members that must not write get twenty chances to. */
+/** How long a fault lasts once it has taken effect. Members that must not write get twelve chances to. */
 const FAULT_MS = 3000;
 
 /** These scenarios compute all the time, unlike the others. More at once would starve each other's tokens. */

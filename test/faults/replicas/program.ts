@@ -45,7 +45,7 @@ export type Report =
   | { readonly kind: 'answer'; readonly answer: unknown };
 
 /** Milliseconds between two rounds of the load. */
-const PAUSE = 150;
+const PERIOD = 250;
 const MEGABYTE = 1_000_000;
 
 const { name: by, project, options, durable, ledger: hasLedger } = JSON.parse(process.argv[2]!) as Plan;
@@ -61,6 +61,8 @@ const { QuorumClient } = (await import(
 
 const now = (): number => Number(process.hrtime.bigint()) / 1e6;
 const report = (what: Report): void => console.log(JSON.stringify(what));
+/** All replicas begin a round at the same time. So their calls conflict, and the token rests between rounds. */
+const nextRound = (): Promise<void> => delay(PERIOD - (now() % PERIOD));
 let calls = 0;
 
 // The member's thread imports the same URL, so both define the engine with the SDK of `project`.
@@ -83,7 +85,7 @@ async function persist<T>(work: () => Promise<T>): Promise<T> {
       return await work();
     } catch (error) {
       console.error(now().toFixed(), String(error));
-      await delay(PAUSE);
+      await nextRound();
     }
   }
 }
@@ -114,7 +116,7 @@ void persist(async () => {
   for (;;) {
     await write(table, `${by}/${calls}`);
     await write(table, 'register', await read(table, 'register'));
-    await delay(PAUSE);
+    await nextRound();
   }
 });
 
@@ -134,7 +136,7 @@ void persist(async () => {
         operation: { kind: 'grant', by, start, end: now(), fence: `${fence}` },
       }),
     );
-    await delay(PAUSE);
+    await nextRound();
   }
 });
 
@@ -151,7 +153,7 @@ if (ledger !== undefined)
     for (;;) {
       const [start, text] = [now(), `${by}/${calls++}`];
       report({ kind: 'booked', booking: { start, text, number: await ledger.book(text) } });
-      await delay(PAUSE);
+      await nextRound();
     }
   });
 
