@@ -1,7 +1,7 @@
 import type { Setup } from './driver.js';
 import { CLUSTER, type Step } from './schedule.js';
 
-/** A fixed schedule that both drivers run as a test. */
+/** A fixed schedule. The simulator runs all as tests, and real processes take turns with them. */
 export interface Scenario {
   readonly title: string;
   readonly setup?: Partial<Setup>;
