@@ -28,7 +28,8 @@ describeScenarios('Sick nodes', [
       await site.boot();
       site.load([2]);
       const assertQuorate = watchQuorum(site, [2]);
-      await site.hosts.lose(1, 0.6);
+      // At 60 % in one direction, the penalty hardly outgrows its decay, and the verdict can take minutes.
+      await site.hosts.lose(1, 0.8);
       await site.logs(1, /this node is quarantined/, 60_000);
       await site.formed([2, 3]);
       await site.shows(2, /Node 1 is quarantined: it has missed \d+ % of the pings/);
