@@ -8,8 +8,8 @@ import type { Order, State } from '../remote.js';
 const SUBNET = '10.213.7';
 const MTU = 1400;
 
-function ip(...words: string[]): void {
-  execFileSync('ip', words, { stdio: ['ignore', 'ignore', 'pipe'] });
+function ip(...words: string[]): string {
+  return execFileSync('ip', words, { encoding: 'utf8', stdio: 'pipe' });
 }
 
 /** A node of remote.ts in a network namespace. */
@@ -58,7 +58,7 @@ for (const path of PATHS) {
     const [here, there] = [`coterie-${process.pid}-1`, `coterie-${process.pid}-2`] as const;
     let nodes: RemoteNode[] = [];
 
-    beforeEach(() => {
+    beforeEach(async () => {
       ip('netns', 'add', here);
       ip('netns', 'add', there);
       ip('-n', here, 'link', 'add', 'ring0', 'type', 'veth', 'peer', 'name', 'ring0', 'netns', there);
@@ -68,6 +68,9 @@ for (const path of PATHS) {
         ip('-n', namespace, 'link', 'set', 'ring0', 'mtu', `${MTU}`, 'up');
         ip('-n', namespace, 'link', 'set', 'lo', 'up');
       }
+      // The kernel notices the carrier later, and then adds the route for IPv6 multicast. Earlier packets are lost.
+      for (const namespace of [here, there])
+        await until(() => ip('-n', namespace, '-6', 'route', 'show', 'table', 'local').includes('ff00::/8'));
     });
 
     afterEach(async () => {
