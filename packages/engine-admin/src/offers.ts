@@ -54,7 +54,7 @@ export class Offers {
   }
 
   start(): void {
-    // The port is the transport's, which would fail to open it.
+    // Offers are off over TCP: they use the transport's port, which the transport could then not open.
     if (this.ports.database.get(PROTOCOL)?.value === 'tcp') return;
     this.unwatch = this.ports.cluster.onQuorum(() => this.mayBeOutside || this.stopListening());
     this.timer.start(INTERVAL);

@@ -15,7 +15,7 @@ export async function chooseMember(options: MemberConfiguration, log: Log): Prom
   if (candidates.length > 1)
     for (const node of candidates) {
       const { folder, election } = await openRunFolder(options, node, log);
-      // Nothing tells which of several is free, so the executive asks for the option `node`.
+      // Without an election, nothing tells which node is free, so the executive asks for the option `node`.
       if (election === undefined) return { node: undefined, folder, election };
       if (election.role === 'primary') return { node, folder, election };
       election.release();

@@ -24,7 +24,7 @@ export class SlowRing {
   }
 
   follow(event: NodeEvent): void {
-    // `links` comes once a second.
+    // The event `links` is the sampling clock: it comes once a second.
     if (event.kind !== 'links') return;
     const { slowTime = 0, losses = [] } = this.totem;
     this.samples = [...this.samples.slice(-WINDOW_SECONDS), slowTime];

@@ -15,7 +15,7 @@ export function decode(data: Uint8Array): unknown {
 }
 
 function replace(this: Record<string, unknown>, key: string, value: unknown): unknown {
-  // `value` has been through the `toJSON` of a Buffer.
+  // A Buffer is read from its parent, because `value` is the result of its `toJSON`.
   const own = ArrayBuffer.isView(this[key]) ? this[key] : value;
   if (ArrayBuffer.isView(own)) return ESCAPE + bufferOf(own).toString('base64');
   if (own instanceof ArrayBuffer) return ESCAPE + Buffer.from(own).toString('base64');

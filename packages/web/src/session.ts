@@ -55,7 +55,7 @@ export class SessionStore extends session.Store {
       const now = performance.now();
       const row = await this.read(id);
       if (row === undefined) return null;
-      // This protects the session from eviction. If it fails, the next request tries again.
+      // The extension protects the session from eviction. If it fails, the next request tries again.
       if (row.isUnused) this.client.extendSession(id, 0).catch(() => undefined);
       const data = JSON.parse(row.json) as SessionData;
       this.origins.set(data, { id, deadline: now + row.ttl });
@@ -177,7 +177,7 @@ function withSlack(ttl: number): number {
 
 function settle<T>(callback: Callback<T> | undefined, work: () => Promise<T>): Promise<T> | undefined {
   const promise = work();
-  // This also handles the rejection for callers such as `request.session.destroy()`, which ignore the promise.
+  // The error handler also covers callers such as `request.session.destroy()`, which ignore the promise.
   promise.then(
     (result) => callback?.(null, result),
     (error: unknown) => callback?.(error),

@@ -71,7 +71,7 @@ export async function createAdapter(
       try {
         await group?.send(encode(message));
       } catch (error) {
-        // Socket.IO would swallow it.
+        // The error is logged here, because Socket.IO would swallow it.
         warn('a message has not reached the other replicas', error);
       }
       return '';
@@ -113,7 +113,7 @@ export async function createAdapter(
       }
     }
     group = undefined;
-    // Their timers would keep the program running.
+    // The adapters' timers would keep the program running.
     for (const adapter of namespaces.values()) adapter.close();
   }
 

@@ -17,7 +17,7 @@ async function run(place: Place): Promise<Rehearsal> {
   const isImported = ({ packageName }: { readonly packageName: string | undefined }): boolean =>
     packageName === undefined || all.importTimes.has(packageName);
   if (all.problems.some(isImported)) return { problems: [], pluginProblems: all.problems };
-  // The other plugins still check their sections.
+  // The plugins that could be imported still check their sections.
   const loaded =
     all.problems.length === 0
       ? all

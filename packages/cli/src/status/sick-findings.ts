@@ -19,7 +19,7 @@ export function sickFindings(now: Snapshot): Finding[] {
 /** Reports packet loss and delays that have removed no node. */
 export function degradationFindings({ lossy = [], slowPercent, links, starved }: Snapshot): Finding[] {
   const found: Finding[] = [];
-  // The finding about a link says more.
+  // A node with a lossy link is left out, because the finding about that link says more.
   const losing = lossy.filter(({ node }) => !links.some(({ peer, up, loss }) => peer === node && up && loss));
   if (losing.length > 0) {
     const rates = losing.map(({ node, percent }) => `${percent} % to node ${node}`);

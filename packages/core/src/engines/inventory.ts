@@ -184,7 +184,7 @@ export class Inventory {
     const running = lacking
       ? [...members.keys()].filter((node) => itemOf(node)?.status === Status.current)
       : [];
-    // From then on that voter knows whom to wait for.
+    // Absent nodes outside the list count as retired once a listed node is a voter, which knows whom to wait for.
     const hasVoter = listed.some((node) => itemOf(node)?.voters.includes(node));
     const nodes = new Set([...running, ...this.seen.sightings(name).map(({ node }) => node)]);
     return [...nodes].flatMap((node) => {

@@ -94,7 +94,7 @@ function vendorOwn({ root, project }: Workspace, name: string): void {
   if (local?.json.coterie === undefined || '@coterie/sdk' in dependenciesOf(local.json)) return;
   const path = join(root, 'vendor', tarball(name, local.json.version));
   makeFolderSync(join(root, 'vendor'));
-  // The lock file has its checksum.
+  // An existing tarball stays, because the lock file has its checksum.
   if (!existsSync(path)) writeFileSync(path, pack(local));
   editPackageJson(project, (json) => {
     const before = pathOf(dependenciesOf(json)[name], project) ?? path;

@@ -20,7 +20,7 @@ export function requestOf(given: string, project: string): Request {
   const [, alias, file = ''] = /^(?:(?:(.+)@)?file:)?(.*)$/s.exec(given)!;
   const found = resolve(project, file);
   const isPath = file !== given || /^[./]|\.(tgz|tar|tar\.gz)$/.test(file);
-  // npm would call such a tarball corrupted. Flags, URLs and aliases are the package manager's to judge.
+  // npm would call a missing tarball corrupted. Flags, URLs and aliases are the package manager's to judge.
   if (isPath && !existsSync(found) && /^(\.|\/(?!\/)|[^-~:@/][^:@]*$)/.test(file))
     throw new CoterieError('COTERIE_E_INSTALL', `${file} does not exist`);
   if (!isPath || !existsSync(found))

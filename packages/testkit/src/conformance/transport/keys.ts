@@ -55,7 +55,7 @@ async function refusesOtherKey(rig: Rig): Promise<void> {
   const key = Buffer.from(rig.key!);
   key[key.length - 1]! ^= 1;
   const [stranger, a, b] = [await rig.start(1, { key }), await rig.start(0), await rig.start(2)];
-  // After this, the stranger has had as much time to connect as the others needed.
+  // The exchange gives the stranger as much time to connect as the others needed.
   await exchange(a, b);
   await Promise.all([a, b].map((node) => areApart(node, stranger, 'although their keys differ')));
 }
