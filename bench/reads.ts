@@ -79,7 +79,7 @@ type Row = (reader: Session, store: Store, column: string) => Promise<number> | 
 /** All ways to read Coterie have the same writes. */
 const hasOwnWrites = (column: string): boolean => !column.startsWith('independent') && column !== 'socket';
 
-/** It is measured before the other rows, which would warm the products up. */
+/** The row that comes before any load. Loading many accounts warms a member up too, so it needs `--accounts 200`. */
 const FIRST_TITLE = 'a transfer, 1 caller, µs';
 const firstRow: Row = (_, store, column) =>
   hasOwnWrites(column) ? store.writers(1).then(([writer]) => latency(() => transfer(writer!))) : undefined;
