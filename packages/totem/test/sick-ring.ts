@@ -9,8 +9,8 @@ export const TIMEOUTS = {
   corosync: {},
 } as const satisfies Record<string, Partial<TotemSettings>>;
 
-/** A number is the rate of packet loss in each direction. */
-export type Fault = 'cut' | 'mute' | 'deaf' | 'pause' | number;
+/** A number is the rate of packet loss in each direction, and `inbound` that of the packets to the node. */
+export type Fault = 'cut' | 'mute' | 'deaf' | 'pause' | number | { readonly inbound: number };
 
 /** A ring with majority quorum, without an executive, in which some nodes have faults. */
 export class SickRing {
@@ -107,6 +107,7 @@ export class SickRing {
     this.drops.set(id, (from, to) => {
       if (this.now >= ends[from - 1]![to - 1]!) return false;
       if (typeof fault === 'number') return random.chance(fault);
+      if (typeof fault === 'object') return id === to && random.chance(fault.inbound);
       return fault === 'cut' || id === (fault === 'mute' ? from : to);
     });
   }

@@ -25,6 +25,46 @@ describe('A sick node separates no healthy ones', function () {
   }
 });
 
+describe('A node that sends, but hardly receives', function () {
+  this.timeout(600_000);
+
+  // The short timeouts of members leave so little evidence that about one run in a hundred separates them.
+  for (const [name, longestPause, tolerated] of [
+    ['daemons', 200, 0],
+    ['members', 100, 2],
+  ] as const) {
+    it(`separates healthy ${name} with pauses of up to ${longestPause} ms in at most ${tolerated} of ${STEPS} runs`, () => {
+      const separations: string[] = [];
+      for (let seed = 1; seed <= STEPS; seed++) {
+        const ring = new SickRing(seed, 3, { ...TIMEOUTS[name], quarantine: true });
+        const { nodes, random } = ring.world;
+        ring.strike(1, { inbound: 0.8 }, SICK_MS);
+        while (ring.blamed.size === 0 && ring.now < SICK_MS) {
+          for (const { process } of nodes.values())
+            if (!process.paused && random.chance(0.3)) process.pause(random.below(longestPause));
+          nodes.get(2)!.send(10);
+          ring.run(100);
+        }
+        ring.run(ring.failover);
+        assert.deepEqual([...ring.blamed.keys()], [1], `seed ${seed}`);
+        if (ring.problems.length > 0) separations.push(`seed ${seed}, ${ring.problems[0]}`);
+      }
+      assert.ok(separations.length <= tolerated, separations.join('\n'));
+    });
+  }
+
+  it('lets another node resign in time, if that is cut off just after its pings were answered', () => {
+    for (let step = 0; step < STEPS; step++) {
+      const ring = new SickRing(step + 1, 5, { ...TIMEOUTS.daemons, quarantine: true });
+      ring.strike(1, { inbound: 0.8 }, SICK_MS);
+      ring.write(ring.failover * (0.5 + step / STEPS));
+      ring.strike(4, 'cut', SICK_MS);
+      ring.run(2 * ring.failover);
+      assert.equal(ring.lateResignations, 0, `step ${step}`);
+    }
+  });
+});
+
 describe('A node that returns on only one link', () => {
   it('resigns before the others continue, although it still counts the node that it does not hear', () => {
     const ring = new SickRing(48, 3, TIMEOUTS.daemons);

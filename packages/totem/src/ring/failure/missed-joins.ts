@@ -50,12 +50,17 @@ export class MissedJoins {
     member.heardAt = this.r.ports.clock.now();
   }
 
-  /** The members that have missed far more than the best one. If all have missed many, the fault is here. */
+  /**
+   * The members that have missed far more than the best one. If all have missed many, the fault is here. Missed pings count
+   * too, because they also show a member whose joins all arrive, but which hardly receives.
+   */
   get unreliable(): NodeSet {
-    const ids = [...this.r.peers.missed.keys()];
-    if (this.r.membership.proc.some((id) => this.reporting.get(id) === false)) return [];
-    const least = Math.min(...ids.map((id) => this.missedBy(id)));
-    return ids.filter((id) => this.missedBy(id) >= MIN_MISSED + 2 * least);
+    const { peers, membership } = this.r;
+    if (membership.proc.some((id) => this.reporting.get(id) === false)) return [];
+    const ids = [...peers.missed.keys()];
+    const misses = ids.map((id) => this.missedBy(id) + (peers.pinged.get(id)?.penalty.recentMisses ?? 0));
+    const least = Math.min(...misses);
+    return ids.filter((_, i) => misses[i]! >= MIN_MISSED + 2 * least);
   }
 
   hasReported(id: NodeId): boolean {

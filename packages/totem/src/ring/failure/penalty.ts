@@ -87,8 +87,13 @@ export class Penalty {
   isFarBelow(other: Penalty): boolean {
     return (
       CONTRAST * this.value <= Math.max(other.value, REUSE_MS) &&
-      CONTRAST * bitCount(this.recent) <= bitCount(other.recent)
+      CONTRAST * this.recentMisses <= other.recentMisses
     );
+  }
+
+  /** The number of missed pings among the last 32. */
+  get recentMisses(): number {
+    return bitCount(this.recent);
   }
 
   get evidence(): { readonly missedPercent: number; readonly outages: number } {

@@ -26,8 +26,9 @@ export class Peer {
   accusations: readonly Accusation[] = [];
   isExempt = false;
   pingedIn = -Infinity;
-  /** The round in which its last answer arrived. After a pause, many arrive at once. */
+  /** The round in which its last answer arrived, and the time. After a pause, many arrive at once. */
   answeredIn = -Infinity;
+  answeredAt = -Infinity;
   /** The number of rounds in which it has pinged since its last answer. */
   deafRounds = 0;
   /** The rounds of a stall since its last answer, each of which one missed ping can account for. */
@@ -139,6 +140,7 @@ export class Pings {
       peer.stalledRounds = 0;
     } else if (peer.answeredIn < this.round) peer.penalty.answeredLate(this.interval);
     peer.answeredIn = this.round;
+    peer.answeredAt = this.r.ports.clock.now();
   }
 
   private missedUpTo(peer: Peer, round: number, isExcused: boolean): void {

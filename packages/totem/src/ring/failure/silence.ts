@@ -59,9 +59,20 @@ export class Silence {
     const peers = ports.transport.links?.().flatMap((link) => link.peers ?? []) ?? [];
     const down = new Set(peers.map(({ nodeId }) => nodeId));
     for (const { nodeId, up } of peers) if (up) down.delete(nodeId);
-    return nodes.filter(
-      (id) => down.has(id) || !this.hasGathered(id, now, graceMs) || this.hasStoppedJoins(id, now),
-    );
+    const isSilent = (id: NodeId): boolean =>
+      !this.hasGathered(id, now, graceMs) || this.hasStoppedJoins(id, now);
+    return nodes.filter((id) => down.has(id) || (isSilent(id) && !this.waitsForResignation(id, now)));
+  }
+
+  /**
+   * Returns whether a node has lately both gathered and answered a ping, so that its silence may be a short pause. It
+   * has received this node's joins, and waits for the consensus timeout after the last one. Half of that is the margin.
+   */
+  private waitsForResignation(id: NodeId, now: number): boolean {
+    const { peers, settings } = this.r;
+    const within = settings.consensus / 2;
+    const answeredAt = peers.pinged.get(id)?.answeredAt ?? -Infinity;
+    return now - answeredAt < within && peers.hasRecentJoin(id, now, within);
   }
 
   /**
