@@ -17,6 +17,8 @@ const CALLERS = 64;
 const WARM_UP_ROUNDS = 2;
 /** The time for which each product has served one caller when its transfers count as warm. */
 const WARM_MS = 30_000;
+/** The most accounts after whose load a member still counts as fresh. */
+const FRESH_ACCOUNTS = 200;
 
 const { values } = parseArgs({
   options: {
@@ -79,7 +81,7 @@ type Row = (reader: Session, store: Store, column: string) => Promise<number> | 
 /** All ways to read Coterie have the same writes. */
 const hasOwnWrites = (column: string): boolean => !column.startsWith('independent') && column !== 'socket';
 
-/** The row that comes before any load. Loading many accounts warms a member up too, so it needs `--accounts 200`. */
+/** The row that comes before any load. Loading many accounts warms a member up too, so it is then left out. */
 const FIRST_TITLE = 'a transfer, 1 caller, µs';
 const firstRow: Row = (_, store, column) =>
   hasOwnWrites(column) ? store.writers(1).then(([writer]) => latency(() => transfer(writer!))) : undefined;
@@ -138,7 +140,7 @@ function medians(figures: readonly number[][], first: number): Record<string, nu
 }
 
 const table: Record<string, Record<string, number>> = {};
-if (FIRST_TITLE.includes(values.only)) {
+if (accounts <= FRESH_ACCOUNTS && FIRST_TITLE.includes(values.only)) {
   const firstWarm = Math.ceil(WARM_MS / roundMs);
   const figures = await measure(firstRow, firstWarm + rounds);
   table[`${FIRST_TITLE}, fresh`] = medians(figures, 0);
