@@ -154,13 +154,15 @@ function upgrade(release: (typeof RELEASES)[number]): Scenario {
   const hasEngineTables = release.features.includes('tables');
   const run = async (members: ReplicaSet): Promise<void> => {
     const project = await releasedProject(release.commit);
+    // A holder loses its lock if its node is paused for the consensus timeout, and no step waits for a timeout.
+    const token = 5000;
     const replace = async (id: number, how: Start = {}): Promise<void> => {
       await members.stop([id]);
-      members.start(id, how);
+      members.start(id, { ...how, token });
       await members.works();
     };
     const hold = (id: number): Promise<unknown> => members.ask(id, { kind: 'hold' });
-    await members.boot(() => ({ project }));
+    await members.boot(() => ({ project, token }));
     await members.fill(5);
     assert.equal(await hold(3), true);
     if (hasEngineTables) {

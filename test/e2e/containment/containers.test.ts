@@ -29,7 +29,7 @@ export const plugin = defineEngine({
 });`;
 
 describeWith([program('setpriv'), memoryCgroups], 'a container of 512 MiB', function () {
-  this.timeout(10 * PATIENCE_MS);
+  this.timeout(15 * PATIENCE_MS);
 
   for (const host of rotate(1, HOSTS))
     it(`holds 64 MiB of rows on ${host}s, through a backup, a restart and joins, also if its parent has the limit`, async () => {
@@ -37,7 +37,8 @@ describeWith([program('setpriv'), memoryCgroups], 'a container of 512 MiB', func
       await using second = new MemoryCgroup(512);
       await using third = new MemoryCgroup(512, true);
       const cgroups = [first, second, third];
-      const options = { prefix: (node: number) => cgroups[node - 1]!.prefix };
+      // Three nodes that load their rows at once need most of a minute beside other tests.
+      const options = { prefix: (node: number) => cgroups[node - 1]!.prefix, patience: 3 * PATIENCE_MS };
       await Deployment.of(host, SOURCE, options, async (deployment) => {
         const client = deployment.client(1);
         let rows = 0;

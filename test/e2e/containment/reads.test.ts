@@ -171,12 +171,13 @@ describe('the queries of members with real threads', function () {
     let writes = 0;
     const bursts = writers.map((writer) => async () => {
       await Promise.all(Array.from({ length: 30 }, () => transfer(writer)));
-      // By then each page has been replaced several times.
-      if ((writes += 30) > 2 * ACCOUNTS) await sleep(2000);
+      // By then each page has been replaced several times. The slower rate suffices for a query that starts only now.
+      if ((writes += 30) > 2 * ACCOUNTS) await sleep(500);
     });
     for (const [before, after] of await during(blocked, ...bursts)) {
       assert.deepEqual([after, after.sum, after.missing], [before, 0, 0]);
-      assert.ok((await own(1).transfers()) > after.transfers + ACCOUNTS);
+      const later = (await own(1).transfers()) - after.transfers;
+      assert.ok(later > ACCOUNTS, `${later} of ${writes} writes came later\n${log.slice(-20).join('\n')}`);
     }
   });
 

@@ -22,6 +22,8 @@ export interface Start {
   readonly preload?: string;
   /** Its `quorum.handover_timeout`. By default a hand-over has all the time that it needs. */
   readonly handoverMs?: number;
+  /** Its `totem.token`. By default that is a second, because many scenarios share the processors. */
+  readonly token?: number;
 }
 
 export const range = (first: number, last: number): number[] =>
@@ -65,9 +67,8 @@ export class ReplicaSet {
       ...{ cluster: 'replicas', node: id, key: '6f1d0c7b52e94a38b7c1d5e2f0a98b34' },
       members: Object.fromEntries(range(1, size).map((each) => [each, `member-${each}`])),
       ...(folder ? { folder: join(site.folder, `volume-${id}`) } : {}),
-      // Many scenarios share the processors, so the token and a transfer take longer than on a machine of their own.
       settings: {
-        totem: { token: 1000 },
+        totem: { token: how.token ?? 1000 },
         ...(project === ROOT ? { quorum: { handover_timeout: how.handoverMs ?? PATIENCE } } : {}),
       },
     };
