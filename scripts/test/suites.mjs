@@ -121,6 +121,8 @@ export const SCRIPTS = ['lint', 'sanitizers', 'infiniband'];
  */
 export const GROUPS = [
   { suite: 'faults', files: /^test\/faults\/(large-messages|forming|cluster-life|cut-off)\./, alone: true },
+  // Pauses of its five members would decide which of them the ring excludes.
+  { suite: 'faults', files: /^test\/survival\/processes\/half-connected\./, alone: true },
   { suite: 'faults', files: /^test\/(faults|survival\/processes)\// },
   { suite: 'interop', files: /^test\/interop\/(interop|knet|mixed-ring)\./, alone: true },
   { suite: 'interop', files: /^test\/interop\// },
