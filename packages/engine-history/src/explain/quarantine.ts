@@ -1,13 +1,14 @@
 import type { NodeId } from '@coterie/sdk';
 import type { NodeHistory } from '@coterie/sdk/history';
+import type { Change } from './changes.js';
 import type { Finding } from './verdict.js';
 import type { Witness } from './witness.js';
 
 /** Adds the quarantines that have caused or followed the change. They explain a LEAVE, but not an earlier eviction. */
 export function withQuarantines(own: NodeHistory, witness: Witness, findings: readonly Finding[]): Finding[] {
-  const sick = [...new Set([...witness.incident.change.left, own.node])].flatMap(
-    (node) => quarantineOf(node, own, witness) ?? [],
-  );
+  const { change } = witness.incident;
+  const suspects = new Set([...change.left, own.node, ...quarantinedOutside(own, change)]);
+  const sick = [...suspects].flatMap((node) => quarantineOf(node, own, witness) ?? []);
   if (sick.length === 0) return [...findings];
   const named = sick.flatMap(({ nodes }) => nodes);
   const rest = findings.filter(({ cause, nodes }) => {
@@ -16,6 +17,18 @@ export function withQuarantines(own: NodeHistory, witness: Witness, findings: re
   });
   const isExplained = rest[0] === findings[0] && rest[0]?.nodes.some((node) => named.includes(node));
   return isExplained ? [...rest, ...sick] : [...sick, ...rest];
+}
+
+/** The nodes quarantined around a new ring of the same members, which an evicted node causes when it fails to return. */
+function quarantinedOutside({ records }: NodeHistory, change: Change): NodeId[] {
+  if (change.left.length + change.joined.length > 0) return [];
+  const from = records.findLast(({ kind, at }) => kind === 'ring' && at < change.at)?.at ?? -Infinity;
+  const to = records.find(({ kind, at }) => kind === 'ring' && at > change.at)?.at ?? Infinity;
+  return records
+    .filter(({ at }) => at >= from && at < to)
+    .flatMap((record) =>
+      record.kind === 'asked' && typeof record.quarantined === 'number' ? record.quarantined : [],
+    );
 }
 
 /** Looks between the node's last ring before the change, and its return. */

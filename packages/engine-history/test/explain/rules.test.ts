@@ -80,3 +80,29 @@ describe('The verdict of several nodes', () => {
     assert.equal(explain(node(1), [node(2, {}, [20, stall]), node(3)])?.cause, 'late');
   });
 });
+
+describe('The verdict on a new ring without an evicted node', () => {
+  const ring = (id: string, left: readonly number[] = []): Told => ({
+    ...{ kind: 'ring', ring: id, members: [1, 2], left, joined: [] },
+    ...{ rounds: 1, took: 9, sent: 24, heard: { 1: 24, 2: 24 } },
+  });
+  const quarantine = { kind: 'asked', code: 'apart', quarantined: 3, why: 'it has missed pings' } as const;
+
+  for (const [when, second] of [
+    ['before', 206],
+    ['after', 208],
+  ] as const) {
+    it(`names its quarantine, which began just ${when} that ring`, () => {
+      const verdict = explain(
+        node(1, {}, [200, ring('1.c', [3])], [207, ring('1.10')], [second, quarantine]),
+      );
+      assert.deepEqual([verdict?.change.ring, verdict?.cause, verdict?.nodes], ['1.10', 'sick', [3]]);
+    });
+  }
+
+  it('does not blame a quarantine that began before the previous ring', () => {
+    const asked = { kind: 'asked', why: 'a program has set runtime.force_gather' } as const;
+    const own = node(1, {}, [199, quarantine], [200, ring('1.c', [3])], [300, asked], [301, ring('1.10')]);
+    assert.deepEqual([explain(own)?.cause, explain(own)?.also], ['operator', []]);
+  });
+});
