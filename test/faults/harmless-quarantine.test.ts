@@ -111,6 +111,7 @@ describeScenarios('The quarantine does no harm', [
     corosync: 'cannot',
     async run(site) {
       await site.boot();
+      await site.allAreVoters();
       site.load([2]);
       await lose(site, 1, 0.5);
       await Promise.all([delay(OBSERVED_MS), site.shows(2, /Link 0 (loses packets|to node 1 is down)/)]);
@@ -129,6 +130,7 @@ describeScenarios('The quarantine does no harm', [
       const command = `trap '${save}' TERM; hostname >>${file}; while :; do sleep 0.1; done`;
       configure(site, `command: ${command}`, 'singleton: yes');
       await site.boot();
+      await site.allAreVoters();
       await site.until('the start', () => (events().length > 0 ? undefined : 'it is missing'));
       const holder = Number(events()[0]!.at(-1));
       site.load([1 + (holder % 3)]);
@@ -170,6 +172,7 @@ describeScenarios('The quarantine does no harm', [
     corosync: 'cannot',
     async run(site) {
       await site.boot();
+      await site.allAreVoters();
       site.load([2]);
       await lose(site, 1, 0.2);
       await site.shows(2, /The network loses packets: .* % to node 1\./);

@@ -26,6 +26,7 @@ describeScenarios('Sick nodes', [
     corosync: 'cannot',
     async run(site) {
       await site.boot();
+      await site.allAreVoters();
       site.load([2]);
       const assertQuorate = watchQuorum(site, [2]);
       // At 60 % in one direction, the penalty hardly outgrows its decay, and the verdict can take minutes.
@@ -53,6 +54,7 @@ describeScenarios('Sick nodes', [
     corosync: 'cannot',
     async run(site) {
       await site.boot();
+      await site.allAreVoters();
       await site.hosts.lose(3, 1);
       await site.logs(1, /node 3 is quarantined.*answers none/);
       await site.formed([1, 2]);

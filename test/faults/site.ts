@@ -71,6 +71,13 @@ export class Site {
     await this.formed(ids);
   }
 
+  /** Waits until each node is a voter of the engines with a state. Before that, it is exempt from the quarantine. */
+  async allAreVoters(): Promise<void> {
+    for (const id of this.ids)
+      for (const engine of ['LOCKS', 'CHECKPOINTS'])
+        await this.logs(id, new RegExp(`\\[${engine} *\\] voters: ${this.ids.join(' ')} `));
+  }
+
   /** Waits until the programs on these nodes are in one ring and one group, without any other node. */
   async formed(ids: readonly number[] = this.ids, patience = PATIENCE): Promise<void> {
     await this.until(`a ring of ${ids.join()}`, () => apart(this.clients(ids)), patience);
