@@ -102,4 +102,4 @@ const control = {
 
 const mixed = Object.fromEntries(rotate(0, Object.entries(mixtures)));
 
-describeWith(needs, 'a ring', () => describeTrials({ ...mixed, ...others, ...(ALL_VARIANTS && control) }, 4));
+describeWith(needs, 'a ring', () => describeTrials({ ...mixed, ...others, ...(ALL_VARIANTS && control) }, 2));

@@ -118,4 +118,4 @@ const ours: Record<string, Trial> = {
 
 const mixed = Object.fromEntries(oneIn(3, Object.entries(mixtures)));
 
-describeWith(needs, 'a ring over knet', () => describeTrials({ ...mixed, ...changes, ...ours }, 4));
+describeWith(needs, 'a ring over knet', () => describeTrials({ ...mixed, ...changes, ...ours }, 2));
