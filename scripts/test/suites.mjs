@@ -108,7 +108,8 @@ export const TESTS_OF_PACKAGE = {
  * @property {string} suite
  * @property {RegExp} files
  * @property {boolean} [together] its files run one after the other
- * @property {boolean} [alone] it asserts on time while it keeps all CPUs busy, or its daemons would starve other tests
+ * @property {boolean} [alone] it asserts on time while it keeps all CPUs busy, or it would starve other tests: Linux shares
+ * the CPUs among sessions, and each member has its own
  */
 
 /** These have scripts of their names in place of test files. */
@@ -121,12 +122,14 @@ export const SCRIPTS = ['lint', 'sanitizers', 'infiniband'];
  */
 export const GROUPS = [
   { suite: 'faults', files: /^test\/faults\/(large-messages|forming|cluster-life|cut-off)\./, alone: true },
+  { suite: 'faults', files: /^test\/faults\/(harmless-quarantine|rollouts-discovery)\./, alone: true },
   // Pauses of its five members would decide which of them the ring excludes.
   { suite: 'faults', files: /^test\/survival\/processes\/half-connected\./, alone: true },
   { suite: 'faults', files: /^test\/(faults|survival\/processes)\// },
   { suite: 'interop', files: /^test\/interop\/(interop|knet|mixed-ring)\./, alone: true },
   { suite: 'interop', files: /^test\/interop\// },
   { suite: 'e2e', files: /^test\/e2e\/(rings|author\/busy-host)\./, alone: true },
+  { suite: 'e2e', files: /^test\/e2e\/(example-shop|define-deployments)\./, alone: true },
   { suite: 'e2e', files: /^test\/(e2e|deployment\/packaging)\/|\/processes\// },
   { suite: 'simulation', files: /\/simulation\// },
   { suite: 'install', files: /^test\/deployment\/install\//, together: true },
