@@ -77,9 +77,11 @@ describe('ordinary programs under sam', function () {
   describe('that are scripts with a trap', () => {
     /** The job takes two seconds to end, and the script goes on only after that. */
     function script(text: string): string {
+      // `timeout` of coreutils 9.1 exits without its job if the signal comes before its fork() has returned.
+      const awaitParent = `until grep -q '^State:.S' /proc/$PPID/status; do sleep 0.01; done`;
       const job = project.write(
         'job',
-        `trap 'trap "" TERM; sleep 2; echo saved >>log; exit' TERM; echo works >>log; while :; do sleep 0.1; done`,
+        `trap 'trap "" TERM; sleep 2; echo saved >>log; exit' TERM; ${awaitParent}; echo works >>log; while :; do sleep 0.1; done`,
       );
       return project.write('script', `cd ${project.folder}\n${text.replace('JOB', `sh ${job}`)}`);
     }
