@@ -43,13 +43,13 @@ export class Containers {
     renameSync(`${this.zone}.new`, this.zone);
   }
 
-  async start(host: number, name: string, code: string): Promise<MemberProgram> {
+  async start(host: number, name: string, code: string, app = this.app): Promise<MemberProgram> {
     const scratch = join(this.app.folder, `scratch-${this.booted++}`);
     mkdirSync(scratch);
     const machine = await Machine.boot(this.hosts, host, name, scratch);
     machine.write('/etc/resolv.conf', `nameserver ${this.hosts.address(NAME_SERVER)}\n`);
     machine.write('/etc/hosts', '127.0.0.1 localhost\n');
-    return this.app.start(code, (...command) => machine.command(...command));
+    return app.start(code, (...command) => machine.command(...command));
   }
 
   async remove(): Promise<void> {
