@@ -263,12 +263,14 @@ export class Executive {
    * been sent.
    */
   private async sendLastMessages(wait: boolean): Promise<void> {
-    const { engineRouter, clientRouter, state } = this.node;
+    const { engines, engineRouter, clientRouter, state, totem } = this.node;
     const before = engineRouter.messagesSent;
+    // The last request of a session, such as the release of a lock, may still be in the send queue.
+    const hadSessions = engines.all.some(({ followers }) => followers.some((each) => each.hasSessions));
     state.open = false;
     clientRouter.closeAll('the daemon is leaving');
-    this.node.engines.leaving();
-    if (!wait || engineRouter.messagesSent === before || state.synchronising) return;
+    engines.leaving();
+    if (!wait || (!hadSessions && engineRouter.messagesSent === before) || state.synchronising) return;
     await new Promise<void>((resolve) => {
       const timer = this.ports.timers.timer(resolve);
       timer.start(LAST_MESSAGES_TIMEOUT_MS);
@@ -277,6 +279,7 @@ export class Executive {
         timer.stop();
         resolve();
       };
+      totem.requestToken();
     });
     this.node.tokenSeen = undefined;
   }

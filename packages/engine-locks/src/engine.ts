@@ -67,6 +67,8 @@ export class LocksEngine implements Engine, ClaimListener {
   private readonly heartbeats: Heartbeats | undefined;
   private readonly delay: LockDelay | undefined;
   private readonly deviceDelay: DeviceDelay | undefined;
+  /** The locks that programs have lost with quorum, until the end of the lock-delay. */
+  private readonly givenUp: GivenUp[] = [];
 
   constructor(
     @inject(Cluster) private readonly cluster: Cluster,
@@ -114,6 +116,7 @@ export class LocksEngine implements Engine, ClaimListener {
       this.heartbeats = new Heartbeats(timers, () => cluster.failureTimeouts!, hasClaims);
     }
     const delayEnded = (): void => {
+      for (const each of this.givenUp.splice(0)) this.send(each);
       this.programs.tellAll();
       this.watches.changedAll();
     };
@@ -264,8 +267,15 @@ export class LocksEngine implements Engine, ClaimListener {
     this.deviceDelay?.quorumChanged(quorate);
     if (quorate) this.programs.tellAll();
     // Another partition may give the same locks to its programs.
-    else for (const each of this.programs.giveUp()) this.send(each);
+    else for (const each of this.programs.giveUp()) this.giveUp(each);
     this.watches.changedAll();
+  }
+
+  /** A holder needs time to notice its loss, and this node may regain quorum within milliseconds. */
+  private giveUp(claim: GivenUp): void {
+    if (!claim.keep || this.delay === undefined) return this.send(claim);
+    this.givenUp.push(claim);
+    this.delay.begin(claim.name);
   }
 
   private send({ owner, number, name, keep }: GivenUp): void {

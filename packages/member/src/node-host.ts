@@ -47,7 +47,7 @@ export class NodeHost {
   private readonly exiting = new AbortController();
   private readonly streams = new Set<PortStream>();
   /** Hands a client to the node. False if that does not listen now. */
-  private serve: ((stream: PortStream) => boolean | Promise<boolean>) | undefined;
+  private serve: ((stream: PortStream, leases: boolean) => boolean | Promise<boolean>) | undefined;
   private node:
     | { report(problem: Problem | undefined): void; refused(limit: Limit, count?: number): void }
     | undefined;
@@ -79,12 +79,12 @@ export class NodeHost {
   }
 
   /** Connects a client. While no node listens, it waits for the next one. */
-  connect(port: MessagePort): PortStream {
+  connect(port: MessagePort, leases: boolean = false): PortStream {
     const stream = new PortStream(port);
     this.streams.add(stream);
     stream.once('close', () => this.streams.delete(stream));
     void (async () => {
-      while (!stream.destroyed && !(await this.serve?.(stream))) {
+      while (!stream.destroyed && !(await this.serve?.(stream, leases))) {
         if (this.over) stream.destroy();
         else await setTimeout(RETRY_DELAY_MS);
       }
@@ -197,6 +197,8 @@ export class NodeHost {
     discovery?: Discovery,
   ): Promise<void> {
     const { options } = this;
+    // Clients in this thread have to see that the last node's connections have ended, before the next one blocks it.
+    if (this.node !== undefined) await setTimeout(RETRY_DELAY_MS);
     const nodes = discovery?.nodes ?? options.nodes;
     // Secondaries do not load the executive. Jest on Node.js 20 fails to link concurrent imports that share a module.
     const { MemberNode } = await import('./node.js');
@@ -240,7 +242,7 @@ export class NodeHost {
         waitWarning.waits(`the process that runs this member: ${(error as Error).message}`);
       });
       if (probe !== undefined) {
-        this.serve = (stream) => relays.add(stream);
+        this.serve = (stream, leases) => relays.add(stream, leases);
         this.log('info', `shares member ${probe.nodeId} with the process that runs it at ${folder}`);
         if (runsOtherCodeHere(folder, this.options)) this.log('warn', OTHER_CODE_WARNING);
         this.events.joined(probe.nodeId);
@@ -252,6 +254,6 @@ export class NodeHost {
     }
     // Taking the node over blocks this thread for long. The clients must hear first that their locks are lost.
     this.serve = undefined;
-    if (!this.leaving.signal.aborted) await relays.hangUp();
+    await relays.hangUp();
   }
 }

@@ -2,8 +2,8 @@ import { Duplex } from 'node:stream';
 import type { MessagePort } from 'node:worker_threads';
 import type { StreamSocket } from '@coterie/sdk/client';
 
-/** Bytes, a request for a receipt, that receipt, or the end of what the other side writes. */
-type Note = Uint8Array | 'confirm' | 'taken' | 'end';
+/** Bytes, a request for a receipt, that receipt, the end of what the other side writes, or the end of its stream. */
+type Note = Uint8Array | 'confirm' | 'taken' | 'end' | 'destroyed';
 
 /** A writer waits for a receipt after this many bytes. One for each write would double the wake-ups of both threads. */
 const WINDOW_BYTES = 64 * 1024;
@@ -71,6 +71,8 @@ export class PortStream extends Duplex implements StreamSocket {
   }
 
   override _destroy(error: Error | null, done: (error?: Error | null) => void): void {
+    // A port closes only in a later phase of the event loop, and a node that starts blocks that loop for long.
+    this.port.postMessage('destroyed' satisfies Note);
     this.port.close();
     const { written } = this;
     this.written = undefined;
@@ -90,6 +92,7 @@ export class PortStream extends Duplex implements StreamSocket {
       this.written = undefined;
       written?.();
     } else if (note === 'end') this.push(null);
+    else if (note === 'destroyed') this.destroy();
     else if (note !== 'confirm')
       this.isFull = !this.push(Buffer.from(note.buffer, note.byteOffset, note.length));
     else if (this.isFull) this.owed = true;

@@ -1,50 +1,63 @@
-import { connect } from 'node:net';
+import { connect, type Socket } from 'node:net';
 import type { Readable } from 'node:stream';
 import { setImmediate } from 'node:timers/promises';
 import type { PortStream } from './port-stream.js';
 
+/** The time that a program has to notice the loss of its locks, as when its node ends. */
+const LOCK_DELAY_MS = 200;
+
 /** The clients that use a node in another process. */
 export class Relays {
   private readonly streams = new Set<PortStream>();
+  /** The connections of the clients that have leases. */
+  private readonly leased = new Set<Socket>();
+  private isHangingUp = false;
 
   constructor(private readonly path: string) {}
 
-  /** Resolves as {@link relay} does. */
-  async add(stream: PortStream): Promise<boolean> {
-    if (!(await relay(stream, this.path))) return false;
+  /** Returns false if the node has not answered the handshake, and the client can go to the next one without noticing. */
+  async add(stream: PortStream, leases: boolean): Promise<boolean> {
+    const hello = stream.destroyed ? undefined : await firstChunk(stream);
+    if (hello === undefined) return false;
+    const socket = connect(this.path).on('error', () => undefined);
+    const hangUp = (): void => {
+      if (!this.isHangingUp || !this.leased.has(socket)) socket.destroy();
+    };
+    stream.once('close', hangUp);
+    socket.write(hello);
+    const welcome = await firstChunk(socket);
+    if (welcome === undefined) {
+      stream.off('close', hangUp).unshift(hello);
+      return false;
+    }
     if (!stream.destroyed) this.streams.add(stream);
+    if (leases) this.leased.add(socket);
     stream.once('close', () => this.streams.delete(stream));
+    socket.once('close', () => {
+      this.leased.delete(socket);
+      stream.destroySoon();
+    });
+    stream.on('error', hangUp).write(welcome);
+    stream.pipe(socket).pipe(stream);
     return true;
   }
 
-  /** The node has gone, or is no longer used. Resolves when the end of each connection is on its way to the client. */
+  /**
+   * Ends all connections, because the node has gone or is no longer used. A node that still runs passes a lock on as soon
+   * as its connection ends, so it learns of that after the program.
+   */
   async hangUp(): Promise<void> {
     // What the node has sent last may still be unread.
     await setImmediate();
+    this.isHangingUp = true;
     await Promise.all(Array.from(this.streams, (stream) => stream.hangUp()));
+    await Promise.all(Array.from(this.leased, closeAfterDelay));
   }
 }
 
-/**
- * Joins a client to the socket of a node in another process. Returns false if the node has not answered the handshake,
- * and the client can go to the next one without noticing.
- */
-async function relay(stream: PortStream, path: string): Promise<boolean> {
-  const hello = stream.destroyed ? undefined : await firstChunk(stream);
-  if (hello === undefined) return false;
-  const socket = connect(path).on('error', () => undefined);
-  const hangUp = (): void => void socket.destroy();
-  stream.once('close', hangUp);
-  socket.write(hello);
-  const welcome = await firstChunk(socket);
-  if (welcome === undefined) {
-    stream.off('close', hangUp).unshift(hello);
-    return false;
-  }
-  socket.once('close', () => stream.destroySoon());
-  stream.on('error', hangUp).write(welcome);
-  stream.pipe(socket).pipe(stream);
-  return true;
+function closeAfterDelay(socket: Socket): Promise<void> {
+  const timer = setTimeout(() => socket.destroy(), LOCK_DELAY_MS);
+  return new Promise((resolve) => socket.resume().once('close', () => resolve(clearTimeout(timer))));
 }
 
 /** Leaves the stream paused. Returns undefined if it has closed. */

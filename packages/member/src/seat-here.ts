@@ -17,7 +17,7 @@ export function startInProgram(options: MemberConfiguration, log: Log, joined: (
     get nodeId() {
       return nodeId;
     },
-    connect: (port) => void host.connect(port),
+    connect: (port, leases) => void host.connect(port, leases),
     leave: (reason) => host.leave(reason),
     report: (problem) => host.report(problem),
     refused: (limit, count) => host.refused(limit, count),

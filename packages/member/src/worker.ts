@@ -27,7 +27,7 @@ const watchdog =
 
 program.on('message', (note: ToThread) => {
   if ('connect' in note) {
-    const stream = host.connect(note.connect);
+    const stream = host.connect(note.connect, note.leases);
     if (note.leases) watchdog?.watch(stream);
     else if (watchdog && note.leases === undefined)
       onUndeclaredLeases(note.connect, () => watchdog.watch(stream));

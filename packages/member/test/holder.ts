@@ -1,5 +1,5 @@
 /**
- * `holder.js NODE RUN_DIR BUSY_MS PORT...`: a process of a shared member. Each line of its input makes it take the lock, or release it.
+ * `holder.js NODE RUN_DIR BUSY_MS PORT...`: a process of a shared member. Each line of its input makes it take the lock, release it, or close its member.
  * It reports with the machine's monotonic clock. While it has the lock, it computes for BUSY_MS between two turns of its event loop.
  */
 import { createInterface } from 'node:readline';
@@ -22,6 +22,10 @@ function work(): void {
 }
 
 for await (const order of createInterface({ input: process.stdin })) {
+  if (order === 'close') {
+    void member.close();
+    continue;
+  }
   if (order === 'release') {
     await lock!.release();
     lock = undefined;

@@ -18,7 +18,7 @@ export function sameSession(a: Session, b: Session): boolean {
 /**
  * Tracks ownership, for engines whose programs own something on all members. A session begins with {@link of}. It ends
  * when the program disconnects, or when its node leaves the ring or was partitioned from the members whose state wins.
- * In the last case the executive closes the connection. Only for service numbers from 64 on.
+ * In the last two cases the executive closes the connection. Only for service numbers from 64 on.
  */
 export interface Sessions {
   /** The session of a program of this node. */

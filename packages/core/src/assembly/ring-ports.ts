@@ -28,7 +28,7 @@ export function ringPorts(instance: Instance): { ports: Ports; followers: readon
     [SafeDelivery, new EngineSafeDelivery(instance)],
   ]);
   if (identity.service < FIRST_FOREIGN_SERVICE) return { ports, followers: [outbox, stability] };
-  const sessions = new EngineSessions(cluster, outbox, guard, instance.random);
+  const sessions = new EngineSessions(cluster, outbox, guard, instance.random, instance.state);
   const time = new EngineTime(cluster, outbox, guard, instance.clock, timers);
   const hook = new EngineTokenHook(instance);
   ports.set(Outbox, Object.assign(outbox, { atToken: hook.atToken }));

@@ -10,6 +10,7 @@ import {
   type SyncDelivery,
   type ViewChange,
 } from '@coterie/contract';
+import type { ClusterState } from './cluster-state.js';
 import type { Guard } from './guard.js';
 import type { RingFollower } from './ring-follower.js';
 
@@ -46,8 +47,13 @@ export class EngineSessions implements Sessions, RingFollower {
     private readonly outbox: Outbox,
     private readonly guard: Guard,
     random: Random,
+    private readonly state: Pick<ClusterState, 'open'>,
   ) {
     this.life = random.below(0xffffffff);
+  }
+
+  get hasSessions(): boolean {
+    return this.clients.size > 0;
   }
 
   of(client: Client): Session {
@@ -81,7 +87,9 @@ export class EngineSessions implements Sessions, RingFollower {
   }
 
   disconnected(client: Client): void {
-    if (!this.clients.delete(client.id)) return;
+    // A node that leaves disconnects programs that still run. Their sessions end with the node, as after a crash, so
+    // that engines give them time to notice.
+    if (!this.clients.delete(client.id) || !this.state.open) return;
     this.outbox.send(ENDED, Session, { node: this.cluster.nodeId, life: this.life, client: client.id });
   }
 

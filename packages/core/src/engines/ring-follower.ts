@@ -4,6 +4,8 @@ import type { Client, SyncDelivery, ViewChange } from '@coterie/contract';
 export interface RingFollower {
   /** The port's own messages, under function numbers that the engine does not use. */
   readonly deliveries?: readonly SyncDelivery[];
+  /** Whether a program of this node has a session. */
+  readonly hasSessions?: boolean;
   /** Loads its files before the engine starts, without a time limit. */
   loadStore?(): Promise<void> | undefined;
   /** Called for an instance that has ended because `loadStore` failed. Throws for as long as that would fail again. */

@@ -1,0 +1,64 @@
+import assert from 'node:assert/strict';
+import type { SimulatedCluster } from '@coterie/testkit';
+import { LocksEngine } from '../dist/engine.js';
+import { program, started } from './cluster.js';
+import type { Program } from './program.js';
+
+const LOCK_DELAY_MS = 200;
+
+type Step = (c: SimulatedCluster, holder: Program, claim: number) => unknown;
+
+/** Returns the time from the moment at which node 1's program is told that its lock is gone, until node 2's has it. */
+async function gapAfter(step: Step): Promise<number> {
+  const c = await started({ nodes: 3 });
+  const [holder, next] = [program(c, 1), program(c, 2)];
+  const held = holder.claim('a');
+  assert.ok(await c.runUntil(() => holder.has(held)));
+  const wanted = next.claim('a');
+  await c.run(500);
+  await step(c, holder, held);
+  assert.ok(await c.runUntil(() => !holder.has(held)));
+  const lostAt = c.now;
+  assert.ok(await c.runUntil(() => next.has(wanted)));
+  return c.now - lostAt;
+}
+
+describe('a lock waits for the lock-delay if its holder still runs, and', () => {
+  const steps: Record<string, Step> = {
+    'its node leaves': (c) => c.leave(1),
+    'its node fails': (c) => void c.node(1).executive.fail(new Error('a planted failure')),
+    'its daemon is killed': (c) => c.kill(1),
+    'its engine restarts': (c) => {
+      const { table } = c.node(1).engine(LocksEngine);
+      table.claim = () => assert.fail('a planted failure');
+      program(c, 3).claim('b');
+    },
+    'its node loses quorum for a moment': (c) => {
+      const engine = c.node(1).engine(LocksEngine);
+      for (const quorate of [false, true]) engine['quorumChanged'](quorate);
+    },
+  };
+  for (const [title, step] of Object.entries(steps))
+    it(title, async () => {
+      const gapMs = await gapAfter(step);
+      assert.ok(gapMs > LOCK_DELAY_MS - 1 && gapMs < 2 * LOCK_DELAY_MS, `${gapMs} ms`);
+    });
+});
+
+describe('a lock moves at once if its holder', () => {
+  const steps: Record<string, Step> = {
+    'releases it': (_, holder, claim) => holder.release(claim),
+    disconnects: (_, holder) => holder.client.disconnect(),
+    'releases it just before its node leaves': async (c, holder, claim) => {
+      const { answers } = holder;
+      holder.release(claim);
+      await c.runUntil(() => holder.answers > answers);
+      c.leave(1);
+    },
+  };
+  for (const [title, step] of Object.entries(steps))
+    it(title, async () => {
+      const gapMs = await gapAfter(step);
+      assert.ok(gapMs < LOCK_DELAY_MS / 2, `${gapMs} ms`);
+    });
+});
