@@ -68,7 +68,7 @@ export const errors = declareErrors({
   },
   COTERIE_W_STATE_LOST: {
     meaning:
-      'An engine continues without its latest state: all nodes that had it in memory have restarted, or an operator has run `coterie force`.',
+      'An engine continues without its latest state: all nodes that had it in memory have restarted or were given up by discovery, or an operator has run `coterie force`.',
     remedy:
       'Restart one node at a time, and wait until it is ready. Make state durable that must survive a full stop.',
   },

@@ -128,6 +128,7 @@ export class MemberNode {
       storage,
       volatile: options.folder === undefined,
       carryOver,
+      discovers: options.discover !== undefined,
       logs,
       processes: systemProcesses,
       httpListener: new Monitoring(options.listens ? new SystemHttpListener() : undefined),

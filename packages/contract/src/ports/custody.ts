@@ -35,6 +35,8 @@ export interface Custodian {
   /** Returns the state of a node that has left its ring, for the `import` of its successor in the same process. */
   export?(): unknown;
   import?(state: unknown): void;
+  /** Called for each new ring, with the members that come from this node's previous one. */
+  stayedWith?(nodes: readonly NodeId[]): void;
 }
 
 /**
@@ -95,6 +97,11 @@ export interface Custody {
    * the engine was never seen, and once this node knows its voters.
    */
   readonly founders?: readonly NodeId[] | undefined;
+  /**
+   * Whether each node that discovery has not given up is on the current ring. Undefined if the nodelist does not come from
+   * discovery, so that an unlisted node may still run.
+   */
+  readonly allPresent?: boolean | undefined;
   /** How long a majority without any state waits for the other nodes, in milliseconds. May be Infinity. */
   readonly foundingTimeout: number;
   /** Milliseconds since the Unix epoch. */

@@ -1,8 +1,17 @@
 import type { NodeId } from '../ring.js';
-import { compareVersions, sameHistory } from './epoch.js';
+import { compareEpochs, compareVersions, isRolledOut, sameHistory } from './epoch.js';
 import { contains } from './log-summary.js';
 import { most } from './majority.js';
-import { Flag, has, historyOf, isProvisional, longestList, type Report, type Reports } from './report.js';
+import {
+  Flag,
+  allHave,
+  has,
+  historyOf,
+  isProvisional,
+  longestList,
+  type Report,
+  type Reports,
+} from './report.js';
 import { sameSide, type Side } from './sides.js';
 
 interface Member {
@@ -30,7 +39,6 @@ export function resolve<M extends Member>(
 ): { winner: M; conflict?: Conflict } {
   const reportOf = ({ node }: Member): Report => reports.get(node)!;
   const listed = longestList(reports);
-  const foundersYield = [...reports.values()].every((report) => has(report, Flag.foundersYield));
   const options = [];
   for (const winner of ranked) {
     const report = reportOf(winner);
@@ -39,7 +47,7 @@ export function resolve<M extends Member>(
       .filter(
         (other) =>
           sameSide(winner.side, other.side) ||
-          mayReplace(report, reportOf(other), other.side.size > 0, foundersYield),
+          mayReplace(report, reportOf(other), other.side.size > 0, reports),
       )
       .map(({ node }) => node);
     if (followers.length === ranked.length) return { winner };
@@ -56,7 +64,7 @@ export function resolve<M extends Member>(
   return { winner, conflict };
 }
 
-function mayReplace(winner: Report, loser: Report, changed: boolean, foundersYield: boolean): boolean {
+function mayReplace(winner: Report, loser: Report, changed: boolean, reports: Reports): boolean {
   const theirs = winner.version[0];
   const own = loser.version[0];
   if (historyOf(loser) === undefined || (theirs === undefined && own === undefined)) return true;
@@ -65,8 +73,7 @@ function mayReplace(winner: Report, loser: Report, changed: boolean, foundersYie
     // its log the old one.
     if (loser.config.some(({ id }) => !sameHistory(id, historyOf(loser)))) return !loser.log?.lastWrite.index;
     const hasWrites = changed && has(loser, Flag.used);
-    // Voters that did not know of the founders have the younger history, but it is the cluster's.
-    if (foundersYield && hasWrites && isProvisional(winner) && !isProvisional(loser)) return false;
+    if (hasWrites && mustYield(winner, loser, reports)) return false;
     return !has(loser, Flag.durable) && !(hasWrites && has(winner, Flag.durable));
   }
   if (!changed || wasForcedOut(winner, loser)) return true;
@@ -74,6 +81,18 @@ function mayReplace(winner: Report, loser: Report, changed: boolean, foundersYie
   // write.
   if (compareVersions(theirs, own) < 0) return contains(winner.log, loser.log?.lastWrite) === true;
   return contains(winner.log, loser.log?.commit) ?? !has(loser, Flag.excluded);
+}
+
+/**
+ * Whether a state from the rollout of an engine must not replace the writes of another history. Its nodes were absent when
+ * that one was founded: the voters had forgotten them, or discovery had given them up.
+ */
+function mustYield(own: Report, other: Report, reports: Reports): boolean {
+  if (!allHave(reports, Flag.discovers))
+    return allHave(reports, Flag.foundersYield) && isProvisional(own) && !isProvisional(other);
+  const id = historyOf(own);
+  const isOlder = id !== undefined && compareEpochs(id, historyOf(other)!) > 0;
+  return isOlder && (isProvisional(own) || !isRolledOut(own.config[0], own.listed));
 }
 
 /** Whether an operator has used a force to give up the writes that only `loser` has. */

@@ -98,8 +98,16 @@ export class Election<C extends Candidate> {
 
   /** The candidates so far that may win with a state in memory. A later announcement may change which rule applies. */
   get contenders(): readonly (C | undefined)[] {
-    const established = this.candidates.filter(({ node }) => !isProvisional(this.ballots.reports.get(node)));
-    return [...RANKINGS.map((ranking) => this.leader(ranking)), this.leader('log', established)];
+    const { candidates, ballots } = this;
+    const established = candidates.filter(({ node }) => !isProvisional(ballots.reports.get(node)));
+    const histories = new Map<string, C[]>();
+    for (const candidate of candidates) {
+      const id = ballots.reports.get(candidate.node)?.version[0]?.id;
+      const key = `${id?.founded} ${id?.nonce}`;
+      if (id !== undefined) histories.set(key, [...(histories.get(key) ?? []), candidate]);
+    }
+    const leaders = [established, ...histories.values()].map((group) => this.leader('log', group));
+    return [...RANKINGS.map((ranking) => this.leader(ranking)), ...leaders];
   }
 
   /**

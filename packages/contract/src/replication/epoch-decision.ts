@@ -8,6 +8,7 @@ import {
   compareConfigs,
   compareEpochs,
   compareVersions,
+  isRolledOut,
   sameHistory,
   withoutMessageCount,
   type EpochConfig,
@@ -15,7 +16,7 @@ import {
   type StateVersion,
 } from './epoch.js';
 import { meetsEachMajority, most, mostVoters } from './majority.js';
-import { Flag, has, longestList, type Report } from './report.js';
+import { Flag, allHave, formerIdOf, has, longestList, type Report } from './report.js';
 
 /** Why a ring begins an epoch. `reset`: the latest state was in memory only, and is gone. */
 export type StartReason = 'founded' | 'continued' | 'reset' | 'forced';
@@ -51,6 +52,8 @@ export class EpochDecision {
   writable = false;
   /** The members whose votes count. The others are learners. */
   readonly voting = new Set<NodeId>();
+  /** The former ids whose votes members have kept, each with that member. */
+  readonly moved = new Map<NodeId, NodeId>();
   readonly reports: Map<NodeId, Report>;
   private catchingUp = false;
 
@@ -60,8 +63,14 @@ export class EpochDecision {
     const configs = this.all.flatMap(({ config }) => config);
     const own = configs.filter(({ id }) => version === undefined || sameHistory(id, version.id));
     const config = (this.config = best(own, compareConfigs));
-    for (const [node, report] of this.reports)
-      if (has(report, Flag.votes) && sameHistory(report.config[0]?.id, config?.id)) this.voting.add(node);
+    for (const [node, report] of this.reports) {
+      const [known, former] = [report.config[0]?.id, formerIdOf(report)];
+      if (!sameHistory(known, config?.id)) continue;
+      if (has(report, Flag.votes)) this.voting.add(node);
+      // An epoch that the member has missed may have admitted another process under its former id.
+      if (former !== undefined && compareEpochs(known!, config!.id) === 0 && this.every(Flag.discovers))
+        this.moved.set(former, node);
+    }
     if (config && version && this.neverWritten(config, version))
       version = { ...withoutMessageCount(version), id: config.id };
     this.source = this.version = version;
@@ -83,11 +92,23 @@ export class EpochDecision {
 
   /** The absent nodes that may have a later state. Members of the last epoch may have it without being voters. */
   get absent(): readonly NodeId[] {
+    const { members } = this.round.view;
+    return this.every(Flag.allPresent) ? this.missed.filter((node) => members.includes(node)) : this.missed;
+  }
+
+  /** The {@link absent} nodes, and those that discovery has given up. */
+  get missed(): readonly NodeId[] {
     const { voters = [], next = [] } = this.config ?? {};
     const listed = this.all.flatMap((report) => report.listed);
     const holders = voters.length > 0 && this.hasLastEpoch ? [] : this.lastMembers;
     const all = new Set([...voters, ...next, ...listed, ...holders]);
     return [...all].filter((node) => !this.isPresent(node)).sort((a, b) => a - b);
+  }
+
+  /** Whether a spare is absent that may have the state. Until an engine is rolled out, its configuration may lack that spare. */
+  get awaitsSpares(): boolean {
+    if (!this.every(Flag.discovers) || this.every(Flag.allPresent)) return false;
+    return !isRolledOut(this.config, longestList(this.reports));
   }
 
   /** The members that have not saved the current configuration step. */
@@ -176,7 +197,7 @@ export class EpochDecision {
   /** A member that does not run the engine counts as absent, unless it cannot have the engine's state. */
   protected isPresent(node: NodeId): boolean {
     const { view, corosync, suspended } = this.round;
-    if (this.reports.has(node) || corosync.includes(node)) return true;
+    if (this.reports.has(node) || this.moved.has(node) || corosync.includes(node)) return true;
     const { voters = [], next = [] } = this.config ?? {};
     return view.members.includes(node) && ![suspended, voters, next].some((nodes) => nodes.includes(node));
   }
@@ -192,7 +213,7 @@ export class EpochDecision {
   /** Returns why an epoch may begin, or undefined if the ring must wait for absent nodes or for an operator. */
   protected startReason(): StartReason | undefined {
     const { config, version, voting } = this;
-    const everybody = this.absent.length === 0;
+    const everybody = this.absent.length === 0 && (config === undefined || !this.awaitsSpares);
     const timedOut = this.every(Flag.timedOut);
     const durable = this.some(Flag.durable);
     const listed = longestList(this.reports);
@@ -202,11 +223,12 @@ export class EpochDecision {
     if (config === undefined) {
       if (durable && !most(listed, (node) => this.says(node, Flag.stored))) return undefined;
       const enough = trusted || most(listed, (node) => this.isPresent(node));
-      return everybody || (timedOut && enough && version === undefined) ? 'founded' : undefined;
+      const mayFound = everybody || (timedOut && enough && version === undefined);
+      return mayFound && (timedOut || !this.awaitsSpares) ? 'founded' : undefined;
     }
     if (durable && this.mayBeForeign(config, listed)) return undefined;
     const knowsLastEpoch =
-      this.isMajority(voting) ||
+      this.isMajority(this.votesOf([...this.reports.keys()])) ||
       (trusted && voting.size > 0) ||
       (everybody && (!durable || meetsEachMajority(config, (node) => voting.has(node))));
     if (!knowsLastEpoch) return undefined;
@@ -284,7 +306,14 @@ export class EpochDecision {
   }
 
   private every(flag: number): boolean {
-    return this.all.every((report) => has(report, flag));
+    return allHave(this.reports, flag);
+  }
+
+  /** Returns the ids for which these members vote, apart from delegations. */
+  private votesOf(members: readonly NodeId[]): ReadonlySet<NodeId> {
+    // Once another process has been promoted under a former id, the vote is that one's.
+    const kept = [...this.moved].filter(([id, member]) => members.includes(member) && !this.voting.has(id));
+    return new Set([...members.filter((node) => this.voting.has(node)), ...kept.map(([id]) => id)]);
   }
 
   private haveNonVotersLeft({ id }: EpochConfig): boolean {
@@ -344,8 +373,8 @@ export class EpochDecision {
       if (this.reason === undefined) return;
       this.begin(this.reason);
     }
-    const { unsaved, voting } = this;
-    const saved = new Set([...voting].filter((node) => !unsaved.includes(node)));
+    const { unsaved } = this;
+    const saved = this.votesOf([...this.reports.keys()].filter((node) => !unsaved.includes(node)));
     const confirmed = unsaved.length === 0 || this.isMajority(saved);
     if (!this.writable && (confirmed || this.withoutEpochs)) {
       this.writable = true;

@@ -24,7 +24,8 @@ const SEND_RETRY_MS = 10;
 /** When all nodes are stopped together, the last voter waits so long to hear that the non-voters leave too. */
 const NON_VOTER_GRACE_MS = 3000;
 /** A change of one of these flags triggers another report. */
-const REPORTED = Flag.quorate | Flag.lenient | Flag.timedOut | Flag.forces | Flag.leaving | Flag.delegates;
+const REPORTED =
+  Flag.quorate | Flag.lenient | Flag.timedOut | Flag.forces | Flag.leaving | Flag.delegates | Flag.allPresent;
 const NO_PEERS: Peers = { corosync: [], suspended: [], retired: [] };
 
 /** The state that a node carries over when it rejoins under another id. */
@@ -176,6 +177,7 @@ export class EpochTracker implements Custodian, Ballots {
       config: node.config,
       version,
       used: node.used,
+      formerId: node.votes && this.isSpare ? cluster.nodeId : undefined,
       parts,
       wire: cluster.wire,
       time: cluster.agreement!.time,
@@ -187,6 +189,11 @@ export class EpochTracker implements Custodian, Ballots {
     this.cluster.agreement!.reached(false, time);
     if (parts !== undefined) this.transfer.load(parts, wire);
     this.node.import(known);
+  }
+
+  stayedWith(nodes: readonly NodeId[]): void {
+    // A spare that was apart from the majority may have been given up, and epochs may have begun without its vote.
+    if (this.isSpare && !most(this.custody!.listed, (id) => nodes.includes(id))) this.node.loseVote();
   }
 
   /** Called before a message changes the state. */
@@ -366,6 +373,10 @@ export class EpochTracker implements Custodian, Ballots {
     });
   }
 
+  private get isSpare(): boolean {
+    return this.custody?.allPresent !== undefined && !this.custody.listed.includes(this.cluster.nodeId);
+  }
+
   private hasMajorityOfList({ listed }: Report): boolean {
     return most(listed, (node) => this.reports.has(node));
   }
@@ -446,7 +457,7 @@ export class EpochTracker implements Custodian, Ballots {
   private report({ ring }: View): boolean {
     const { incarnation, saved, forces, node } = this;
     const custody = this.custody!;
-    const { founders = [], speakers, quorate, byMajority } = custody;
+    const { founders = [], speakers, quorate, byMajority, allPresent } = custody;
     // The members of every release wait for a listed node before they found a state.
     const awaited = founders.filter((id) => !speakers.includes(id) && !custody.listed.includes(id));
     const listed = [...custody.listed, ...awaited];
@@ -467,13 +478,15 @@ export class EpochTracker implements Custodian, Ballots {
         forces,
         leaving,
         countsMessages,
+        discovers: allPresent !== undefined,
+        allPresent: allPresent === true,
         volatile: this.disk === undefined,
       });
     const text = `${flags & REPORTED} ${saved} ${listed.join()}`;
     if (text === this.sent) return true;
     const report: Report = {
       ...{ ring, incarnation, flags, saved, listed },
-      wall: Math.max(0, Math.floor(custody.wall())),
+      wall: node.formerId ?? Math.max(0, Math.floor(custody.wall())),
       version: node.version ? [node.version] : [],
       config: node.config ? [node.config] : [],
       // For a state in memory, the log only breaks a tie between two sides that were quorate at once.

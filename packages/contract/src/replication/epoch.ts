@@ -54,6 +54,11 @@ export const EpochConfig = struct({
 });
 export type EpochConfig = Infer<typeof EpochConfig>;
 
+/** Whether each listed node has run the engine. */
+export function isRolledOut(config: EpochConfig | undefined, listed: readonly number[]): boolean {
+  return listed.every((node) => config?.voters.includes(node));
+}
+
 export function compareConfigs(a: EpochConfig, b: EpochConfig): number {
   return compareEpochs(a.id, b.id) || a.step - b.step;
 }

@@ -24,6 +24,8 @@ export function verdictOf(decision: EpochDecision, self: NodeId, disksAreLate: b
   if (!decision.some(Flag.quorate)) return { kind: 'pending', reason: 'waits for quorum' };
   // `absent` reads the nodelist of every member, which is too slow to do for each report of a large ring.
   const { absent, config, reports, voting, round } = decision;
+  if (absent.length === 0 && decision.awaitsSpares)
+    return { kind: 'pending', reason: 'waits for the spares that discovery lists' };
   const emptied = [...reports.keys()].filter(
     (node) => !voting.has(node) || !decision.says(node, Flag.stored),
   );
@@ -39,7 +41,9 @@ export function verdictOf(decision: EpochDecision, self: NodeId, disksAreLate: b
   const unlisted = absent.filter((node) => config?.voters.includes(node) && !listed.includes(node));
   const note =
     (idle.length > 0 ? ` (the engine does not run on ${named(idle)})` : '') +
-    (unlisted.length > 0 ? ` (put ${named(unlisted)} back into the nodelist)` : '');
+    (unlisted.length > 0 && !decision.some(Flag.discovers)
+      ? ` (put ${named(unlisted)} back into the nodelist)`
+      : '');
   return {
     kind: 'waiting',
     code: 'absentNodes',
@@ -60,6 +64,8 @@ export function verdictOfConflict({ supporters, others }: Conflict, me: NodeId, 
 /** Describes what was lost when the new epoch began. Returns undefined if nothing was. */
 export function lossOf(decision: EpochDecision): string | undefined {
   const { reason, source } = decision;
+  if (reason === 'founded' && decision.missed.length > decision.absent.length)
+    return `discovery has given up ${named(decision.missed)}, which may have had the only copy of its state: it begins empty`;
   if (reason === 'reset' && decision.some(Flag.used))
     return `no member has its latest state: ${startOf(decision)}`;
   if (reason !== 'forced' && source?.origin !== Origin.partialDisk) return undefined;

@@ -14,9 +14,10 @@ import type { Report } from './report.js';
  */
 
 /** Invariant 2, recounted from the reports when an epoch becomes writable. */
-export function assertConfirmed({ config, reports }: EpochDecision): void {
+export function assertConfirmed({ config, reports, moved }: EpochDecision): void {
   const saved = [...reports].filter(([, report]) => report.saved > 0).map(([node]) => node);
-  const votes = [...saved, ...represented(config!, new Set(saved), reports)];
+  const ids = [...saved, ...[...moved].flatMap(([id, member]) => (saved.includes(member) ? id : []))];
+  const votes = [...ids, ...represented(config!, new Set(ids), reports)];
   assert(
     saved.length === reports.size || most(config!.voters, (voter) => votes.includes(voter)),
     `epoch ${config!.id.epoch} is writable, although only nodes [${saved.join(' ')}] have saved it`,

@@ -24,7 +24,7 @@ export type Role = 'learner' | 'recovered' | 'voter' | 'delegated';
 const PERSISTENT = Flag.votes | Flag.used | Flag.durable | Flag.excluded | NON_VOTER_FLAGS;
 
 /** What a node carries over when it rejoins under another id. */
-export type Knowledge = Pick<NodeState, 'config' | 'version' | 'used'>;
+export type Knowledge = Pick<NodeState, 'config' | 'version' | 'used' | 'formerId'>;
 
 /**
  * What one node knows about the history of an engine's state, from ring to ring. Only its methods change it. See
@@ -32,6 +32,8 @@ export type Knowledge = Pick<NodeState, 'config' | 'version' | 'used'>;
  */
 export class NodeState {
   role: Role = 'learner';
+  /** The id under which this process has had a vote, as long as no other process can have got that vote. */
+  formerId: NodeId | undefined;
   config: EpochConfig | undefined;
   /** The version and log of this node's complete state. They stay unchanged while the node receives another state. */
   version: StateVersion | undefined;
@@ -59,6 +61,7 @@ export class NodeState {
       used: this.used && !this.ephemeral,
       uninterrupted: role === 'voter',
       delegates: role === 'delegated',
+      moved: this.formerId !== undefined,
       restored: stored && this.stored!.epoch === 0,
     });
     return own | this.nonVoters.flags;
@@ -78,8 +81,8 @@ export class NodeState {
     this.nonVoters.recover(state.config.id, state.flags);
   }
 
-  import({ config, version, used }: Knowledge): void {
-    Object.assign(this, { config, version, used });
+  import({ config, version, used, formerId }: Knowledge): void {
+    Object.assign(this, { config, version, used, formerId });
   }
 
   /** Records that this node has a ring's complete state. */
@@ -100,6 +103,11 @@ export class NodeState {
 
   delegate(): void {
     this.role = 'delegated';
+  }
+
+  loseVote(): void {
+    if (this.votes) this.role = 'learner';
+    this.formerId = undefined;
   }
 
   setExcluded(excluded: boolean): void {
@@ -142,6 +150,9 @@ export class NodeState {
     if (decision.isChecked) assertNotEarlier(config.id, this.config?.id, 'its hard state');
     // A ring without a state may have picked the wrong history, and only this node may know who has the right one.
     if (version === undefined && this.config !== undefined && !sameHistory(this.config.id, config.id)) return;
+    const { formerId = 0 } = this;
+    const isReplaced = decision.reason !== undefined && decision.reports.has(formerId);
+    if (decision.moved.get(formerId) !== me || isReplaced) this.formerId = undefined;
     this.config = config;
     if (decision.isChecked) this.nonVoters.follow(decision, me);
     if (this.role === 'delegated') return;

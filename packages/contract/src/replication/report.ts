@@ -55,6 +55,12 @@ export const Flag = {
   foundersVote: 1048576,
   /** The member's release lets no provisional state replace another's writes. That too needs the flag from all. */
   foundersYield: 2097152,
+  /** The member's nodelist comes from discovery. The next two flags count only if all members have this one. */
+  discovers: 4194304,
+  /** Each node of that nodelist is on the ring. Discovery has given up all others. */
+  allPresent: 8388608,
+  /** The member has moved to another id, and has kept the vote of its former one: see {@link formerIdOf}. */
+  moved: 16777216,
 } as const;
 
 export const REPORT = 0xfff8;
@@ -70,7 +76,7 @@ export const Report = extended(
     flags: u32,
     /** The last configuration step of this ring's epoch that the member has saved. */
     saved: u32,
-    /** The member's wall clock in milliseconds since 1970, used if a history is founded now. */
+    /** The member's wall clock in milliseconds since 1970, used if a history is founded now. See also {@link formerIdOf}. */
     wall: safeU64,
     versionCount: u32,
     configCount: u32,
@@ -101,6 +107,18 @@ export function flagsOf(set: Readonly<Partial<Record<keyof typeof Flag, boolean>
   let flags = 0;
   for (const name in set) if (set[name as keyof typeof Flag]) flags |= Flag[name as keyof typeof Flag];
   return flags;
+}
+
+/**
+ * Returns the id whose vote a member has kept. It is in the place of the wall clock, because earlier releases accept no
+ * further field, and a ring that knows a configuration founds no history.
+ */
+export function formerIdOf(report: Report): NodeId | undefined {
+  return has(report, Flag.moved) ? report.wall : undefined;
+}
+
+export function allHave(reports: Reports, flag: number): boolean {
+  return [...reports.values()].every((report) => has(report, flag));
 }
 
 /** Returns the epoch id that identifies the member's history, or undefined if the member is empty. */

@@ -1,5 +1,6 @@
 import { describeBug } from '@coterie/observe';
 import { value, type ConfigurationFault, type Logger, type NodeId, type ViewChange } from '@coterie/contract';
+import { allPresent } from '../engines/engine-custody.js';
 import type { RunningEngine } from '../engines/running-engine.js';
 import { FIRST_FOREIGN_SERVICE } from '../engines/service-numbers.js';
 import { StopNotice } from '../engines/stop-notice.js';
@@ -22,6 +23,7 @@ export class EngineSet {
     private readonly log: Logger,
   ) {
     this.stopNotice = new StopNotice(offer);
+    offer.nodelist.onReload(() => this.warnOfLostEngines());
   }
 
   /** The engines that have not failed. */
@@ -64,6 +66,17 @@ export class EngineSet {
       if (participation.backlog !== undefined) continue;
       guard.runReplicated('onSynchronised', () => engine.onSynchronised?.(), undefined);
     }
+    this.warnOfLostEngines();
+  }
+
+  /** A node that lacks an engine has to report its loss, because the nodes that had it may have been killed. */
+  private warnOfLostEngines(): void {
+    const { inventory, state } = this.offer;
+    if (state.synchronising || !state.foundQuorate || allPresent(this.offer) !== true) return;
+    for (const name of inventory.giveUpAbsent(state.view.ring))
+      this.log.warn(`the replicas with the only copy of the state of ${name} are gone`, {
+        code: 'COTERIE_W_STATE_LOST',
+      });
   }
 
   /**
@@ -105,8 +118,10 @@ export class EngineSet {
   private handOver(leftMs: number): Pending {
     const followers = this.working.flatMap((running) => running.followers);
     const waiting = followers.flatMap((follower) => follower.handOver?.(leftMs) ?? []);
-    const notify = (): Pending => this.stopNotice.send();
-    return waiting.length > 0 ? Promise.all(waiting).then(notify) : notify();
+    const notify = (): Pending => this.stopNotice.send('leaves');
+    if (waiting.length === 0) return notify();
+    // The platform may kill this process before the hand-over has ended.
+    return Promise.all([...waiting, this.stopNotice.send('handsOver')]).then(notify);
   }
 
   private endWork(limitMs: number): Pending {

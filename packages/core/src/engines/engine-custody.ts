@@ -1,4 +1,4 @@
-import { Votes, type NodeId, type Timer } from '@coterie/contract';
+import { Votes, type NodeId, type Timer, type ViewChange } from '@coterie/contract';
 import type { Custodian, Custody, CustodyVerdict } from '@coterie/contract/host';
 import { EngineRecovery } from './engine-recovery.js';
 import type { EngineStability } from './engine-stability.js';
@@ -73,6 +73,10 @@ export class EngineCustody implements Custody, RingFollower {
     const { participation, inventory, identity } = this.instance;
     if (participation.custodian?.voters?.length !== 0) return undefined;
     return inventory.seen.awaited(stemOf(identity.name), participation.speakers);
+  }
+
+  get allPresent(): boolean | undefined {
+    return allPresent(this.instance);
   }
 
   get foundingTimeout(): number {
@@ -172,8 +176,9 @@ export class EngineCustody implements Custody, RingFollower {
     if (file !== undefined) this.keep(file, copy[Symbol.iterator]());
   }
 
-  viewChanged(): void {
-    const { verdict } = this.instance.participation;
+  viewChanged({ members, joined }: ViewChange): void {
+    const { verdict, custodian } = this.instance.participation;
+    custodian?.stayedWith?.(members.filter((node) => !joined.includes(node)));
     if (verdict !== undefined) this.tell(undecided(verdict.voters));
   }
 
@@ -262,6 +267,15 @@ export class EngineCustody implements Custody, RingFollower {
     });
     timer.start(0);
   }
+}
+
+/** See the SDK's `Custody.allPresent`. */
+export function allPresent({
+  discovers,
+  nodelist,
+  state,
+}: Pick<Instance, 'discovers' | 'nodelist' | 'state'>): boolean | undefined {
+  return discovers ? nodelist.nodes.every(({ nodeId }) => state.view.members.includes(nodeId)) : undefined;
 }
 
 function undecided(voters: readonly NodeId[]): CustodyVerdict {

@@ -15,6 +15,9 @@ import { hasUsedFolder, stemOf, storesIn } from './state-folder.js';
 
 export const RETIRED = 'quorum.retired_engines';
 
+/** While a node hands its state over, its clients can still make durable writes. */
+export type StopPhase = 'handsOver' | 'leaves';
+
 interface Missing {
   readonly why: string;
   /** Whether the node is unready without this engine. */
@@ -35,7 +38,9 @@ export class Inventory {
   private members = new Map<NodeId, ReadonlyMap<string, Item>>();
   private incarnations = new Map<NodeId, number>();
   private corosync: readonly NodeId[] = [];
-  private stopping = false;
+  /** The engines that members have run while this node has lacked them. */
+  private readonly lacked = new Set<string>();
+  private phase: StopPhase | undefined;
 
   constructor(
     private readonly me: NodeId,
@@ -75,9 +80,10 @@ export class Inventory {
         custodian.voters === undefined ? Status.held : custodian.dormant ? Status.dormant : Status.current;
       items.set(name, { status, voters: custodian.voters ?? [] });
       if (status !== Status.current || this.listed.includes(this.me)) continue;
-      const running = keeper === undefined ? Holds.inMemory : Holds.unknown;
-      const stopped = keeper === undefined || custodian.durable === false ? Holds.nothing : Holds.onDisk;
-      const own = { node: this.me, ring: ring.sequence, holds: this.stopping ? stopped : running };
+      const inMemory = this.phase === undefined ? Holds.inMemory : Holds.nothing;
+      const stored = custodian.durable === false ? Holds.nothing : Holds.onDisk;
+      const holds = keeper === undefined ? inMemory : this.phase === 'leaves' ? stored : Holds.unknown;
+      const own = { node: this.me, ring: ring.sequence, holds };
       sightings.set(name, [...(sightings.get(name) ?? []), own]);
     }
     return encodeInventory({ incarnation: this.incarnation, items, sightings });
@@ -87,8 +93,8 @@ export class Inventory {
    * Makes the next inventories say what outlasts this process. Returns whether this node is a non-voter, and a member
    * lacks one of its engines.
    */
-  stop(): boolean {
-    this.stopping = true;
+  stop(phase: StopPhase): boolean {
+    this.phase = phase;
     const members = [...this.members.values()];
     const isLacked = ([name, { status }]: [string, Item]): boolean =>
       status === Status.current && members.some((items) => items.get(name)?.status !== Status.current);
@@ -123,13 +129,30 @@ export class Inventory {
       this.incarnations.set(node, message.incarnation);
     }
     const missing = this.missing();
-    for (const name of missing.keys()) this.seen.add(name, this.sight(name, ring, true), true);
+    for (const name of missing.keys()) {
+      this.lacked.add(name);
+      this.seen.add(name, this.sight(name, ring, true), true);
+    }
     for (const [node, message] of messages) this.inherit(node, message);
     for (const name of this.seen.names) {
       if (this.knowsVoters(name)) this.seen.clear(name);
       else this.seen.add(name, this.sight(name, ring, false));
     }
     return [...before].filter(([node, was]) => this.incarnations.get(node) !== was).map(([node]) => node);
+  }
+
+  /** Ends the sightings of the engines that no member has any more, and returns those. Call it if no other node may run. */
+  giveUpAbsent({ sequence: ring }: RingId): readonly string[] {
+    const members = [...this.members.values()];
+    const lost = [...this.lacked].filter((name) => !members.some((items) => items.has(name)));
+    for (const name of lost) {
+      this.lacked.delete(name);
+      this.seen.add(
+        name,
+        this.seen.sightings(name).map(({ node }) => ({ node, ring, holds: Holds.nothing })),
+      );
+    }
+    return lost;
   }
 
   /** See the SDK's `Recovery.peers`. */

@@ -1,14 +1,15 @@
 import type { Timers } from '@coterie/contract';
 import type { NodeObservations } from '@coterie/observe';
 import type { Totem } from '@coterie/totem';
+import type { ExecutivePorts } from '../executive-ports.js';
 import type { StableMessages } from '../sync/stable-messages.js';
 import type { ClusterState } from './cluster-state.js';
-import type { Inventory } from './inventory.js';
+import type { Inventory, StopPhase } from './inventory.js';
 
 const GROUP = 'coterie-stop';
 const POLL_MS = 5;
 
-interface Ports {
+interface Ports extends Pick<ExecutivePorts, 'carryOver'> {
   readonly inventory: Inventory;
   readonly observations: Pick<NodeObservations, 'follow'>;
   readonly stable: Pick<StableMessages, 'wait'>;
@@ -45,9 +46,10 @@ export class StopNotice {
    * Resolves when the members have the notice, or after the time in which a new ring forms. Returns undefined if none
    * needs it.
    */
-  send(): Promise<void> | undefined {
+  send(phase: StopPhase): Promise<void> | undefined {
     const { inventory, state, timers, totem } = this.ports;
-    if (!inventory.stop()) return undefined;
+    // A process that moves to another id keeps its state.
+    if (this.ports.carryOver?.wanted() || !inventory.stop(phase)) return undefined;
     const { token, consensus } = totem.failureTimeouts;
     return new Promise((resolve) => {
       const end = (): void => {

@@ -116,9 +116,11 @@ export class Roster {
 
   /** Claims an id, or takes the one that it has claimed. Call it more often than once a second. */
   step(now: number, wall: number): void {
-    if (now - this.lastStep > REPORT_TTL_MS) this.awake = now;
+    const hasQuorum = this.rings(now).length > 0;
+    // Peers only seem silent to a replica that has stalled, or that returns from the minority side of a partition.
+    if (now - this.lastStep > REPORT_TTL_MS || (hasQuorum && !this.hadQuorum(now))) this.awake = now;
     this.lastStep = now;
-    if (this.rings(now).length > 0) this.quorumAt = now;
+    if (hasQuorum) this.quorumAt = now;
     if (this.phase !== 'stays') {
       this.giveBack(this.wanted);
       this.wanted = undefined;
