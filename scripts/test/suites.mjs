@@ -122,7 +122,11 @@ export const SCRIPTS = ['lint', 'sanitizers', 'infiniband'];
  */
 export const GROUPS = [
   { suite: 'faults', files: /^test\/faults\/(large-messages|forming|cluster-life|cut-off)\./, alone: true },
-  { suite: 'faults', files: /^test\/faults\/(harmless-quarantine|rollouts-discovery)\./, alone: true },
+  {
+    suite: 'faults',
+    files: /^test\/faults\/(harmless-quarantine|rollouts-discovery|rollouts-engine)\./,
+    alone: true,
+  },
   // Pauses of its five members would decide which of them the ring excludes.
   { suite: 'faults', files: /^test\/survival\/processes\/half-connected\./, alone: true },
   { suite: 'faults', files: /^test\/(faults|survival\/processes)\// },

@@ -7,7 +7,13 @@ import { commitOf, releasedProject } from '@coterie/test-support/projects/releas
 
 /** Six replicas share the processors, so the token and each turn take longer than on machines of their own. */
 const SETTINGS = { totem: { token: 2000 }, quorum: { handover_timeout: 60_000 } };
-const USUAL = { order: 'start first', signal: 'SIGTERM', lists: 'all', dnsDelayMs: 0, interfaces: 1 } as const;
+const USUAL = {
+  order: 'start first',
+  signal: 'SIGTERM',
+  lists: 'all',
+  dnsDelayMs: 0,
+  interfaces: 1,
+} as const;
 
 /** With the name of the release that the old replicas run. Up to 0.1.6, voters leave without taking turns. */
 const TABLE: Readonly<Record<string, readonly [Partial<Deploy>, string?]>> = {
@@ -19,18 +25,22 @@ const TABLE: Readonly<Record<string, readonly [Partial<Deploy>, string?]>> = {
   'while a canary with an older state returns': [{ attempt: 'cut off' }],
 };
 
-describeWith(CONTAINER_NEEDS, 'A deploy that adds an engine to replicas that discover each other', function () {
-  this.timeout(600_000);
-  before(shareCompileCache);
+describeWith(
+  CONTAINER_NEEDS,
+  'A deploy that adds an engine to replicas that discover each other',
+  function () {
+    this.timeout(600_000);
+    before(shareCompileCache);
 
-  for (const [title, [row, name]] of oneIn(3, Object.entries(TABLE)))
-    it(`ends, keeps all writes, and gives no lock two holders: ${title}`, async () => {
-      const from = name && { from: await releasedProject(commitOf({ name })) };
-      const deploy = { ...USUAL, ...row, ...from, features: { added: true, locks: true } };
-      const { lost, lockGapsMs, logs } = await runDeploy(deploy, SETTINGS);
-      assert.deepEqual(lost, [], logs);
-      assert.ok(lockGapsMs.length > 0 && Math.min(...lockGapsMs) > 0, `${lockGapsMs.join(' ')}\n${logs}`);
-      const hasLoggedLoss = /may have had its only copy/.test(logs);
-      assert.equal(hasLoggedLoss, row.attempt !== undefined, logs);
-    });
-});
+    for (const [title, [row, name]] of oneIn(3, Object.entries(TABLE)))
+      it(`ends, keeps all writes, and gives no lock two holders: ${title}`, async () => {
+        const from = name && { from: await releasedProject(commitOf({ name })) };
+        const deploy = { ...USUAL, ...row, ...from, features: { added: true, locks: true } };
+        const { lost, lockGapsMs, logs } = await runDeploy(deploy, SETTINGS);
+        assert.deepEqual(lost, [], logs);
+        assert.ok(lockGapsMs.length > 0 && Math.min(...lockGapsMs) > 0, `${lockGapsMs.join(' ')}\n${logs}`);
+        const hasLoggedLoss = /the only copy of .*COTERIE_W_STATE_LOST/.test(logs);
+        assert.equal(hasLoggedLoss, row.attempt !== undefined, logs);
+      });
+  },
+);

@@ -124,7 +124,11 @@ class Platform implements Disposable {
       const name = `shop-x${host}q`;
       const isOld = host <= this.deploy.size;
       const code = writingProgram(name, options, isOld ? {} : this.deploy.features);
-      return new WritingReplica(host, name, await this.site.start(host, name, code, isOld ? this.oldApp : undefined));
+      return new WritingReplica(
+        host,
+        name,
+        await this.site.start(host, name, code, isOld ? this.oldApp : undefined),
+      );
     });
     const started = await Promise.all(starting);
     this.replicas.push(...started);
@@ -236,7 +240,9 @@ function lockGaps(replicas: readonly WritingReplica[]): number[] {
   const grants = replicas.flatMap((replica) => replica.grants);
   return replicas.flatMap(({ name, terms, signalledAt }) =>
     terms.flatMap(({ from, to }) => {
-      const next = Math.min(...grants.filter(({ lock, at }) => lock === name && at > from).map(({ at }) => at));
+      const next = Math.min(
+        ...grants.filter(({ lock, at }) => lock === name && at > from).map(({ at }) => at),
+      );
       return next < signalledAt ? next - to : [];
     }),
   );

@@ -66,7 +66,11 @@ export class Platform implements Site {
     this.durable = plan.setup === 'durable';
     const { fromEarlierRelease: isEarlierRelease, addsEngine } = plan;
     this.old = { release: isEarlierRelease ? earlier : current, isEarlierRelease, engines: ['ledger'] };
-    this.next = { release: current, isEarlierRelease: false, engines: addsEngine ? ['ledger', 'added'] : ['ledger'] };
+    this.next = {
+      release: current,
+      isEarlierRelease: false,
+      engines: addsEngine ? ['ledger', 'added'] : ['ledger'],
+    };
   }
 
   lookUp(): readonly string[] {
@@ -89,6 +93,8 @@ export class Platform implements Site {
       const canaries = this.takeStep(() => more.map((id) => this.start(this.next, id)));
       if (!(await this.ready(canaries))) return;
       await this.takeStep(() => this.end(canaries, abort.ending));
+      // Voters in `members` wait for a non-voter whose end they have not seen: the manual says to stop it first.
+      if (this.plan.setup !== 'discover') await this.time.wait(GRACE_MS);
     }
     const together = order === 'blue-green' || order === 'recreate';
     const stopsFirst = order === 'stop first' || order === 'recreate';
@@ -128,7 +134,9 @@ export class Platform implements Site {
       await this.time.wait(this.world.random.pick([600, 1200]));
       return true;
     }
-    const reasons = unready().map(({ name, node }) => `${name} as ${node?.id}: ${String(node?.key('waiting'))}`);
+    const reasons = unready().map(
+      ({ name, node }) => `${name} as ${node?.id}: ${String(node?.key('waiting'))}`,
+    );
     this.oracle.violate('ready', reasons.join('; '));
     return false;
   }

@@ -28,7 +28,16 @@ export type Release = Pick<typeof core, 'Executive' | 'RecentLines' | 'StoredRin
   typeof stores &
   typeof transport;
 
-const SIMULATION = ['client', 'configuration', 'disk', 'plugins', 'process', 'program-host', 'stores', 'transport'];
+const SIMULATION = [
+  'client',
+  'configuration',
+  'disk',
+  'plugins',
+  'process',
+  'program-host',
+  'stores',
+  'transport',
+];
 
 export async function releaseIn(checkout: string): Promise<Release> {
   const { resolve } = createRequire(join(checkout, 'package.json'));

@@ -168,6 +168,7 @@ export class Replica {
     const { id, site, version, seat } = this;
     if (id === undefined || this.isBuilding || this.state !== 'runs') return;
     this.isBuilding = true;
+    this.roster?.vacate();
     this.after(site.world.random.pick([20, 200, 600]), () => {
       this.isBuilding = false;
       if (this.id !== id) return;
@@ -176,7 +177,7 @@ export class Replica {
       const node = (this.node = new Node({
         ...{ release, id, world: site.world, size: site.size, folder: seat?.folder },
         engines: version.engines.map((name) => ({ name, plugin: engineOf(release, name, site.durable) })),
-        ports: seat ? {} : { carryOver, ...{ discovers: true } },
+        ports: seat ? {} : { carryOver, discovers: true },
         listed: () => this.listed(),
         send: (to, bytes, lag) => this.send(id, to, bytes, lag),
         log: (line) => this.log(line),

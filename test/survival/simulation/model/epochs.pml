@@ -38,6 +38,9 @@
 #ifndef IN_FLIGHT
 #define IN_FLIGHT 0
 #endif
+#ifndef FOUNDS
+#define FOUNDS 0
+#endif
 #include "rules.pml"
 
 /* The folders: the hard state, and the epoch of the store. */
@@ -48,6 +51,7 @@ byte current, diskCurrent;
 byte lastWritten = 1;
 /* The nodes with the new nodelist, and those whose state comes from a store. */
 byte updated, fromDisk, restarts, wipes;
+bit hasMoved;
 
 /* The members that have got all messages of the ring so far, and those with its state. */
 byte live, loaded, pick;
@@ -84,6 +88,10 @@ inline follow() {
     if
     :: IN(i, live) ->
        if :: cf[known[i]].epoch != cf[now].epoch -> sawLeave = sawLeave & ~BIT(i); sawReturn = sawReturn & ~BIT(i) :: else fi;
+       if :: kept[i] == 0 -> former[i] = 0 :: else fi;
+#ifndef FORMER_VOTE_OUTLIVES_SUCCESSOR
+       if :: begun && (kept[i] & ring) != 0 -> former[i] = 0 :: else fi;
+#endif
        known[i] = now;
        if :: IN(i, loaded) -> holds[i] = data :: else fi
     :: else
@@ -113,6 +121,13 @@ inline synchronise() {
     :: else
     fi
   }
+#ifdef GIVES_UP
+  if :: (wanted & ~ring) == 0 -> current = current & ring :: else fi;
+#ifndef SPARE_KEEPS_VOTE
+  /* EpochTracker.stayedWith, when that spare returns. */
+  if :: (wanted & ~ring) == 0 -> votes = votes & ring :: else fi;
+#endif
+#endif
   /* No acknowledged write is overwritten. */
   assert(dataCurrent || (ring & current) == 0);
   EACH(i) { if :: IN(i, ring) && RANK(i) == top -> loaded = loaded | BIT(i) :: else fi }
@@ -123,13 +138,15 @@ inline synchronise() {
      sawReturn = sawReturn | (loaded & OLD); sawLeave = sawLeave & ~loaded
   :: else
   fi;
+  /* The only voter begins an epoch, also under another id. */
+  assert(!FOUNDS || begun || last > 1 || restarts > 0 || (ring & current) == 0);
   /* Durable state never goes back, and a majority with its disks recovers. While the list changes, all nodes do. */
   assert(!durable || !begun || dataCurrent);
   assert(!durable || begun || wipes > 0 || (NEW == OLD -> !MOST(ring, OLD) : ring != ALL))
 }
 
 inline restart(n) {
-  holds[n] = disk[n]; known[n] = filed[n];
+  holds[n] = disk[n]; known[n] = filed[n]; former[n] = 0;
   current = (current & ~BIT(n)) | (diskCurrent & BIT(n));
   pending = (pending & ~BIT(n)) | (diskPending & BIT(n)); waiting = waiting & ~BIT(n);
   fromDisk = (fromDisk & ~BIT(n)) | (stored & BIT(n));
@@ -138,6 +155,17 @@ inline restart(n) {
   /* A node that starts has the present nodelist. */
   updated = updated | BIT(n);
   for (j : 1 .. STEPS) { cf[j].stale = cf[j].stale | (cf[j].back & BIT(n)) }
+}
+
+/* EpochTracker.export and import. The process of the new id has ended before, and an empty one gets the former id. */
+inline move(old, new) {
+  restart(new);
+  holds[new] = holds[old]; known[new] = known[old];
+  current = current | (IN(old, current) << new); fromDisk = fromDisk | BIT(new);
+#ifndef VOTE_STAYS_BEHIND
+  former[new] = IN(old, votes & (FOUNDS -> NON_VOTER : ALL)) * (old + 1);
+#endif
+  restart(old)
 }
 
 inline wipe(n) {
@@ -159,7 +187,9 @@ inline commit(set) {
 
 inline endRing() {
   ring = 0; live = 0; loaded = 0; voting = 0; now = 0; data = 0;
-  dataCurrent = 0; dataFromDisk = 0; dataPending = 0; begun = 0; writable = 0; confirmed = 0
+  dataCurrent = 0; dataFromDisk = 0; dataPending = 0; begun = 0; writable = 0; confirmed = 0;
+  EACH(i) { kept[i] = 0 }
+  skip
 }
 
 #define CAUGHT_UP (ring & (filedVotes | ~FOLDERS) & (durable -> stored : ALL))
@@ -168,9 +198,11 @@ inline endRing() {
 active proctype cluster() {
   d_step {
     last = 1; durable = DURABLE;
-    ring = OLD | NON_VOTER;
-    cf[1].epoch = 1; cf[1].members = ring; cf[1].voters = OLD;
+    ring = (FOUNDS -> NON_VOTER : OLD | NON_VOTER);
+    cf[1].epoch = 1; cf[1].members = ring; cf[1].voters = (FOUNDS -> NON_VOTER : OLD);
     EACH(i) { if :: IN(i, ring) -> known[i] = 1; holds[i] = 1 :: else fi }
+    /* The others know of the founder: founding.pml checks that. */
+    EACH(i) { if :: FOUNDS -> known[i] = 1 :: else fi }
     votes = ring; uninterrupted = ring; current = ring;
     updated = (NEW == OLD || RELOADED -> ALL : ALL & ~OLD);
     live = ring; loaded = ring; voting = ring; now = 1; data = 1;
@@ -189,6 +221,9 @@ end:
        select(pick : 0 .. N - 1);
        d_step { wipes++; wipe(pick); restart(pick); pick = 0 }
      }
+#ifdef MOVES
+  :: d_step { ring == 0 && !hasMoved && holds[MOVES] > 0; hasMoved = 1; move(MOVES, TO); skip }
+#endif
   :: atomic { ring == 0 && updated != ALL; choose(ALL & ~updated); updated = updated | pick; pick = 0 }
   /* A ring forms. Some members finish its synchronisation, and some of these get the whole state. */
   :: atomic {

@@ -13,8 +13,12 @@ const DURABLE_GROWING = 'DURABLE STEPS=4 RESTARTS=2 OLD=1 NEW=7 RELOADED IN_STEP
 const SHRINKING = 'DURABLE STEPS=4 RESTARTS=1 RESTARTING=1 OLD=7 NEW=1 RELOADED IN_STEP';
 const NON_VOTER = 'NON_VOTER=4 STEPS=2 RESTARTS=3 FOLDERS=7';
 const DURABLE_NON_VOTER = 'DURABLE N=4 NON_VOTER=8 STEPS=3 RESTARTS=1 RESTARTING=1 IN_STEP';
+const MOVING = 'MOVES=0 TO=1 STEPS=4 RESTARTS=0';
+const FOUNDER_MOVES = 'FOUNDS NON_VOTER=4 MOVES=2 TO=0 GIVES_UP STEPS=3 RESTARTS=1';
 
 const configurations = {
+  'a vote that moves to another id': MOVING,
+  'a founder that moves up, or is given up': FOUNDER_MOVES,
   'a non-voter that stops and returns': NON_VOTER,
   'durable state and a non-voter': DURABLE_NON_VOTER,
   'restarts without folders': WITHOUT_FOLDERS,
@@ -29,6 +33,10 @@ const configurations = {
 };
 
 const mutants = {
+  'the vote of a former id counts after a missed epoch':
+    'FORMER_VOTE_OUTLIVES_EPOCH MOVES=0 TO=3 N=4 OLD=7 STEPS=4 RESTARTS=0 IN_STEP',
+  'the vote of a former id counts after its next process was admitted': `FORMER_VOTE_OUTLIVES_SUCCESSOR ${MOVING}`,
+  'a spare that was given up keeps its vote': `SPARE_KEEPS_VOTE ${FOUNDER_MOVES}`,
   'no ring waits for a non-voter': `ONLY_VOTERS_HOLD ${NON_VOTER}`,
   'no ring waits for a non-voter that has once left': `RETURN_IGNORED ${NON_VOTER}`,
   "a non-voter's store counts for an acknowledgement": `NON_VOTER_STORES_COUNT ${DURABLE_NON_VOTER}`,
@@ -57,6 +65,9 @@ describeWith([program('spin'), program('gcc')], 'The model of replicated state',
 
   for (const [what, macros] of Object.entries(mutants))
     it(`loses one if ${what}`, () => assertViolates(MODEL, macros));
+
+  it('leaves a founder waiting for its former id if its vote does not move', () =>
+    assertViolates(MODEL, `VOTE_STAYS_BEHIND ${FOUNDER_MOVES}`, /restarts/));
 
   it('leaves all nodes waiting if the voters change before the next ones have caught up', () =>
     assertViolates(MODEL, `NO_CATCH_UP ${DURABLE_GROWING}`, /wipes/));

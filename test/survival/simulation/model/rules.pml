@@ -26,10 +26,18 @@ byte votes, uninterrupted, delegated, stored;
 bit durable;
 /* The voters that have seen each non-voter of their epoch leave, and those that have seen one get the state again. */
 byte sawLeave, sawReturn;
+/* Of each node: the id whose vote its process has kept, plus 1. */
+byte former[N];
 
 /* The members that run the engine, and their decision. */
 byte ring, voting, now, data;
 bit begun, writable, confirmed;
+/* EpochDecision.moved: of each member, the former id whose vote counts on this ring, as a set. */
+byte kept[N];
+#define KEPT_BY(n, set) (IN(n, set) * kept[(n) % N])
+#define KEPT(set) (KEPT_BY(0, set) | KEPT_BY(1, set) | KEPT_BY(2, set) | KEPT_BY(3, set) | KEPT_BY(4, set))
+/* EpochDecision.votesOf */
+#define VOTES_OF(set) (((set) & voting) | (KEPT(set) & ~voting))
 
 /* Only traces set these, because the search has one history: members that cannot show their files, and members without any. */
 hidden byte suspended, bare, nodelist, forced;
@@ -54,7 +62,7 @@ inline count(set) {
 }
 
 inline confirm(savers) {
-  count(savers & voting);
+  count(VOTES_OF(savers));
   confirmed = majority || savers == ring
 }
 
@@ -125,6 +133,16 @@ inline decide(listed) {
 #else
   voting = ring & votes;
 #endif
+  EACH(i) {
+    if
+#ifdef FORMER_VOTE_OUTLIVES_EPOCH
+    :: IN(i, ring) && former[i] > 0 -> kept[i] = BIT(former[i] - 1)
+#else
+    :: IN(i, ring) && former[i] > 0 && cf[known[i]].epoch == cf[now].epoch -> kept[i] = BIT(former[i] - 1)
+#endif
+    :: else
+    fi
+  }
   /* EpochDecision.neverWritten */
   EACH(i) {
     if
@@ -147,8 +165,12 @@ inline decide(listed) {
 #ifndef ONLY_VOTERS_HOLD
   if :: !hasLatest && !tally -> awaited = awaited | cf[now].members :: else fi;
 #endif
-  everybody = (awaited & ~ring) == 0;
-  count(voting);
+#ifdef GIVES_UP
+  /* Flag.allPresent */
+  if :: ((listed) & ~ring) == 0 -> awaited = 0 :: else fi;
+#endif
+  everybody = (awaited & ~(ring | KEPT(ring))) == 0;
+  count(VOTES_OF(ring));
 #ifdef OWN_LIST_COUNTS
   majority = majority || MOST(voting, listed);
 #endif

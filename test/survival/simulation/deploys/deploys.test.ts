@@ -1,0 +1,105 @@
+import assert from 'node:assert/strict';
+import { ROOT } from '@coterie/test-support';
+import type { Plan } from './plan.js';
+import { Platform } from './platform.js';
+import { releaseIn } from './release.js';
+
+const current = await releaseIn(process.env['SCENARIO_PROJECT'] ?? ROOT);
+const USUAL: Plan = {
+  ...{ seed: 1, size: 3, spares: 0, setup: 'discover', order: 'start first', ending: 'SIGTERM' },
+  ...{ addsEngine: true, fromEarlierRelease: false, faults: [] },
+};
+const LOSS = /the only copy/;
+
+/** Returns the story, after checking the invariants. */
+async function play(plan: Partial<Plan>, script: (platform: Platform) => Promise<unknown>): Promise<string> {
+  const platform = new Platform({ ...USUAL, ...plan }, { current, earlier: current });
+  await platform.time.run(script(platform));
+  const story = platform.story.join('\n');
+  assert.deepEqual([...platform.oracle.violations], [], story);
+  return story;
+}
+
+/** Starts three old replicas and a new one, which founds its engine as a spare. */
+async function withCanary(platform: Platform) {
+  const old = [1, 2, 3].map(() => platform.start(platform.old));
+  await platform.ready(old);
+  const canary = platform.start(platform.next);
+  await platform.ready([canary]);
+  return { old: old.toSorted((a, b) => a.replica.node!.id - b.replica.node!.id), canary };
+}
+
+describe('A deploy that adds an engine', function () {
+  this.timeout(300_000);
+
+  const plans: Record<string, Partial<Plan>> = {
+    'start first': {},
+    'blue-green': { order: 'blue-green' },
+    'blue-green, and the old voters are killed': { order: 'blue-green', ending: 'vanish' },
+    'blue-green with one voter': { order: 'blue-green', size: 1 },
+    'after an aborted attempt': { abort: { canaries: 3, ending: 'SIGTERM' } },
+    'after a canary has vanished': { abort: { canaries: 1, ending: 'vanish' }, order: 'stop first' },
+    'after an aborted attempt with two non-voters in `members`': {
+      ...{ setup: 'folders', order: 'stop first' },
+      abort: { canaries: 2, ending: 'SIGTERM' },
+    },
+  };
+  for (const [title, plan] of Object.entries(plans))
+    it(`ends: ${title}`, async () => {
+      const story = await play(plan, (platform) => platform.deploy());
+      assert.equal(LOSS.test(story), plan.abort !== undefined && plan.setup === undefined, story);
+    });
+
+  it('goes on with the vote of the spare that has moved up, while another voter is missing', () =>
+    play({}, async (platform) => {
+      const { old, canary } = await withCanary(platform);
+      await platform.end(old.slice(2), 'SIGTERM');
+      await platform.end(old.slice(1, 2), 'vanish');
+      await platform.time.until(() => canary.replica.node?.id === 3, 20_000);
+      await platform.ready([canary]);
+      assert.deepEqual(canary.replica.node?.quorate, [1, 3]);
+    }));
+
+  for (const [what, cutOffMs, isGivenUp] of [
+    ['waits for a canary that is cut off for a moment, and keeps its writes', 3000, false],
+    ['gives up a canary that is cut off for long, and keeps the later writes when it returns', 15_000, true],
+  ] as const)
+    for (const asSpare of [true, false])
+      it(`${what}: the next replica is a ${asSpare ? 'spare' : 'voter'}`, async () => {
+        const story = await play({}, async (platform) => {
+          const { old, canary } = await withCanary(platform);
+          platform.cutOff(canary.replica, cutOffMs);
+          if (!asSpare) await platform.end(old.slice(2), 'SIGTERM');
+          const next = platform.start(platform.next);
+          await platform.ready([next]);
+          assert.equal(canary.replica.isCutOff, isGivenUp);
+          await platform.ready([next, canary]);
+        });
+        assert.equal(LOSS.test(story), isGivenUp, story);
+      });
+
+  it('does not let a canary that was given up go on while the replica with the later writes is cut off', () =>
+    play({}, async (platform) => {
+      const { canary } = await withCanary(platform);
+      platform.cutOff(canary.replica, 15_000);
+      const next = platform.start(platform.next);
+      await platform.ready([next]);
+      await platform.time.until(() => !canary.replica.isCutOff, 20_000);
+      platform.cutOff(next.replica, 4000);
+      await platform.time.wait(4000);
+      await platform.ready([next, canary]);
+    }));
+
+  it('keeps the later writes when the first voter with the engine returns, whose id another replica has taken', () =>
+    play({}, async (platform) => {
+      const { old, canary } = await withCanary(platform);
+      await platform.end(old.slice(2), 'SIGTERM');
+      await platform.time.until(() => canary.replica.node?.id === 3, 20_000);
+      await platform.ready([canary]);
+      platform.cutOff(canary.replica, 15_000);
+      const next = platform.start(platform.next);
+      await platform.time.wait(15_000);
+      assert.equal(next.replica.node?.id, 3);
+      await platform.ready([next, canary]);
+    }));
+});
