@@ -37,7 +37,8 @@ export {
   PerProcessServices,
   TestHost,
 } from './plugin/per-process.js';
-export { loggerOf } from './ports/runtime.js';
+export { abridged } from './portable/escape.js';
+export { loggerOf, logNotice } from './ports/runtime.js';
 
 // The parts of `AgreedTime` and of synchronisers
 export { syncDelivery } from './replication/sync-delivery.js';

@@ -10,6 +10,7 @@ import {
   type VoteCount,
   type Votes,
 } from '@coterie/sdk';
+import { logNotice } from '@coterie/sdk/host';
 import type { Explanation } from './explanation.js';
 
 /** The last decision of the provider about this node's partition. */
@@ -104,12 +105,10 @@ export class PrimaryComponent {
   /** Adopts the verdict that another plugin's provider has given to the executive. */
   adopt(verdict: Verdict): void {
     if (verdict.quorate !== this.verdict.quorate) {
-      this.logger[verdict.quorate ? 'info' : 'warn'](
-        verdict.quorate
-          ? 'This node is in the primary component and provides service'
-          : 'This node is not in the primary component and provides no service',
-        { members: verdict.members },
-      );
+      const fields = { members: verdict.members };
+      if (verdict.quorate)
+        logNotice(this.logger, 'This node is in the primary component and provides service', fields);
+      else this.logger.warn('This node is not in the primary component and provides no service', fields);
     }
     this.verdict = verdict;
   }

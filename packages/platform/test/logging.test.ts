@@ -44,6 +44,16 @@ describe('log lines', () => {
     ]);
   });
 
+  it('have the level notice, which "coterie logs" gets as info', async () => {
+    const logging = new Logging(settings({ logfileLevel: 'notice' }), false);
+    const log = logging.logs('main');
+    log.info('routine');
+    log.notice!('a ring');
+    await logging.close();
+    assert.deepEqual(lines(), ['notice  [MAIN  ] a ring']);
+    assert.match((await logging.recent.read({}, 1000)).lines.at(-1)!, /"severity":"info".*a ring/);
+  });
+
   it('carry the time, to the millisecond if wanted', async () => {
     for (const [timestamp, pattern] of [
       ['on', /^[A-Z][a-z]{2} \d\d \d\d:\d\d:\d\d info {4}\[MAIN {2}\] x$/],

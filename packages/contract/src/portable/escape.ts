@@ -2,6 +2,8 @@
 
 /** Control characters, line separators, and what changes the direction of text. */
 const UNPRINTABLE = /[\u0000-\u001f\u007f-\u009f\u2028-\u202e\u2066-\u2069]/g;
+/** As much as a caller gets of an error's message. */
+const KEPT_CHARS = 10_000;
 
 /** Escapes unprintable characters for a terminal, as `\x1b` or `\u202e`. */
 export function printable(text: string): string {
@@ -13,6 +15,13 @@ export function printable(text: string): string {
 /** Like {@link printable}, for a log: a line break becomes `\n`. */
 export function oneLine(text: string): string {
   return printable(text.replaceAll('\n', '\\n'));
+}
+
+/** Cuts the middle out of a long error for a log, so that the frames at the end of a stack trace remain. */
+export function abridged(text: string): string {
+  if (text.length <= 2 * KEPT_CHARS) return text;
+  const frames = /\n +at .*/s.exec(text.slice(-KEPT_CHARS))?.[0] ?? '';
+  return `${text.slice(0, KEPT_CHARS)} ... (cut from ${text.length} characters)${frames}`;
 }
 
 /** Escapes the unprintable characters that JSON without indentation leaves as they are. Its value stays the same. */

@@ -33,6 +33,8 @@ export const Random = token<Random>('Random');
 export interface Logger {
   error(message: string, fields?: Record<string, unknown>): void;
   warn(message: string, fields?: Record<string, unknown>): void;
+  /** For starts, stops, membership and quorum. Only a daemon's log has this level. */
+  notice?(message: string, fields?: Record<string, unknown>): void;
   info(message: string, fields?: Record<string, unknown>): void;
   debug(message: string, fields?: Record<string, unknown>): void;
   trace(message: string, fields?: Record<string, unknown>): void;
@@ -40,6 +42,11 @@ export interface Logger {
   enabled(level: 'debug' | 'trace'): boolean;
 }
 export const Logger = token<Logger>('Logger');
+
+/** Logs at the level `notice`, or else at `info`. */
+export function logNotice(log: Logger, ...line: Parameters<Logger['info']>): void {
+  (log.notice ?? log.info).apply(log, line);
+}
 
 /** A number that the engine counts up. The executive shows it in the database. */
 export interface Counter {

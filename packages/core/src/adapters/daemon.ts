@@ -40,7 +40,7 @@ import { DaemonConfigurationFile } from './configuration-file.js';
 import { daemonPorts } from './daemon-ports.js';
 import { runDetached, reportToParent } from './detach.js';
 import { ExitCode, exitCodeAfter, exitCodeOf } from './exit-codes.js';
-import { publishVersion, readPlugins } from './installation.js';
+import { hostSdk, publishVersion, readPlugins } from './installation.js';
 import { followLogging } from './logging-keys.js';
 import { packageFiles } from './package-files.js';
 import { rehearse } from './rehearsal.js';
@@ -168,6 +168,7 @@ class Daemon {
    * that engine.
    */
   async run(): Promise<ExitCode | 'again'> {
+    this.log.notice?.(`coteried ${hostSdk().version} starts as node ${this.configuration.local.nodeId}`);
     const scheduling = new Scheduling(this.configuration, this.log);
     scheduling.setNiceValue();
     closeOnExec(this.log);
@@ -300,7 +301,7 @@ class Daemon {
 
   private async finish(ending: Ending): Promise<ExitCode> {
     const code = exitCodeAfter(ending);
-    this.log.info(`ended: ${ending.reason}`, { exit: code });
+    this.log.notice?.(`ended: ${ending.reason}`, { exit: code });
     await this.trace?.close(`${ending.kind}: ${ending.reason}`);
     return code;
   }

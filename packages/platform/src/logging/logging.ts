@@ -27,6 +27,7 @@ const METHODS = {
   trace: { name: 'trace', weight: WEIGHTS.trace, priority: 7 },
   debug: { name: 'debug', weight: WEIGHTS.debug, priority: 7 },
   info: { name: 'info', weight: WEIGHTS.info, priority: 6 },
+  notice: { name: 'notice', weight: WEIGHTS.notice, priority: 5 },
   warn: { name: 'warning', weight: WEIGHTS.warning, priority: 4 },
   error: { name: 'error', weight: WEIGHTS.error, priority: 3 },
 } as const;
@@ -72,7 +73,8 @@ class Output {
   ) {
     this.sinks.push({
       level: ({ level }) => level,
-      write: (_, { name, text }) => recent.add(name, text),
+      // `coterie logs` knows no level `notice`, and would skip these lines.
+      write: (_, { name, text }) => recent.add(name === 'notice' ? 'info' : name, text),
       close: () => Promise.resolve(),
     });
     const { toStderr, toLogfile, logfile, toSyslog, syslogFacility } = settings;
@@ -225,6 +227,10 @@ class Subsystem implements Logger {
 
   warn(message: string, fields?: Record<string, unknown>): void {
     this.line('warn', message, fields);
+  }
+
+  notice(message: string, fields?: Record<string, unknown>): void {
+    this.line('notice', message, fields);
   }
 
   info(message: string, fields?: Record<string, unknown>): void {
