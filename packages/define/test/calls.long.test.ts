@@ -240,6 +240,18 @@ describe('an engine of defineEngine', () => {
     }
   });
 
+  it('cuts an error of 20 MB in the log, and keeps its frames', async () => {
+    const crash = (): never => {
+      throw new TypeError('x'.repeat(20_000_000));
+    };
+    const loud = defineEngine({ name: 'loud', state: () => ({}), commands: { crash } });
+    const c = await started([loud], { nodes: 1 });
+    await assert.rejects(c.use(loud).crash(), { code: 'COTERIE_E_CALL_FAILED' });
+    const line = c.node(1).log.find((each) => each.includes('command crash threw'))!;
+    assert.ok(line.length < 21_000, `${line.length} characters`);
+    assert.match(line, /TypeError: x{9000}.*cut from 200\d+ characters[^]*calls\.long\.test/);
+  });
+
   it('logs a repeated bug once a second, and does not let it hide the bug of another handler', async () => {
     const crash = (_: unknown, value?: { deep: number }): number => value!.deep;
     const buggy = defineEngine({ name: 'buggy', state: () => ({}), commands: { often: crash, once: crash } });

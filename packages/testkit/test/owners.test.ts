@@ -187,6 +187,16 @@ describe('Owners', () => {
       assert.match(c.node(1).log.join('\n'), /a listener of news threw: .*bad news/);
       assert.equal(calls, 2);
     });
+
+    it('have no more than the beginning and the frames of an error of 20 MB in the log', () => {
+      on(1)
+        .get(News)
+        .subscribe(() => assert.fail('x'.repeat(20_000_000)));
+      emitter.emit('news');
+      const line = c.node(1).log.find((each) => each.includes('a listener of news threw'))!;
+      assert.ok(line.length < 21_000, `${line.length} characters`);
+      assert.match(line, /cut from 200\d+ characters[^]*owners\.test/);
+    });
   });
 
   describe('of services', () => {

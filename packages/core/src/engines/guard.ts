@@ -1,4 +1,5 @@
 import { CoterieError, type Counter, type Logger } from '@coterie/contract';
+import { abridged } from '@coterie/contract/host';
 import {
   INVARIANT,
   LOOP,
@@ -109,7 +110,9 @@ export class Guard {
 
   private record(where: string, error: unknown, isShown: boolean): void {
     this.failures.value++;
-    this.log.error(`${where} threw: ${(error instanceof Error && error.stack) || textOf(error)}`);
+    this.log.error(
+      `${where} threw: ${abridged(String((error instanceof Error && error.stack) || textOf(error)))}`,
+    );
     if (isShown) this.show(summary(where, error));
     if (isLoop(error)) this.reportFailure(where, 'looped');
   }

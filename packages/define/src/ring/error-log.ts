@@ -1,4 +1,5 @@
 import { type Counter, reportProblem, type Timer } from '@coterie/contract';
+import { abridged } from '@coterie/contract/host';
 import { describe, type HandlerEnvironment } from '../handlers/invocation.js';
 import { isOutOfRoom } from '../wire/limit-error.js';
 import type { Ports } from './ports.js';
@@ -38,7 +39,7 @@ export class ErrorLog {
     if ((answered && !isBug) || !this.admits(where)) return;
     const { name, message } = describe(error);
     const text = (error instanceof Error ? error.stack : undefined) ?? message;
-    ports.Logger.error(`${where} threw: ${text}`, { code: 'COTERIE_E_CALL_FAILED' });
+    ports.Logger.error(`${where} threw: ${abridged(String(text))}`, { code: 'COTERIE_E_CALL_FAILED' });
     reportProblem(ports.Database, engine, 'threw', {
       what: `A handler of the engine ${engine} has a bug: ${where} threw ${name ? `${name}: ` : ''}${message}`,
       hint: `The engine works. The log has the stack trace, for its author. This warning ends ${SHOWN_MS / 60_000} minutes after the last such error.`,
