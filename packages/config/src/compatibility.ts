@@ -140,7 +140,10 @@ export function* corosyncRuntimeKeys(
     knet_compression_level: value.i32(0),
     knet_compression_model: value.string('none'),
   };
-  for (const [name, fallback] of Object.entries(defaults)) yield [name, read(`totem.${name}`) ?? fallback];
+  for (const [name, fallback] of Object.entries(defaults)) {
+    const given = read(`totem.${name}`);
+    yield [name, given?.value ? given : fallback];
+  }
   for (const { link, pingTimeout, pingInterval } of linksOf(declared)) {
     yield [`interface.${link}.knet_ping_timeout`, value.u32(pingTimeout)];
     yield [`interface.${link}.knet_ping_interval`, value.u32(pingInterval)];

@@ -46,7 +46,7 @@ export function milliseconds(description: string, extra: Extra = {}): SectionSch
 
 /** A u64. JSON numbers cannot hold it exactly, so it stays text. */
 export function whole64(description: string): SectionSchema {
-  return { type: 'string', pattern: '^[0-9]{1,20}$', description, 'x-icmap': 'uint64' };
+  return { type: 'string', pattern: '^[+]?[0-9]{1,20}$', description, 'x-icmap': 'uint64' };
 }
 
 export function text(description: string): SectionSchema {

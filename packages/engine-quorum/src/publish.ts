@@ -15,7 +15,8 @@ export function publish(database: Database, votes: Votes, fixed: FixedRules): vo
   u32('highest_node_id', votes.highest);
   u32('ev_barrier', votes.barrier);
   if (fixed.trackExpectedVotes) u32('ev_tracking_barrier', votes.trackedBarrier);
-  if (fixed.tieBreaker !== 'none') u32('atb_type', tieBreakerNumber(votes.rules.tieBreaker));
+  if (database.get('quorum.auto_tie_breaker')?.value)
+    u32('atb_type', tieBreakerNumber(votes.rules.tieBreaker));
   flag('two_node', votes.rules.twoNode);
   if (votes.rules.waitForAll) flag('wait_for_all_status', votes.waitingForAll);
   else database.delete(`${PREFIX}wait_for_all_status`);

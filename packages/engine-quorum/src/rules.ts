@@ -90,13 +90,28 @@ export function readFixedRules(settings: Settings): FixedRules {
   };
 }
 
-/** Parses `lowest`, `highest` or node ids with blanks between. Any other text turns the option off, as in corosync. */
+/**
+ * Parses `lowest`, `highest` or node ids with blanks between. As in parse_atb_string of corosync, the list ends before a 0
+ * and before any other text, and an empty list turns the option off.
+ */
 export function parseTieBreaker(text: string): TieBreaker {
   const name = text.trim();
   if (name === 'lowest' || name === 'highest') return name;
-  if (!/^\d+(\s+\d+)*$/.test(name)) return 'none';
-  const ids = name.split(/\s+/).map(Number);
-  return ids.every((id) => id > 0 && id <= 0xffff_ffff) ? ids : 'none';
+  const ids = Array.from(name.matchAll(/\s*[+-]?0*[1-9]\d*/gy), ([id]) => Number(id) >>> 0);
+  return ids.length > 0 ? ids : 'none';
+}
+
+/** Says which tie-breaker takes effect, if that is not what the file seems to say. */
+export function tieBreakerWarnings(settings: Settings): ConfigurationFault[] {
+  const text = settings.text('auto_tie_breaker_node');
+  const read = readTieBreaker(settings);
+  const shown = typeof read === 'string' ? read : read.join(' ');
+  if (text === undefined || (read !== 'none' && text.split(/\s+/).join(' ') === shown)) return [];
+  const effect = read === 'none' ? 'has no effect: there is no tie-breaker' : `counts as "${shown}"`;
+  const setting = 'quorum.auto_tie_breaker_node';
+  return [
+    { code: 'COTERIE_W_CONFIG_IGNORED', severity: 'warning', setting, message: `${setting} ${effect}` },
+  ];
 }
 
 function readTieBreaker(settings: Settings): TieBreaker {

@@ -35,7 +35,7 @@ import { NodeFlag } from './nodes.js';
 import { Primary, type PrimaryComponent } from './primary.js';
 import { publish } from './publish.js';
 import { Track } from './quorum-wire.js';
-import { fixedSettings, readFixedRules, readRules, type FixedRules } from './rules.js';
+import { fixedSettings, readFixedRules, readRules, tieBreakerWarnings, type FixedRules } from './rules.js';
 import { settingsOf } from './settings.js';
 import { countVotes } from './vote-count.js';
 import { VoteTrackers } from './vote-trackers.js';
@@ -122,7 +122,9 @@ export class VotequorumEngine implements Engine {
   }
 
   check(): readonly ConfigurationFault[] {
-    return this.active ? this.conflicts : [];
+    return this.active
+      ? [...this.conflicts, ...tieBreakerWarnings(settingsOf(this.database, this.nodelist))]
+      : [];
   }
 
   /** @throws CoterieError COTERIE_E_QUORUM_* if settings exclude each other */
@@ -131,6 +133,7 @@ export class VotequorumEngine implements Engine {
     const [first] = this.conflicts;
     if (first) throw new CoterieError(first.code, this.conflicts.map(({ message }) => message).join('; '));
     for (const warning of this.votes.rules.warnings) this.logger.warn(warning);
+    for (const { message } of this.check()) this.logger.warn(message);
     this.change(() => undefined);
     this.sendVerdict();
     this.database.onChange(['quorum.', RELOAD], (keys) => this.keysChanged(keys));
@@ -308,6 +311,8 @@ export class VotequorumEngine implements Engine {
   private activate(): void {
     const { quorate } = this.votes;
     this.change(() => this.votes.settle());
+    if (this.votes.waitingForAll)
+      this.logger.notice?.('This node waits for all nodes, because of wait_for_all');
     if (quorate === this.votes.quorate) this.sendVerdict();
   }
 

@@ -102,8 +102,14 @@ describe('rules', () => {
     assert.equal(parseTieBreaker('lowest'), 'lowest');
     assert.equal(parseTieBreaker('highest'), 'highest');
     assert.deepEqual(parseTieBreaker(' 3  1 2 '), [3, 1, 2]);
-    for (const text of ['', '0', '1,2', 'two', '1 0', '4294967296'])
+    for (const text of ['', '0', '0 1', 'two', 'Lowest', 'lowest # main', '"2"'])
       assert.equal(parseTieBreaker(text), 'none');
+  });
+
+  it('end a list of tie-breakers where corosync does', () => {
+    for (const text of ['2 # the main site', '2,1', '2, 1', '2 0 1', '2;', '+02', '2x 1'])
+      assert.deepEqual(parseTieBreaker(text), [2], text);
+    assert.deepEqual(parseTieBreaker('10\t20 # 3'), [10, 20]);
   });
 
   it('stop an engine from starting if they have conflicts, and name each one', () => {
