@@ -21,6 +21,7 @@ import {
   type Infer,
   type NodeId,
 } from '@coterie/sdk';
+import { logNotice } from '@coterie/sdk/host';
 import * as lib from './client-wire.js';
 import { CfgRequest, CfgResponse, STATUS_VERSION, Shutdown } from './client-wire.js';
 import { refusalOf, Reload, type ClusterReload } from './cluster-reload.js';
@@ -34,6 +35,9 @@ const Message = { reenable: 0, kill: 1, shutdown: 2, reload: 3, crypto: 4 } as c
 const RELOAD_ERROR = 'config.reload_error_message';
 /** The default of `cfg.shutdown_timeout` in milliseconds. */
 const SHUTDOWN_TIMEOUT = 5000;
+/** For 30 s, a reload waits for another one or for a change of keys, because corosync-cfgtool never retries. */
+const RELOAD_RETRIES = 300;
+const RELOAD_RETRY_MS = 100;
 /** The default of `totem.netmtu` in bytes. */
 const NET_MTU = 1500;
 /** The size in bytes of struct mcast. */
@@ -53,7 +57,7 @@ export class CfgEngine implements Engine {
     @inject(Nodelist) nodelist: Nodelist,
     @inject(Database) private readonly database: Database,
     @inject(Logger) private readonly log: Logger,
-    @inject(Timers) timers: Timers,
+    @inject(Timers) private readonly timers: Timers,
     @inject(Outbox) outbox: Outbox,
     @inject(Reload) private readonly clusterReload: ClusterReload,
     @inject(ConfigurationFile, { optional: true }) private readonly file: ConfigurationFile | undefined,
@@ -93,13 +97,13 @@ export class CfgEngine implements Engine {
   /** A node that shuts down tells all members. It stops when its own message is delivered (cfg.c). */
   @Delivery(Message.shutdown, empty)
   onShutdown(_: undefined, from: NodeId): void {
-    this.log.info(`node ${from} was shut down by its administrator`);
+    logNotice(this.log, `node ${from} was shut down by its administrator`);
     if (from === this.cluster.nodeId) this.cluster.shutdown('asked to by a program', 'asked');
   }
 
   @Delivery(Message.reload, lib.Reload)
   onReload({ node }: Infer<typeof lib.Reload>, from: NodeId): void {
-    this.log.info(`node ${from} has started a reload on all nodes`);
+    logNotice(this.log, `node ${from} has started a reload on all nodes`);
     this.keys?.reloading();
     void this.readAgain(from === this.cluster.nodeId && node === from);
   }
@@ -187,18 +191,27 @@ export class CfgEngine implements Engine {
 
   @Request(CfgRequest.reload, empty, { flowControl: true })
   reload(_: undefined, client: Client): void {
-    this.clusterReload.begin((error, nodes) => {
-      // corosync-cfgtool 3.1.9 and later take their exit code from this key alone.
-      if (error === CsError.OK) this.database.delete(RELOAD_ERROR);
-      else this.database.set(RELOAD_ERROR, value.string(refusalOf(error, nodes)));
-      client.respond(CfgResponse.reload, error);
-    });
+    this.reloadFor(client, RELOAD_RETRIES);
   }
 
   @Request(CfgRequest.reopenLogs, empty)
   reopenLogs(_: undefined, client: Client): void {
     this.file?.reopenLogs();
     client.respond(CfgResponse.reopenLogs, this.file === undefined ? CsError.NOT_SUPPORTED : CsError.OK);
+  }
+
+  private reloadFor(client: Client, retries: number): void {
+    this.clusterReload.begin((error, nodes) => {
+      if (error === CsError.TRY_AGAIN) {
+        if (retries > 0)
+          return this.timers.timer(() => this.reloadFor(client, retries - 1)).start(RELOAD_RETRY_MS);
+        this.log.error(`the reload was cancelled: ${refusalOf(error, nodes)}`);
+      }
+      // corosync-cfgtool 3.1.9 and later take their exit code from this key alone.
+      if (error === CsError.OK) this.database.delete(RELOAD_ERROR);
+      else this.database.set(RELOAD_ERROR, value.string(refusalOf(error, nodes)));
+      client.respond(CfgResponse.reload, error);
+    });
   }
 
   private shutDown(): void {

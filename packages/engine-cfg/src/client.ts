@@ -101,8 +101,8 @@ export class CfgClient implements AsyncDisposable {
 
   /**
    * Reloads corosync.conf on all nodes, unless one of them finds an error in its file. Throws ServiceError with
-   * TRY_AGAIN if another reload is in progress or the ring has changed, and with TIMEOUT if a node has not answered
-   * within 10 s.
+   * TRY_AGAIN if another reload is in progress, and with TIMEOUT if a node has not answered within 10 s plus `token`
+   * and `consensus`. After a change of the ring, the nodes check their files again.
    */
   async reload(): Promise<ReloadResult> {
     const { ReloadAnswer, ReloadRequest } = await import('./reload-wire.js');

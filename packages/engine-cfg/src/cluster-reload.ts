@@ -1,6 +1,7 @@
 import {
   ConfigurationFile,
   CsError,
+  Database,
   inject,
   Logger,
   type NodeId,
@@ -50,14 +51,20 @@ export class ClusterReload {
   keys: KeyWatch | undefined;
   private messages!: ReloadMessages;
   private announce!: () => void;
-  private readonly round: ChangeRound<Change, 'check' | 'apply', ReloadReport>;
+  private readonly round: ChangeRound<Change, 'check' | 'synchronise' | 'apply', ReloadReport>;
 
   constructor(
     @inject(ConfigurationFile, { optional: true }) private readonly file: ConfigurationFile | undefined,
     @inject(Timers) timers: Timers,
     @inject(Logger) private readonly log: Logger,
+    @inject(Database, { optional: true }) private readonly database?: Pick<Database, 'get'>,
   ) {
-    this.round = new ChangeRound(timers, () => this.end(CsError.TIMEOUT));
+    this.round = new ChangeRound(timers, () => {
+      log.error(
+        `the reload was cancelled: node ${this.round.missing.join(', ')} has not checked its file in time`,
+      );
+      this.end(CsError.TIMEOUT);
+    });
   }
 
   /** @param announce sends corosync's message that makes all nodes apply their files */
@@ -74,9 +81,7 @@ export class ClusterReload {
     if (this.file === undefined) return done(CsError.NOT_SUPPORTED, []);
     if (this.round.change !== undefined || this.participants === undefined || this.keys?.underway)
       return done(CsError.TRY_AGAIN, []);
-    this.round.begin({ nodes: [], protections: new Map(), files: new FileComparison(), done });
-    this.round.enter('check', { nodes: this.participants, timeoutMs: CHECK_TIMEOUT_MS });
-    this.messages.check(this.round.number);
+    this.ask(this.participants, done);
   }
 
   /** Reports to node `asker` what this node's file would change. The challenge is the same for all nodes. */
@@ -119,15 +124,33 @@ export class ClusterReload {
     this.end(errors.length > 0 && !isRemoved ? CsError.INVALID_PARAM : CsError.OK);
   }
 
-  /** Ends a reload, because its nodes may have left before they reported, and new nodes were not asked. */
+  /** Suspends the first phase, because its nodes may have left before they reported, and new nodes were not asked. */
   ringChanged(): void {
     this.participants = undefined;
-    if (this.round.phase === 'check') this.end(CsError.TRY_AGAIN);
+    if (this.round.phase === 'check') this.round.enter('synchronise');
+  }
+
+  /** Ends a reload that the change of the ring has suspended. */
+  abandon(): void {
+    if (this.round.phase === 'synchronise') this.end(CsError.TRY_AGAIN);
   }
 
   synchronised(participants: readonly NodeId[]): void {
     this.participants = participants;
     this.keys?.proceed();
+    if (this.round.phase !== 'synchronise') return;
+    this.log.info('the ring has changed during a reload, so the nodes check their files again');
+    this.ask(participants, this.round.change!.done);
+  }
+
+  private ask(nodes: readonly NodeId[], done: Done): void {
+    // If a node has just failed, nobody can answer before the next ring.
+    const [token = 0, consensus = 0] = ['token', 'consensus'].map((name) =>
+      Number(this.database?.get(`runtime.config.totem.${name}`)?.value ?? 0),
+    );
+    this.round.begin({ nodes: [], protections: new Map(), files: new FileComparison(), done });
+    this.round.enter('check', { nodes, timeoutMs: CHECK_TIMEOUT_MS + token + consensus });
+    this.messages.check(this.round.number);
   }
 
   private cancelled(node: NodeId, errors: readonly string[]): void {

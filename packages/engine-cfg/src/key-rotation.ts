@@ -91,6 +91,8 @@ export class KeyRotation {
   ringChanged(): void {
     const step = this.round.phase;
     if (step !== 'reload' && step !== 'rollover') this.end(['the ring has changed']);
+    // The new key would lock out a node that is only cut off.
+    else if (step === 'reload') this.reload.abandon();
   }
 
   private distribute({ exchange }: Change): void {

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { CsError } from '@coterie/sdk';
+import { CsError, type ConfigurationFile } from '@coterie/sdk';
 import { CfgEvent, CfgRequest, CfgResponse, Shutdown } from '../dist/client-wire.js';
 import { parseAddress } from '../dist/link-wire.js';
 import { FakeNode } from './ports.js';
@@ -145,6 +145,26 @@ describe('cfg', () => {
     for (const from of [1, 2]) node.deliver(4, words(2, 0xffff), from);
     node.expire();
     assert.deepEqual(steps, ['use', 'finish']);
+  });
+
+  it('lets the reload of corosync-cfgtool wait for a change of keys, but for no more than 30 s', () => {
+    for (const [waitMs, outcome] of [
+      [29_900, { checks: 1, errors: [] }],
+      [30_000, { checks: 0, errors: [CsError.TRY_AGAIN] }],
+    ] as const) {
+      const node = new FakeNode({ file: {} as ConfigurationFile });
+      const keys = { underway: true, proceed: () => undefined };
+      let checks = 0;
+      node.reload.keys = keys;
+      node.reload.connectChecks({ check: () => checks++, verdict: () => undefined });
+      node.reload.synchronised([1, 2]);
+      node.request(node.client(), CfgRequest.reload);
+      for (let now = 0; now < 30_000; now += 100) {
+        keys.underway = now < waitMs;
+        node.timers.at(-1)!.expire();
+      }
+      assert.deepEqual({ checks, errors: node.frames.map(({ error }) => error) }, outcome);
+    }
   });
 
   it('refuses requests that it does not support or cannot carry out', () => {

@@ -9,6 +9,7 @@ import {
 } from '@coterie/sdk';
 import { FakeOutbox } from '@coterie/test-support';
 import { ClusterReload, type Done } from '../dist/cluster-reload.js';
+import { KeyRotation } from '../dist/key-rotation.js';
 import { ReloadMessage } from '../dist/reload-wire.js';
 import { ReloadEngine } from '../dist/reload.js';
 
@@ -158,13 +159,46 @@ describe('a reload of the cluster', () => {
     assert.equal((await begin(nodes[0]!))[0], CsError.OK);
   });
 
-  it('is cancelled if the ring changes before all nodes have reported', async () => {
+  it('is checked again by the nodes of the new ring, however long that takes to form', async () => {
     const { nodes, world, applied } = cluster(fine, fine);
     world.heard = false;
     const outcome = begin(nodes[0]!);
     nodes[0]!.ringChanged();
-    assert.deepEqual(await outcome, [CsError.TRY_AGAIN, []]);
+    for (const timer of world.timers) if (timer.running) timer.expire();
+    // A late report of the first round counts for nothing.
+    nodes[0]!.verdict(2, 1, wrong);
+    nodes[0]!.ringChanged();
     assert.deepEqual(applied, []);
+    world.heard = true;
+    nodes[0]!.synchronised([1]);
+    nodes[0]!.verdict(1, 1, wrong);
+    assert.deepEqual((await outcome).slice(0, 2), [CsError.OK, [{ node: 1, ...fine }]]);
+  });
+
+  it('is not applied if a node that has joined meanwhile has an error', async () => {
+    const { nodes, world, applied } = cluster(fine, wrong);
+    nodes[0]!.synchronised([1]);
+    world.heard = false;
+    const outcome = begin(nodes[0]!);
+    nodes[0]!.ringChanged();
+    world.heard = true;
+    nodes[0]!.synchronised([1, 2]);
+    assert.deepEqual([(await outcome)[0], applied], [CsError.INVALID_PARAM, []]);
+  });
+
+  it('of a key rotation is cancelled if the ring changes before all nodes have reported', () => {
+    const { nodes, world } = cluster(fine);
+    const ring = { nodes: [1], view: { members: [1] } } as unknown as Cluster;
+    const timers = { timer: () => ({ start: nothing, stop: nothing }) } as unknown as Timers;
+    const rotation = new KeyRotation(ring, nodes[0]!, nothing, timers);
+    let failures: readonly string[] = [];
+    rotation.begin((lines) => (failures = lines));
+    world.heard = false;
+    for (const step of ['offer', 'stage', 'install'] as const)
+      rotation.answered(1, { asker: 1, round: 1, step });
+    nodes[0]!.ringChanged();
+    rotation.ringChanged();
+    assert.match(failures.join(), /the reload was interrupted.*still use the old key/);
   });
 
   it('is cancelled if a node does not report in time', async () => {

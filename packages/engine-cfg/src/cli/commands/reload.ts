@@ -13,7 +13,7 @@ export default class Reload extends DaemonCommand {
     const result = await explainErrors(client.reload(), {
       [CsError.TRY_AGAIN]:
         'another reload is running, or the ring is changing: nothing has changed, try again',
-      [CsError.TIMEOUT]: 'timeout: a node did not respond within 10 s: nothing has changed',
+      [CsError.TIMEOUT]: 'timeout: a node did not respond in time: nothing has changed',
     });
     for (const { node, changed, warnings, errors } of result.nodes) {
       const keys = changed.length === 0 ? 'nothing' : changed.join(' ');
