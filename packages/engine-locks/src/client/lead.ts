@@ -1,5 +1,12 @@
+import { setTimeout } from 'node:timers/promises';
+import { CoterieError } from '@coterie/sdk';
 import { isBusy, isLost, retry } from '@coterie/sdk/client';
 import type { Lock } from './lock.js';
+
+/** The connection of a failed request may end this many milliseconds before that of the lock. */
+const LOSS_LAG_MS = 1000;
+/** How a call of an engine fails without its daemon. */
+const INTERRUPTED_CALL = /^COTERIE_E_CALL_(ABORTED|TIMEOUT|UNANSWERED)$/;
 
 /** The work of a leader. It must stop when `signal` aborts. */
 export type Leadership = (signal: AbortSignal, lock: Lock) => unknown;
@@ -29,7 +36,7 @@ export async function lead(
       await work(over, lock);
       if (!lock.signal.aborted) return;
     } catch (error) {
-      if (!over.aborted || !isAbort(error, over)) throw error;
+      if (!(over.aborted && isAbort(error, over)) && !(await failedWithLock(error, lock))) throw error;
     } finally {
       await lock.release();
     }
@@ -48,6 +55,14 @@ async function candidate(
     if (ending.aborted) return undefined;
     throw error;
   }
+}
+
+/** Whether a request has failed for the reason that has cost the lock: the daemon is gone, or has no quorum. */
+async function failedWithLock(error: unknown, { signal }: Lock): Promise<boolean> {
+  const isInterrupted = error instanceof CoterieError && INTERRUPTED_CALL.test(error.code);
+  if (!isLost(error) && !isBusy(error) && !isInterrupted) return false;
+  await setTimeout(LOSS_LAG_MS, undefined, { signal }).catch(() => undefined);
+  return signal.aborted;
 }
 
 /** Functions throw the reason of a signal, or an error with this name. */
