@@ -28,6 +28,23 @@ describe('config check without the variables of the daemon', function () {
     assert.match(said, /^1 warning: .*db.*Invalid URL.*COTERIE_E_SAM_ORDER/s);
   });
 
+  it('passes although a plugin parses a variable that is not set', async () =>
+    assert.match(await check(`JSON.parse(process.env.OPTIONS_OF_THE_DAEMON);\n${PLUGIN}`), /^0 warning: /));
+
+  for (const [what, code] of Object.entries({
+    'has a syntax error': 'const const = 1;',
+    'has a syntax error in CommonJS': `import './broken.cjs';`,
+    'imports a name that is not exported': `import { absent } from '@coterie/sdk';`,
+    'lacks a package': `import 'absent-package';`,
+    'lacks a package that it requires': `import './requires.cjs';`,
+    'defines an engine wrongly': `(await import('coterie')).defineEngine({ name: 'db', tables: {}, commands: { add: 1 } });`,
+  }))
+    it(`fails for a plugin that ${what} (in 0.1.6, and after 0.1.7)`, async () => {
+      project.write('node_modules/db/broken.cjs', 'const const = 1;');
+      project.write('node_modules/db/requires.cjs', `require('absent-package');`);
+      assert.match(await check(`${code}\n${PLUGIN}`), /^1 .*error: .*COTERIE_E_PLUGIN_IMPORT/s);
+    });
+
   it('fails for a module that exports no plugin (since 0.1.6)', async () =>
     assert.match(await check(''), /^1 error: .*COTERIE_E_PLUGIN_EXPORT/));
 });

@@ -1,8 +1,10 @@
 /** The program of `rehearseInChild`. */
+import { pathToFileURL } from 'node:url';
 import { readConfiguration, type Problem } from '@coterie/config';
 import { readPlugins, type PluginProblem } from '@coterie/core';
 import { loadForRehearsal, rehearse } from '@coterie/core/internal';
 import { CoterieError } from '@coterie/sdk';
+import { isDefect } from './import-failure.js';
 import { notRehearsed, type Place, type Rehearsal } from './rehearsal.js';
 
 const PATH_CODES: readonly string[] = ['COTERIE_E_LOG_FILE', 'COTERIE_E_STATE_WRITE'];
@@ -13,10 +15,16 @@ async function run(place: Place): Promise<Rehearsal> {
   if (configuration === undefined) return notRehearsed('it cannot be read a second time');
   // The file may be for another host, and the daemon may run as another user, with other variables.
   const severity = 'warning';
-  const all = await loadForRehearsal(plan);
+  let hasDefect = false;
+  const all = await loadForRehearsal(plan, (path) =>
+    import(pathToFileURL(path).href).catch((error: unknown) => {
+      hasDefect ||= isDefect(error);
+      throw error;
+    }),
+  );
   const isImported = ({ packageName }: { readonly packageName: string | undefined }): boolean =>
     packageName === undefined || all.importTimes.has(packageName);
-  if (all.problems.some(isImported)) return { problems: [], pluginProblems: all.problems };
+  if (hasDefect || all.problems.some(isImported)) return { problems: [], pluginProblems: all.problems };
   // The plugins that could be imported still check their sections.
   const loaded =
     all.problems.length === 0

@@ -22,8 +22,10 @@ import { placeProblems, type Places } from './places.js';
 const silent = loggerOf(() => undefined);
 
 /** Imports plugins only for {@link rehearse}, so without supervision. */
-export function loadForRehearsal({ order, choices }: PluginPlan): Promise<LoadResult> {
-  const importModule = (path: string): Promise<unknown> => import(pathToFileURL(path).href);
+export function loadForRehearsal(
+  { order, choices }: PluginPlan,
+  importModule = (path: string): Promise<unknown> => import(pathToFileURL(path).href),
+): Promise<LoadResult> {
   const timers = new SystemTimers(systemClock);
   return loadPlugins(order, { importModule, timers, clock: systemClock }, choices?.providers);
 }

@@ -15,7 +15,7 @@ interface CheckResult {
 export default class ConfigCheck extends Command {
   static override summary = 'List all problems of a corosync.conf';
   static override description =
-    'Checks the file as "coteried -t" of this project would, and so runs the code of its plugins. A plugin that throws or exits, as without its environment, is only a warning. Exit code 1: the file or a plugin has errors.';
+    'Checks the file as "coteried -t" of this project would, and so runs the code of its plugins. A plugin whose own code throws or exits, as without its environment, is only a warning; one that cannot be loaded is an error. Exit code 1: the file or a plugin has errors.';
   static override enableJsonFlag = true;
   static override args = { file: Args.string({ description: 'The file', required: true }) };
   static override flags = {
