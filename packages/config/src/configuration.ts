@@ -148,7 +148,7 @@ export interface KeyFile {
 export type SectionSchema = Readonly<Record<string, unknown>>;
 
 /** The value of a setting, or why there is none, such as `is empty`. */
-export type SettingText = string | { readonly fault: string };
+export type SettingText = string | { readonly fault: string; readonly isEmpty?: boolean };
 
 /** What `NAME_file` and `NAME_env` refer to. */
 export interface SettingSources {

@@ -66,6 +66,7 @@ describe('The section of a program', () => {
 
   describe('with environment_file', () => {
     const LINE = 'environment_file: /etc/web.env';
+    const BASE64 = 'aB3/'.repeat(15);
 
     /** Each case has a file, its variables, and the beginning of its one warning. */
     const cases: Record<string, readonly [file: string, variables: readonly string[], warning?: RegExp]> = {
@@ -96,6 +97,25 @@ describe('The section of a program', () => {
         ['A="hunter2', 'B=b', "C='c"],
         /lines 1, 3 .*quotes/,
       ],
+      'a quote that takes in later assignments': [
+        'A="hunter2\nB=1\nC=5"\nD=2',
+        ['A=hunter2\nB=1\nC=5', 'D=2'],
+        /line 1 .*assignments up to there/,
+      ],
+      'quoted INI and base64': [
+        `A="[db]\nhost=x"\nB="${BASE64}\nQQ=="`,
+        ['A=[db]\nhost=x', `B=${BASE64}\nQQ==`],
+      ],
+      'variables below headings': ['A=shop\n[db]\nhost=x', ['A=shop', 'host=x'], /line 2 .*skipped/],
+      'a heading behind an empty variable': ['A=\n[db]\nHOST=x', ['A=', 'HOST=x'], /line 2 .*skipped/],
+      'a list in brackets': ['A=[a]\nB=1\nDEBUG', ['A=[a]', 'B=1'], /line 3 .*skipped/],
+      'an empty variable behind a key': [`A=${BASE64}\nFOO=`, [`A=${BASE64}`, 'FOO=']],
+      'a bare name behind a key': [`A=${BASE64}\nDEBUG`, [`A=${BASE64}`], /line 2 .*skipped/],
+      'a bare name behind a hexadecimal key': [
+        `A=${'0f'.repeat(32)}\nHOME`,
+        [`A=${'0f'.repeat(32)}`],
+        /line 2 .*skipped/,
+      ],
       backslashes: ['A=x\\\nB="c \\"d\\"\\n"', ['A=x\\', 'B=c "d"\\n'], /lines 1, 2 .*backslash/],
     };
     for (const [what, [file, variables, warning]] of Object.entries(cases))
@@ -112,6 +132,15 @@ describe('The section of a program', () => {
         'KEY=-----BEGIN\nhunter2\nAA==\n-----END',
         `KEY=${'k'.repeat(64)}\nhunter2=`,
         'KEY={\n  "a": "b=hunter2"\n}',
+        `KEY=${BASE64}\nAB12`,
+        `KEY=${BASE64}\nQQ==`,
+        `KEY=${BASE64}\n${BASE64}\nQUI=`,
+        `KEY=${BASE64}\n${BASE64}\nhunter2=`,
+        `KEY=-----BEGIN\n${BASE64}\nQQ==\n=abcd\n-----END`,
+        'INI=\n[db]\npassword = hunter2',
+        'INI=debug=1\n[db]\npassword=hunter2',
+        'INI=[db]\nlog.level=1\npassword=hunter2',
+        'INI=[main]\n[db]\nPASSWORD=hunter2',
       ]) {
         const result = read(LINE, text);
         assert.deepEqual(result.program?.['environment'], [text]);

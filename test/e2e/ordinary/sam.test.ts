@@ -130,6 +130,26 @@ describe('ordinary programs under sam', function () {
     assert.deepEqual(linesOf('log'), ['works', 'drained']);
   });
 
+  it('get the text of an environment_file with one value, and the variables of others (after 0.1.7)', async () => {
+    const line = 'aB3/'.repeat(19);
+    const values = ['[db]\nhost=x\n\n[cache]\nsize=5', `${line}\n${line}\nQQ==`];
+    const files = [...values.map((value) => `V=${value}\n`), 'A=1\nDEBUG\nV=2\n', ''];
+    await start(
+      ...files.map((text, i) =>
+        section(
+          `web${i}`,
+          `printf '%s\\n' "$V" end >${project.folder}/out${i}`,
+          `environment_file: ${project.write(`${i}.env`, text)}`,
+        ),
+      ),
+    );
+    await project.until(() => files.every((_, i) => linesOf(`out${i}`).at(-1) === 'end'), 'the programs');
+    assert.deepEqual(
+      files.map((_, i) => linesOf(`out${i}`).slice(0, -1).join('\n')),
+      [...values, '2', ''],
+    );
+  });
+
   it('have all 500 lines of a job in the log', async () => {
     await start(section('job', `seq -f 'migrated row %g.' 500`));
     await daemon.says(/row 500\./);

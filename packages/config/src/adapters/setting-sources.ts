@@ -33,7 +33,7 @@ function readText(folder: string, path: string): SettingText {
     if (status.size > MAX_FILE_BYTES) return { fault: `has more than ${MAX_FILE_BYTES} bytes` };
     const bytes = readFileSync(file);
     if (!isUtf8(bytes) || bytes.includes(0)) return { fault: 'is not text in UTF-8' };
-    return bytes.toString().replace(/^\ufeff|\r?\n$/g, '') || { fault: 'is empty' };
+    return bytes.toString().replace(/^\ufeff|\r?\n$/g, '') || { fault: 'is empty', isEmpty: true };
   } catch (error) {
     return { fault: `cannot be read (${(error as NodeJS.ErrnoException).code})` };
   }

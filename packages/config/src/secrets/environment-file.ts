@@ -3,6 +3,9 @@ const ASSIGNMENT = /^\s*(?:export\s+)?([A-Za-z_]\w*)\s*=(.*)$/s;
 const NAME = /^[A-Za-z_]\w*=/;
 /** A line that is meant as a variable: a name without a value, or a name with dots or dashes. */
 const MALFORMED = /^\s*(?:export\s+)?(?:[A-Z_][A-Z\d_]*\s*$|[A-Za-z_]\w*[.-][\w.-]*\s*=)/;
+const INI_SECTION = /^\s*\[[^\]]+\]\s*$/;
+/** The end of a full line of wrapped base64, whose narrowest usual width is 60. Hexadecimal text has only one case. */
+const WRAPPED = /^(?=.*[a-z])(?=.*[A-Z])[A-Za-z\d+/]{60}$/;
 /** The text up to the closing quote, and the rest of that line. */
 const CLOSING: Readonly<Record<string, RegExp | undefined>> = {
   '"': /^((?:[^"\\]|\\.)*)"(.*)$/s,
@@ -10,7 +13,7 @@ const CLOSING: Readonly<Record<string, RegExp | undefined>> = {
 };
 
 /** Why a line may not mean what its author thinks. With the last three, systemd and dotenv read it differently. */
-export type Doubt = 'skipped' | 'whole' | 'comment' | 'quotes' | 'backslash';
+export type Doubt = 'skipped' | 'whole' | 'unclosed' | 'comment' | 'quotes' | 'backslash';
 
 export interface Environment {
   /** Each as `NAME=value`. */
@@ -37,14 +40,30 @@ export function parseEnvironment(text: string): Environment {
     }
     if (doubt !== undefined) (doubts.get(doubt) ?? doubts.set(doubt, []).get(doubt)!).push(number);
   }
-  // A file with one unquoted value of several lines, such as a certificate, is that variable.
-  const continued = doubts.get('skipped')?.find((number) => !MALFORMED.test(lines[number - 1]!));
-  return variables.length === 1 &&
+  const skipped = doubts.get('skipped') ?? [];
+  const continued = skipped.find(
+    (number) => !MALFORMED.test(lines[number - 1]!) || endsBase64(lines, number - 1),
+  );
+  const isWhole =
     NAME.test(text) &&
-    continued !== undefined &&
-    !isQuoted(text, variables[0]!)
-    ? { variables: [text], doubts: new Map([['whole', [continued]]]) }
+    skipped.length > 0 &&
+    (variables.length === 1 && continued !== undefined
+      ? !isQuoted(text, variables[0]!)
+      : isIni(lines, variables));
+  // A file with one unquoted value of several lines, such as a certificate, is that variable.
+  return isWhole
+    ? { variables: [text], doubts: new Map([['whole', [continued ?? skipped[0]!]]]) }
     : { variables, doubts };
+}
+
+/** Whether the first value begins an INI text, whose settings only look like further variables. */
+function isIni([head = '', ...rest]: readonly string[], variables: readonly string[]): boolean {
+  const inline = head.slice(assignedName(head).length);
+  const [first = '', ...more] = [inline, ...rest].filter((line) => !BLANK.test(line));
+  const hasMoreSections = more.some((line) => INI_SECTION.test(line));
+  if (INI_SECTION.test(inline) && hasMoreSections) return true;
+  const begins = INI_SECTION.test(first) || (hasMoreSections && ASSIGNMENT.test(inline));
+  return begins && !variables.slice(1).some((variable) => /^[A-Z_][A-Z\d_]*=/.test(variable));
 }
 
 /** The `NAME=` with which a text begins, or ''. */
@@ -62,8 +81,23 @@ function isQuoted(text: string, variable: string): boolean {
 function endsWrappedBase64(lines: readonly string[], at: number): boolean {
   const [previous = '', line = '', next = ''] = [lines[at - 1], lines[at], lines[at + 1]];
   if (!/^[A-Za-z\d]+==?$/.test(line)) return false;
+  // The name of an empty variable has no lower case and no second `=`, and follows no line of base64 alone.
+  if (endsBase64(lines, at) && (/[a-z]|==/.test(line) || !previous.includes('='))) return true;
   const isPadded = line.length % 4 === 0 && /[a-z]/.test(line);
   return next.startsWith('-----END') || (isPadded && /^[A-Za-z\d+/]{64}$/.test(previous.slice(-64)));
+}
+
+function endsBase64(lines: readonly string[], at: number): boolean {
+  const [previous = '', line = ''] = [lines[at - 1], lines[at]];
+  return line.length % 4 === 0 && /^[A-Za-z\d+/]+=*$/.test(line) && WRAPPED.test(previous.slice(-60));
+}
+
+/** Whether the lines of a quoted value suggest that its own closing quote is missing. Keys and INI texts do not. */
+function takesInAssignments(parts: readonly string[]): boolean {
+  if (/^\s*(-----BEGIN|\[)/.test(parts.join('\n'))) return false;
+  return parts.some(
+    (line, at) => at > 0 && /^(export\s+)?[A-Za-z_]\w*=/.test(line) && !endsWrappedBase64(parts, at),
+  );
 }
 
 function doubtOfUnquoted(value: string): Doubt | undefined {
@@ -96,7 +130,7 @@ function valueAt(
     return {
       value: hasEscapes ? value.replaceAll(/\\(["\\$`])/g, '$1') : value,
       last,
-      doubt: hasEscapes ? 'backslash' : undefined,
+      doubt: takesInAssignments(parts) ? 'unclosed' : hasEscapes ? 'backslash' : undefined,
     };
   }
   return asWritten('quotes');

@@ -13,6 +13,7 @@ const DOUBTS: Readonly<Record<Doubt, string>> = {
   skipped: 'skipped, because that is not NAME=value with a name of letters, digits and _',
   whole:
     'that is not NAME=value, so the whole file is one variable. Put quotes around a value of several lines',
+  unclosed: 'the quote is closed only in a later line, so the assignments up to there are part of this value',
   comment:
     'the comment is part of the value. Move it to a line of its own, or put quotes around the whole value',
   quotes: 'the quotes are part of the value, because it is not enclosed in one pair of " or \'',
@@ -71,9 +72,11 @@ export function resolveSettings(
       const { isSecret = false, hasVariables = false } = cursorAt(key) ?? {};
       const name = [...path, key].join('.');
       const isInline = target === undefined;
-      const value = isInline ? item.value : read(item, name, input, problems);
-      const isEnvironmentFile = hasVariables && item.key === `${key}_file` && value !== undefined;
-      for (const each of isEnvironmentFile ? variablesIn(value, item, problems) : [value ?? ''])
+      const isEnvironmentFile = hasVariables && item.key === `${key}_file`;
+      const value = isInline ? item.value : read(item, name, input, problems, isEnvironmentFile);
+      for (const each of isEnvironmentFile && value !== undefined
+        ? variablesIn(value, item, problems)
+        : [value ?? ''])
         resolved.items.push({ ...item, key, value: each });
       if (isSecret || hasVariables || !isInline)
         hidden.push({ path: [...path, key], line: item.line, value, isSecret, isInline });
@@ -116,6 +119,7 @@ function read(
   name: string,
   { sources }: LoadInput,
   problems: Problems,
+  mayBeEmpty: boolean,
 ): string | undefined {
   // A secret is easily pasted where its place belongs.
   const place = /^(\.{0,2}\/|[A-Z][A-Z0-9_]*$)/.test(value) ? ` ${shown(value)}` : '';
@@ -123,6 +127,7 @@ function read(
   const what = `${name} comes from the ${isFile ? 'file' : 'environment variable'}${place}`;
   const found = isFile ? sources?.file(value) : sources?.variable(value);
   if (typeof found === 'string') return found;
+  if (mayBeEmpty && found?.isEmpty) return '';
   const fault = found?.fault ?? 'cannot be read here';
   if (isFile || sources?.isOfNode)
     problems.error('COTERIE_E_CONFIG_SOURCE', line, `${what}, which ${fault}.`);
