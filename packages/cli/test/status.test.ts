@@ -172,6 +172,22 @@ describe('The findings of status', () => {
     }
   });
 
+  it('take the severity of a problem and the other waits from their keys, whatever the texts are', () => {
+    const found = (serves: string, others?: string): string[][] => {
+      const troubled = new Map(keys)
+        .set('runtime.state.problem.board.unwritable', value.string('cannot write'))
+        .set('runtime.state.serves.board.unwritable', value.string(serves))
+        .set('runtime.state.waiting', value.string(serves === 'yes' ? 'shop cannot write' : 'reworded'));
+      if (others !== undefined) troubled.set('runtime.state.other_waits', value.string(others));
+      return findings(snapshot(troubled, ring([1, 2, 3], 4))).map(({ severity, what }) => [severity, what]);
+    };
+    assert.deepEqual(found('no'), [['error', 'The engine board cannot write.']]);
+    assert.deepEqual(found('yes', 'shop cannot write'), [
+      ['warning', 'The engine board cannot write.'],
+      ['warning', 'Not ready: shop cannot write.'],
+    ]);
+  });
+
   it('name a program that does not stay up, its end and its restart', () => {
     const program = (name: string, record: Record<string, DatabaseValue>) =>
       Object.entries(record).map(([key, one]) => [`resources.process.${name}.${key}`, one] as const);

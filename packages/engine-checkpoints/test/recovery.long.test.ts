@@ -282,6 +282,10 @@ describe('durable state in doubt', function () {
       [true, true, false],
     );
     assert.match(problem(d, 3, 'unwritable'), /no space left/);
+    assert.deepEqual(
+      [d.key(3, 'state.serves.checkpoints.unwritable'), d.key(3, 'state.other_waits')],
+      ['no', undefined],
+    );
     d.c.disk(3).noSpace = false;
     await d.intact();
   });

@@ -54,6 +54,7 @@ export function snapshot(keys: Keys, ring: RingStatus): Snapshot {
     waiting: text(keys, 'runtime.state.waiting'),
     waitingCode: text(keys, 'runtime.state.code'),
     problems: stateProblems(keys),
+    otherWaits: text(keys, 'runtime.state.other_waits'),
     unwritable: text(keys, 'runtime.state.unwritable'),
     discarded: text(keys, 'runtime.state.discarded')?.replace(/^\d+: /, ''),
     aside: suspendedEngines(keys),
@@ -275,7 +276,14 @@ function stateProblems(keys: Keys): StateProblem[] {
   const prefix = 'runtime.state.problem.';
   return [...keys.keys()].flatMap((key) => {
     const [engine, kind] = key.startsWith(prefix) ? key.slice(prefix.length).split('.') : [];
-    return engine && kind ? [{ engine, kind, text: text(keys, key) ?? '' }] : [];
+    if (!engine || !kind) return [];
+    const serves = text(keys, `runtime.state.serves.${engine}.${kind}`);
+    return {
+      engine,
+      kind,
+      text: text(keys, key) ?? '',
+      serves: serves === undefined ? serves : serves === 'yes',
+    };
   });
 }
 

@@ -134,6 +134,8 @@ export interface StateProblem {
   readonly engine: string;
   readonly kind: string;
   readonly text: string;
+  /** Whether the engine serves all the same. Undefined for daemons up to 0.1.7. */
+  readonly serves?: boolean | undefined;
 }
 
 /** The state of a node and its ring, as `coterie status --json` prints it. */
@@ -202,6 +204,8 @@ export interface Snapshot {
   readonly waitingCode: string | undefined;
   /** What `runtime.state.problem.*` says. */
   readonly problems?: readonly StateProblem[];
+  /** With `problems`: the part of `waiting` that they do not explain. */
+  readonly otherWaits?: string | undefined;
   /** Says that the daemon cannot write to its state folder. */
   readonly unwritable?: string | undefined;
   /** The last replicated state that this node has lost or discarded. */

@@ -9,6 +9,8 @@ export interface Readiness {
   /** Why it does not serve, as a sentence. */
   readonly waiting: string | undefined;
   readonly problems: readonly Problem[];
+  /** Whether `waiting` only repeats one of the problems. */
+  readonly waitsForProblem?: boolean;
 }
 
 export function readinessOf({ identity: { name }, engine, participation }: RunningEngine): Readiness {
@@ -21,12 +23,12 @@ export function readinessOf({ identity: { name }, engine, participation }: Runni
     return blocked(name, unloaded ?? (why === excluded ? 'conflict' : 'failed'), `is suspended: ${why}`);
   if (custodian?.dormant) return { name, waiting: undefined, problems: [] };
   const problems = [...participation.problems.values()];
-  const reason =
+  const earlier =
     (verdict?.kind === 'writable' ? undefined : verdict?.reason) ??
-    (backlog && 'still gets its state from the other members') ??
-    problems.find(({ serves }) => !serves)?.text ??
-    verdict?.unready;
-  return { name, waiting: reason && `${name} ${reason}`, problems };
+    (backlog && 'still gets its state from the other members');
+  const problem = earlier === undefined ? problems.find(({ serves }) => !serves) : undefined;
+  const reason = earlier ?? problem?.text ?? verdict?.unready;
+  return { name, waiting: reason && `${name} ${reason}`, problems, waitsForProblem: problem !== undefined };
 }
 
 /** Returns the engines that this node should run, but has no instance of. */
@@ -51,5 +53,10 @@ export function observed({ waiting, problems }: Readiness): Pick<ObservedEngine,
 }
 
 function blocked(name: string, kind: EngineProblem, text: string): Readiness {
-  return { name, waiting: `${name} ${text}`, problems: [{ kind, text, serves: false }] };
+  return {
+    name,
+    waiting: `${name} ${text}`,
+    problems: [{ kind, text, serves: false }],
+    waitsForProblem: true,
+  };
 }

@@ -99,7 +99,9 @@ export class StateKeys {
     const { engines } = this.inventory;
     const all = [...engines.map(readinessOf), ...this.absent];
     const ofRing = whyRingNotReady(state);
-    const reasons = ofRing === undefined ? all.flatMap(({ waiting }) => waiting ?? []) : [ofRing];
+    const waits = (of: readonly Readiness[]): string[] =>
+      ofRing === undefined ? of.flatMap(({ waiting }) => waiting ?? []) : [ofRing];
+    const reasons = waits(all);
     if (reasons.length === 0) {
       this.firstReady?.();
       this.firstReady = undefined;
@@ -113,6 +115,8 @@ export class StateKeys {
     this.showProblems(all);
     this.show('runtime.state.code', blocked[0]?.participation.verdict!.code ?? '');
     this.show('runtime.state.force', effects.join('\n'));
+    const others = [...waits(all.filter(({ waitsForProblem }) => !waitsForProblem)), ...this.owners.unready];
+    this.show('runtime.state.other_waits', this.problems.size > 0 ? others.join('; ') : '');
     this.show('runtime.state.waiting', reasons.join('; '));
     database.set('runtime.state.ready', value.u8(Number(reasons.length === 0)));
     for (const { identity, participation } of engines)
@@ -128,7 +132,10 @@ export class StateKeys {
     const before = this.problems;
     this.problems = new Map();
     for (const { name, problems } of all)
-      for (const { kind, text } of problems) this.problems.set(`runtime.state.problem.${name}.${kind}`, text);
+      for (const { kind, text, serves } of problems) {
+        this.problems.set(`runtime.state.serves.${name}.${kind}`, serves ? 'yes' : 'no');
+        this.problems.set(`runtime.state.problem.${name}.${kind}`, text);
+      }
     for (const key of [...before.keys(), ...this.problems.keys()])
       this.show(key, this.problems.get(key) ?? '');
   }
