@@ -10,7 +10,8 @@ export function divideAtDashes(argv: readonly string[]): { own: string[]; progra
 /**
  * The exit code for a program that did not start. As in a shell, 127 means that it does not exist, and 126 that it
  * cannot run.
+ * @param code the system's error. Without it, `reason` is searched for one.
  */
-export function launchCode(reason: string): 126 | 127 {
-  return /\bENOENT\b/.test(reason) ? 127 : 126;
+export function launchCode(reason: string, code?: string): 126 | 127 {
+  return /\bENOENT\b/.test(code ?? reason) ? 127 : 126;
 }

@@ -28,6 +28,8 @@ namespace {
 using Time = long long;
 
 constexpr Time kNever = LLONG_MAX;
+/** How the supervisor writes Infinity. */
+constexpr Time kInfinity = (1LL << 53) - 1;
 /** A daemon's parent may exit before the daemon has called setsid. */
 constexpr Time kDetachTimeout = 1000;
 /** The interval between searches for a daemon, and between rounds of SIGKILL. */
@@ -145,12 +147,15 @@ class Keeper {
     last_signal_ = signal;
     follows_ = false;
     workers_at_ = worker_delay > 0 ? Now() + worker_delay : kNever;
-    SignalDescendants(signal, leader_, worker_delay > 0);
+    reloads_ = signal == SIGHUP && worker_delay == kInfinity;
+    SignalDescendants(signal, leader_, worker_delay > 0 ? ReachBeforeDelay() : Reach::kAll);
   }
+
+  Reach ReachBeforeDelay() const { return reloads_ && main_ != 0 ? Reach::kGroup : Reach::kAllButWorkers; }
 
   void SignalWorkers() {
     workers_at_ = kNever;
-    SignalDeferred(last_signal_, true);
+    SignalDeferred(last_signal_, Reach::kAll);
   }
 
   void Enforce(Time now) {
@@ -181,7 +186,7 @@ class Keeper {
       siginfo_t child = {};
       if (waitid(P_ALL, 0, &child, WEXITED | WNOHANG | WNOWAIT) != 0) return false;
       if (child.si_pid == 0) {
-        if (reaped) SignalDeferred(last_signal_, false);
+        if (reaped) SignalDeferred(last_signal_, ReachBeforeDelay());
         return true;
       }
       const bool detached = getsid(child.si_pid) != leader_;
@@ -264,6 +269,8 @@ class Keeper {
   bool leased_ = false;
   bool expired_ = false;
   int last_signal_ = 0;
+  /** Whether the last signal is a reload, which ends no other process while the main one runs. */
+  bool reloads_ = false;
   /** When the workers get the last signal, if their parents have not ended them. */
   Time workers_at_ = kNever;
   Time kill_at_ = kNever;

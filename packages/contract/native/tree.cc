@@ -101,29 +101,50 @@ bool AddDescendants(List& list) {
   return true;
 }
 
-/** Whether the first argument of a process is one of these programs. Unlike its executable, any user may read that. */
-bool IsOneOf(pid_t pid, std::initializer_list<const char*> names) {
-  char text[256];
-  snprintf(text, sizeof text, "/proc/%d/cmdline", pid);
+/** Reads the beginning of a file of a process. The text is empty if the process has ended. */
+template <size_t Size>
+void ReadOf(pid_t pid, const char* name, char (&text)[Size]) {
+  snprintf(text, Size, "/proc/%d/%s", pid, name);
   FILE* file = fopen(text, "re");
-  if (file == nullptr) return false;
-  text[fread(text, 1, sizeof text - 1, file)] = '\0';
-  fclose(file);
+  text[file == nullptr ? 0 : fread(text, 1, Size - 1, file)] = '\0';
+  if (file != nullptr) fclose(file);
+}
+
+/** Decides by the first argument. Unlike the executable, any user may read that. */
+bool IsShell(pid_t pid) {
+  char text[256];
+  ReadOf(pid, "cmdline", text);
   const char* slash = strrchr(text, '/');
-  const char* name = slash == nullptr ? text : slash + 1;
-  return std::any_of(names.begin(), names.end(), [&](const char* each) { return strcmp(each, name) == 0; });
+  for (const char* shell : {"sh", "ash", "bash", "dash", "ksh", "zsh"}) {
+    if (strcmp(shell, slash == nullptr ? text : slash + 1) == 0) return true;
+  }
+  return false;
+}
+
+bool Catches(pid_t pid, int signal) {
+  char text[8192];
+  ReadOf(pid, "status", text);
+  const char* mask = strstr(text, "\nSigCgt:");
+  return mask != nullptr && (strtoull(strchr(mask, ':') + 1, nullptr, 16) >> (signal - 1) & 1) != 0;
 }
 
 /**
- * Whether a process has its own group only because of `timeout` or of a shell's job control. Its parent will not end it:
- * a shell does not even run its trap before its foreground job has ended.
+ * Whether a process belongs to a script with a trap, and has its own group only because of `timeout` or job control.
+ * Nobody would end it, because a shell runs its trap only after its foreground job.
  */
-bool IsJob(const Process& process) {
+bool IsJob(const List& descendants, const Process& process, int signal) {
   if (process.pid != process.group || getsid(process.pid) == process.pid) return false;
-  return IsOneOf(process.pid, {"timeout"}) || IsOneOf(process.parent, {"sh", "ash", "bash", "dash", "ksh", "zsh"});
+  for (const Process* child = &process; child != descendants.end() && IsShell(child->parent);) {
+    const pid_t shell = child->parent;
+    if (Catches(shell, signal)) return true;
+    child = std::find_if(descendants.begin(), descendants.end(), [&](const Process& each) { return each.pid == shell; });
+  }
+  return false;
 }
 
-void SignalDeferredAmong(const List& descendants, int signal, bool all) {
+/** Moves the processes that get the signal now from `deferred` to `due`. */
+void TakeDue(const List& descendants, int signal, Reach reach, Vector<pid_t>& due) {
+  if (reach == Reach::kGroup) return;
   const pid_t self = getpid();
   Vector<pid_t> groups, remaining;
   for (const Process& each : descendants) {
@@ -131,42 +152,45 @@ void SignalDeferredAmong(const List& descendants, int signal, bool all) {
   }
   std::sort(groups.begin(), groups.end());
   std::sort(deferred.begin(), deferred.end());
-  Vector<pid_t> due;
   // Parents come before their children.
   for (const Process& each : descendants) {
     if (!std::binary_search(deferred.begin(), deferred.end(), each.pid)) continue;
-    bool is_due = all || std::binary_search(groups.begin(), groups.end(), each.group);
-    if (!is_due && IsJob(each) && std::find(remaining.begin(), remaining.end(), each.parent) == remaining.end()) {
+    bool is_due = reach == Reach::kAll || std::binary_search(groups.begin(), groups.end(), each.group);
+    if (!is_due && IsJob(descendants, each, signal) && std::find(remaining.begin(), remaining.end(), each.parent) == remaining.end()) {
       groups.Add(each.group);
       std::sort(groups.begin(), groups.end());
       is_due = true;
     }
     (is_due ? due : remaining).Add(each.pid);
   }
-  for (const pid_t pid : due) kill(pid, signal);
   deferred.size = 0;
   for (const pid_t pid : remaining) deferred.Add(pid);
 }
 
 }  // namespace
 
-void SignalDescendants(int signal, pid_t group, bool defers) {
+void SignalDescendants(int signal, pid_t group, Reach reach) {
   List descendants;
   // The id of an empty group may have been reused.
   bool populated = !AddDescendants(descendants);
-  for (const Process& each : descendants) populated |= each.group == group;
-  // Unlike the list, a signal to a group misses no concurrent fork.
-  if (populated) kill(-group, signal);
   deferred.size = 0;
   for (const Process& each : descendants) {
-    if (each.group != group) deferred.Add(each.pid);
+    if (each.group == group) populated = true;
+    else deferred.Add(each.pid);
   }
-  SignalDeferredAmong(descendants, signal, !defers);
+  // The jobs are found first, because the signal may end their shells.
+  Vector<pid_t> due;
+  TakeDue(descendants, signal, reach, due);
+  // Unlike the list, a signal to a group misses no concurrent fork.
+  if (populated) kill(-group, signal);
+  for (const pid_t pid : due) kill(pid, signal);
 }
 
-void SignalDeferred(int signal, bool all) {
+void SignalDeferred(int signal, Reach reach) {
   List descendants;
-  if (deferred.size > 0 && AddDescendants(descendants)) SignalDeferredAmong(descendants, signal, all);
+  Vector<pid_t> due;
+  if (deferred.size > 0 && AddDescendants(descendants)) TakeDue(descendants, signal, reach, due);
+  for (const pid_t pid : due) kill(pid, signal);
 }
 
 pid_t ChildOutside(pid_t session) {

@@ -5,15 +5,23 @@
 
 namespace coterie {
 
-/**
- * Signals each descendant once. Without a usable /proc, this reaches only the process group `group`.
- * @param defers leaves the workers to SignalDeferred: those in another group than `group`, the children of this process,
- * and the jobs that `timeout` or a shell has put into a group
- */
-void SignalDescendants(int signal, pid_t group, bool defers);
+/** The processes that get a signal now. */
+enum class Reach {
+  /** Only the program's process group. */
+  kGroup,
+  /** Also the groups of orphans, and the jobs of scripts. The others are workers, which their parents may end. */
+  kAllButWorkers,
+  kAll,
+};
 
-/** Signals the workers that the last SignalDescendants has left out: all, or those whose group has lost its parent since. */
-void SignalDeferred(int signal, bool all);
+/**
+ * Signals the descendants within `reach` once, and leaves the others to SignalDeferred. Without a usable /proc, this
+ * reaches only the program's process group `group`.
+ */
+void SignalDescendants(int signal, pid_t group, Reach reach);
+
+/** Signals those that the last SignalDescendants has left out, and that are within `reach` now. */
+void SignalDeferred(int signal, Reach reach);
 
 /** Returns a child that is not in this session, or 0. */
 pid_t ChildOutside(pid_t session);

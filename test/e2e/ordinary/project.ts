@@ -24,10 +24,13 @@ import {
 
 /** The built checkout that is tested. */
 const RELEASE = resolve(process.env['SCENARIO_PROJECT'] ?? ROOT);
+/** The version of the release that $SCENARIO_PROJECT names. */
+export const SCENARIO_VERSION = process.env['SCENARIO_PROJECT'] && packageJson(RELEASE).version;
 const NOT_AT_RUN_TIME = /\/packages\/[^/]+\/(src|test|dist-test)$|\.(map|d\.ts|tsbuildinfo)$/;
 
 interface PackageJson {
   readonly name: string;
+  readonly version: string;
   readonly dependencies: Readonly<Record<string, string>>;
 }
 

@@ -22,8 +22,8 @@ export default class Exec extends DaemonCommand {
       stdio: 'inherit',
       env: { ...process.env, COTERIE_RUN_DIR: this.runDir(flags) },
     });
-    const ended = once(child, 'exit').catch((cause: Error) => {
-      process.exitCode = launchCode(cause.message);
+    const ended = once(child, 'exit').catch((cause: NodeJS.ErrnoException) => {
+      process.exitCode = launchCode(cause.message, cause.code);
       throw new CoterieError('COTERIE_E_USAGE', `cannot run ${program}: ${cause.message}`, { cause });
     });
     // The program decides what a signal means. A terminal also sends its signals to the program itself.

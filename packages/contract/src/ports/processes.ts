@@ -62,8 +62,15 @@ export const CHANNEL_LIMIT = 2 * 1024 * 1024;
 export type ProcessEnd =
   | { readonly kind: 'exit'; readonly code: number }
   | { readonly kind: 'signal'; readonly signal: string }
-  /** The program never ran. `reason` comes from the operating system. */
-  | { readonly kind: 'not-started'; readonly reason: string }
+  /** The program never ran. `reason` comes from the operating system. Releases up to 0.1.7 give only that. */
+  | {
+      readonly kind: 'not-started';
+      readonly reason: string;
+      /** What has failed: the start of the keeper, the change of the user or of the directory, or the program's start. */
+      readonly step?: 'keeper' | 'setuid' | 'chdir' | 'spawn';
+      /** The system's error, such as `ENOENT`. */
+      readonly code?: string | undefined;
+    }
   /** The daemon did not start the process itself, so it cannot know. */
   | { readonly kind: 'unknown' };
 
@@ -101,8 +108,8 @@ export interface ProcessGroup extends ProcessIdentity {
    * Sends a signal such as `SIGTERM` to every process of the group. `undefined` sends none and only checks. Returns
    * false if the group has no process left.
    * @param workerDelay under a keeper, lets the program end its own workers: a child in a process group of its own gets
-   * the signal only when its ancestors have ended, or after so many milliseconds. Default 0. A job under `timeout` or
-   * under a shell's job control is no worker.
+   * the signal only when its ancestors have ended, or after so many milliseconds. Default 0. The job of a shell that
+   * traps the signal is no worker. SIGHUP with Infinity is a reload: while the leader runs, only its group gets that.
    * @throws TypeError if this system has no such signal
    */
   signal(name: string | undefined, workerDelay?: number): boolean;

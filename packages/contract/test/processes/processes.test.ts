@@ -52,6 +52,20 @@ describe('SystemProcesses', () => {
     }
   });
 
+  it('names the step and the code of a failed start, with and without a keeper', async () => {
+    const cause = async (more: Partial<ProgramToStart>): Promise<unknown> => {
+      const end = await new Run('true', more).end;
+      return end.kind === 'not-started' && [end.step, end.code];
+    };
+    for (const keeper of [undefined, {}]) {
+      assert.deepEqual(await cause({ keeper, command: ['/no/such/program'] }), ['spawn', 'ENOENT']);
+      assert.deepEqual(await cause({ keeper, command: ['/dev/null'] }), ['spawn', 'EACCES']);
+      assert.deepEqual(await cause({ keeper, user: 'nobody' }), ['setuid', undefined]);
+    }
+    const step = processes.keeperProblem() === undefined ? 'chdir' : 'spawn';
+    assert.deepEqual(await cause({ keeper: {}, directory: '/no/such/folder' }), [step, 'ENOENT']);
+  });
+
   it('gives it the environment that it was told and nothing else', async () => {
     const { PATH } = environment;
     const run = new Run('env | grep -v -e ^PWD= -e ^_= -e ^SHLVL= | sort >&3', {

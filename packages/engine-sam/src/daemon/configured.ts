@@ -16,6 +16,7 @@ export interface ProcessSection {
   readonly health_interval: number;
   readonly warn_signal: string;
   readonly kill_timeout: number;
+  readonly worker_delay?: number;
   readonly backoff: number;
   readonly backoff_max: number;
   readonly max_restarts?: number;
@@ -56,6 +57,7 @@ export function termsOf(section: ProcessSection): SupervisionTerms {
     interval: section.health_check === 'pipe' ? section.health_interval : 0,
     warnSignal: section.warn_signal,
     killTimeout: section.kill_timeout,
+    workerDelay: section.worker_delay,
     backoff: section.backoff,
     backoffMax: section.backoff_max,
     maxRestarts: section.max_restarts ?? defaultTerms.maxRestarts,

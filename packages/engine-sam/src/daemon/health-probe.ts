@@ -1,5 +1,6 @@
 import type { ProcessEnd, ProcessGroup, Processes, Timer, Timers } from '@coterie/sdk';
 import { describeEnd } from '../supervision/describe-end.js';
+import { isFaultOfProgram } from '../supervision/start-failure.js';
 import { termsOf, type ProcessSection } from './configured.js';
 import type { SpawnQueue } from './spawn-queue.js';
 
@@ -9,8 +10,6 @@ const MAX_MISSES = 3;
 const EARLY_CHECKS = 10;
 /** The number of checks in a row that may fail to start for a reason of the daemon, such as a lack of memory. */
 const MAX_SKIPS = 30;
-/** The reasons for which a check does not start that lie with the program: its directory or its user is gone. */
-const FAULT_OF_PROGRAM = /^(chdir |setuid |there is no user |spawn \/bin\/sh ENOENT)/;
 const MAX_OUTPUT_LINES = 100;
 
 export interface HealthListener {
@@ -90,7 +89,7 @@ export class HealthProbe {
 
   private ended(end: ProcessEnd): void {
     this.cancel();
-    if (end.kind !== 'not-started' || FAULT_OF_PROGRAM.test(end.reason)) this.skips = 0;
+    if (end.kind !== 'not-started' || isFaultOfProgram(end)) this.skips = 0;
     else if (this.skips < MAX_SKIPS) return this.discount(end);
     if (end.kind === 'exit' && end.code === 0) {
       this.misses = 0;

@@ -14,6 +14,7 @@ import {
 } from '@coterie/sdk';
 import { DATA_LIMIT, Variable } from './channel.js';
 import { describeEnd } from './describe-end.js';
+import { isProgramMissing } from './start-failure.js';
 import type { SupervisionTerms } from './terms.js';
 import { Uptime } from './uptime.js';
 
@@ -31,8 +32,6 @@ const CHECK_INTERVAL_MS = 50;
 /** The part of `killTimeout` in which a program may end its workers itself, as PostgreSQL does after their queries. */
 const WORKER_DELAY_SHARE = 0.8;
 const COMPLETED = 'it has ended by itself';
-/** The system's errors for a program that does not exist or cannot be executed. */
-const NO_PROGRAM = /\b(ENOENT|ENOTDIR|EACCES|ENOEXEC|EISDIR|ELOOP|ENAMETOOLONG)\b/;
 
 export interface SupervisionPorts {
   readonly processes: Processes;
@@ -351,11 +350,11 @@ export class Supervision {
   }
 
   private sendWarning(): void {
-    const { killTimeout } = this.terms;
+    const { killTimeout, workerDelay = killTimeout * WORKER_DELAY_SHARE } = this.terms;
     this.killAt = this.ports.clock.now() + killTimeout;
     // Without quorum, no worker may finish its job.
     const isUrgent = this.endReason === 'quorum' && !this.ports.isQuorumHeld?.();
-    this.group?.signal(this.warnSignal, isUrgent ? 0 : killTimeout * WORKER_DELAY_SHARE);
+    this.group?.signal(this.warnSignal, isUrgent ? 0 : workerDelay);
   }
 
   private expired(): void {
@@ -419,7 +418,7 @@ export class Supervision {
   private get missing(): boolean {
     const { end } = this;
     const first = this.instance === 1 && !this.ports.awaitsProgram;
-    return first && end?.kind === 'not-started' && NO_PROGRAM.test(end.reason);
+    return first && end?.kind === 'not-started' && isProgramMissing(end);
   }
 
   /** Returns why the end was a failure; undefined if it was not. */

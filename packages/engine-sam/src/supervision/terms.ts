@@ -25,6 +25,8 @@ export interface Terms {
   readonly warnSignal: string;
   /** The time from the warning signal to SIGKILL. */
   readonly killTimeout: number;
+  /** The time in which the program may end its workers, before they get the warning signal too. Default: 80 % of `killTimeout`. */
+  readonly workerDelay?: number | undefined;
   /** The delay before the first restart. It doubles with each consecutive failure. */
   readonly backoff: number;
   /** The maximum backoff. A run that is healthy for longer than this resets the count of failures. */

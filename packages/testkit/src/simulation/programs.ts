@@ -53,7 +53,9 @@ export class SimulatedPrograms {
     const command = file === '/bin/sh' && flag === '-c' ? script! : what.command.join(' ');
     const behaviour = this.installed.get(command);
     if (behaviour === undefined) {
-      hear(LATENCY, () => listener.ended({ kind: 'not-started', reason: `ENOENT ${command}` }));
+      // A real shell would start and exit with 127, so this stands for a failure before the program.
+      const reason = `ENOENT ${command}`;
+      hear(LATENCY, () => listener.ended({ kind: 'not-started', reason, step: 'keeper', code: 'ENOENT' }));
       return undefined;
     }
     const program = new SimulatedProgram(

@@ -101,7 +101,7 @@ export class KeptGroup implements ProcessGroup {
 
   private receive(text: string): void {
     if (text.startsWith('> ')) return void this.lines.push(text.slice(2));
-    const [kind, argument, step] = text.split(' ');
+    const [kind, argument, word] = text.split(' ');
     const number = Number(argument);
     switch (kind) {
       case 'main':
@@ -116,11 +116,10 @@ export class KeptGroup implements ProcessGroup {
         return this.ended({ kind: 'signal', signal: signalName(number) });
       case 'error': {
         const { command, directory, user } = this.program ?? {};
-        const subject = step === 'chdir' ? directory : step === 'setuid' ? user : command?.[0];
-        return this.ended({
-          kind: 'not-started',
-          reason: `${step} ${subject} ${getSystemErrorName(-number)}`,
-        });
+        const step = word === 'chdir' || word === 'setuid' ? word : 'spawn';
+        const subject = { chdir: directory, setuid: user, spawn: command?.[0] }[step];
+        const code = getSystemErrorName(-number);
+        return this.ended({ kind: 'not-started', reason: `${step} ${subject} ${code}`, step, code });
       }
       case 'empty':
         return this.emptied();

@@ -36,9 +36,12 @@ export class SystemProcesses implements Processes {
   }
 
   start(program: ProgramToStart, listener: ProcessListener): ProcessGroup | undefined {
-    const refuse = ({ message }: Error): void => listener.ended({ kind: 'not-started', reason: message });
     const path = program.keeper && findKeeper().path;
     const keeper = path === undefined ? undefined : { path, address: newAddress() };
+    const refuse = ({ message: reason, code, syscall }: NodeJS.ErrnoException): void => {
+      const step = syscall === 'setuid' ? syscall : keeper === undefined ? 'spawn' : 'keeper';
+      listener.ended({ kind: 'not-started', reason, step, code });
+    };
     let child: ChildProcess;
     try {
       child = this.spawn(program, keeper);
@@ -70,7 +73,8 @@ export class SystemProcesses implements Processes {
     const { command, channel, directory, login } = program;
     const user = program.user ?? (login ? `${process.geteuid?.()}` : undefined);
     const account = user === undefined ? undefined : this.options.account?.(user);
-    if (user !== undefined && account === undefined) throw new Error(`there is no user ${user}`);
+    if (user !== undefined && account === undefined)
+      throw Object.assign(new Error(`there is no user ${user}`), { syscall: 'setuid' });
     const env = {
       ...(login && { HOME: account?.home, USER: account?.name, LOGNAME: account?.name }),
       ...program.environment,

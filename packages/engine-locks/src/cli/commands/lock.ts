@@ -9,8 +9,6 @@ import { LocksClient, type Lock as HeldLock } from '../../client/index.js';
 const NOT_LOCKED = 75;
 /** Milliseconds from SIGTERM to SIGKILL, when the lock is lost. */
 const KILL_TIMEOUT = 10_000;
-/** The time in which a program may end its workers itself after a forwarded signal. systemd waits 90 s by default. */
-const WORKER_DELAY_MS = 30_000;
 /** Milliseconds between two looks at the processes that are left. */
 const POLL_INTERVAL_MS = 50;
 
@@ -35,6 +33,12 @@ export default class Lock extends DaemonCommand {
       min: 1,
       helpValue: 'SECONDS',
     }),
+    'worker-delay': Flags.integer({
+      summary:
+        'Time in which the program may end its workers after SIGTERM, SIGINT or SIGQUIT, before they get that signal too; 0 also sends them SIGHUP; default: no limit',
+      min: 0,
+      helpValue: 'SECONDS',
+    }),
   };
 
   async run(): Promise<void> {
@@ -46,9 +50,10 @@ export default class Lock extends DaemonCommand {
     const runDir = this.runDir(flags);
     await using locks = await LocksClient.connect({ runDir });
     const lock = await this.acquire(locks, args.name, flags);
-    const end = await runWith(lock, locks.descriptor, [file, ...rest], runDir);
+    const workerDelay = (flags['worker-delay'] ?? Infinity) * 1000;
+    const end = await runWith(lock, locks.descriptor, [file, ...rest], runDir, workerDelay);
     if (end.kind === 'not-started') {
-      process.exitCode = launchCode(end.reason);
+      process.exitCode = launchCode(end.reason, end.code);
       throw new CoterieError('COTERIE_E_USAGE', `cannot run ${file}: ${end.reason}`);
     }
     process.exitCode = codeOf(end);
@@ -84,6 +89,7 @@ async function runWith(
   descriptor: number | undefined,
   command: [string, ...string[]],
   runDir: string,
+  workerDelay: number,
 ): Promise<ProcessEnd> {
   const environment = {
     ...(process.env as Record<string, string>),
@@ -96,8 +102,10 @@ async function runWith(
     const keeper = { descriptor, lease: { duration: Infinity, signal: 'SIGKILL', grace: 0 } };
     group = processes.start({ command, environment, channel: false, keeper }, { ended: resolve });
   });
-  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT'] as const)
-    process.on(signal, () => group?.signal(signal, WORKER_DELAY_MS));
+  for (const signal of ['SIGINT', 'SIGTERM', 'SIGQUIT'] as const)
+    process.on(signal, () => group?.signal(signal, workerDelay));
+  // SIGHUP may be a reload, which the workers have to survive.
+  process.on('SIGHUP', () => group?.signal('SIGHUP', workerDelay === 0 ? 0 : Infinity));
   let cleared: Promise<void> | undefined;
   const lost = () => {
     process.stderr.write(`${paint.quiet((lock.signal.reason as Error).message)}\n`);

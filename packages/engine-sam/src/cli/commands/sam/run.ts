@@ -28,6 +28,11 @@ export default class SamRun extends DaemonCommand {
       default: defaultTerms.warnSignal,
     }),
     'kill-timeout': milliseconds('Grace period between that signal and SIGKILL', defaultTerms.killTimeout),
+    'worker-delay': Flags.integer({
+      summary: 'Time before workers get that signal too; default: 80 % of the grace period',
+      min: 0,
+      helpValue: 'MS',
+    }),
     backoff: milliseconds(
       'Initial restart backoff; each consecutive failure doubles it',
       defaultTerms.backoff,
@@ -62,6 +67,7 @@ export default class SamRun extends DaemonCommand {
       interval: flags.health === 'pipe' ? flags.interval : 0,
       warnSignal: flags['warn-signal'],
       killTimeout: flags['kill-timeout'],
+      workerDelay: flags['worker-delay'],
       backoff: flags.backoff,
       backoffMax: flags['backoff-max'],
       maxRestarts: flags['max-restarts'] ?? defaultTerms.maxRestarts,
@@ -75,6 +81,6 @@ export default class SamRun extends DaemonCommand {
       stopOn: ['SIGINT', 'SIGTERM', 'SIGHUP'],
     });
     const { end, failed } = await supervisor.ended;
-    process.exitCode = end?.kind === 'not-started' ? launchCode(end.reason) : exitCode(end, failed);
+    process.exitCode = end?.kind === 'not-started' ? launchCode(end.reason, end.code) : exitCode(end, failed);
   }
 }
