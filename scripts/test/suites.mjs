@@ -43,6 +43,8 @@ const SINGLETONS = ['test/faults/singleton', 'test/faults/cluster-stop'];
 const SAM = [
   ...SINGLETONS,
   'test/e2e/ordinary/sam',
+  'test/e2e/ordinary/signals',
+  'test/e2e/ordinary/with-address',
   'test/faults/supervised-programs',
   'test/faults/floating-address',
 ];
@@ -65,7 +67,13 @@ export const TESTS_OF_PACKAGE = {
     ...PLUGINS,
   ],
   'cli-kit': ['packages/cli/test/processes/', 'test/e2e/author/'],
-  config: ['test/interop/stock-files', 'test/faults/nodelists', 'test/faults/names', 'test/e2e/ordinary/'],
+  config: [
+    'test/interop/stock-files',
+    'test/interop/effective-settings',
+    'test/faults/nodelists',
+    'test/faults/names',
+    'test/e2e/ordinary/',
+  ],
   contract: [...DURABILITY, ...PLUGINS, 'packages/engine-sam/test/processes/'],
   core: [...PLUGINS, ...RING],
   'create-coterie': ['test/e2e/author/generated', 'test/e2e/tutorial', 'test/deployment/packaging/'],
