@@ -1,12 +1,14 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { rotate } from '@coterie/test-support';
-import { describeScenarios } from './scenario.js';
+import { describeScenarios, type Scenario } from './scenario.js';
 import type { Site } from './site.js';
 
 /** Milliseconds that corosync may be late: both sides act on the same timeouts there, so their order is a race. */
 const RACE = 1500;
 
+/** Matches an unencrypted join. */
+const JOIN = ['-p', 'udp', '-m', 'u32', '--u32', '28&0xff=3'];
 /** Matches an unencrypted join whose failed list is not empty. */
 const EVICTING_JOIN = ['-p', 'udp', '-m', 'u32', '--u32', '28&0xff=3&&46&0xff=1:255'];
 
@@ -81,6 +83,24 @@ describeScenarios('A node that receives but cannot send', [
     transport,
     ...(transport === 'knet' ? { nodes: 5 } : { corosync: /ms late/ }),
     run: (site: Site) => mute(site, 1),
+  })),
+]);
+
+describeScenarios('A node that stops sending, and then receiving', [
+  ...(['yes', 'no'] as const).map((quarantine): Scenario => ({
+    title: `loses quorum first, with "quarantine: ${quarantine}"`,
+    transport: 'udpu',
+    totem: [`quarantine: ${quarantine}`],
+    corosync: 'cannot',
+    run: (site) =>
+      mute(site, 3, async () => {
+        // Only two joins a second arrive, as under heavy loss, and none after that which would tell the node of its eviction.
+        const few = ['-m', 'limit', '--limit', '2/second', '--limit-burst', '1', '-j', 'ACCEPT'];
+        await site.node(3).machine.must('iptables', '-w', '-A', 'INPUT', '-i', 'eth0', ...JOIN, ...few);
+        await dropInput(site, 3);
+        await sleep(1.8 * site.token);
+        await site.node(3).machine.must('iptables', '-w', '-D', 'INPUT', '1');
+      }),
   })),
 ]);
 

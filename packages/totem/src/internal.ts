@@ -23,6 +23,7 @@ export * from './wire/orf-token.js';
 export * from './wire/ping.js';
 export * from './wire/ring-id.js';
 export * from './wire/sequence.js';
+export * from './wire/timed-notice.js';
 export * from './ring/context.js';
 export * from './ring/gather-reasons.js';
 export * from './ring/ring.js';

@@ -28,7 +28,7 @@ import {
   encodeMergeDetect,
   encodeOrfToken,
   isDirectAck,
-  joinSize,
+  encodedJoinSize,
 } from '@coterie/totem/internal';
 import type { DropReason } from '@coterie/totem/internal';
 import { encodeNotice, Notice, noticeOf } from '../dist/wire/notice.js';
@@ -55,10 +55,7 @@ export function reencode(packet: Uint8Array): Uint8Array | DropReason {
       const { join, reason } = decodeJoin(from, 0, packet.length);
       if (reason !== undefined) return reason;
       if (join.crashed) return Buffer.from(encodeCrashLeave(join.systemFrom, join.ringSequence));
-      return encoded(
-        joinSize(join.proc.length, join.failed.length, join.unlisted?.length, join.unheard?.length),
-        (into) => encodeJoin(join, into, 0),
-      );
+      return encoded(encodedJoinSize(join), (into) => encodeJoin(join, into, 0));
     }
     case PacketType.commitToken: {
       const { token, reason } = decodeCommitToken(from, 0, packet.length);

@@ -6,11 +6,8 @@ import type { SimulatedCluster } from '../simulation/cluster.js';
  * each `QuorumProgram` receives.
  */
 export function watchCutOff(world: SimulatedCluster): void {
-  const links = Array.from({ length: world.links }, (_, link) => link);
   const checker = new CutOffChecker({
     cut: (from, to) => !world.network.passes(from, to, world.links),
-    isDown: (from, to) =>
-      links.every((link) => world.network.line(from, to, link).isDead(world.schedule.now)),
     pausedSince: (node, at) => world.node(node).process.pausedUntil >= at,
     hasClients: (node) => world.node(node).clients.size > 0,
   });

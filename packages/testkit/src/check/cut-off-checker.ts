@@ -8,7 +8,7 @@ type Quorum = Extract<TraceEvent, { kind: 'quorum' }>;
 export interface Circumstances {
   /** Whether no packet of `from` reaches `to`. */
   cut(from: NodeId, to: NodeId): boolean;
-  /** Whether all links from `from` to `to` are down at this moment, as a flapping one is half of the time. Default: false. */
+  /** @deprecated The checker does not call it. */
   isDown?(from: NodeId, to: NodeId): boolean;
   /** Whether the node's process has stalled at any time since `at`. */
   pausedSince(node: NodeId, at: number): boolean;
@@ -22,8 +22,6 @@ interface Life {
   verdict?: Quorum;
   /** When it was operational last; Infinity while it is. */
   workedAt: number;
-  /** The nodes whose packets reached it then, while its own did not reach them. */
-  heard: readonly NodeId[];
   /** For each node, the sequence of the last ring that it shared with this one. */
   readonly shared: Map<NodeId, number>;
 }
@@ -33,9 +31,8 @@ interface Life {
  * running node that is cut off from this ring still lets its programs believe in the quorum of an older one. A node is
  * cut off if none of its packets reaches the ring, whatever it receives.
  *
- * Three cases are beyond any timeout, and left to fencing. The node was paused after it worked last. No member of the
- * new ring remembers it, because all that shared its ring have restarted. Or it could not send but received all their
- * joins, like a healthy member, and a second fault has then kept their decision from it.
+ * Two cases are beyond any timeout, and left to fencing. The node was paused after it worked last. Or no member of the
+ * new ring remembers it, because all that shared its ring have restarted.
  */
 export class CutOffChecker implements Checker {
   private readonly lives = new Map<NodeId, Life>();
@@ -44,7 +41,7 @@ export class CutOffChecker implements Checker {
 
   observe(event: TraceEvent, report: Report): void {
     const { node } = event;
-    if (event.kind === 'start') this.lives.set(node, { workedAt: event.at, heard: [], shared: new Map() });
+    if (event.kind === 'start') this.lives.set(node, { workedAt: event.at, shared: new Map() });
     else if (event.kind === 'fail' || event.kind === 'cut') this.lives.delete(node);
     const life = this.lives.get(node);
     if (life === undefined) return;
@@ -58,26 +55,18 @@ export class CutOffChecker implements Checker {
 
   finish(): void {}
 
-  private changed(life: Life, { state, node, at }: Extract<TraceEvent, { kind: 'state' }>): void {
+  private changed(life: Life, { state, at }: Extract<TraceEvent, { kind: 'state' }>): void {
     if (state === 'operational') life.workedAt = Infinity;
-    else if (life.workedAt === Infinity) {
-      life.workedAt = at;
-      const { circumstances: network } = this;
-      life.heard = [...this.lives.keys()].filter((id) => network.cut(node, id) && !network.cut(id, node));
-    }
+    else if (life.workedAt === Infinity) life.workedAt = at;
   }
 
   private acts(event: Quorum, report: Report): void {
     const { members, ring } = event;
-    for (const [id, { verdict, workedAt, heard }] of this.lives) {
+    for (const [id, { verdict, workedAt }] of this.lives) {
       if (!verdict?.quorate || members.includes(id) || verdict.ring.sequence >= ring.sequence) continue;
       if (!members.every((member) => this.circumstances.cut(id, member))) continue;
       if (this.circumstances.hasClients?.(id) === false) continue;
       if (this.circumstances.pausedSince(id, Math.min(workedAt, event.at))) continue;
-      const deafened = (member: NodeId): boolean =>
-        heard.includes(member) &&
-        (this.circumstances.cut(member, id) || this.circumstances.isDown?.(member, id) === true);
-      if (workedAt !== Infinity && members.every(deafened)) continue;
       const remembers = (member: NodeId): boolean =>
         (this.lives.get(member)?.shared.get(id) ?? 0) >= verdict.ring.sequence;
       if (!members.some(remembers)) continue;

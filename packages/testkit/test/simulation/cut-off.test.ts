@@ -101,26 +101,9 @@ describe('the checker of Q8', () => {
     );
   });
 
-  it('accepts a mute node that misses its eviction on a flapping link, and resigns within the consensus timeout', async () => {
-    const trial = await new Watched({ nodes: 3, transport: 'udpu' }).form();
-    const { world, token } = trial;
-    const own = new QuorumProgram(world, world.node(2));
-    const other = new QuorumProgram(world, world.node(1));
-    trial.talk(1);
-    await world.run(100);
-    world.network.mute(2);
-    assert.ok(await world.runUntil(() => world.node(2).state === 'gather'));
-    // Joins that end this early look as if their senders had got a commit token.
-    await world.run(190);
-    for (const from of [1, 3]) world.network.line(from, 2, 0).flapping = 100 * token;
-    assert.ok(await world.runUntil(() => other.verdict?.members.length === 2));
-    assert.equal(own.verdict?.quorate, true);
-    assert.ok(await world.runUntil(() => own.verdict?.quorate === false, 1.2 * token));
-    assert.deepEqual(world.trace.finish(), []);
-  });
-
   it('accepts a node that has disconnected its programs in order to stop', async () => {
-    const trial = await new Watched({ nodes: 3 }).form();
+    // With two_node it does not resign.
+    const trial = await new Watched({ nodes: 2, config: { quorum: { two_node: 1 } } }).form();
     const { world, token } = trial;
     const node = world.node(2);
     const own = new QuorumProgram(world, node);
@@ -130,7 +113,7 @@ describe('the checker of Q8', () => {
     world.network.mute(2);
     await world.run(2.2 * token - 80);
     world.leave(2);
-    assert.ok(await world.runUntil(() => other.verdict?.members.length === 2));
+    assert.ok(await world.runUntil(() => other.verdict?.members.length === 1));
     assert.deepEqual(
       [node.alive, own.verdict?.quorate, own.client.closed],
       [true, true, 'the daemon is leaving'],
@@ -398,6 +381,18 @@ for (const transport of rotate(0, [undefined, 'udpu', 'knet'] as const)) {
           await trial.goesOnWithout([id], `node ${id}, after ${after}`);
         }
       }
+    });
+
+    it('loses quorum first if it is mute, and the joins of the others end as if they had got a commit token', async () => {
+      const trial = await new Watched({ nodes: 3, ...wiring }).form();
+      const { world } = trial;
+      trial.talk(1);
+      await world.run(100);
+      world.network.mute(2);
+      assert.ok(await world.runUntil(() => world.node(2).state === 'gather'));
+      await world.run(190);
+      world.network.deafen(2);
+      await trial.goesOnWithout([2], 'node 2');
     });
 
     it('loses quorum first if only one of the others sends it a join', async () => {

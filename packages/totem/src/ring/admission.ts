@@ -20,7 +20,10 @@ export function joinRefusal(r: RingContext, join: Join): string | undefined {
   const now = r.ports.clock.now();
   if (!r.sequences.isPlausible(ringSequence, now, r.settings.token)) return 'join_ring_seq';
   r.counters.memb_join_rx++;
-  if (!isLeave) r.peers.sequence.record(from, ringSequence);
+  if (!isLeave) {
+    r.peers.sequence.record(from, ringSequence);
+    r.peers.ignoresRenewals.record(from, join.grantsLeases ? undefined : true);
+  }
   // After a pause the queues are full of old joins, each of which would begin a membership round.
   if (now < r.joins.ignoredUntil) return 'join_after_pause';
   r.lease.silence.joinReceived(from, now);

@@ -82,7 +82,7 @@ export function broadcastJoin(r: RingContext): void {
   r.joins.ownDue = true;
 }
 
-function ownJoin({ me, membership, ring, settings }: RingContext): Join {
+function ownJoin({ me, membership, ring, settings, upcalls }: RingContext): Join {
   return {
     nodeId: me,
     systemFrom: me,
@@ -90,6 +90,7 @@ function ownJoin({ me, membership, ring, settings }: RingContext): Join {
     failed: [...membership.failed],
     ringSequence: ring.sequence,
     unlisted: membership.failed.filter((id) => isUnlisted(settings, id)),
+    ...(upcalls.quorum?.() && { grantsLeases: true }),
   };
 }
 

@@ -10,6 +10,7 @@ import { checkHeader, headerNodeId, PacketType } from '../wire/header.js';
 import { decodeHoldCancel } from '../wire/hold-cancel.js';
 import { Notice, noticeOf } from '../wire/notice.js';
 import { decodePing } from '../wire/ping.js';
+import { decodeTimedNotice } from '../wire/timed-notice.js';
 import { enterCommit } from './commit.js';
 import { RingContext } from './context.js';
 import { broadcastJoin, consensusTimedOut, enterGather, processOwnJoin, scheduleJoin } from './gather.js';
@@ -144,6 +145,11 @@ export class Ring {
       const ping = decodePing(view, offset, length);
       if (ping === undefined) r.counters.drop('ping_malformed');
       else r.quarantine.received(notice, from, ping);
+    } else if (notice === Notice.renewal || notice === Notice.grant) {
+      const fields = decodeTimedNotice(view, offset, length);
+      if (fields === undefined) r.counters.drop('notice_malformed');
+      else if (notice === Notice.renewal) r.lease.renewalReceived(from, fields);
+      else r.lease.renewals.grantReceived(from, fields);
     } else return false;
     return true;
   }

@@ -1,4 +1,4 @@
-import { encodeJoin, joinSize, type Join } from '../wire/join.js';
+import { encodedJoinSize, encodeJoin, type Join } from '../wire/join.js';
 import type { RingContext } from './context.js';
 import { without } from './node-set.js';
 
@@ -24,9 +24,7 @@ export function broadcastLeave(
 }
 
 export function sendJoin(r: Pick<RingContext, Sending>, join: Join): void {
-  r.arena.reserve(
-    joinSize(join.proc.length, join.failed.length, join.unlisted?.length, join.unheard?.length),
-  );
+  r.arena.reserve(encodedJoinSize(join));
   r.broadcast(encodeJoin(join, r.arena.slab.view, r.arena.offset));
   r.counters.memb_join_tx++;
 }

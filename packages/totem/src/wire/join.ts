@@ -11,6 +11,8 @@ const UNHEARD = 0x6472686e;
 const LIST_HEADER = 8;
 /** The letters `dead`, which follow the lists of a LEAVE that is sent for a dead daemon. */
 const CRASHED = 0x64616564;
+/** The letters `leas`, which follow all lists. */
+const GRANTS_LEASES = 0x7361656c;
 const MARK_SIZE = 4;
 
 /** The membership that a node proposes, or the LEAVE of a node (memb_join). */
@@ -28,6 +30,8 @@ export interface Join {
   readonly unlisted?: readonly NodeId[];
   /** The live nodes of {@link proc} whose joins do not reach the sender. Absent early in a round. */
   readonly unheard?: readonly NodeId[];
+  /** Says that the sender answers renewals of a lease. */
+  readonly grantsLeases?: true;
   /** Marks a LEAVE that was prepared by a daemon which has since died. */
   readonly crashed?: true;
 }
@@ -46,6 +50,13 @@ export function joinSize(
   const unlisted = unlistedCount === 0 ? 0 : listSize(unlistedCount);
   const unheard = unheardCount === undefined ? 0 : listSize(unheardCount);
   return FIXED_SIZE + 4 * (procCount + failedCount) + unlisted + unheard;
+}
+
+/** The size in bytes of this join with all its additions. */
+export function encodedJoinSize({ proc, failed, unlisted, unheard, grantsLeases }: Join): number {
+  return (
+    joinSize(proc.length, failed.length, unlisted?.length, unheard?.length) + (grantsLeases ? MARK_SIZE : 0)
+  );
 }
 
 function listSize(count: number): number {
@@ -79,7 +90,7 @@ export function decodeJoin(view: DataView, offset: number, length: number): Deco
   return { join: withAdditions(join, view, offset + end, offset + length) };
 }
 
-/** Adds the lists that follow corosync's. Other bytes after a join are ignored, as in corosync. */
+/** Adds what follows corosync's lists. Other bytes after a join are ignored, as in corosync. */
 function withAdditions(join: Join, view: DataView, offset: number, end: number): Join {
   if (offset === end) return join;
   const read = (mark: number, among: readonly NodeId[]): NodeId[] | undefined => {
@@ -92,7 +103,13 @@ function withAdditions(join: Join, view: DataView, offset: number, end: number):
   };
   const unlisted = read(UNLISTED, join.failed) ?? [];
   const unheard = read(UNHEARD, join.proc);
-  return { ...join, ...(unlisted.length > 0 && { unlisted }), ...(unheard && { unheard }) };
+  const grantsLeases = end - offset >= MARK_SIZE && view.getUint32(offset, true) === GRANTS_LEASES;
+  return {
+    ...join,
+    ...(unlisted.length > 0 && { unlisted }),
+    ...(unheard && { unheard }),
+    ...(grantsLeases && { grantsLeases }),
+  };
 }
 
 function readNodeIds(view: DataView, offset: number, count: number): NodeId[] {
@@ -129,7 +146,9 @@ export function encodeJoin(join: Join, view: DataView, offset: number): number {
   if (unlisted.length > 0) writeList(view, offset + joinSize(proc.length, failed.length), UNLISTED, unlisted);
   if (unheard !== undefined)
     writeList(view, offset + joinSize(proc.length, failed.length, unlisted.length), UNHEARD, unheard);
-  return joinSize(proc.length, failed.length, unlisted.length, unheard?.length);
+  const size = encodedJoinSize(join);
+  if (join.grantsLeases) view.setUint32(offset + size - MARK_SIZE, GRANTS_LEASES, true);
+  return size;
 }
 
 function writeList(view: DataView, offset: number, mark: number, ids: readonly NodeId[]): void {

@@ -15,6 +15,9 @@ export const Notice = {
   /** `Ping` and `Pong`, which have further fields. */
   ping: 0x676e6950,
   pong: 0x676e6f50,
+  /** `Rnew`: the sender asks the receiver to renew its lease. `Grnt` is the answer. Both have further fields. */
+  renewal: 0x77656e52,
+  grant: 0x746e7247,
 } as const;
 export type Notice = (typeof Notice)[keyof typeof Notice];
 

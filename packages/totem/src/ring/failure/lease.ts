@@ -1,7 +1,9 @@
 import type { NodeId, QuorumForecast, RingId, Timer } from '@coterie/contract';
 import type { Join } from '../../wire/join.js';
+import type { TimedNotice } from '../../wire/timed-notice.js';
 import { isSubset, nodeSet, union, without, type NodeSet } from '../node-set.js';
 import type { FailureContext } from './context.js';
+import { Renewals, type RenewalContext } from './renewals.js';
 import { Silence, type SilenceContext } from './silence.js';
 
 /**
@@ -22,14 +24,16 @@ const NO_LEASES: Leases = { nodes: [], until: -Infinity };
 
 /**
  * Makes a node that is cut off lose quorum before the others continue without it. Each visit of the token is a lease on
- * membership for the token and consensus timeouts. The others evict no member before its lease has ended. Shortly
- * before that, a node that does not reach enough of them for quorum evicts them itself, however many attempts to form a
- * ring it has begun since.
+ * membership for the token and consensus timeouts. The others evict no member before its lease has ended. Without the
+ * token, a node counts only those that grant it {@link Renewals}, and they form no quorate ring without it for as long.
+ * Shortly before it has too few for quorum, it evicts the rest itself, however many attempts to form a ring it has begun
+ * since. Beside nodes that ignore renewals, it has to judge by their {@link Silence}.
  *
  * Without a quorum provider there is nothing to lose, and none of this applies.
  */
 export class Lease {
   readonly silence: Silence;
+  readonly renewals: Renewals;
   private readonly timer: Timer;
   /** The ring whose token arrived last. */
   private ring: RingId | undefined;
@@ -48,7 +52,7 @@ export class Lease {
   private early = NO_LEASES;
   /** Members that this node has declared failed in this round only because another member did. */
   private adoptedLeases = NO_LEASES;
-  /** For each member that has sent a join, the time by which it has resigned if this node continues without it. */
+  /** For each node that has sent a join or a renewal, the time by which it has resigned if this node continues without it. */
   private readonly resignations = new Map<NodeId, number>();
   /** Whether the last check found that the next ring cannot be quorate. */
   private isQuorumImpossible = false;
@@ -61,9 +65,12 @@ export class Lease {
   private answer: { readonly nodes: string; readonly possible: boolean } | undefined;
 
   constructor(
-    private readonly r: SilenceContext & FailureContext<'token' | 'tokenLossTimeout' | 'failureTimeout'>,
+    private readonly r: SilenceContext &
+      RenewalContext &
+      FailureContext<'token' | 'tokenLossTimeout' | 'absence'>,
   ) {
     this.silence = new Silence(r);
+    this.renewals = new Renewals(r);
     this.timer = r.createTimer(() => r.transitions.resume(() => this.check()));
   }
 
@@ -146,7 +153,7 @@ export class Lease {
 
   /**
    * Whether the next ring could be quorate without members that may not have resigned yet: those that were evicted early,
-   * and those that have sent joins.
+   * and those that have sent joins or renewals.
    */
   get awaitsLeases(): boolean {
     const { nodes, until } = this.early;
@@ -168,9 +175,11 @@ export class Lease {
     this.checkedAt = now;
     this.lostSequence = r.ring.sequence;
     this.silence.begin(now);
-    const until = paused ? this.graceAfterPause(now) : now + Math.min(consensus, 2 * join + sendJoin);
+    const firstJoinsMs = this.renewals.areSupported ? 0 : Math.min(consensus, 2 * join + sendJoin);
+    const until = paused ? this.graceAfterPause(now) : now + firstJoinsMs;
     this.listensUntil = again ? Math.max(until, this.listensUntil) : until;
     this.timer.start(this.interval);
+    this.askForRenewals(now);
   }
 
   /** Called when a ring is installed, or this node leaves. */
@@ -180,6 +189,7 @@ export class Lease {
     this.timer.stop();
     this.isQuorumImpossible = this.resigned = false;
     this.answer = undefined;
+    this.renewals.clear();
     this.movedOn.clear();
     this.proposals.clear();
     // The members of a new ring have new leases. Other deadlines also apply to later rings.
@@ -210,6 +220,14 @@ export class Lease {
     const { membership, failureTimeout, ports } = this.r;
     if (this.timer.running && membership.members.includes(from))
       this.resignations.set(from, ports.clock.now() + failureTimeout.longestConsensus);
+  }
+
+  /** Grants a renewal in any state, unless the next ring of this node would lack the sender. */
+  renewalReceived(from: NodeId, renewal: TimedNotice): void {
+    const { absence, failureTimeout, ports } = this.r;
+    if (absence.awaitsDisk || !this.alive.includes(from)) return;
+    this.resignations.set(from, ports.clock.now() + failureTimeout.longestConsensus);
+    this.renewals.grant(from, renewal, failureTimeout.longestConsensus);
   }
 
   /** Returns for how many milliseconds the sender of this join may stay quorate if it receives nothing more. */
@@ -274,13 +292,15 @@ export class Lease {
   private unaccounted(from: NodeId): NodeSet {
     const { membership, me, ports } = this.r;
     // An evicted node has returned. The others are silent because they commit to the ring without it.
-    if (membership.failed.includes(from)) return [];
+    if (membership.failed.includes(from) || this.renewals.areSupported) return [];
     const now = ports.clock.now();
     return this.hasEnded(now) ? this.silence.silent(without(membership.members, [me]), now) : [];
   }
 
   private hasEnded(now: number): boolean {
-    return this.r.state !== 'recovery' && now >= Math.max(this.endsAt, this.listensUntil);
+    // Other software sends no joins during recovery, so its silence is no evidence then.
+    if (this.r.state === 'recovery' && !this.renewals.areSupported) return false;
+    return now >= Math.max(this.endsAt, this.listensUntil);
   }
 
   /**
@@ -303,17 +323,29 @@ export class Lease {
       // quorum.
       if (this.isQuorumImpossible) this.resign(alive);
       this.isQuorumImpossible = true;
-      return;
+      // This node's joins now release the others from their grants.
+      return this.renewals.clear();
     }
     this.isQuorumImpossible = false;
+    this.askForRenewals(now);
     if (!this.hasEnded(now)) return;
+    const others = without(alive, [r.me]);
     const graceMs = Math.max(r.settings.consensus - margin, r.settings.token + margin);
-    const lost = this.silence.unreached(without(alive, [r.me]), now, graceMs);
+    const lost = this.renewals.areSupported
+      ? this.renewals.expired(others, now + margin)
+      : this.silence.unreached(others, now, graceMs);
     if (lost.length === 0 || this.possible(without(alive, lost))) return;
     this.early = this.joined(this.early, { nodes: lost, until: now + this.protects(lost) });
     r.membership.declareFailed(lost, 'cutOff');
     this.isQuorumImpossible = true;
     r.transitions.gather('cutOff');
+  }
+
+  /** Asks only if a grant would outlast the token's lease, so a quick change of the ring needs no renewal. */
+  private askForRenewals(now: number): void {
+    const { me, settings } = this.r;
+    if (this.renewals.areSupported && !this.resigned && now + settings.consensus > this.endsAt)
+      this.renewals.ask(without(this.alive, [me]), now);
   }
 
   private possible(nodes: NodeSet): boolean {

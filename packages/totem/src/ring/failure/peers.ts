@@ -25,6 +25,8 @@ export class Peers {
   readonly disturbedAt = new Column<number>();
   /** The ring sequence of its last join. */
   readonly sequence = new Column<number>(MAX_NODES + 1);
+  /** The nodes whose last join did not say that they answer renewals of a lease. */
+  readonly ignoresRenewals = new Column<true>();
   /** The nodes that its joins of this round name: as failed, as missing from its nodelist, and as unheard. */
   readonly failed = new Column<ReadonlySet<NodeId>>();
   readonly unlisted = new Column<NodeSet>();

@@ -7,7 +7,7 @@ import { Penalty } from './penalty.js';
 
 const MIN_INTERVAL_MS = 50;
 /** The interval's growth with the cluster, which bounds the packets that a node sends and receives. */
-const INTERVAL_PER_NODE_MS = 10;
+export const INTERVAL_PER_NODE_MS = 10;
 /** The shortest timeout of a ping. Garbage collection, a CPU quota and a long command delay an answer by less. */
 const MIN_TIMEOUT_MS = 500;
 /** The time without progress from which a ring is stalled. Only that harms the other nodes. */
