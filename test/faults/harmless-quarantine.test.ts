@@ -17,12 +17,23 @@ const ENGINE = `
 import { defineEngine, table } from '@coterie/sdk/define';
 export const counter = defineEngine({
   name: 'counter',
-  tables: { counts: table() },
-  commands: { add: ({ counts }) => void counts.set('all', (counts.get('all') ?? 0) + 1) },
+  tables: { counts: table(), blobs: table() },
+  commands: {
+    add: ({ counts }) => void counts.set('all', (counts.get('all') ?? 0) + 1),
+    put: ({ blobs }, key) => void blobs.set(key, 'x'.repeat(100_000)),
+  },
 });`;
 const WRITES = `
 const client = member.use(counter);
 setInterval(() => client.add().then(() => console.log('wrote'), () => undefined), 50);`;
+/** Stores 10 MB, and then reports the milliseconds of each write. */
+const TIMED_WRITES = `
+const client = member.use(counter);
+for (let i = 0; i < 100; i++) await client.put(String(i));
+setInterval(() => {
+  const began = performance.now();
+  client.add().then(() => console.log('took', Math.round(performance.now() - began)), () => undefined);
+}, 50);`;
 
 type Start = (id: number, code: string, settings?: object) => MemberProgram;
 
@@ -104,6 +115,34 @@ describeScenarios('The quarantine does no harm', [
     const before = writes(writer!);
     await site.until('a write', () => (writes(writer!) > before ? undefined : writer!.said), 15_000);
   }),
+  ofMembers(
+    'to the writes, if its lossy node is restarted without a folder beside a large state',
+    async (site, start) => {
+      const [sick, writer, failing] = [start(1, ''), start(2, TIMED_WRITES), start(3, '')];
+      await Promise.all([sick.says(/^ring 1 2 3$/m), writer.says(/^took/m)]);
+      await lose(site, 1, 0.5);
+      await site.until('the quarantine', () => (QUARANTINED.test(sick.said) ? undefined : sick.said));
+      sick.child.kill('SIGKILL');
+      await sick.ended();
+      await delay(2000);
+      const times = (): number[] => writer.all(/^took (\d+)$/gm).map(Number);
+      const before = times().length;
+      const restarted = start(1, '');
+      await delay(30_000);
+      const prompt = times()
+        .slice(before)
+        .filter((time) => time <= 500).length;
+      assert.ok(prompt >= 0.9 * (30_000 / 50), `${prompt} writes were prompt`);
+      await site.hosts.heal();
+      await restarted.says(/^ring 1 2 3$/m);
+      await delay(12_000);
+      failing.child.kill('SIGKILL');
+      await failing.ended();
+      await delay(1000);
+      const written = times().length;
+      await site.until('a write', () => (times().length > written ? undefined : writer.said), 15_000);
+    },
+  ),
   {
     title: 'to a node with one sound link, whose loss is reported',
     totem: GENERATED,

@@ -11,14 +11,15 @@ const SWITCH = '/run/hang-fsync';
 const IMPATIENT = { handoverMs: 3000 };
 
 const hang = (site: Site, id: number): void => site.node(id).machine.write(SWITCH, '');
+const slow = (site: Site, id: number): void => site.node(id).machine.write('/run/slow-fsync', '');
 const recover = (site: Site, id: number): Promise<string> => site.node(id).machine.must('rm', SWITCH);
 
 /** Boots the cluster, and then hangs the disk of one node. */
-async function bootAndHang(site: Site, hung: number): Promise<void> {
+async function bootAndHang(site: Site, hung: number, fault = hang): Promise<void> {
   const library = await compilePreload(site, HANG_FSYNC);
   for (const node of site.nodes) node.start(node.id === hung ? { env: { LD_PRELOAD: library } } : {});
   await site.formed();
-  hang(site, hung);
+  fault(site, hung);
 }
 
 async function statusNamesDisk(site: Site, id: number, hung: number): Promise<void> {
@@ -88,6 +89,37 @@ const durable = (hung: number): Scenario => ({
     await members.mustHaveHeld();
   },
 });
+
+const busy = (title: string, setup: Partial<Scenario>): Scenario => ({
+  title: `costs node 1 neither its ring nor its quorum when node 2 restarts, ${title}`,
+  corosync: 'cannot',
+  ...setup,
+  async run(site) {
+    await bootAndHang(site, 1, slow);
+    const { lines } = site.node(1).client;
+    const seen = lines.length;
+    for (const end of ['stop', 'kill'] as const) {
+      await site.node(2)[end]();
+      site.node(2).start();
+      await site.formed();
+      await site.delivers();
+    }
+    const stays = site.ids.filter((id) => id !== 2);
+    const losses = lines
+      .slice(seen)
+      .filter(
+        (line) => line.kind === 'quorum' && !(line.quorate && stays.every((id) => line.members.includes(id))),
+      );
+    assert.deepEqual(losses, []);
+    assert.match(site.node(1).log(), /disk has not stored/);
+    assert.doesNotMatch(site.node(1).log(), /this node leaves the ring/);
+  },
+});
+
+describeScenarios('A disk that is busy', [
+  busy('with two_node', { nodes: 2, quorum: ['two_node: 1'] }),
+  busy('of three nodes', { totem: ['failure_timeout: 3000', 'quarantine: yes'] }),
+]);
 
 describeScenarios('A disk that hangs', [
   ...rotate(0, [3, 1]).map((hung) => restarts(hung)),

@@ -65,6 +65,10 @@ export interface TotemUpcalls {
   evacuate?(done: () => void): boolean;
   /** Returns whether a quarantine would keep this node from replacing a failed one, so that it has to stay. */
   needsRing?(): boolean;
+  /** Returns whether this node has yet to get a vote, so that its quarantine has to end as soon as it answers pings. */
+  lacksVote?(): boolean;
+  /** Returns for how many milliseconds the disk has been busy with one commit of an engine. */
+  commitAge?(): number;
   /** Returns whether this node cannot do its part of a majority's work, so that a sick node may be needed. */
   isImpaired?(): boolean;
   /** Returns the quorum provider's forecast for the next ring, or undefined if there is no provider. */

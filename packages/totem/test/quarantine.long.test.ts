@@ -91,6 +91,40 @@ for (const name of ['members', 'daemons'] as const) {
       assert.ok(ring.timeToRing([1, 2, 3]) < 1000);
     });
 
+    it('outlasts the restart of a lossy node that lacks its vote, and ends when that answers its pings', () => {
+      const ring = create();
+      ring.strike(1, 0.7, 60_000);
+      while (ring.blamed.size === 0 && ring.now < 30_000) ring.write(200);
+      assert.ok(ring.timeToRing([2, 3]) <= ring.failover);
+      const before = ring.totem(2).ring;
+      ring.strike(1, 0.5, 20_000);
+      ring.world.crash(1);
+      ring.lackingVotes.add(1);
+      ring.world.start(1);
+      assert.deepEqual([ring.write(20_000).prompt, ring.totem(2).ring], [1, before]);
+      assert.ok(ring.timeToRing([1, 2, 3]) < 3000);
+      assert.deepEqual(ring.problems, []);
+    });
+
+    it('takes a lossy node that lacks its vote, and ends when its loss has become light', () => {
+      const ring = create();
+      ring.lackingVotes.add(1);
+      ring.strike(1, 0.7, 60_000);
+      ring.write(20_000);
+      assert.deepEqual([ring.totem(2).members, [...ring.blamed.keys()]], [[2, 3], [1]]);
+      ring.strike(1, 0.05, 60_000);
+      assert.ok(ring.timeToRing([1, 2, 3]) < 4000);
+    });
+
+    it('leaves its backoff to a node that lacks its vote, and has withdrawn by itself', () => {
+      const ring = create();
+      ring.lackingVotes.add(1);
+      const absence = ring.totem(1).withdraw();
+      assert.notEqual(ring.timeToRing([2, 3]), Infinity);
+      assert.ok(ring.timeToRing([1, 2, 3]) > absence / 2);
+      assert.equal(ring.blamed.size, 0);
+    });
+
     it('replaces the backoff of a node that has withdrawn by itself', () => {
       const ring = create();
       ring.sick.add(1);

@@ -26,6 +26,8 @@ export class SickRing {
   /** The evidence against each node that any node has ever reported as quarantined. */
   readonly blamed = new Map<NodeId, string>();
   readonly impaired = new Set<NodeId>();
+  /** The nodes that have yet to get their votes. */
+  readonly lackingVotes = new Set<NodeId>();
   private readonly quorate = new Set<SimulatedNode>();
   private readonly drops = new Map<NodeId, (from: NodeId, to: NodeId) => boolean>();
 
@@ -38,6 +40,7 @@ export class SickRing {
     world.upcalls = (node) => ({
       quorum: () => ({ possible: (nodes) => 2 * nodes.length > size, resign: () => this.resigned(node) }),
       quarantined: (id, evidence) => void (evidence && this.blamed.set(id, evidence)),
+      lacksVote: () => this.lackingVotes.has(node.id),
       isImpaired: () => this.impaired.has(node.id),
     });
     world.startAll();

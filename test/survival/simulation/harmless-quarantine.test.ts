@@ -79,6 +79,20 @@ describe('The quarantine', function () {
     assert.ok(took < 25_000, `${took} ms`);
   });
 
+  it('keeps a lossy node out after a restart without a folder, which would fetch a large state', async () => {
+    const cluster = new SickCluster(1, MEMBERS, true);
+    await cluster.start();
+    await cluster.fill(10);
+    cluster.infect(1, { kind: 'loss', rate: 0.5 });
+    assert.notEqual(await timeToQuarantine(cluster, 1), Infinity);
+    await cluster.restart(1, 'kill');
+    const prompt = await cluster.write(30_000);
+    assert.ok(prompt >= 0.99, `${prompt} of the writes were prompt`);
+    cluster.repair();
+    await cluster.write(12_000);
+    assert.ok((await cluster.failover(3, 2, 20_000)) < 3000);
+  });
+
   describe('does not keep a node from replacing a failed one', () => {
     for (const how of ['kill', 'leave'] as const) {
       it(`that has no folder, and is restarted by "${how}"`, async () => {

@@ -33,8 +33,11 @@ const counterOf = (durable: boolean) =>
   defineEngine({
     name: 'counter',
     durable,
-    tables: { counts: table<number>() },
-    commands: { add: ({ counts }) => void counts.set('all', (counts.get('all') ?? 0) + 1) },
+    tables: { counts: table<number>(), blobs: table<string>() },
+    commands: {
+      add: ({ counts }) => void counts.set('all', (counts.get('all') ?? 0) + 1),
+      put: ({ blobs }, key: string, length: number) => void blobs.set(key, 'x'.repeat(length)),
+    },
   });
 const counter = counterOf(false);
 const durableCounter = counterOf(true);
@@ -64,6 +67,13 @@ export class SickCluster {
     this.world.start();
     await this.world.settled();
     await this.write(2000);
+  }
+
+  /** Adds this many megabytes to the state. */
+  async fill(megabytes: number): Promise<void> {
+    const client = this.world.use(counter, 2);
+    for (let i = 0; i < 10 * megabytes; i++) await client.put(`${i}`, 100_000);
+    void client.close();
   }
 
   infect(node: NodeId, sickness: Sickness): void {

@@ -39,7 +39,7 @@ import { ClusterState } from '../engines/cluster-state.js';
 import type { EngineOutbox } from '../engines/engine-outbox.js';
 import { runTokenHooks } from '../engines/engine-token-hook.js';
 import { HandlerWatch } from '../engines/handler-watch.js';
-import { needsRing, watchImpairment } from '../engines/impairment.js';
+import { lacksVote, needsRing, watchCommits, watchImpairment } from '../engines/impairment.js';
 import { Inventory } from '../engines/inventory.js';
 import type { RunningEngine } from '../engines/running-engine.js';
 import { onDemand, StateKeys } from '../engines/state-keys.js';
@@ -90,6 +90,8 @@ export class NodeParts {
   private readonly stable: StableMessages;
   private readonly isImpaired: () => boolean;
   private readonly needsRing: () => boolean;
+  private readonly lacksVote: () => boolean;
+  private readonly commitAge: () => number;
   /** The members of the previous ring that are not in the next one. */
   private left: readonly NodeId[] = [];
 
@@ -175,9 +177,12 @@ export class NodeParts {
     };
     const running = this.plugins.constructServices(engineOffer);
     stateKeys.watch(running);
-    this.isImpaired = watchImpairment(state, running);
+    this.isImpaired = watchImpairment(state, ports.clock, running);
+    this.commitAge = watchCommits(ports.clock, running);
     const votes = containers.provided(Votes);
-    this.needsRing = () => needsRing({ state, nodelist, votes, volatile: ports.volatile }, running);
+    const standing = { state, nodelist, votes, volatile: ports.volatile };
+    this.needsRing = () => needsRing(standing, running);
+    this.lacksVote = () => lacksVote(standing, running);
     const credentials = containers.provided(PeerCredentials);
     for (const { identity } of running) describeService(database, identity);
     this.engines = new EngineSet(running, engineOffer, log);
@@ -281,6 +286,8 @@ export class NodeParts {
           observations.delaySampled(interval, late);
           this.monitor.sampled(interval, paused);
           this.progress.sampled(interval);
+          // The age of a commit counts from the first poll.
+          this.commitAge();
         },
         timeoutsAdapted: (milliseconds) => this.lengthened.changed(milliseconds),
         timeoutsExcessive: () => {
@@ -292,6 +299,8 @@ export class NodeParts {
         },
         evacuate: (done) => this.engines.evacuate(done),
         needsRing: () => this.needsRing(),
+        lacksVote: () => this.lacksVote(),
+        commitAge: () => this.commitAge(),
         isImpaired: () => this.isImpaired(),
         quorum: () => this.state.outlook,
         fatal: this.events.fail,

@@ -1,4 +1,5 @@
-import type { Nodelist, Votes } from '@coterie/contract';
+import type { Clock, Nodelist, Votes } from '@coterie/contract';
+import type { Custodian } from '@coterie/contract/host';
 import type { ClusterState } from './cluster-state.js';
 import { readinessOf } from './readiness.js';
 import type { RunningEngine } from './running-engine.js';
@@ -16,27 +17,53 @@ export function needsRing(
   { state, nodelist, votes, volatile }: Standing,
   engines: readonly RunningEngine[],
 ): boolean {
-  if (!nodelist.nodes.some((node) => node.nodeId === state.nodeId && node.votes > 0)) return false;
+  if (!hasVotes({ state, nodelist })) return false;
   // A provider that counts no votes may count only the members of the last quorate ring, as ykd does.
   if (state.provided && votes?.count() === undefined) return true;
-  return engines.some(({ participation: { custodian, suspended, excluded } }) => {
-    if (custodian === undefined || (suspended ?? excluded) !== undefined) return false;
-    // Without a folder, a stopping node keeps its vote only by delegating it.
-    return custodian.votes === false || (state.leaving && volatile === true);
-  });
+  // Without a folder, a stopping node keeps its vote only by delegating it.
+  return state.leaving && volatile === true && custodiansOf(engines).length > 0;
+}
+
+/** Returns whether this node has yet to become a voter of an engine, which it can only in the ring. */
+export function lacksVote(standing: Standing, engines: readonly RunningEngine[]): boolean {
+  return hasVotes(standing) && custodiansOf(engines).some(({ votes }) => votes === false);
+}
+
+function hasVotes({ state, nodelist }: Pick<Standing, 'state' | 'nodelist'>): boolean {
+  return nodelist.nodes.some((node) => node.nodeId === state.nodeId && node.votes > 0);
+}
+
+function custodiansOf(engines: readonly RunningEngine[]): Custodian[] {
+  return engines.flatMap(({ participation: { custodian, suspended, excluded } }) =>
+    custodian === undefined || (suspended ?? excluded) !== undefined ? [] : custodian,
+  );
+}
+
+/** Returns a poll of the age of the oldest commit in flight, in milliseconds since the first poll that found it. */
+export function watchCommits(clock: Clock, engines: readonly RunningEngine[]): () => number {
+  let seen: readonly { readonly commit: number | undefined; readonly at: number }[] = [];
+  return () => {
+    const now = clock.now();
+    seen = engines.map(({ participation }, i) => {
+      const commit = participation.keeper?.committing;
+      return commit !== undefined && commit === seen[i]?.commit ? seen[i] : { commit, at: now };
+    });
+    return now - Math.min(now, ...seen.map(({ at }) => at));
+  };
 }
 
 /**
  * Returns a poll of whether this node cannot do its part of a majority's work. A commit counts from the second poll that
  * finds it in flight.
  */
-export function watchImpairment(state: ClusterState, engines: readonly RunningEngine[]): () => boolean {
-  let before: readonly unknown[] = [];
+export function watchImpairment(
+  state: ClusterState,
+  clock: Clock,
+  engines: readonly RunningEngine[],
+): () => boolean {
+  const commitAge = watchCommits(clock, engines);
   return () => {
-    const commits = engines.map(({ participation }) => participation.keeper?.committing);
-    const isDiskSlow = commits.some((commit, i) => commit !== undefined && commit === before[i]);
-    before = commits;
-    if (isDiskSlow) return true;
+    if (commitAge() > 0) return true;
     if (state.synchronising) return false;
     return !state.foundQuorate || engines.some((engine) => readinessOf(engine).waiting !== undefined);
   };

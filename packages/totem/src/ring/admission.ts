@@ -33,8 +33,9 @@ export function joinRefusal(r: RingContext, join: Join): string | undefined {
   else r.excluded.joined(join);
   r.connectivity.record(join);
   r.missedJoins.joined(join);
+  if (r.disk.defers(from, ringSequence)) return 'join_before_disk';
   if (ringSequence > r.sequences.highest) r.sequences.highest = ringSequence;
-  // A node from a higher ring repeats its join. This ring continues until the disk holds the next sequence.
+  // The sender repeats its join. This ring continues until the disk holds the next sequence.
   if (!r.disk.holdsNext && r.state === 'operational') {
     if (r.membership.members.includes(from) && ringSequence >= r.ring.sequence) r.disk.ringEnded();
     return 'join_before_disk';
@@ -58,7 +59,7 @@ export function foreignRefusal(r: RingContext, packet: McastHeader | MergeDetect
   // Ring sequences only grow, so a member's packet from a lower ring is an old one that was delayed.
   if (from === r.me || (r.membership.members.includes(from) && sequence < r.ring.sequence))
     return 'foreign_delayed';
-  if (!r.disk.holdsNext) return 'foreign_before_disk';
+  if (r.disk.defers(from, sequence) || !r.disk.holdsNext) return 'foreign_before_disk';
   if (r.disturbances.waits(from)) return 'foreign_waits';
   return r.disturbances.allow(from) ? undefined : 'foreign_too_often';
 }

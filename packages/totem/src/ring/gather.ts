@@ -8,7 +8,7 @@ import { isUnlisted } from './failure/nodelists.js';
 import { describeReason } from './gather-reasons.js';
 import { isSubset, nodeSet, sameSet, union, without, type NodeSet } from './node-set.js';
 import { abandonRecovery } from './recovery.js';
-import { sendJoin } from './send-join.js';
+import { ownJoin, sendJoin } from './send-join.js';
 
 /**
  * Enters the gather state, which begins a membership round. The nodes exchange their processor lists and failed lists
@@ -80,18 +80,6 @@ export function broadcastJoin(r: RingContext): void {
   sendJoin(r, r.connectivity.isReportDue ? { ...join, unheard: r.connectivity.unheard } : join);
   r.joinPace.sent();
   r.joins.ownDue = true;
-}
-
-function ownJoin({ me, membership, ring, settings, upcalls }: RingContext): Join {
-  return {
-    nodeId: me,
-    systemFrom: me,
-    proc: [...membership.proc],
-    failed: [...membership.failed],
-    ringSequence: ring.sequence,
-    unlisted: membership.failed.filter((id) => isUnlisted(settings, id)),
-    ...(upcalls.quorum?.() && { grantsLeases: true }),
-  };
 }
 
 /** Processes this node's own join like any other. That is how a single node forms its ring. */

@@ -4,6 +4,9 @@ export const RING_SEQUENCE_STEP = 4;
 /** The largest plausible increase of the ring sequence. A larger one is not accepted at once. */
 const MAX_JUMP = 2 ** 32;
 
+/** The increase that indicates a restart, at which a node skips the 1,024 sequences that it had reserved. */
+const MIN_RESTART_JUMP = 256;
+
 /** Tracks the highest ring sequence, because a new ring needs one that no node has seen. */
 export class RingSequences {
   /**
@@ -18,6 +21,17 @@ export class RingSequences {
 
   constructor(highest: number) {
     this.highest = highest;
+  }
+
+  /**
+   * Returns whether this sequence is plausible, but so high that the disks of the members may lack it.
+   * @param reserved a sequence that they have been asked to store
+   */
+  isJump(sequence: number, reserved = 0): boolean {
+    const increase = sequence - Math.max(this.highest, reserved);
+    return (
+      Number.isSafeInteger(sequence) && increase >= MIN_RESTART_JUMP && sequence <= this.highest + MAX_JUMP
+    );
   }
 
   /**

@@ -145,11 +145,12 @@ export class Ring {
       const ping = decodePing(view, offset, length);
       if (ping === undefined) r.counters.drop('ping_malformed');
       else r.quarantine.received(notice, from, ping);
-    } else if (notice === Notice.renewal || notice === Notice.grant) {
+    } else if (notice === Notice.renewal || notice === Notice.grant || notice === Notice.reservation) {
       const fields = decodeTimedNotice(view, offset, length);
       if (fields === undefined) r.counters.drop('notice_malformed');
       else if (notice === Notice.renewal) r.lease.renewalReceived(from, fields);
-      else r.lease.renewals.grantReceived(from, fields);
+      else if (notice === Notice.grant) r.lease.renewals.grantReceived(from, fields);
+      else r.disk.reservationReceived(from, fields);
     } else return false;
     return true;
   }

@@ -1,5 +1,7 @@
 import { encodedJoinSize, encodeJoin, type Join } from '../wire/join.js';
 import type { RingContext } from './context.js';
+import type { FailureContext } from './failure/context.js';
+import { isUnlisted } from './failure/nodelists.js';
 import { without } from './node-set.js';
 
 /** The fields of the context that a broadcast needs. */
@@ -21,6 +23,18 @@ export function broadcastLeave(
     failed: [...without(failed, [r.me]), r.me],
     ringSequence,
   });
+}
+
+export function ownJoin({ me, membership, ring, settings, upcalls }: FailureContext): Join {
+  return {
+    nodeId: me,
+    systemFrom: me,
+    proc: [...membership.proc],
+    failed: [...membership.failed],
+    ringSequence: ring.sequence,
+    unlisted: membership.failed.filter((id) => isUnlisted(settings, id)),
+    ...(upcalls.quorum?.() && { grantsLeases: true }),
+  };
 }
 
 export function sendJoin(r: Pick<RingContext, Sending>, join: Join): void {

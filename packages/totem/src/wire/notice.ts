@@ -18,6 +18,8 @@ export const Notice = {
   /** `Rnew`: the sender asks the receiver to renew its lease. `Grnt` is the answer. Both have further fields. */
   renewal: 0x77656e52,
   grant: 0x746e7247,
+  /** `Rsrv`: a node returns with a far higher ring sequence, which the members have to store. It has further fields. */
+  reservation: 0x76727352,
 } as const;
 export type Notice = (typeof Notice)[keyof typeof Notice];
 

@@ -5,8 +5,10 @@ import { readRingSequence, writeRingSequence } from './ring-id.js';
 
 const FIXED_SIZE = 49;
 const ENTRY_SIZE = 8;
-/** A flag in the byte after the entries, which 0.1.6 neither writes nor reads. */
+/** The flags in the byte after the entries, which 0.1.6 neither writes nor reads. */
 const EXEMPT = 1;
+/** 0.1.7 would keep such a node out for too long. So this flag comes with the first one, which is all that 0.1.7 reads. */
+const LACKS_VOTE = 2;
 
 export const Flag = {
   /** The sender suspects the node. */
@@ -15,6 +17,8 @@ export const Flag = {
   quarantined: 2,
   /** The sender waits for the node's LEAVE. */
   awaited: 4,
+  /** The quarantine ends as soon as the node answers its pings. */
+  untilAnswered: 8,
 } as const;
 
 export interface Accusation {
@@ -33,6 +37,8 @@ export interface Ping {
   readonly accusations: readonly Accusation[];
   /** Whether the sender must not be quarantined, because it could then not replace a failed node. */
   readonly isExempt: boolean;
+  /** Whether the sender is not exempt, but needs the ring to get its vote. */
+  readonly lacksVote: boolean;
 }
 
 export function pingSize(accusations: number): number {
@@ -59,8 +65,17 @@ export function decodePing(view: DataView, offset: number, length: number): Ping
     });
   }
   const incarnation = view.getUint32(offset + 29, true);
-  const isExempt = length >= pingSize(count) && (view.getUint8(offset + entryOffset(count)) & EXEMPT) !== 0;
-  return { incarnation, round: view.getUint32(offset + 33, true), ringSequence, accusations, isExempt };
+  const flags = length >= pingSize(count) ? view.getUint8(offset + entryOffset(count)) : 0;
+  const lacksVote = (flags & LACKS_VOTE) !== 0;
+  const isExempt = !lacksVote && (flags & EXEMPT) !== 0;
+  return {
+    incarnation,
+    round: view.getUint32(offset + 33, true),
+    ringSequence,
+    accusations,
+    isExempt,
+    lacksVote,
+  };
 }
 
 /** Writes the packet and returns its size. */
@@ -77,6 +92,7 @@ export function encodePing(notice: Notice, from: NodeId, ping: Ping, view: DataV
     view.setUint8(at + 5, missedPercent);
     view.setUint16(at + 6, Math.min(outages, 0xffff), true);
   });
-  view.setUint8(offset + entryOffset(ping.accusations.length), ping.isExempt ? EXEMPT : 0);
+  const flags = ping.isExempt ? EXEMPT : ping.lacksVote ? EXEMPT | LACKS_VOTE : 0;
+  view.setUint8(offset + entryOffset(ping.accusations.length), flags);
   return pingSize(ping.accusations.length);
 }

@@ -138,6 +138,7 @@ const pings = record({
   ringSequence,
   accusations: fc.array(accusation),
   isExempt: fc.boolean(),
+  lacksVote: fc.boolean(),
 });
 
 /** Packets that corosync reads as a hold cancel or a merge detect, and that have more fields behind those. */

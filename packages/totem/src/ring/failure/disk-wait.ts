@@ -1,21 +1,28 @@
-import type { RingId, Timer } from '@coterie/contract';
+import type { NodeId, RingId, Timer } from '@coterie/contract';
 import { encodeNotice, Notice, NOTICE_SIZE } from '../../wire/notice.js';
-import { nodeSet, type NodeSet } from '../node-set.js';
+import { encodeTimedNotice, TIMED_NOTICE_SIZE, type TimedNotice } from '../../wire/timed-notice.js';
+import { nodeSet, without, type NodeSet } from '../node-set.js';
 import { RING_SEQUENCE_STEP } from '../ring-sequences.js';
-import { broadcastLeave, type Sending } from '../send-join.js';
+import { broadcastLeave, ownJoin, sendJoin, type Sending } from '../send-join.js';
 import type { FailureContext } from './context.js';
+import { areMajority } from './nodelists.js';
 
 /** The shortest timeout of a write. A busy disk may take this long, however short the token timeout is. */
 const MIN_DISK_TIMEOUT_MS = 1000;
-/** The interval of checks and notices, and the time that programs get to notice the loss of quorum before the LEAVE. */
+/** The time after which a disk counts as hung instead of busy. A write has two fsyncs, which take seconds during a backup. */
+const HUNG_MS = 8000;
+/** The interval of the first checks, so that a sound disk delays no restarted node. */
+const QUICK_CHECK_INTERVAL_MS = 10;
+/** The interval of later checks and notices, and the time that programs get to notice the loss of quorum before the LEAVE. */
 const CHECK_INTERVAL_MS = 250;
 /** The lifetime of a disk notice, which tolerates the loss of several. */
 const NOTICE_LIFETIME_MS = 8 * CHECK_INTERVAL_MS;
 
 /**
- * Takes this node out of the ring while its disk hangs. It commits to no ring whose sequence is not on the disk, and must
- * not keep the others from forming one. So when a member ends its ring, it resigns, leaves, and stays silent until the
- * write completes. Unlike in a withdrawal it forms no singleton ring, which would need the disk too.
+ * Decides who waits for this node's disk, since it commits to no ring whose sequence is not stored. A restarted node
+ * waits outside the running ring, until the disk answers or counts as hung. But a majority without a ring must not wait.
+ * For that, this node resigns, leaves, and stays silent until the write completes. Unlike in a withdrawal it forms no
+ * singleton ring, which would need the disk too.
  */
 export class DiskWait {
   /** The sequence that the disk has to store, or 0 if this node is not waiting, and when the wait began. */
@@ -25,10 +32,20 @@ export class DiskWait {
   /** The ring that a member has ended with a join which this node had to ignore. */
   private ended: RingId | undefined;
   private saidGoodbye = false;
+  /** The highest sequence of a restarted node, and the time by which all members have said whether their disks have it. */
+  private expected = 0;
+  private repliesDueAt = -Infinity;
   private readonly timer: Timer;
+  /** Lets the restarted node repeat its join when the members have replied, so that it does not wait for `merge`. */
+  private readonly retry: Timer;
 
-  constructor(private readonly r: FailureContext<'absence' | 'sequences' | 'lease' | 'fail' | Sending>) {
+  constructor(
+    private readonly r: FailureContext<
+      'absence' | 'sequences' | 'lease' | 'fail' | 'firstSequence' | Sending
+    >,
+  ) {
     this.timer = r.createTimer(() => r.transitions.resume(() => this.check()));
+    this.retry = r.createTimer(() => r.transitions.resume(() => this.repeatJoin()));
   }
 
   /** Returns whether this sequence is on the disk. If not, this node begins to wait for it. */
@@ -38,13 +55,68 @@ export class DiskWait {
     if (this.wanted === 0) {
       this.wanted = sequence;
       this.since = clock.now();
-      this.timer.start(CHECK_INTERVAL_MS);
+      this.timer.start(QUICK_CHECK_INTERVAL_MS);
     }
     return false;
   }
 
   get holdsNext(): boolean {
     return this.holds(this.r.sequences.highest + RING_SEQUENCE_STEP);
+  }
+
+  /** Returns whether a node with this ring sequence has to wait outside the running ring, for the disk of any member. */
+  defers(from: NodeId, sequence: number): boolean {
+    const { state, membership, sequences, peers, ports, upcalls } = this.r;
+    const { members } = membership;
+    if (state !== 'operational' || members.includes(from) || !sequences.isJump(sequence)) return false;
+    this.expect(sequence);
+    if (!this.holds(sequence + RING_SEQUENCE_STEP)) return true;
+    // A ring without quorum loses nothing by a round, and the node may give it quorum without the slow member.
+    if (members.length === 1 || upcalls.quorum?.()?.possible(members) === false) return false;
+    const now = ports.clock.now();
+    return now < this.repliesDueAt || members.some((id) => now < (peers.reservesUntil.get(id) ?? -Infinity));
+  }
+
+  reservationReceived(from: NodeId, { value: sequence, milliseconds }: TimedNotice): void {
+    const { me, ring, firstSequence, membership, peers, ports, settings } = this.r;
+    if (from === me) return;
+    if (membership.members.includes(from)) {
+      peers.reservesUntil.record(from, ports.clock.now() + Math.min(milliseconds, NOTICE_LIFETIME_MS));
+      this.expect(sequence);
+    } else if (sequence >= firstSequence && sequence <= ring.sequence && milliseconds === 0)
+      this.retry.start(settings.join);
+  }
+
+  /** Begins to store the sequence of a restarted node, and tells the members, which may not hear that node yet. */
+  private expect(sequence: number): void {
+    if (!this.r.sequences.isJump(sequence, this.expected)) return;
+    this.expected = sequence;
+    this.repliesDueAt = this.r.ports.clock.now() + this.r.settings.join / 2;
+    this.sendReservation();
+  }
+
+  /** Tells the members for how long the restarted node has to wait for this disk. */
+  private sendReservation(): void {
+    const { r, expected } = this;
+    if (r.state !== 'operational' || r.membership.members.length === 1 || !r.sequences.isJump(expected))
+      return;
+    const milliseconds = this.holds(expected + RING_SEQUENCE_STEP) ? 0 : Math.max(0, this.untilHung);
+    const { arena } = r;
+    arena.reserve(TIMED_NOTICE_SIZE);
+    const fields = { value: expected, milliseconds };
+    r.broadcast(encodeTimedNotice(Notice.reservation, r.me, fields, arena.slab.view, arena.offset));
+  }
+
+  private repeatJoin(): void {
+    const { r } = this;
+    // With other members, the join would end their ring.
+    if (r.state === 'operational' && r.membership.members.length === 1) sendJoin(r, ownJoin(r));
+  }
+
+  /** The milliseconds until the disk counts as hung. A commit of an engine may have been waiting for longer. */
+  private get untilHung(): number {
+    const { ports, upcalls } = this.r;
+    return HUNG_MS - Math.max(ports.clock.now() - this.since, upcalls.commitAge?.() ?? 0);
   }
 
   /** Called when a member has begun a membership round, and waits for this node. */
@@ -63,8 +135,10 @@ export class DiskWait {
   private check(): void {
     const { r } = this;
     if (r.ports.ringIds.prepare(this.wanted)) return this.answered();
-    this.timer.start(CHECK_INTERVAL_MS);
     const waited = r.ports.clock.now() - this.since;
+    if (waited < CHECK_INTERVAL_MS) return this.timer.start(QUICK_CHECK_INTERVAL_MS);
+    this.timer.start(CHECK_INTERVAL_MS);
+    this.sendReservation();
     if (waited < Math.max(MIN_DISK_TIMEOUT_MS, r.settings.token / 2)) return;
     if (!this.overdue)
       r.ports.log.error(`the disk has not stored the next ring id for ${Math.round(waited)} ms`);
@@ -72,7 +146,18 @@ export class DiskWait {
     r.arena.reserve(NOTICE_SIZE);
     r.broadcast(encodeNotice(Notice.disk, r.me, r.arena.slab.view, r.arena.offset));
     if (r.absence.awaitsDisk) this.sayGoodbye();
-    else if (r.state === 'gather' || r.state === 'commit' || this.ended === r.ring) this.leave();
+    else if (this.blocksRound && (this.untilHung <= 0 || this.isDispensable)) this.leave();
+  }
+
+  private get blocksRound(): boolean {
+    const { state, ring } = this.r;
+    return (state === 'gather' || state === 'commit' || this.ended === ring) && !this.holdsNext;
+  }
+
+  /** Whether the other nodes of the round have a majority with sound disks. */
+  private get isDispensable(): boolean {
+    const { proc, failed } = this.r.membership;
+    return areMajority(this.r, without(proc, [...failed, ...this.hung]));
   }
 
   private leave(): void {
@@ -103,6 +188,7 @@ export class DiskWait {
     r.absence.awaitsDisk = this.overdue = false;
     this.ended = undefined;
     if (overdue) r.ports.log.info(`the disk has answered after ${waited} ms`);
+    this.sendReservation();
     if (awaitsDisk) {
       r.membership.reset([r.me]);
       r.transitions.gather('withdrawal');

@@ -23,6 +23,8 @@ export class Peers {
   readonly joinedAt = new Column<number>();
   readonly diskNoticeAt = new Column<number>();
   readonly disturbedAt = new Column<number>();
+  /** Until when a member asks to admit no restarted node, because its disk has yet to store the sequence. */
+  readonly reservesUntil = new Column<number>();
   /** The ring sequence of its last join. */
   readonly sequence = new Column<number>(MAX_NODES + 1);
   /** The nodes whose last join did not say that they answer renewals of a lease. */

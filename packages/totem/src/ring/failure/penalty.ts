@@ -17,6 +17,8 @@ const CONTRAST = 4;
  * instead. Loss that is too light to stall a ring rarely has such runs.
  */
 const RUN_OF_MISSES = 0b11111;
+/** The most misses among 32 pings of a node that answers. Loss that can stall a ring hardly ever causes so few. */
+const FEW_MISSES = 4;
 
 /**
  * For how many milliseconds the ring has stalled while another node missed pings, across rings. This is the figure of
@@ -72,6 +74,13 @@ export class Penalty {
     this.isSuspect = true;
     const least = REUSE_MS + DECAY * MIN_SUSPICION_MS;
     this.value = Math.min(LIMIT_MS, Math.max(least, this.value + MAX_OUTAGE_MS));
+  }
+
+  /** Ends a suspicion without the decay, if the node answers its pings again. A relapse soon counts. */
+  pardon(): void {
+    if (!this.isSuspect || this.recentMisses > FEW_MISSES) return;
+    this.value = REUSE_MS;
+    this.isSuspect = false;
   }
 
   /** Whether the penalty has reached the limit. An answer may have followed, so the test has a margin. */

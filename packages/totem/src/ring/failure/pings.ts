@@ -21,10 +21,10 @@ export type PingFields = 'arena' | 'groups' | 'firstSequence' | 'failureTimeout'
 export class Peer {
   /** The process's first ring sequence, from a ping or an answer. corosync and nodes without the setting send neither. */
   incarnation: number | undefined;
-  readonly penalty = new Penalty();
   /** The contents of its last ping, and the round in which that arrived. */
   accusations: readonly Accusation[] = [];
   isExempt = false;
+  lacksVote = false;
   pingedIn = -Infinity;
   /** The round in which its last answer arrived, and the time. After a pause, many arrive at once. */
   answeredIn = -Infinity;
@@ -37,7 +37,10 @@ export class Peer {
   loss = 0;
 
   /** @param judged the pings up to this round count as answered or missed */
-  constructor(public judged: number) {}
+  constructor(
+    public judged: number,
+    readonly penalty = new Penalty(),
+  ) {}
 }
 
 /**
@@ -103,29 +106,31 @@ export class Pings {
       if (waited > STALL_MS) peer.stalledRounds++;
       if (isUnlisted(settings, id)) this.r.peers.pinged.delete(id);
       else this.missedUpTo(peer, this.round - this.rounds(this.timeout), isExcused);
+      if (peer.lacksVote) peer.penalty.pardon();
     }
   }
 
-  send(accusations: readonly Accusation[], isExempt: boolean): void {
+  send(accusations: readonly Accusation[]): void {
     const { arena, ports } = this.r;
-    const length = this.encode(Notice.ping, { round: this.round, accusations, isExempt });
+    const length = this.encode(Notice.ping, this.round, accusations);
     ports.transport.broadcast(arena.slab, arena.offset, length);
   }
 
-  pingReceived(from: NodeId, { incarnation, round, accusations, isExempt }: Ping): Peer {
+  pingReceived(from: NodeId, ping: Ping): Peer {
     const { arena, ports } = this.r;
-    const peer = this.peerOf(from, incarnation);
+    const peer = this.peerOf(from, ping);
     if (peer.pingedIn < this.round) peer.deafRounds++;
     peer.pingedIn = this.round;
-    peer.accusations = accusations;
-    peer.isExempt = isExempt;
-    const length = this.encode(Notice.pong, { round, accusations: [], isExempt: false });
+    peer.accusations = ping.accusations;
+    peer.isExempt = ping.isExempt;
+    peer.lacksVote = ping.lacksVote;
+    const length = this.encode(Notice.pong, ping.round, []);
     ports.transport.unicast(from, arena.slab, arena.offset, length);
     return peer;
   }
 
   pongReceived(from: NodeId, pong: Ping): void {
-    const peer = this.peerOf(from, pong.incarnation);
+    const peer = this.peerOf(from, pong);
     const round = this.round - ((this.round - pong.round) >>> 0);
     peer.deafRounds = 0;
     if (round > peer.judged) {
@@ -150,18 +155,22 @@ export class Pings {
     }
   }
 
-  private peerOf(id: NodeId, incarnation: number): Peer {
+  private peerOf(id: NodeId, { incarnation, lacksVote }: Ping): Peer {
     let peer = this.r.peers.pinged.get(id);
-    if (peer === undefined || (peer.incarnation ?? incarnation) !== incarnation)
-      this.r.peers.pinged.record(id, (peer = new Peer(this.round)));
+    if (peer === undefined || (peer.incarnation ?? incarnation) !== incarnation) {
+      // A restart clears the penalty. But a suspect without a vote would stall the ring with the transfer of all state.
+      const kept = lacksVote && peer?.penalty.isSuspect ? peer.penalty : undefined;
+      this.r.peers.pinged.record(id, (peer = new Peer(this.round, kept)));
+    }
     peer.incarnation = incarnation;
     return peer;
   }
 
-  private encode(notice: Notice, contents: Omit<Ping, 'incarnation' | 'ringSequence'>): number {
-    const { me, arena, firstSequence, ring } = this.r;
-    arena.reserve(pingSize(contents.accusations.length));
-    const ping = { ...contents, incarnation: firstSequence, ringSequence: ring.sequence };
+  private encode(notice: Notice, round: number, accusations: readonly Accusation[]): number {
+    const { me, arena, firstSequence, ring, upcalls } = this.r;
+    arena.reserve(pingSize(accusations.length));
+    const standing = { isExempt: upcalls.needsRing?.() ?? false, lacksVote: upcalls.lacksVote?.() ?? false };
+    const ping = { ...standing, round, accusations, incarnation: firstSequence, ringSequence: ring.sequence };
     return encodePing(notice, me, ping, arena.slab.view, arena.offset);
   }
 }

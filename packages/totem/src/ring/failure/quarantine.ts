@@ -64,11 +64,12 @@ export class Quarantine {
     if (notice === Notice.pong) return pings.pongReceived(from, ping);
     const { accusations, ringSequence } = ping;
     const { penalty } = pings.pingReceived(from, ping);
-    if (accusations.some(({ node }) => node === from)) penalty.withdrew();
+    // A node that lacks its vote keeps its own backoff, because its answers would end a quarantine at once.
+    if (accusations.some(({ node }) => node === from) && !ping.lacksVote) penalty.withdrew();
     if (accusations.length > 0 || !r.membership.members.includes(from)) this.keepPinging();
     const verdict = accusations.find(({ node, flags }) => node === r.me && flags & Flag.quarantined);
     if (verdict === undefined) return r.withdrawal.released(from);
-    if (this.isExempt) return;
+    if (this.isExempt || (r.upcalls.lacksVote?.() && !(verdict.flags & Flag.untilAnswered))) return;
     // The pings that this node has missed were its own fault.
     pings.rested(Infinity);
     r.withdrawal.quarantined(from, describe(verdict));
@@ -157,7 +158,7 @@ export class Quarantine {
     const { r, pings } = this;
     this.accusations = accuse(r, pings, r.ports.clock.now() < this.abstainsUntil);
     const own = { node: r.me, flags: Flag.suspected, missedPercent: 0, outages: 0 };
-    pings.send(r.withdrawal.isVoluntary ? [own] : this.accusations, this.isExempt);
+    pings.send(r.withdrawal.isVoluntary ? [own] : this.accusations);
     this.report();
   }
 

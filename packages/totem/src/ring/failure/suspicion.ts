@@ -19,13 +19,14 @@ export function accuse(r: FailureContext, pings: Pings, abstains: boolean): Accu
   const reports = witnesses(r, pings).flatMap(([by, { accusations }]) =>
     accusations.filter(({ flags }) => flags & Flag.suspected).map((accusation) => ({ by, accusation })),
   );
-  return [...r.peers.pinged].flatMap(([node, { penalty, isExempt }]) => {
+  return [...r.peers.pinged].flatMap(([node, { penalty, isExempt, lacksVote }]) => {
     if (isExempt) return [];
     const isOwn = penalty.isSuspect && !abstains;
     const others = reports.filter(({ accusation }) => accusation.node === node);
     let flags = isOwn ? Flag.suspected : 0;
     if (areEnough(r, [...(isOwn ? [r.me] : []), ...others.map(({ by }) => by)]))
       flags |= Flag.quarantined | (r.membership.proc.includes(node) ? Flag.awaited : 0);
+    if (flags & Flag.quarantined && lacksVote) flags |= Flag.untilAnswered;
     return flags === 0 ? [] : [{ ...(isOwn ? penalty.evidence : others[0]!.accusation), node, flags }];
   });
 }
