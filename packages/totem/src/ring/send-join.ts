@@ -1,5 +1,7 @@
-import { encodeJoin, joinSize, type Join } from '../wire/join.js';
+import { encodedJoinSize, encodeJoin, type Join } from '../wire/join.js';
 import type { RingContext } from './context.js';
+import type { FailureContext } from './failure/context.js';
+import { isUnlisted } from './failure/nodelists.js';
 import { without } from './node-set.js';
 
 /** The fields of the context that a broadcast needs. */
@@ -23,10 +25,20 @@ export function broadcastLeave(
   });
 }
 
+export function ownJoin({ me, membership, ring, settings, upcalls }: FailureContext): Join {
+  return {
+    nodeId: me,
+    systemFrom: me,
+    proc: [...membership.proc],
+    failed: [...membership.failed],
+    ringSequence: ring.sequence,
+    unlisted: membership.failed.filter((id) => isUnlisted(settings, id)),
+    ...(upcalls.quorum?.() && { grantsLeases: true }),
+  };
+}
+
 export function sendJoin(r: Pick<RingContext, Sending>, join: Join): void {
-  r.arena.reserve(
-    joinSize(join.proc.length, join.failed.length, join.unlisted?.length, join.unheard?.length),
-  );
+  r.arena.reserve(encodedJoinSize(join));
   r.broadcast(encodeJoin(join, r.arena.slab.view, r.arena.offset));
   r.counters.memb_join_tx++;
 }

@@ -23,8 +23,12 @@ export class Peers {
   readonly joinedAt = new Column<number>();
   readonly diskNoticeAt = new Column<number>();
   readonly disturbedAt = new Column<number>();
+  /** Until when a member asks to admit no restarted node, because its disk has yet to store the sequence. */
+  readonly reservesUntil = new Column<number>();
   /** The ring sequence of its last join. */
   readonly sequence = new Column<number>(MAX_NODES + 1);
+  /** The nodes whose last join did not say that they answer renewals of a lease. */
+  readonly ignoresRenewals = new Column<true>();
   /** The nodes that its joins of this round name: as failed, as missing from its nodelist, and as unheard. */
   readonly failed = new Column<ReadonlySet<NodeId>>();
   readonly unlisted = new Column<NodeSet>();
