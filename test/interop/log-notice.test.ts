@@ -14,9 +14,12 @@ const LOGGING =
 const EVENTS: Readonly<Record<string, Readonly<Record<Kind, RegExp>>>> = {
   start: { corosync: /Cluster Engine .*starting up/, coteried: /coteried \S+ starts as node 1/ },
   wait: { corosync: /Waiting for all cluster members/, coteried: /waits for all nodes/ },
+  ready: { corosync: /ready to provide service/, coteried: /ready for clients/ },
+  join: { corosync: /Members joined: 2/, coteried: /members 1 2; joined: 2/ },
   quorum: { corosync: /within the primary component/, coteried: /is in the primary component/ },
   reload: { corosync: /reload requested by node 2/, coteried: /node 2 has started a reload/ },
   shutdown: { corosync: /Node 2 was shut down/, coteried: /node 2 was shut down/ },
+  leave: { corosync: /Members left: 2/, coteried: /members left: 2/ },
   loss: { corosync: /within the non-primary component/, coteried: /not in the primary component/ },
   stop: { corosync: /shut down by a signal/, coteried: /ended: SIGTERM/ },
 };
@@ -42,7 +45,7 @@ describeWith(needs, 'the priority notice logs the start, the membership, quorum 
         until(() => EVENTS[event]![kind].test(log()), log, PATIENCE);
       try {
         await cluster.start(1);
-        await logs('wait');
+        await logs('ready');
         await cluster.start(2);
         await cluster.agree([1, 2], PATIENCE);
         await cluster.node(2).run('corosync-cfgtool', '-R');

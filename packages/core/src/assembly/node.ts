@@ -28,7 +28,7 @@ import {
   type NodeEvent,
   type NodeId,
 } from '@coterie/contract';
-import { NodeMemory } from '@coterie/contract/host';
+import { logNotice, NodeMemory } from '@coterie/contract/host';
 import {
   createTotem,
   describeReason,
@@ -316,14 +316,14 @@ export class NodeParts {
     if (change.kind === 'regular') {
       const { ring, joined } = change;
       const news = joined.length > 0 ? `; joined: ${joined.join(' ')}` : '';
-      log.info(`ring ${formatRing(ring)}: members ${change.members.join(' ')}${news}`);
+      logNotice(log, `ring ${formatRing(ring)}: members ${change.members.join(' ')}${news}`);
       state.view = { ring, members: change.members };
       state.synchronising = true;
       this.engines.viewChanged({ ...state.view, joined, left: this.left });
     } else {
       this.left = change.left;
       this.tokens.left(change.left);
-      if (change.left.length > 0) log.info(`members left: ${change.left.join(' ')}`);
+      if (change.left.length > 0) logNotice(log, `members left: ${change.left.join(' ')}`);
     }
     this.synchronisation.configuration(change);
   }
@@ -345,7 +345,7 @@ export class NodeParts {
     state.synchronised();
     if (!state.open && !state.leaving) {
       state.open = true;
-      this.log.info('synchronised: ready for clients');
+      logNotice(this.log, 'synchronised: ready for clients');
       this.events.ready();
     }
     this.stateKeys.findAbsent();
