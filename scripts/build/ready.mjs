@@ -3,6 +3,7 @@ import { spawn, spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { writeCommonJsEntries } from './commonjs.mjs';
 import { prune } from './prune.mjs';
 
 export const root = fileURLToPath(new URL('../..', import.meta.url));
@@ -35,6 +36,7 @@ export async function buildOnly(...folders) {
 async function bundle() {
   for (const path of projects())
     prune(join(root, path, read(join(path, 'tsconfig.json')).compilerOptions.outDir));
+  writeCommonJsEntries(root);
   const script = (what, name) => step(what, process.execPath, join(import.meta.dirname, name));
   return (await script('Bundling', 'bundles.mjs')) && script('Compiling schemas', 'schemas.mjs');
 }

@@ -35,8 +35,7 @@ export function slim(folder) {
     const file = join(folder, path);
     if (!/^(@coterie\/|create-coterie$)/.test(name)) {
       if (!isNeededOfLibrary(name, inner)) rmSync(file, { force: true });
-    } else if (inner === 'package.json')
-      writeFileSync(file, readFileSync(file, 'utf8').replaceAll(/^ *"coterie-modules": .*\n/gm, ''));
+    } else if (inner === 'package.json') writeFileSync(file, shippedManifest(readFileSync(file, 'utf8')));
     else if (inner.endsWith('.js') && existsSync(join(folder, home, 'dist/bundle')))
       (/^dist\/(?!bundle\/)/.test(inner) && !FOR_PAGES.test(path) ? singleModules : loaded).add(file);
   }
@@ -47,6 +46,17 @@ export function slim(folder) {
       if (singleModules.delete(target)) loaded.add(target);
     }
   for (const file of singleModules) rmSync(file);
+}
+
+/** With `"module": "commonjs"`, TypeScript ignores `exports`. So `typesVersions` repeats their types. */
+function shippedManifest(text) {
+  const json = JSON.parse(text.replaceAll(/^ *"coterie-modules": .*\n/gm, ''));
+  const paths = Object.entries(json.exports ?? {}).flatMap(([entry, target]) => {
+    const file = target.types ?? target.default ?? target;
+    const types = typeof file === 'string' ? file.replace(/\.js$/, '.d.ts') : '';
+    return types.endsWith('.d.ts') ? [[entry === '.' ? 'index' : entry.slice(2), [types]]] : [];
+  });
+  return `${JSON.stringify({ ...json, typesVersions: { '*': Object.fromEntries(paths) } }, undefined, 2)}\n`;
 }
 
 function isNeededOfLibrary(name, path) {

@@ -171,13 +171,15 @@ export function describeFrameworks(
         assert.match(await run(0, 'vitest', 'run', '--reporter=default'), /job 1 ran here/);
       });
 
-      variant('runs under Jest, with the flag that its error names', async () => {
+      variant('runs under Jest 30, with and without its flag for ES modules', async () => {
         await install('jest@30 ts-jest@29 typescript@5');
         write({ 'src/jobs.test.ts': TEST });
         const jest = ['jest', '--cacheDirectory=cache', '--reporters=default'];
-        const refusal = await run(1, ...jest);
-        const [setting] = /NODE_OPTIONS=[\w-]+/.exec(refusal) ?? assert.fail(refusal);
-        assert.match(await run(0, 'env', setting, ...jest), /job 1 ran here/);
+        assert.match(await run(0, ...jest), /job 1 ran here/);
+        assert.match(
+          await run(0, 'env', 'NODE_OPTIONS=--experimental-vm-modules', ...jest),
+          /job 2 ran here/,
+        );
       });
 
       variant('runs in NestJS, and leaves in its shutdown hook', async () => {

@@ -17,12 +17,6 @@ export async function lintPackage(file: string): Promise<string[]> {
     ...messages
       .filter(({ code }) => !code.startsWith('NESTED_'))
       .map((message) => formatMessage(message, pkg, { color: false })),
-    // That file returns the ES module itself, so the types are right.
-    ...problems
-      .filter(
-        (problem) =>
-          !(problem.kind === 'FalseESM' && problem.implementationFileName.endsWith('/require.cjs')),
-      )
-      .map((problem) => JSON.stringify(problem)),
+    ...problems.map((problem) => JSON.stringify(problem)),
   ].map((text) => `${analysis.packageName}: ${text}`);
 }

@@ -1,3 +1,5 @@
+import { types } from 'node:util';
+
 /** The approximate number of values that {@link fingerprintOfSample} visits, which takes a few milliseconds. */
 export const SAMPLED = 50_000;
 /** Characters or bytes that cost as much as one value. */
@@ -27,7 +29,7 @@ function ofText(text: string, first = 0, stride = 1): number {
 }
 
 function ofScalar(value: unknown): number {
-  if (typeof value !== 'number' && !(value instanceof Date)) return ofText(String(value));
+  if (typeof value !== 'number' && !types.isDate(value)) return ofText(String(value));
   // -0 and the many NaNs need not survive a state transfer.
   float[0] = Number(value) + 0;
   return Number.isNaN(float[0]) ? 0 : pair(halves[0]!, halves[1]!);
@@ -35,7 +37,7 @@ function ofScalar(value: unknown): number {
 
 const bytesOf = ({ buffer, byteOffset, byteLength }: ArrayBufferView) =>
   new Uint8Array(buffer, byteOffset, byteLength);
-const isScalar = (value: unknown) => typeof value !== 'object' || value === null || value instanceof Date;
+const isScalar = (value: unknown) => typeof value !== 'object' || value === null || types.isDate(value);
 
 /**
  * A 32-bit hash of a decoded state that ignores order: members may list the same Map or Set differently. Bytes count as
@@ -78,7 +80,7 @@ export function fingerprintOfSample(state: unknown, phase: number): number {
     if (isScalar(value)) return ofScalar(value);
     if (budget < 1 / PER_ITEM || path.size > 100 || path.has(value)) return 0;
     const record = value as Record<string, unknown>;
-    const listed = value instanceof Map || value instanceof Set || Array.isArray(value);
+    const listed = types.isMap(value) || types.isSet(value) || Array.isArray(value);
     const keys = listed ? undefined : Object.keys(record);
     const size = keys?.length ?? (Array.isArray(value) ? value.length : (value as Set<unknown>).size);
     const taken = Math.min(size, Math.max(PER_ITEM, Math.floor(budget / PER_ITEM)));
@@ -91,7 +93,7 @@ export function fingerprintOfSample(state: unknown, phase: number): number {
     };
     path.add(value);
     if (keys !== undefined) for (const key of keys) take(key, record[key]);
-    else if (value instanceof Map) value.forEach((item, key) => take(key, item));
+    else if (types.isMap(value)) value.forEach((item, key) => take(key, item));
     else for (const item of value as Iterable<unknown>) take(0, item);
     path.delete(value);
     return hash;

@@ -1,3 +1,4 @@
+import { types } from 'node:util';
 import { attempt, CoterieError } from '@coterie/contract';
 import { cancelTimer, setActionId } from '../storage/action-rows.js';
 import { InvalidCallError, LimitError } from '../wire/limit-error.js';
@@ -186,7 +187,8 @@ export function unusable(message: string): CoterieError {
 /** JavaScript can throw anything, even values that cannot be converted to a string. */
 export function describe(error: unknown): Pick<Failure, 'message' | 'name' | 'code'> {
   try {
-    if (!(error instanceof Error)) return { message: String(error) };
+    // Under Jest, a handler's errors are of another realm.
+    if (!(error instanceof Error || types.isNativeError(error))) return { message: String(error) };
     const { code } = error as { code?: unknown };
     return {
       message: String(error.message),

@@ -3,6 +3,8 @@
  * extensions. The result has no tab, newline or surrogate, and stays below U+FFFF.
  */
 
+import { types } from 'node:util';
+
 const END = '\x01';
 const TUPLE = '[';
 const MAX_STRING_LENGTH = 1024;
@@ -23,7 +25,7 @@ export function encodePart(part: unknown): string {
   }
   if (typeof part === 'number') return `n${encodeNumber(part)}${END}`;
   if (typeof part === 'boolean') return `b${Number(part)}${END}`;
-  if (part instanceof Date) return `d${encodeNumber(part.getTime())}${END}`;
+  if (types.isDate(part)) return `d${encodeNumber(part.getTime())}${END}`;
   throw new TypeError(
     `a key is a string, number, boolean or Date, not ${part === null ? 'null' : typeof part}`,
   );

@@ -1,6 +1,7 @@
 import { notPlainData } from '@coterie/contract/portable';
 import { parse, stringify } from 'devalue';
 import { LimitError } from './limit-error.js';
+import { prototypeOf } from './prototype.js';
 
 /** The limit for the serialised arguments of a call, for an answer and for an event. */
 export const MAX_VALUE_BYTES = 1_000_000;
@@ -10,7 +11,7 @@ const MAX_DEPTH = 100;
 /** devalue would send the whole pool behind a Buffer, and parse a hostile date in the time zone of each node. */
 export function writeLeaf(value: unknown, whole?: unknown): string | undefined {
   if (typeof value !== 'object' || value === null || isContainer(value)) return undefined;
-  const prototype: unknown = Object.getPrototypeOf(value);
+  const prototype = prototypeOf(value);
   if (prototype === Date.prototype) return `D${(value as Date).getTime()}`;
   if (prototype === Buffer.prototype) return `B${(value as Buffer).toString('base64')}`;
   if (prototype === Uint8Array.prototype) return `U${Buffer.from(value as Uint8Array).toString('base64')}`;
@@ -104,7 +105,7 @@ function visit(value: unknown, depth: number, walk: Walk): void {
 
 function visitParts(value: object, depth: number, walk: Walk): void {
   if (depth > MAX_DEPTH) throw new RangeError(`a value is cyclic, or more than ${MAX_DEPTH} levels deep`);
-  const prototype: unknown = Object.getPrototypeOf(value);
+  const prototype = prototypeOf(value);
   if (prototype === Array.prototype) {
     for (const item of value as unknown[]) visit(item, depth, walk);
     return;
@@ -118,8 +119,10 @@ function visitParts(value: object, depth: number, walk: Walk): void {
       visit((value as Record<string, unknown>)[key], depth, walk);
     }
   } else if (isContainer(value)) for (const part of value as Iterable<unknown>) visit(part, depth, walk);
-  else if (value instanceof Uint8Array) walk.left -= value.length;
-  else if (!(value instanceof Date)) throw new TypeError(notPlainData(value, walk.whole));
+  else if (value instanceof Uint8Array || prototype === Uint8Array.prototype)
+    walk.left -= (value as Uint8Array).length;
+  else if (!(value instanceof Date) && prototype !== Date.prototype)
+    throw new TypeError(notPlainData(value, walk.whole));
   if (walk.left < 0) throw tooLarge();
 }
 
@@ -127,7 +130,7 @@ const containers = new Set<unknown>([Object.prototype, Array.prototype, Map.prot
 
 /** Subclasses do not count: another member would get the base class. */
 function isContainer(value: object): boolean {
-  return containers.has(Object.getPrototypeOf(value));
+  return containers.has(prototypeOf(value));
 }
 
 function tooLarge(): RangeError {

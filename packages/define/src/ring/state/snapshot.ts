@@ -1,3 +1,4 @@
+import { types } from 'node:util';
 import { readLeaf, writeLeaf } from '../../wire/values.js';
 
 /*
@@ -70,8 +71,8 @@ function flat(value: unknown, refer: (value: unknown) => number): unknown {
       .map(Number);
     return [SPARSE, value.length, ...indices.flatMap((index) => [index, refer(value[index])])];
   }
-  if (value instanceof Set) return ['Set', ...Array.from(value, refer)];
-  if (value instanceof Map) {
+  if (types.isSet(value)) return ['Set', ...Array.from(value, refer)];
+  if (types.isMap(value)) {
     const parts: unknown[] = ['Map'];
     value.forEach((item, key) => parts.push(refer(key), refer(item)));
     return parts;
