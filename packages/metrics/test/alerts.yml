@@ -153,6 +153,10 @@ tests:
         values: 4+60x30
       - series: 'coterie_problem{job="shop", instance="a", source="shop", kind="full"}'
         values: 1x30
+      - series: 'coterie_problem{job="shop", instance="a", source="web", kind="limit_sessions_nearly_full"}'
+        values: 1x30
+      - series: 'coterie_problem{job="shop", instance="a", source="web", kind="limit_too_large"}'
+        values: 1x30
       - series: 'coterie_problem{job="shop", instance="a", source="shop", kind="stranded"}'
         values: 1x30
       - series: 'coterie_problem{job="shop", instance="a", source="http", kind="listener"}'
@@ -194,6 +198,7 @@ tests:
           - { labels: '{alertname="EngineFailing"}', value: 1 }
           - { labels: '{alertname="ActionsFailing"}', value: 1 }
           - { labels: '{alertname="EngineNearlyFull"}', value: 1 }
+          - { labels: '{alertname="WebBudgetFull"}', value: 1 }
           - { labels: '{alertname="NodeSick"}', value: 1 }
           - { labels: '{alertname="WorkStranded"}', value: 1 }
           - { labels: '{alertname="ListenerDown"}', value: 1 }

@@ -9,7 +9,7 @@ import { REPLICAS, Site, type User } from '@coterie/test-support/web/site';
 
 const LIMIT = 60;
 
-describe('Replicas with the example @acme/web of 0.1.6', function () {
+describe('Replicas with the example @acme/web of 0.1.6, or with 0.1.7,', function () {
   this.timeout(900_000);
   let release: string;
   let folder: string;
@@ -92,6 +92,35 @@ describe('Replicas with the example @acme/web of 0.1.6', function () {
       await site.stop(index, 'SIGTERM');
       await site.start(index, backend);
       await check(site, regular);
+    }
+  });
+
+  it("keep 0.1.7's data, and one limit in a mixed ring whose limiter is full", async () => {
+    const last = await releasedProject(commitOf(releases.find(({ name }) => name === '0.1.7')!));
+    const changed = backendOf('changed', ROOT, false, true);
+    const env = { NODE_OPTIONS: '--max-old-space-size=64' };
+    await using site = await Site.start(backendOf('last', last, false, true), LIMIT, undefined, env);
+    const regular: User = { name: 'regular' };
+    await site.send(regular, 'POST /login');
+    await site.stop(0, 'SIGTERM');
+    await site.start(0, changed);
+    await check(site, regular);
+    // These keys take more than the limiter's 1 MiB.
+    for (let from = 0; from < 1250; from += 25)
+      await Promise.all(
+        Array.from({ length: 25 }, (_, at) => site.send({ name: `${from + at}`.padEnd(200, '.') }, 'GET /')),
+      );
+    await site.programs[0]!.says(/budget of the rate limits is full/);
+    let admitted = 0;
+    for (let at = 0; at < 2 * LIMIT; at++)
+      if ((await site.send({ name: 'late' }, 'GET /')).status !== 429) admitted++;
+    // It may share a counter with a key of the flood.
+    assert.ok(admitted >= LIMIT - 2 && admitted <= LIMIT, `${admitted}`);
+    await Promise.all(REPLICAS.map((index) => site.stop(index, 'SIGKILL')));
+    await Promise.all(REPLICAS.map((index) => site.start(index, changed)));
+    for (const index of REPLICAS) {
+      assert.match((await site.send(regular, 'GET /pages/home', index)).body, /"user":"regular"/);
+      assert.equal((await site.send({ name: 'late' }, 'GET /', index)).status, 429);
     }
   });
 

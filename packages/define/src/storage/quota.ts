@@ -52,6 +52,11 @@ export interface Limit {
   readonly bytes: number;
 }
 
+/** An engine without a limit of its own would leave the keys of its neighbours only their least share. */
+function claimOf({ maxBytes }: { readonly maxBytes: number }): number {
+  return maxBytes === Infinity ? DEFAULT_MAX_BYTES : maxBytes;
+}
+
 /**
  * The limits of an engine at one revision. Only the node that runs a transaction applies them, so members need not
  * agree.
@@ -82,7 +87,10 @@ export class Quota {
         bytes: Math.max(0, Math.floor(room)),
       };
       // Keys get the memory that data cannot claim.
-      const claimed = Math.max(source.maxBytes + sum('maxBytes'), usage.data + sum('dataBytes'));
+      const claimed = Math.max(
+        [source, ...others].reduce((total, user) => total + claimOf(user), 0),
+        usage.data + sum('dataBytes'),
+      );
       const forKeys = capacity.bytes - Math.min(forData, claimed);
       const withoutReserves = forKeys / (1 + KEY_RESERVES.brief + KEY_RESERVES.deleting);
       // A neighbour's keys must not take the reserves.

@@ -181,6 +181,15 @@ groups:
           summary: 'The engine {{ $labels.source }} is over 80 % full.'
           description: 'At its limit it refuses to grow. "coterie status" says which limit, and what to do.'
 
+      - alert: WebBudgetFull
+        expr: max by (job, kind) (coterie_problem{source="web", kind=~"limit_(sessions|hits)_.+"}) == 1
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'A budget of the web adapters of cluster {{ $labels.job }} is over 80 % full: {{ $labels.kind }}.'
+          description: 'When that of the sessions is full, logins fail. "coterie status" says what to do.'
+
       - alert: WorkStranded
         expr: max by (job, source) (coterie_problem{kind="stranded"}) == 1
         for: 15m

@@ -6,7 +6,7 @@ import { measure, PAGE_BYTES } from './usage.js';
 /** The shares of the engine's limit. Together they stay below the 80 % at which `coterie status` warns. */
 const SHARES: Readonly<Record<Name, number>> = { sessions: 0.55, cache: 0.15, hits: 0.1 };
 /** A table may exceed its budget by this factor while an eviction continues, and for rows that exist already. */
-const RESERVE = 1.15;
+export const RESERVE = 1.15;
 /** One command evicts at most so many rows, and leaves the rest to a timer. */
 const MAX_EVICTED_ROWS = 200;
 

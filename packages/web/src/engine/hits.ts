@@ -1,8 +1,9 @@
 import { budgetOf } from './budgets.js';
-import { put } from './rows.js';
-import { addSharedHit, sharedCount } from './shared-counters.js';
-import { live, type Context, type Reading } from './tables.js';
-import { measure } from './usage.js';
+import { put, remove } from './rows.js';
+import { addSharedHit, returnSharedHits, sharedCount } from './shared-counters.js';
+import { live, type Context, type Name, type Reading } from './tables.js';
+import { measure, PAGE_ROWS } from './usage.js';
+import { HITS_FULL, warnIfNearlyFull } from './warnings.js';
 
 /** A replica reserves less than this share of the hits that a limit has left. So the last 100 are counted singly. */
 const BLOCK_SHARE = 1 / 50;
@@ -23,16 +24,22 @@ export function reserveHits(
   limit: number,
 ): WindowEnd & { next: number; last: number } {
   const { hits, now } = context;
+  // Programs of 0.1.7 pass on whatever they were given.
+  windowMs = Number(windowMs);
+  removeInvalidRows(context);
+  warnIfNearlyFull(context, 'hits');
   const row = live(hits, id, now);
   if (row === undefined && measure(context, 'hits').bytes >= budgetOf(context, 'hits')) {
+    context.refusals?.report(HITS_FULL, 0);
     addSharedHit(context, id, windowMs);
-    const { used, expires } = sharedCount(context, id, windowMs)!;
+    const { used = 1, expires = now } = sharedCount(context, id, windowMs) ?? {};
     return { next: used, last: used, ttl: expires - now, expires };
   }
-  const used = (row?.value as number | undefined) ?? sharedCount(context, id, windowMs)?.used ?? 0;
-  const expires = row?.expires ?? now + windowMs;
+  const shared = row === undefined ? sharedCount(context, id, windowMs) : undefined;
+  const used = (row?.value as number | undefined) ?? shared?.used ?? 0;
+  const expires = row?.expires ?? (shared?.hasSlot ? shared.expires : now + windowMs);
   const block = Math.min(used + FIRST_BLOCK, Math.floor((limit - used - 1) * BLOCK_SHARE));
-  const last = used + Math.max(1, block);
+  const last = used + (block > 1 ? block : 1);
   put(context, 'hits', id, { value: last, expires });
   return { next: used + 1, last, ttl: expires - now, expires };
 }
@@ -40,6 +47,22 @@ export function reserveHits(
 export function returnHit(context: Context, id: string): void {
   const { value, expires = 0 } = live(context.hits, id, context.now) ?? {};
   if (typeof value === 'number' && value > 0) put(context, 'hits', id, { value: value - 1, expires });
+  else returnSharedHits(context, id, 1);
+}
+
+/** Removes a row of any table, and with a key's count also its slot. */
+export function removeRow(context: Context, name: Name, id: string): boolean {
+  if (name === 'hits') returnSharedHits(context, id, Infinity);
+  return remove(context, name, id);
+}
+
+/** Removes the counts whose timers would never be due: see `live`. It checks the table once, a page with each hit. */
+function removeInvalidRows(context: Context): void {
+  const checked = context.budgets.get('hits')?.checked ?? '';
+  if (checked === true) return;
+  const rows = [...context.hits.entries({ gt: checked, limit: PAGE_ROWS })];
+  for (const [id, { expires }] of rows) if (typeof expires !== 'number') remove(context, 'hits', id);
+  measure(context, 'hits').checked = rows[PAGE_ROWS - 1]?.[0] ?? true;
 }
 
 /** @param windowMs lets it find the count of a key without a row */
@@ -53,5 +76,5 @@ export function counted(
   const count = row
     ? { used: row.value as number, expires: row.expires }
     : sharedCount(context, id, windowMs);
-  return count && { ...count, ttl: count.expires - now };
+  return count && { used: count.used, expires: count.expires, ttl: count.expires - now };
 }

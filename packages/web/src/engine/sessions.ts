@@ -1,7 +1,9 @@
-import { budgetOf, makeRoom } from './budgets.js';
+import { budgetOf, makeRoom, RESERVE } from './budgets.js';
+import { evictIdleSessions } from './idle-sessions.js';
 import { put } from './rows.js';
 import { live, type Context, type Reading } from './tables.js';
 import { bytesOf } from './usage.js';
+import { SESSIONS_FULL, warnIfNearlyFull } from './warnings.js';
 
 /** So many of the longest ids fit into one answer. */
 const PAGE_IDS = 500;
@@ -17,38 +19,63 @@ export function saveSession(
   ttl: number,
   mustExist: boolean,
   reportsUse = false,
+  evictsIdle = false,
 ): void {
   const { sessions, now } = context;
   const old = live(sessions, id, now);
   if (old === undefined && mustExist) return;
   const growth = bytesOf(id, json) - (old === undefined ? 0 : bytesOf(id, old.value));
-  if (growth > 0 && !makeRoom(context, 'sessions', budgetOf(context, 'sessions'), growth, old && id))
+  warnIfNearlyFull(context, 'sessions');
+  if (growth > 0 && !hasRoom(context, id, growth, old !== undefined, evictsIdle ? ttl : undefined)) {
+    context.refusals?.report(SESSIONS_FULL);
     throw new Error(
-      'the sessions that are in use fill their budget: shorten maxAge, or give the nodes more memory',
+      'the sessions that are in use fill their budget: shorten maxAge, give the nodes more memory, or set evictIdle',
     );
+  }
   const unusedSince = old === undefined ? now : old.unusedSince;
   put(context, 'sessions', id, {
     value: json,
     expires: now + ttl,
     ...(reportsUse && unusedSince !== undefined && { unusedSince }),
+    ...(evictsIdle && { usedAt: now }),
   });
 }
 
+/** @param idleTtl the session's lifetime, if idle sessions may be evicted for it */
+function hasRoom(context: Context, id: string, growth: number, exists: boolean, idleTtl?: number): boolean {
+  const budget = budgetOf(context, 'sessions');
+  if (idleTtl !== undefined && growth <= budget) {
+    evictIdleSessions(context, id, budget - growth, idleTtl);
+    // The following saves continue the eviction.
+    if (context.budgets.get('sessions')!.bytes + growth <= budget * RESERVE) return true;
+  }
+  return makeRoom(context, 'sessions', budget, growth, exists ? id : undefined);
+}
+
 /** Sets the remaining lifetime of a session, and marks it as used. */
-export function extendSession(context: Context, id: string, ttl: number, mayShorten = false): void {
+export function extendSession(
+  context: Context,
+  id: string,
+  ttl: number,
+  mayShorten = false,
+  evictsIdle = false,
+): void {
   const { sessions, now } = context;
   const row = live(sessions, id, now);
   if (row === undefined) return;
   const expires = mayShorten ? now + ttl : Math.max(row.expires, now + ttl);
-  put(context, 'sessions', id, { value: row.value, expires });
+  warnIfNearlyFull(context, 'sessions');
+  put(context, 'sessions', id, { value: row.value, expires, ...(evictsIdle && { usedAt: now }) });
 }
 
 export function session(
   { sessions, now }: Reading,
   id: string,
-): { json: string; ttl: number; isUnused: boolean } | undefined {
+): { json: string; ttl: number; isUnused: boolean; idleMs: number } | undefined {
   const row = live(sessions, id, now);
-  return row && { json: row.value, ttl: row.expires - now, isUnused: row.unusedSince !== undefined };
+  if (row === undefined) return undefined;
+  const { value, expires, unusedSince, usedAt = 0 } = row;
+  return { json: value, ttl: expires - now, isUnused: unusedSince !== undefined, idleMs: now - usedAt };
 }
 
 export function sessionIds({ sessions }: Reading, prefix: string, after: string | null): string[] {

@@ -1,61 +1,119 @@
 /*
- * A full limiter evicts no count, because a flood of keys would then reset that of an attacker. Further keys share a
- * fixed number of counters instead, by a salted hash. So a key's count can be too high, but never too low.
+ * A full limiter evicts no count, because a flood of keys would then reset that of an attacker. Further keys are hashed,
+ * with a salt, into a fixed number of buckets instead. So a key's count can be too high, but never too low.
  *
- * The counters of one period, which is as long as a window, also count during the next. So each hit counts for at
- * least a window.
+ * A bucket has slots, each with the exact count of one key, and shared counters. If it runs out of slots, the lowest
+ * count moves to the counters, so a flood displaces its own keys first. The counters of one period, which is as long as
+ * a window, also count during the next. So each hit counts for at least a window.
+ *
+ * Nodes of 0.1.7 know only the counters. So each hit is added there too, and to a second array, which is subtracted.
  */
 import { createHash } from 'node:crypto';
-import { put } from './rows.js';
-import { live, type Context, type Reading } from './tables.js';
+import { budgetOf } from './budgets.js';
+import { put, remove } from './rows.js';
+import { live, type Context, type Reading, type Slot } from './tables.js';
 
-const ROWS = 1024;
+const BUCKETS = 1024;
 const COUNTERS_IN_ROW = 64;
+const MAX_SLOTS = 64;
+/** More than a slot takes, so that those of a scope stay below the limiter's budget. */
+const SLOT_BYTES = 40;
 
-/** The prefix of the shared counters' rows for the scope of an id. No scope contains this character. */
+interface Place {
+  readonly bucket: number;
+  readonly prefix: string;
+  /** Its remainder by `COUNTERS_IN_ROW` is the key's counter. */
+  readonly fingerprint: number;
+}
+
+/** The prefix of the buckets' rows for the scope of an id. No scope contains this character. */
 export function sharedPrefix(id: string): string {
   return `${id.slice(0, id.indexOf(' '))}#`;
 }
 
-/** The count of a key that has no row, and when all of it has expired. Undefined if it is 0. */
+/** The count of a key that has no row, and the end of its window. Undefined if it is 0. */
 export function sharedCount(
   context: Reading,
   id: string,
   windowMs: number,
-): { used: number; expires: number } | undefined {
-  const salt = context.usage.get('salt');
-  if (salt === undefined) return undefined;
-  const { rowOf, at, period } = placeOf(id, salt, context.now, windowMs);
-  const [previous = 0, current = 0] = [period - 1, period].map(
-    (each) => countersIn(context, rowOf(each))?.[at],
-  );
-  if (previous + current === 0) return undefined;
-  return { used: previous + current, expires: (period + (current > 0 ? 2 : 1)) * windowMs };
+): { used: number; expires: number; hasSlot: boolean } | undefined {
+  const place = placeOf(context, id);
+  if (place === undefined) return undefined;
+  const at = place.fingerprint % COUNTERS_IN_ROW;
+  const period = Math.floor(context.now / windowMs);
+  const [previous = 0, current = 0] = [period - 1, period].map((each) => {
+    const counters = countersOf(context, place, each);
+    return (counters[at] ?? 0) - (counters[COUNTERS_IN_ROW + at] ?? 0);
+  });
+  const [, own = 0, end] = slotsOf(context, place).find(([key]) => key === place.fingerprint) ?? [];
+  const used = own + previous + current;
+  const expires = end ?? (period + (current > 0 ? 2 : 1)) * windowMs;
+  return used === 0 ? undefined : { used, expires, hasSlot: end !== undefined };
 }
 
 export function addSharedHit(context: Context, id: string, windowMs: number): void {
   const { usage, rng, now } = context;
   if (!usage.has('salt')) usage.set('salt', rng.below(2 ** 31));
-  const { rowOf, at, period } = placeOf(id, usage.get('salt')!, now, windowMs);
-  const counters = countersIn(context, rowOf(period)) ?? Array<number>(COUNTERS_IN_ROW).fill(0);
-  const value = counters.with(at, counters[at]! + 1);
-  put(context, 'hits', rowOf(period), { value, expires: (period + 2) * windowMs });
+  const place = placeOf(context, id)!;
+  const period = Math.floor(now / windowMs);
+  const old = countersOf(context, place, period);
+  const counters = Array.from({ length: 2 * COUNTERS_IN_ROW }, (_, at) => old[at] ?? 0);
+  for (const half of [0, COUNTERS_IN_ROW]) counters[half + (place.fingerprint % COUNTERS_IN_ROW)]!++;
+  const slots = slotsOf(context, place);
+  const own = slots.find(([key]) => key === place.fingerprint);
+  if (own !== undefined) own[1]++;
+  else {
+    const capacity = Math.min(MAX_SLOTS, Math.max(1, budgetOf(context, 'hits') / BUCKETS / SLOT_BYTES));
+    if (slots.length >= capacity) {
+      const lowest = slots.reduce((a, b) => (b[1] < a[1] ? b : a));
+      slots.splice(slots.indexOf(lowest), 1);
+      counters[lowest[0] % COUNTERS_IN_ROW]! += lowest[1];
+    }
+    slots.push([place.fingerprint, 1, now + windowMs]);
+  }
+  put(context, 'hits', rowOf(place, period), { value: counters, expires: (period + 2) * windowMs });
+  saveSlots(context, place, slots);
 }
 
-function countersIn({ hits, now }: Reading, row: string): number[] | undefined {
-  return live(hits, row, now)?.value as number[] | undefined;
+/** Takes hits from a key's slot. The shared counters keep theirs, which may belong to another key. */
+export function returnSharedHits(context: Context, id: string, hits: number): void {
+  const place = placeOf(context, id);
+  const slots = place === undefined ? [] : slotsOf(context, place);
+  const own = slots.find(([key]) => key === place!.fingerprint);
+  if (own === undefined) return;
+  own[1] -= hits;
+  if (own[1] <= 0) slots.splice(slots.indexOf(own), 1);
+  saveSlots(context, place!, slots);
 }
 
-function placeOf(
-  id: string,
-  salt: number,
-  now: number,
-  windowMs: number,
-): { rowOf: (period: number) => string; at: number; period: number } {
+function countersOf({ hits, now }: Reading, place: Place, period: number): readonly number[] {
+  return (live(hits, rowOf(place, period), now)?.value ?? []) as number[];
+}
+
+/** Returns a copy of the slots whose windows have not ended. */
+function slotsOf({ hits, now }: Reading, place: Place): Slot[] {
+  const slots = (hits.get(rowOf(place, 'slots'))?.value ?? []) as Slot[];
+  return slots.filter(([, , expires]) => expires > now).map((slot) => [...slot]);
+}
+
+function saveSlots(context: Context, place: Place, value: Slot[]): void {
+  const id = rowOf(place, 'slots');
+  if (value.length === 0) remove(context, 'hits', id);
+  else put(context, 'hits', id, { value, expires: Math.max(...value.map(([, , expires]) => expires)) });
+}
+
+function rowOf({ prefix, bucket }: Place, part: number | 'slots'): string {
+  return `${prefix}${part} ${bucket}`;
+}
+
+/** Undefined if the limiter has never been full. */
+function placeOf({ usage }: Reading, id: string): Place | undefined {
+  const salt = usage.get('salt');
+  if (salt === undefined) return undefined;
   const hash = createHash('sha256').update(`${salt} ${id}`).digest();
   return {
-    rowOf: (period) => `${sharedPrefix(id)}${period} ${hash.readUInt16BE(0) % ROWS}`,
-    at: hash.readUInt8(2) % COUNTERS_IN_ROW,
-    period: Math.floor(now / windowMs),
+    prefix: sharedPrefix(id),
+    bucket: hash.readUInt16BE(0) % BUCKETS,
+    fingerprint: hash.readUInt32LE(2),
   };
 }

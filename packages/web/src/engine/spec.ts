@@ -1,9 +1,9 @@
-import { Counters, Random } from '@coterie/sdk';
+import { Counters, Random, Refusals } from '@coterie/sdk';
 import type { CallsOf, EngineDefinition } from '@coterie/sdk/define';
 import { evict } from './budgets.js';
 import { cached, cachedIds, renewCached, setCached } from './cache.js';
-import { counted, reserveHits, returnHit } from './hits.js';
-import { expire, remove, removePage } from './rows.js';
+import { counted, removeRow, reserveHits, returnHit } from './hits.js';
+import { expire, removePage } from './rows.js';
 import { extendSession, saveSession, session, sessionIds } from './sessions.js';
 import { tables } from './tables.js';
 
@@ -13,7 +13,9 @@ export const spec = {
   tables,
   // Each handler bounds its own work, and a time limit would start a thread for each batch while the token waits.
   handlerTimeout: Infinity,
-  inject: { counters: Counters, rng: Random },
+  // Only the nodes' memory limits the data.
+  maxBytes: Infinity,
+  inject: { counters: Counters, rng: Random, refusals: Refusals },
   internal: { expire, evict },
   commands: {
     saveSession,
@@ -22,7 +24,7 @@ export const spec = {
     returnHit,
     setCached,
     renewCached,
-    remove,
+    remove: removeRow,
     removePage,
   },
   queries: { session, sessionIds, counted, cached, cachedIds },

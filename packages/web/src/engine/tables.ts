@@ -1,4 +1,4 @@
-import type { Counters, Random } from '@coterie/sdk';
+import type { Counters, Random, Refusals } from '@coterie/sdk';
 import { table, type EngineTable, type ReadonlyTablesOf, type TablesOf } from '@coterie/sdk/define';
 
 export interface Row<Value = unknown> {
@@ -8,7 +8,12 @@ export interface Row<Value = unknown> {
   timer: number;
   /** When a session was created. Its first use removes this field. */
   unusedSince?: number;
+  /** When a store with `evictIdle` last used a session. */
+  usedAt?: number;
 }
+
+/** The count of a key that has no row of its own. */
+export type Slot = [fingerprint: number, count: number, expires: number];
 
 export type Cached = [key: string, text: string];
 
@@ -22,6 +27,10 @@ export interface Usage {
   isStale?: true;
   /** A running recount: the bytes of the rows up to and including the id `cursor`. */
   recount?: { cursor: string; bytes: number };
+  /** The last id of the latest sample of sessions. */
+  sampled?: string;
+  /** The id up to which the counts were checked for an invalid expiry, or true once all were. */
+  checked?: string | true;
 }
 
 /** The tables of the adapters. */
@@ -29,8 +38,8 @@ export type Name = 'sessions' | 'hits' | 'cache';
 
 export const tables = {
   sessions: table<Row<string>>().index('unusedSince'),
-  /** A key's count, or an array of shared counters. */
-  hits: table<Row<number | number[]>>(),
+  /** A key's count, or the shared counters or the slots of a bucket. */
+  hits: table<Row<number | number[] | Slot[]>>(),
   cache: table<Row<Cached>>().index('timer'),
   budgets: table<Usage>(),
   /** `cache` has the bytes of the cache as `@acme/web` counts them, and `salt` that of the shared counters. */
@@ -43,6 +52,8 @@ export type Context = TablesOf<typeof tables> & {
   readonly now: number;
   readonly counters: Counters;
   readonly rng: Random;
+  /** Earlier executives lack it. */
+  readonly refusals: Refusals | undefined;
   after(ms: number, command: 'expire' | 'evict', name: Name, argument: string | number): number;
   cancel(timer: number): boolean;
 };
@@ -51,12 +62,12 @@ export function rowsOf(context: Context, name: Name): Omit<EngineTable<Row>, 'by
   return context[name];
 }
 
-/** Returns a row unless it has expired: its timer can be late. */
+/** Returns a row unless it has expired: its timer can be late. With a string as `windowMs`, 0.1.7 wrote a string as the expiry. */
 export function live<R extends Row>(
   rows: { get(id: string): R | undefined },
   id: string,
   now: number,
 ): R | undefined {
   const row = rows.get(id);
-  return row !== undefined && row.expires > now ? row : undefined;
+  return typeof row?.expires === 'number' && row.expires > now ? row : undefined;
 }
