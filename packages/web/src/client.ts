@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import type { DaemonOptions } from '@coterie/sdk/client';
-import { use, type EngineClient } from '@coterie/sdk/define';
+import { use, type CallOptions, type EngineClient } from '@coterie/sdk/define';
 import { invalidArgument } from '@coterie/sdk/portable';
 import type { Web } from './engine/spec.js';
 import type { Name } from './engine/tables.js';
@@ -11,23 +11,39 @@ const TIMEOUT_MS = 5000;
 /** A table's keys have 1,024 characters at most, and a URL can be longer. */
 const MAX_KEY_CHARS = 200;
 
-/** What shows that the first argument is a promise, or the options of this store or of one for Redis. */
-const MISTAKEN = ['then', 'prefix', 'ttl', 'exact', 'maxBytes', 'client', 'sendCommand', 'url'];
+/** What shows that the first argument is the options of this store or of one for Redis. */
+const MISTAKEN = ['prefix', 'ttl', 'exact', 'maxBytes', 'client', 'sendCommand', 'url'];
 
 export type Client = EngineClient<Web>;
 
-const clients = new WeakMap<DaemonOptions, Client>();
+/** A member, the promise that `join` returns, or where the daemon is. */
+export type Node = DaemonOptions | PromiseLike<DaemonOptions>;
+
+const clients = new WeakMap<Node, Client>();
 
 /** The adapters of a member or a daemon share one client, so that their writes travel together. */
-export function clientOf(node: DaemonOptions & { use?(engine: typeof web): unknown }): Client {
+export function clientOf(node: Node & { use?(engine: typeof web): unknown }): Client {
   if (Object(node) !== node || MISTAKEN.some((name) => name in node))
     throw invalidArgument(
-      'the first argument is the member that "await join()" returns, or {} for the local daemon, and the options are the second argument',
+      'the first argument is a member or the promise that join returns, or {} for the local daemon, and the options are the second argument',
     );
   // A member that lacks the engine says so now, and not at the first request.
   node.use?.(web);
-  if (!clients.has(node)) clients.set(node, connect(node));
+  if (!clients.has(node))
+    clients.set(node, 'then' in node ? deferred(Promise.resolve(node).then(clientOf)) : connect(node));
   return clients.get(node)!;
+}
+
+/** A client whose calls wait for another one, in their order, or fail with its error. */
+function deferred(promise: Promise<Client>): Client {
+  promise.catch(() => undefined);
+  const methods = [...web.commands, ...web.queries].map((name) => [
+    name,
+    (...args: unknown[]) => promise.then((client) => client.call(name, ...args)),
+  ]);
+  const withOptions = (options: CallOptions): Client =>
+    deferred(promise.then((client) => client.withOptions(options)));
+  return { ...Object.fromEntries(methods), withOptions } as Client;
 }
 
 function connect(node: DaemonOptions): Client {
@@ -47,8 +63,17 @@ export function checkOptions(options: object, known: readonly string[]): void {
     throw invalidArgument(`the option "${unknown}" is not one of ${known.join(', ')}`);
 }
 
-/** Returns the key of a row. Without `key`, that is the prefix of all rows of this scope, and of no other. */
-export function idOf(scope: string, key = ''): string {
+/** Takes a number also as the string of an environment variable. Returns NaN for anything else. */
+export function numberOf(value: unknown): number {
+  return typeof value === 'number' || (typeof value === 'string' && value.trim() !== '')
+    ? Number(value)
+    : NaN;
+}
+
+/** Returns the key of a row. Without a key, that is the prefix of all rows of this scope, and of no other. */
+export function idOf(scope: string, given: unknown = ''): string {
+  // A `keyGenerator` or `genid` in JavaScript often returns a number, and keyv passes one on.
+  const key = String(given);
   const digest = key.length > MAX_KEY_CHARS ? createHash('sha256').update(key).digest('base64url') : '';
   return `${encodeURIComponent(scope)} ${key.slice(0, MAX_KEY_CHARS)}${digest}`;
 }

@@ -1,10 +1,25 @@
+import { EventEmitter } from 'node:events';
 import { CoterieError } from '@coterie/sdk';
-import type { DaemonOptions } from '@coterie/sdk/client';
 import { invalidArgument } from '@coterie/sdk/portable';
-import { checkOptions, clientOf, idOf, idsOf, removeAll, type Client } from './client.js';
+import {
+  checkOptions,
+  clientOf,
+  idOf,
+  idsOf,
+  numberOf,
+  removeAll,
+  type Client,
+  type Node,
+} from './client.js';
 import type { RenewBelow } from './engine/cache.js';
 
 const MAX_TTL_MS = 100 * 365 * 24 * 3_600_000;
+const REFUSED = [
+  'COTERIE_E_CALL_INVALID',
+  'COTERIE_E_CALL_TOO_LARGE',
+  'COTERIE_E_CALL_FULL',
+  'COTERIE_E_CALL_MEMORY',
+];
 
 export interface KeyvOptions {
   /** Lowers the budget that all caches share. */
@@ -14,8 +29,8 @@ export interface KeyvOptions {
 /** The engine's last advice to each client. All caches compete for one budget, so their stores share it. */
 const advice = new WeakMap<Client, RenewBelow>();
 
-/** A storage adapter for keyv 5 and 6. Give each `Keyv` its own. */
-export class KeyvStore {
+/** A storage adapter for keyv 5 and 6. Give each `Keyv` its own. keyv's type of an adapter demands `on`. */
+export class KeyvStore extends EventEmitter {
   /** keyv 5 sets this. keyv 6 puts it into the keys. */
   namespace: string | undefined;
   /** keyv 5 offers `iterator` only for the dialects that it knows. */
@@ -23,8 +38,9 @@ export class KeyvStore {
   private readonly client: Client;
   private readonly maxBytes: number;
 
-  /** @param node a member, or where the daemon is */
-  constructor(node: DaemonOptions = {}, options: KeyvOptions = {}) {
+  /** @param node a member or its promise, or where the daemon is */
+  constructor(node: Node = {}, options: KeyvOptions = {}) {
+    super();
     checkOptions(options, ['maxBytes']);
     const { maxBytes = Number.MAX_SAFE_INTEGER } = options;
     if (!(maxBytes >= 0)) throw invalidArgument(`maxBytes is a number of bytes, and not ${maxBytes}`);
@@ -49,8 +65,17 @@ export class KeyvStore {
   }
 
   async set(key: string, text: string, ttl?: number): Promise<boolean> {
-    const ms = Math.max(0, Math.min(Math.ceil(ttl ?? Infinity), MAX_TTL_MS));
-    const result = await this.client.setCached(this.idOf(key), [key, text], ms, this.maxBytes);
+    // As in @keyv/redis, an entry without a ttl, or with 0 or NaN, does not expire.
+    const ms = Math.max(0, Math.min(Math.ceil(numberOf(ttl || Infinity)), MAX_TTL_MS));
+    if (Number.isNaN(ms)) throw invalidArgument(`ttl is a number of milliseconds, and not ${ttl}`);
+    const id = this.idOf(key);
+    const result = await this.client
+      .setCached(id, [key, text], ms, this.maxBytes)
+      .catch(async (error: CoterieError) => {
+        // Redis would have stored the value, and keyv's callers rarely check. So the old one must not stay.
+        if (REFUSED.includes(error.code)) await this.client.remove('cache', id);
+        throw error;
+      });
     if (result === false)
       throw new CoterieError('COTERIE_E_CALL_FULL', "the value does not fit into the cache's budget");
     advice.set(this.client, result);
@@ -72,8 +97,7 @@ export class KeyvStore {
     }
   }
 
-  /** keyv passes on a numeric key as it is. */
-  private idOf(key: unknown): string {
-    return idOf(this.namespace ?? '', String(key));
+  private idOf(key: string): string {
+    return idOf(this.namespace ?? '', key);
   }
 }

@@ -1,6 +1,6 @@
-import type { DaemonOptions } from '@coterie/sdk/client';
+import { invalidArgument } from '@coterie/sdk/portable';
 import type { ClientRateLimitInfo, Options, Store } from 'express-rate-limit';
-import { checkOptions, clientOf, idOf, removeAll, type Client } from './client.js';
+import { checkOptions, clientOf, idOf, numberOf, removeAll, type Client, type Node } from './client.js';
 import { sharedPrefix } from './engine/shared-counters.js';
 
 /** The engine's time runs up to this share faster or slower while it corrects a drift. */
@@ -44,24 +44,29 @@ export class RateLimitStore implements Store {
   /** The keys for which a block is in flight. A second one would be wasted. */
   private readonly reserving = new Set<string>();
   private windowMs = 60_000;
-  /** Undefined if the limit is a function, whose results the store does not see. */
+  /** express-rate-limit only logs an error of `init`, so each request gets it too. */
+  private invalid: Error | undefined;
+  /** Undefined if every hit has to be counted: for a function, or for the limit 0 of express-slow-down. */
   private limit: number | undefined;
   private sweepAt = 0;
 
-  /** @param node a member, or where the daemon is */
-  constructor(node: DaemonOptions = {}, options: RateLimitOptions = {}) {
+  /** @param node a member or its promise, or where the daemon is */
+  constructor(node: Node = {}, options: RateLimitOptions = {}) {
     checkOptions(options, ['prefix', 'exact']);
     this.client = clientOf(node);
     this.prefix = options.prefix ?? '';
-    this.isExact = options.exact === true;
+    this.isExact = String(options.exact) === 'true';
   }
 
   init({ windowMs, limit }: Pick<Options, 'windowMs' | 'limit'>): void {
-    this.windowMs = windowMs;
-    this.limit = typeof limit === 'number' ? limit : undefined;
+    this.windowMs = numberOf(windowMs);
+    this.limit = numberOf(limit) > 0 ? numberOf(limit) : undefined;
+    if (!(this.windowMs >= 0 && this.windowMs <= Number.MAX_SAFE_INTEGER))
+      throw (this.invalid = invalidArgument(`windowMs is a number of milliseconds, and not "${windowMs}"`));
   }
 
   async increment(key: string): Promise<ClientRateLimitInfo> {
+    if (this.invalid !== undefined) throw this.invalid;
     const id = this.idOf(key);
     const block = this.blocks.get(id);
     if (block !== undefined && block.next <= block.last && performance.now() < block.deadline)
@@ -129,8 +134,7 @@ export class RateLimitStore implements Store {
       for (const [id, { deadline }] of map) if (deadline <= now) map.delete(id);
   }
 
-  /** A `keyGenerator` in JavaScript often returns a numeric id. */
-  private idOf(key: unknown): string {
+  private idOf(key: string): string {
     return idOf(this.prefix, String(key));
   }
 }

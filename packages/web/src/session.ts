@@ -1,19 +1,41 @@
 /* oxlint-disable typescript/no-misused-promises -- a method returns a promise only to callers without a callback */
-import type { DaemonOptions } from '@coterie/sdk/client';
 import { invalidArgument } from '@coterie/sdk/portable';
-import session, { type SessionData } from 'express-session';
-import { checkOptions, clientOf, idOf, idsOf, removeAll, type Client } from './client.js';
+import { Store, type Session, type SessionData } from 'express-session';
+import {
+  checkOptions,
+  clientOf,
+  idOf,
+  idsOf,
+  numberOf,
+  removeAll,
+  type Client,
+  type Node,
+} from './client.js';
 
 /** A session is stored for this share longer, so only a few requests have to extend it. */
 const TTL_SLACK = 0.01;
 /** The other nodes evict none that was in their ring so recently, so they cannot have answered a logout without it. */
 const LEASE_MS = 300;
+/** With `evictIdle`, the requests of a session within this time share one write of its last use. */
+const USE_PRECISION_MS = 1000;
+const ENDLESS_MS = 100 * 365 * 24 * 3_600_000;
 
 export interface SessionOptions {
   /** Keeps the sessions of several applications apart. */
   readonly prefix?: string;
-  /** The seconds for which a session lasts whose cookie has no expiry. Default: one day. */
-  readonly ttl?: number;
+  /** The seconds for which a session lasts whose cookie has no expiry. Default: one day. A function decides for all sessions. */
+  readonly ttl?: number | ((session: SessionData) => number);
+  /** Makes room for new sessions in a full budget by evicting the longest idle ones, at the price of more writes. */
+  readonly evictIdle?: boolean;
+  /** Only a change extends a session. */
+  readonly disableTouch?: boolean;
+  /** Sessions never end in the store. */
+  readonly disableTTL?: boolean;
+  /** Default: `JSON`. */
+  readonly serializer?: {
+    parse(text: string): SessionData | Promise<SessionData>;
+    stringify(session: SessionData): string;
+  };
 }
 
 type Callback<T = void> = (error: unknown, result?: T) => void;
@@ -26,25 +48,34 @@ interface Origin {
 }
 
 /** A store for express-session. Without a callback, each method returns a promise. */
-export class SessionStore extends session.Store {
+export class SessionStore extends Store {
   private readonly client: Client;
   private readonly linearizable: Client;
   private readonly prefix: string;
-  private readonly defaultTtlMs: number;
+  private readonly ttl: NonNullable<SessionOptions['ttl']>;
+  private readonly serializer: NonNullable<SessionOptions['serializer']>;
+  private readonly evictsIdle: boolean;
   /** These sessions are only ever updated, so that a request which began before a logout does not bring one back. */
   private readonly origins = new WeakMap<SessionData, Origin>();
   private leaseEnd = 0;
 
-  /** @param node a member, or where the daemon is */
-  constructor(node: DaemonOptions = {}, options: SessionOptions = {}) {
+  /** @param node a member or its promise, or where the daemon is */
+  constructor(
+    node: Node = {},
+    private readonly options: SessionOptions = {},
+  ) {
     super();
-    checkOptions(options, ['prefix', 'ttl']);
-    const { prefix = '', ttl = 86_400 } = options;
-    if (!(ttl > 0 && ttl < Infinity)) throw invalidArgument(`ttl is a number of seconds, and not ${ttl}`);
+    checkOptions(options, ['prefix', 'ttl', 'evictIdle', 'disableTouch', 'disableTTL', 'serializer']);
+    const { prefix = '', ttl, serializer, evictIdle } = options;
+    // As in connect-redis, 0 and the NaN of an unset variable select the default.
+    this.ttl = typeof ttl === 'function' ? ttl : numberOf(ttl || 86_400);
+    if (typeof this.ttl === 'number' && !(this.ttl > 0 && this.ttl < Infinity))
+      throw invalidArgument(`ttl is a number of seconds, and not ${String(ttl)}`);
     this.client = clientOf(node);
     this.linearizable = this.client.withOptions({ linearizable: true });
     this.prefix = prefix;
-    this.defaultTtlMs = ttl * 1000;
+    this.serializer = serializer ?? JSON;
+    this.evictsIdle = String(evictIdle) === 'true';
   }
 
   get(sid: string): Promise<SessionData | null>;
@@ -56,8 +87,9 @@ export class SessionStore extends session.Store {
       const row = await this.read(id);
       if (row === undefined) return null;
       // The extension protects the session from eviction. If it fails, the next request tries again.
-      if (row.isUnused) this.client.extendSession(id, 0).catch(() => undefined);
-      const data = JSON.parse(row.json) as SessionData;
+      if (row.isUnused || (this.evictsIdle && row.idleMs > USE_PRECISION_MS))
+        this.client.extendSession(id, 0, false, this.evictsIdle).catch(() => undefined);
+      const data = await this.serializer.parse(row.json);
       this.origins.set(data, { id, deadline: now + row.ttl });
       return data;
     });
@@ -71,7 +103,8 @@ export class SessionStore extends session.Store {
       const ttl = withSlack(this.ttlOf(data));
       if (ttl <= 0) return this.remove(id);
       const mustExist = this.origins.get(data)?.id === id;
-      await this.renewing(() => this.client.saveSession(id, JSON.stringify(data), ttl, mustExist, true));
+      const text = this.serializer.stringify(data);
+      await this.renewing(() => this.client.saveSession(id, text, ttl, mustExist, true, this.evictsIdle));
       if ('req' in data) this.origins.set(data, { id, deadline: performance.now() + ttl });
     });
   }
@@ -80,6 +113,7 @@ export class SessionStore extends session.Store {
   override touch(sid: string, data: SessionData, callback?: Callback): void;
   override touch(sid: string, data: SessionData, callback?: Callback): unknown {
     return settle(callback, async () => {
+      if (this.options.disableTouch) return;
       const id = idOf(this.prefix, sid);
       const ttl = this.ttlOf(data);
       if (ttl <= 0) return this.remove(id);
@@ -87,7 +121,7 @@ export class SessionStore extends session.Store {
       const remaining = origin?.id === id ? origin.deadline - performance.now() : Infinity;
       const isTooLong = remaining > ttl * (1 + 2 * TTL_SLACK);
       if (remaining < ttl || isTooLong)
-        await this.renewing(() => this.client.extendSession(id, withSlack(ttl), isTooLong));
+        await this.renewing(() => this.client.extendSession(id, withSlack(ttl), isTooLong, this.evictsIdle));
     });
   }
 
@@ -130,14 +164,14 @@ export class SessionStore extends session.Store {
       for await (const id of idsOf((after) => this.linearizable.sessionIds(prefix, after))) {
         const row = await this.read(id);
         if (row !== undefined)
-          sessions.push({ ...(JSON.parse(row.json) as SessionData), id: id.slice(prefix.length) });
+          sessions.push({ ...(await this.serializer.parse(row.json)), id: id.slice(prefix.length) });
       }
       return sessions;
     });
   }
 
   /** express-session calls this with what `get` has found. */
-  override createSession(...args: Parameters<session.Store['createSession']>): session.Session & SessionData {
+  override createSession(...args: Parameters<Store['createSession']>): Session & SessionData {
     const data = super.createSession(...args);
     this.origins.set(data, this.origins.get(args[1]) ?? { id: idOf(this.prefix, data.id), deadline: 0 });
     return data;
@@ -161,14 +195,20 @@ export class SessionStore extends session.Store {
     return result;
   }
 
-  private ttlOf(data: Partial<SessionData>): number {
-    const { expires, originalMaxAge } = data.cookie ?? {};
-    if (!expires) return this.defaultTtlMs;
-    // A request's `expires` is outdated after an extension, until express-session resets it at the end of the request.
-    const isOfRequest = 'req' in data && typeof originalMaxAge === 'number';
-    const ttl = isOfRequest ? originalMaxAge : new Date(expires).getTime() - Date.now();
-    return Number.isFinite(ttl) ? ttl : this.defaultTtlMs;
+  private ttlOf(data: SessionData): number {
+    const ms =
+      typeof this.ttl === 'function' ? this.ttl(data) * 1000 || 0 : ttlOfCookie(data, this.ttl * 1000);
+    return this.options.disableTTL && ms > 0 ? ENDLESS_MS : Math.min(ms, ENDLESS_MS);
   }
+}
+
+function ttlOfCookie(data: Partial<SessionData>, defaultMs: number): number {
+  const { expires, originalMaxAge } = data.cookie ?? {};
+  if (!expires) return defaultMs;
+  // A request's `expires` is outdated after an extension, until express-session resets it at the end of the request.
+  const isOfRequest = 'req' in data && typeof originalMaxAge === 'number';
+  const ttl = isOfRequest ? originalMaxAge : new Date(expires).getTime() - Date.now();
+  return Number.isFinite(ttl) ? ttl : defaultMs;
 }
 
 function withSlack(ttl: number): number {

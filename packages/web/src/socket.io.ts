@@ -1,53 +1,124 @@
-import { randomInt } from 'node:crypto';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { invalidArgument } from '@coterie/sdk/portable';
 import {
+  Adapter,
   ClusterAdapterWithHeartbeat,
   MessageType,
-  type Adapter,
+  type BroadcastOptions,
   type ClusterMessage,
+  type Room,
 } from 'socket.io-adapter';
-import { decode, encode } from './codec.js';
+import { GroupLink, guarded, warn, type Groups, type Process } from './group-link.js';
 
-const REJOIN_MS = 200;
-const FINAL_ERRORS: readonly unknown[] = ['COTERIE_E_MEMBER_ENDED', 'COTERIE_E_CLIENT_CLOSED'];
+export type { Groups };
 
-interface Process {
-  readonly nodeId: number;
-  readonly pid: number;
+export interface AdapterOptions {
+  /** The name of the process group. Default: `socket.io`. */
+  readonly group?: string;
 }
 
-/** What the adapter needs of a `CpgClient`, so that this package depends on the SDK alone. */
-export interface Groups {
-  join(
-    name: string,
-    options: {
-      pid: number;
-      onDeliver(data: Uint8Array, from: Process): void;
-      onConfiguration(event: { joined: readonly Process[]; left: readonly Process[] }): void;
-    },
-  ): Promise<{ send(data: Uint8Array): Promise<void> | undefined; readonly closed: Promise<unknown> }>;
+/** What the adapter needs of a namespace of Socket.IO. */
+interface Namespace {
+  readonly name: string;
+  readonly sockets: ReadonlyMap<
+    string,
+    { readonly handshake: { readonly issued: number }; readonly conn: { close(): unknown } }
+  >;
 }
 
-/** Returns the `adapter` for one Socket.IO server. The servers of a process group reach each other's clients. */
-export async function createAdapter(
-  cpg: Groups,
-  { group: name = 'socket.io' }: { readonly group?: string } = {},
-): Promise<typeof Adapter> {
-  if (typeof cpg.join !== 'function')
-    throw invalidArgument('pass the result of `await CpgClient.connect(member)`');
+/** Acts on the sockets of this process. */
+const local = Adapter.prototype;
+
+/** Returns the `adapter` for one Socket.IO server, once it is in its process group, whose servers reach each other's clients. */
+export function createAdapter(cpg: Groups, options?: AdapterOptions): Promise<typeof Adapter>;
+/** Returns the adapter at once. What it sends to other servers waits for the client. */
+export function createAdapter(cpg: PromiseLike<Groups>, options?: AdapterOptions): typeof Adapter;
+export function createAdapter(
+  cpg: Groups | PromiseLike<Groups>,
+  { group = 'socket.io' }: AdapterOptions = {},
+): typeof Adapter | Promise<typeof Adapter> {
+  if (!('then' in Object(cpg))) return joinedAdapter(cpg as Groups, group);
+  const [adapter, link] = adapterOf(Promise.resolve(cpg).then(checked), group);
+  link.starting!.catch((error: unknown) => warn('broadcasts stay on this replica', error));
+  return adapter;
+}
+
+async function joinedAdapter(cpg: Groups, group: string): Promise<typeof Adapter> {
+  const [adapter, link] = adapterOf(checked(cpg), group);
+  await link.starting;
+  return adapter;
+}
+
+function checked(cpg: Groups): Groups {
+  if (typeof cpg?.join === 'function') return cpg;
+  throw invalidArgument(
+    'pass `CpgClient.connect(member)`. The adapter of coterie/web/socket.io also takes the member',
+  );
+}
+
+function adapterOf(cpg: Groups | Promise<Groups>, group: string): [typeof Adapter, GroupLink] {
   const namespaces = new Map<string, GroupAdapter>();
   const nameOf = ({ nodeId, pid }: Process): string => `${nodeId} ${pid}`;
+  const link = new GroupLink(cpg, group, {
+    message: (message, from) =>
+      namespaces.get((message as ClusterMessage).nsp)?.receive(message as ClusterMessage, from),
+    left: (process) => namespaces.forEach((adapter) => adapter.forget(process)),
+    joined: () => namespaces.forEach((adapter) => adapter.init()),
+    missed: (time) => namespaces.forEach((adapter) => adapter.reconnectClients(time)),
+    // The adapters' timers would keep the program running.
+    ended: () => namespaces.forEach((adapter) => adapter.close()),
+  });
 
+  /** `ClusterAdapter` acts on local sockets only after the publication, so that later calls of the program overtake it. */
   class GroupAdapter extends ClusterAdapterWithHeartbeat {
     /** The uid of this namespace in each process. */
     private readonly uids = new Map<string, string>();
 
-    constructor(override readonly nsp: { readonly name: string }) {
+    constructor(override readonly nsp: Namespace) {
       super(nsp, {});
       namespaces.set(nsp.name, this);
       // Older versions of Socket.IO call neither `init` nor `close`.
       this.init();
+    }
+
+    override broadcast(packet: unknown, opts: BroadcastOptions): Promise<void> {
+      this.share(MessageType.BROADCAST, opts, { packet });
+      return Promise.resolve(local.broadcast.call(this, packet, opts));
+    }
+
+    override addSockets(opts: BroadcastOptions, rooms: Room[]): Promise<void> {
+      this.share(MessageType.SOCKETS_JOIN, opts, { rooms });
+      return Promise.resolve(local.addSockets.call(this, opts, rooms));
+    }
+
+    override delSockets(opts: BroadcastOptions, rooms: Room[]): Promise<void> {
+      this.share(MessageType.SOCKETS_LEAVE, opts, { rooms });
+      return Promise.resolve(local.delSockets.call(this, opts, rooms));
+    }
+
+    override disconnectSockets(opts: BroadcastOptions, close: boolean): Promise<void> {
+      this.share(MessageType.DISCONNECT_SOCKETS, opts, { close });
+      return Promise.resolve(local.disconnectSockets.call(this, opts, close));
+    }
+
+    override async fetchSockets(opts: BroadcastOptions): Promise<unknown[]> {
+      if (opts.flags?.local) return local.fetchSockets.call(this, opts);
+      if (link.starting) await link.starting;
+      return super.fetchSockets(opts);
+    }
+
+    /** Socket.IO does not handle a rejection of this. */
+    override async serverCount(): Promise<number> {
+      await link.starting?.catch(() => undefined);
+      return super.serverCount();
+    }
+
+    override async serverSideEmit(packet: unknown[]): Promise<unknown> {
+      const ack = packet.at(-1);
+      if (typeof ack !== 'function' || !link.starting) return super.serverSideEmit(packet);
+      return link.starting.then(
+        () => super.serverSideEmit(packet),
+        (error: unknown) => (ack as (error: unknown, responses: []) => void)(error, []),
+      );
     }
 
     receive(message: ClusterMessage, from: Process): void {
@@ -62,75 +133,37 @@ export async function createAdapter(
       if (uid !== undefined) this.onMessage({ type: MessageType.ADAPTER_CLOSE, uid, nsp: this.nsp.name });
     }
 
+    /** A client reconnects by itself after its transport has closed, unlike after `disconnect`. */
+    reconnectClients(connectedBefore: number): void {
+      for (const { handshake, conn } of [...this.nsp.sockets.values()])
+        if (handshake.issued < connectedBefore) conn.close();
+    }
+
     override close(): void {
       super.close();
       if (namespaces.get(this.nsp.name) === this) namespaces.delete(this.nsp.name);
     }
 
-    protected async doPublish(message: unknown): Promise<string> {
-      try {
-        await group?.send(encode(message));
-      } catch (error) {
-        // The error is logged here, because Socket.IO would swallow it.
-        warn('a message has not reached the other replicas', error);
-      }
-      return '';
+    protected doPublish(message: object): Promise<string> {
+      const isBroadcast = (message as ClusterMessage).type === MessageType.BROADCAST;
+      // Socket.IO would swallow the error.
+      guarded('a message to the other replicas', () => link.send(message, isBroadcast));
+      return Promise.resolve('');
     }
 
-    protected async doPublishResponse(_: string, response: unknown): Promise<void> {
+    protected async doPublishResponse(_: string, response: object): Promise<void> {
       await this.doPublish(response);
     }
-  }
 
-  const join = (): ReturnType<Groups['join']> =>
-    cpg.join(name, {
-      pid: randomInt(1, 2 ** 31),
-      onDeliver: (data, from) =>
-        guarded(`a message of node ${from.nodeId}`, () => {
-          const message = decode(data) as ClusterMessage;
-          namespaces.get(message.nsp)?.receive(message, from);
-        }),
-      onConfiguration: ({ joined, left }) =>
-        guarded('a change of the group', () => {
-          for (const adapter of namespaces.values()) {
-            for (const each of left) adapter.forget(each);
-            if (joined.length > 0) adapter.init();
-          }
-        }),
-    });
-
-  /** A membership ends with its connection, as when a daemon restarts. */
-  async function stayJoined(): Promise<void> {
-    while (group === undefined || (await group.closed) !== undefined) {
-      group = undefined;
-      await sleep(REJOIN_MS, undefined, { ref: false });
-      try {
-        group = await join();
-        warn('broadcasts stayed on their replicas for a while', 'the connection to the node was lost');
-        for (const adapter of namespaces.values()) adapter.init();
-      } catch (error) {
-        if (FINAL_ERRORS.includes((error as { code?: string }).code)) break;
-      }
+    private share(
+      type: MessageType,
+      { rooms, except = new Set(), flags }: BroadcastOptions,
+      data: object,
+    ): void {
+      const opts = { rooms: [...rooms], except: [...except], flags };
+      if (!flags?.local) this.publish({ type, data: { ...data, opts } } as never);
     }
-    group = undefined;
-    // The adapters' timers would keep the program running.
-    for (const adapter of namespaces.values()) adapter.close();
   }
 
-  let group: Awaited<ReturnType<typeof join>> | undefined = await join();
-  void stayJoined();
-  return GroupAdapter;
-}
-
-/** All replicas get the same events, so one uncaught exception would end them all, with the data in their memory. */
-function guarded(what: string, handle: () => void): void {
-  try {
-    handle();
-  } catch (error) {
-    warn(`${what} has failed`, error);
-  }
-}
-
-function warn(what: string, cause: unknown): void {
-  process.emitWarning(`Socket.IO: ${what}: ${String(cause)}`);
+  return [GroupAdapter, link];
 }

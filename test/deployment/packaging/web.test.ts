@@ -139,6 +139,17 @@ describe('The web adapters in a new project with the tarball', function () {
       );
       assert.equal(await registry.type(cwd, 'node count.mjs'), expected);
       await killAll(replicas.splice(0));
+      assert.doesNotMatch(readFileSync(log, 'utf8'), /COTERIE_WEB_DURABLE/);
     }
+    replicas.push(launch(command, { cwd, log }));
+    await until(
+      () => /COTERIE_WEB_DURABLE=yes[^]*would be ignored/.test(readFileSync(log, 'utf8')),
+      () => readFileSync(log, 'utf8'),
+      60_000,
+    );
+    assert.match(
+      await registry.type(cwd, 'COTERIE_RUN_DIR=run npx coterie status || true'),
+      /COTERIE_WEB_DURABLE=yes/,
+    );
   });
 });

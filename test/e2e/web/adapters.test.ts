@@ -8,10 +8,11 @@ import { web } from '@coterie/web';
 import { KeyvStore } from '@coterie/web/keyv';
 import { RateLimitStore } from '@coterie/web/rate-limit';
 import { SessionStore } from '@coterie/web/session';
-import { createAdapter } from '@coterie/web/socket.io';
 import { CpgClient } from '@coterie/engine-cpg/client';
 import { join, type Member } from '@coterie/member';
-import { until } from '@coterie/test-support';
+import { temporaryFolder, until } from '@coterie/test-support';
+import { use } from 'coterie';
+import { createAdapter } from 'coterie/web/socket.io';
 import type { SessionData } from 'express-session';
 import { Keyv } from 'keyv';
 import { Server } from 'socket.io';
@@ -148,11 +149,93 @@ describe('The web adapters', function () {
   it('name the mistakes in their arguments', async () => {
     await using bare = (await join.local(1))[0]!;
     assert.throws(() => new SessionStore(bare), /add it to "engines"/);
-    for (const first of [{ prefix: 'a' }, { sendCommand: 0 }, Promise.resolve(one), 'redis://localhost'])
+    for (const first of [{ prefix: 'a' }, { sendCommand: 0 }, 'redis://localhost'])
       assert.throws(() => new SessionStore(first as never), /second argument/);
-    assert.throws(() => new SessionStore(one, { disableTouch: true } as never), /not one of prefix, ttl/);
+    assert.throws(() => new SessionStore(one, { expires: 1 } as never), /not one of prefix, ttl/);
     assert.throws(() => new KeyvStore(one, { maxBytes: '1mb' as never }), /number of bytes/);
-    await assert.rejects(createAdapter(one as never), /CpgClient.connect/);
+    await assert.rejects(createAdapter({} as never), /CpgClient.connect/);
+  });
+
+  it('advise member.use to a program that has left out its member', async () => {
+    const runDir = temporaryFolder('coterie-no-daemon-');
+    const before = process.env;
+    process.env = { ...before, COTERIE_RUN_DIR: runDir };
+    try {
+      await assert.rejects(use(web).call('session', 'a'), /call member\.use\(engine\)/);
+      await assert.rejects(use(web, { runDir }).call('session', 'a'), /start coteried/);
+    } finally {
+      process.env = before;
+    }
+  });
+
+  it('are made before their member has joined, serve local sockets at once, and let other calls wait', async () => {
+    let joined!: (member: Member) => void;
+    const joining = new Promise<Member>((resolve) => (joined = resolve));
+    const [sessions, cache] = [new SessionStore(joining), new KeyvStore(joining)];
+    const calls = [
+      sessions.set('id', DATA),
+      cache.set('a', 'b'),
+      new RateLimitStore(joining).increment('ann').then(({ totalHits }) => totalHits),
+    ];
+    const http = createServer().listen(0, '127.0.0.1');
+    await once(http, 'listening');
+    const early = new Server(http, { adapter: createAdapter(joining) });
+    const other = new Server(createServer(), { adapter: createAdapter(two) });
+    const client = connect(`http://127.0.0.1:${(http.address() as AddressInfo).port}`, {
+      reconnection: false,
+    });
+    const heard: unknown[] = [];
+    client.on('note', (note: string) => heard.push(note));
+    other.on(
+      'note',
+      (note: string, answer?: (text: string) => void) => (heard.push(note), answer?.('answer')),
+    );
+    try {
+      await other.fetchSockets();
+      await until(() => client.connected, 'the client');
+      early.emit('note', 'local');
+      early.serverSideEmit('note', 'waited');
+      const answers = early.serverSideEmitWithAck('note', 'asked');
+      await until(() => heard.length === 1, 'the local broadcast');
+      joined(one);
+      assert.deepEqual([await answers, ...(await Promise.all(calls))], [['answer'], undefined, true, 1]);
+      other.emit('note', 'remote');
+      await until(() => heard.length === 4, 'the remote broadcast');
+      assert.deepEqual(heard, ['local', 'waited', 'asked', 'remote']);
+      assert.deepEqual(
+        [await sessionsOf(two).get('id'), await sessions.get('id'), await cache.get('a')],
+        [DATA, DATA, 'b'],
+      );
+    } finally {
+      client.close();
+      await Promise.all([early.close(), other.close()]);
+    }
+  });
+
+  it('fail with the error of join', async () => {
+    const joining = join({ cluster: 'site', members: [] });
+    const warned = once(process, 'warning');
+    const io = new Server(createServer(), { adapter: createAdapter(joining) });
+    const calls = [
+      new SessionStore(joining).get('id'),
+      new RateLimitStore(joining).increment('ann'),
+      new KeyvStore(joining).set('a', 'b'),
+      io.fetchSockets(),
+      io.serverSideEmitWithAck('note'),
+    ];
+    await Promise.all(calls.map((call) => assert.rejects(call, { code: 'COTERIE_E_MEMBER_OPTIONS' })));
+    assert.match(String(await warned), /broadcasts stay on this replica/);
+    assert.deepEqual([io.emit('note'), await io.local.fetchSockets()], [true, []]);
+    await io.close();
+  });
+
+  it('record the use of a session only with evictIdle', async () => {
+    const idleMs = async () => ((await two.use(web).call('session', ' id')) as { idleMs: number }).idleMs;
+    await sessionsOf(one).set('id', DATA);
+    await sessionsOf(one).get('id');
+    assert.ok((await idleMs()) > 1e12);
+    await new SessionStore(one, { evictIdle: true }).get('id');
+    await until(async () => (await idleMs()) < 60_000, 'the use');
   });
 
   it('fail without quorum, and never report a session as missing', async () => {

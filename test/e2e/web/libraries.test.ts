@@ -9,6 +9,7 @@ import { join, type Member } from '@coterie/member';
 import { describeWith, freeTcpPort, killAll, launch, program, until } from '@coterie/test-support';
 import type {} from '@coterie/test-support/web/application';
 import { web } from '@coterie/web';
+import type { SessionOptions as StoreOptions } from '@coterie/web/session';
 import KeyvRedis from '@keyv/redis';
 import { createAdapter as createRedisAdapter } from '@socket.io/redis-adapter';
 import { RedisStore as RedisSessions } from 'connect-redis';
@@ -17,7 +18,7 @@ import type { Options as LimitOptions, Store as LimitStore } from 'express-rate-
 import type { SessionData, SessionOptions } from 'express-session';
 import { RedisStore as RedisLimits } from 'rate-limit-redis';
 import { createClient } from 'redis';
-import type { ServerOptions } from 'socket.io';
+import type { Namespace, ServerOptions, Socket } from 'socket.io';
 import { io as connect } from 'socket.io-client';
 import { librariesOf, type Libraries } from './libraries.js';
 
@@ -25,7 +26,7 @@ import { librariesOf, type Libraries } from './libraries.js';
 interface Stores {
   sessions(
     replica: number,
-    options: { prefix: string; ttl?: number },
+    options: StoreOptions & { prefix: string },
   ): InstanceType<Libraries['SessionStore']>;
   limits(replica: number, prefix: string): LimitStore;
   cache(replica: number): object;
@@ -77,11 +78,11 @@ for (const age of ['latest', 'oldest'] as const)
         const [client, ofCache] = [await redis(), await redis()];
         backends = {
           Redis: {
-            sessions: (_, options) => new RedisSessions({ client, ...options }) as never,
+            sessions: (_, options) => new RedisSessions({ client, ...(options as object) }) as never,
             limits: (_, prefix) =>
               new RedisLimits({ prefix, sendCommand: (...args) => client.sendCommand(args) }),
             cache: () => new KeyvRedis(ofCache as never),
-            adapter: async () => createRedisAdapter(client, await redis()),
+            adapter: async () => createRedisAdapter(await redis(), await redis()),
           },
           Coterie: {
             sessions: (replica, options) => new libraries.SessionStore(members[replica], options),
@@ -186,6 +187,31 @@ for (const age of ['latest', 'oldest'] as const)
         },
       );
 
+      const reversed = (text: string): string => text.split('').reverse().join('');
+      const serializer = {
+        stringify: (value: object) => reversed(JSON.stringify({ ...value, user: 'bob' })),
+        parse: (text: string) => Promise.resolve(JSON.parse(reversed(text)) as SessionData),
+      };
+      for (const [title, options, user] of [
+        ['ttl as a string', { ttl: '1' as never }, undefined],
+        ['ttl as a function', { ttl: () => 1 }, undefined],
+        ['ttl of an unset variable', { ttl: NaN }, 'ann'],
+        ['disableTTL', { ttl: 1, disableTTL: true }, 'ann'],
+        ['serializer', { serializer }, 'bob'],
+      ] as const)
+        compare(`the option ${title}`, user, async (stores, prefix) => {
+          await stores.sessions(0, { prefix, ...options }).set(7 as never, data);
+          await sleep(user === 'bob' ? 0 : 1200);
+          return (await stores.sessions(1, { prefix, ...options }).get(7 as never))?.user;
+        });
+      compare('the option disableTouch', null, async (stores, prefix) => {
+        const store = stores.sessions(0, { prefix, ttl: 1, disableTouch: true });
+        await store.set('a', data);
+        await store.touch('a', { cookie: { expires: new Date('2200-01-01') } } as SessionData);
+        await sleep(1200);
+        return store.get('a');
+      });
+
       /** A step is the status with which the application would answer, or milliseconds above 1000 to wait. */
       function limit(
         title: string,
@@ -221,6 +247,27 @@ for (const age of ['latest', 'oldest'] as const)
       limit('a limit, and its next window', [200, 200, 200, 200, 200, 2100, 200], '200 200 429 429 429 200', {
         windowMs: 2000,
       });
+      limit('strings as windowMs and limit', [200, 200, 200, 2100, 200], '200 200 429 200', {
+        windowMs: '2000' as never,
+        limit: '2' as never,
+      });
+      limit('the limit of an unset variable', [200, 200, 200], '200 200 200', { limit: NaN });
+      compare('a windowMs that is no number', 'refused', async (stores, prefix) => {
+        const store = stores.limits(0, prefix);
+        await (async () => store.init!({ windowMs: '1m' } as never))().catch(() => undefined);
+        return Promise.resolve(store.increment('ann')).catch(() => 'refused');
+      });
+      compare(
+        'the limit 0, with which express-slow-down reads the counts',
+        [1, 2, 3, 4, 5],
+        async (stores, prefix) => {
+          const both = REPLICAS.map((replica) => stores.limits(replica, prefix));
+          for (const store of both) await store.init!({ windowMs: 600_000, limit: 0 } as never);
+          const counts = [];
+          for (let at = 0; at < 5; at++) counts.push((await both[at % 2]!.increment('ann')).totalHits);
+          return counts;
+        },
+      );
       limit('a limit that is a function', [200, 200, 200], '200 200 429', { limit: () => 2 });
       limit(
         'skipFailedRequests',
@@ -256,6 +303,56 @@ for (const age of ['latest', 'oldest'] as const)
           return [...found, entries, await there!.has('b')];
         },
       );
+
+      compare(
+        'ttls of a cache that are strings, empty or NaN',
+        [undefined, 1, 1],
+        async (stores, namespace) => {
+          const cache = new libraries.Keyv({ store: stores.cache(0), namespace });
+          for (const [at, ttl] of ['50', '', NaN].entries()) await cache.set(`${at}`, 1, ttl as number);
+          await sleep(100);
+          return [await cache.get('0'), await cache.get('1'), await cache.get('2')];
+        },
+      );
+      compare('no outdated value of a cache after a large one', false, async (stores, namespace) => {
+        const cache = new libraries.Keyv({ store: stores.cache(0), namespace });
+        cache.on('error', () => undefined);
+        await cache.set('a', 'outdated');
+        await cache.set('a', 'x'.repeat(2_000_000)).catch(() => undefined);
+        return (await cache.get('a')) === 'outdated';
+      });
+
+      const changed = (nsp: Namespace): void => {
+        const list = ['a'];
+        nsp.to('room').emit('note', list);
+        list.push('b');
+      };
+      const cases: Record<string, [string, (nsp: Namespace, socket: Socket) => unknown]> = {
+        'a leave': ['a', (nsp, socket) => (nsp.to('room').emit('note', 'a'), socket.leave('room'))],
+        'a disconnect': ['a', (nsp, socket) => (nsp.to('room').emit('note', 'a'), socket.disconnect())],
+        "a socket's emit": [
+          'a b',
+          (nsp, socket) => (nsp.to('room').emit('note', 'a'), socket.emit('note', 'b')),
+        ],
+        'a join': ['', (nsp, socket) => (nsp.to('later').emit('note', 'a'), socket.join('later'))],
+        'a change of its data': ['a', changed],
+        disconnectSockets: ['a', (nsp) => (nsp.to('room').emit('note', 'a'), nsp.disconnectSockets())],
+      };
+      for (const [title, [notes, act]] of Object.entries(cases))
+        compare(`a broadcast, and then ${title}`, notes, async (stores, prefix) => {
+          const [http, url] = await listen();
+          const io = new libraries.Server(http, { adapter: (await stores.adapter(0))! });
+          const nsp = io.of(`/${prefix}`).on('connection', (socket) => {
+            void socket.join('room');
+            act(nsp, socket);
+            setTimeout(() => socket.disconnect(), 200);
+          });
+          const seen: unknown[] = [];
+          const client = connect(`${url}/${prefix}`).on('note', (note: unknown) => seen.push(note));
+          closers.push(() => io.close());
+          await new Promise((resolve) => client.once('disconnect', resolve));
+          return seen.join(' ');
+        });
 
       compare('Socket.IO', [1, [Buffer.from('bytes')], ['pong']], async (stores) => {
         const adapters = [await stores.adapter(0), await stores.adapter(1)];
