@@ -62,6 +62,8 @@ export interface MemberConfiguration {
   readonly listens: boolean;
   /** Set by `join.local`. */
   readonly isTest?: boolean;
+  /** Counts the members of one `join.local` that are not closing, in shared memory. At 0, no successor can come. */
+  readonly staying?: Int32Array | undefined;
 }
 
 /** @throws CoterieError COTERIE_E_MEMBER_OPTIONS */

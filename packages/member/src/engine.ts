@@ -46,7 +46,7 @@ export class MemberEngine {
   ) {
     this.sync = new TokenTimeout(cluster, database, log, observations, clock, timers);
     this.monitoring = listener as Monitoring;
-    this.quorum = new QuorumWatch(cluster, nodelist, timers, log);
+    this.quorum = new QuorumWatch(cluster, nodelist, database, timers, log);
     this.expected = new ExpectedVotes(cluster, nodelist, database, votes, timers);
   }
 

@@ -50,7 +50,7 @@ export const errors = declareErrors({
     meaning:
       "Handlers have blocked the member's thread. After longer delays, the other replicas continue without it.",
     remedy:
-      'Ignore it during a busy start. If one of your engines keeps coming first, shorten its commands: the level info names the handler.',
+      'If one of your engines keeps coming first, shorten its commands: the level info names the handler.',
   },
   COTERIE_W_MEMBER_STALL: {
     meaning:

@@ -7,7 +7,7 @@ import { ended } from './ended.js';
 import { LOCALHOST, freePorts } from './free-ports.js';
 import { lacks, localEnginesOf, needsOwnModule } from './local-engines.js';
 import { attention } from './log.js';
-import { Member } from './member.js';
+import { Member, type NodeHandle } from './member.js';
 import { optionWarnings } from './option-warnings.js';
 import type { Host } from './nodelist.js';
 import type { DiscoverOptions, JoinOptions } from './options.js';
@@ -27,7 +27,11 @@ export function join(options: JoinOptions | DiscoverOptions): Promise<Member> {
   return joinAs('program', options);
 }
 
-async function joinAs(role: 'program' | 'test', options: JoinOptions | DiscoverOptions): Promise<Member> {
+async function joinAs(
+  role: 'program' | 'test',
+  options: JoinOptions | DiscoverOptions,
+  staying?: Int32Array,
+): Promise<Member> {
   const { signal, log = attention } = options;
   signal?.throwIfAborted();
   if (process.platform === 'win32')
@@ -38,7 +42,13 @@ async function joinAs(role: 'program' | 'test', options: JoinOptions | DiscoverO
   refuseBundle();
   if ((workerData as Partial<ThreadData> | null)?.isCoterieMember)
     throw needsOwnModule('the module of an engine');
-  const configuration = { ...configurationOf(options, thisHost(), process.cwd()), isTest: role === 'test' };
+  const configuration = {
+    ...configurationOf(options, thisHost(), process.cwd()),
+    isTest: role === 'test',
+    staying,
+  };
+  // `use` without a member reads this for its advice.
+  Object.defineProperty(globalThis, Symbol.for('@coterie/member/joined'), { value: true });
   for (const warning of optionWarnings(options)) log('warn', warning);
   try {
     return await startMember(configuration, options);
@@ -67,6 +77,8 @@ async function startMember(
       signal?.removeEventListener('abort', abort);
       resolve(member);
     });
+    const { staying } = configuration;
+    if (staying !== undefined) countLeave(node, staying);
     const member = new Member(node, (name) => lacks(options, name));
     const abort = (): void => {
       node.leave('the join was aborted');
@@ -75,6 +87,15 @@ async function startMember(
     signal?.addEventListener('abort', abort, { once: true });
     void node.left.then((reason) => reject(reason ?? ended('it has left before it was on a ring')));
   });
+}
+
+function countLeave(node: NodeHandle, staying: Int32Array): void {
+  const leave = node.leave.bind(node);
+  node.leave = (reason) => {
+    node.leave = leave;
+    Atomics.sub(staying, 0, 1);
+    leave(reason);
+  };
 }
 
 /** By a computed name, so that a bundler does not stumble over the executive before `refuseBundle` can explain. */
@@ -96,19 +117,24 @@ join.local = async (count: number, options: Partial<JoinOptions> = {}): Promise<
   const { history } = options;
   // Whoever chooses that thread has actions in the node in production too.
   const role = options.thread === 'program' ? 'program' : 'test';
+  const staying = new Int32Array(new SharedArrayBuffer(4)).fill(count);
   return Promise.all(
     places.map(([node]) => {
       const own = history === undefined ? {} : { history: path(history, `${node}`) };
-      return joinAs(role, {
-        cluster: 'local',
-        thread: 'program',
-        key: false,
-        runDir: false,
-        ...options,
-        ...own,
-        members,
-        node,
-      });
+      return joinAs(
+        role,
+        {
+          cluster: 'local',
+          thread: 'program',
+          key: false,
+          runDir: false,
+          ...options,
+          ...own,
+          members,
+          node,
+        },
+        staying,
+      );
     }),
   );
 };

@@ -15,9 +15,7 @@ export const attention: Log = (level, message) => {
 /** What identifies a line of the executive, apart from its text. */
 export interface Origin {
   readonly subsystem: string;
-  readonly code: unknown;
-  /** The duration that the line is about, if any. */
-  readonly ms: unknown;
+  readonly fields: Readonly<Record<string, unknown>>;
 }
 
 /** The loggers of the executive's parts, which write to `log`. */
@@ -27,6 +25,6 @@ export function logsTo(
   return (subsystem) =>
     loggerOf((level, message, fields) => {
       const line = `${subsystem}: ${message}${fields === undefined ? '' : ` ${JSON.stringify(fields)}`}`;
-      log(level, oneLine(line), { subsystem, code: fields?.['code'], ms: fields?.['ms'] });
+      log(level, oneLine(line), { subsystem, fields: fields ?? {} });
     });
 }

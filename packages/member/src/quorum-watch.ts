@@ -1,5 +1,10 @@
-import type { Cluster, ConfiguredNode, Logger, Nodelist, Timer, Timers } from '@coterie/sdk';
-import { FIRST_WARNING_MS, WARNING_INTERVAL_MS } from './wait-warning.js';
+import type { Cluster, ConfiguredNode, Database, Logger, Nodelist, Timer, Timers } from '@coterie/sdk';
+import { WARNING_INTERVAL_MS } from './wait-warning.js';
+
+/** Replicas that are started together wait less than this for each other. */
+export const LASTING_WAIT_MS = 5000;
+/** Marks the line which says that no engine waits any more. */
+export const READY_CODE = 'ready';
 
 /** Says for whom a member waits. Its program only sees calls that do not return. */
 export class QuorumWatch {
@@ -9,6 +14,7 @@ export class QuorumWatch {
   constructor(
     private readonly cluster: Cluster,
     private readonly nodelist: Nodelist,
+    private readonly database: Database,
     timers: Timers,
     private readonly log: Logger,
   ) {
@@ -16,10 +22,18 @@ export class QuorumWatch {
   }
 
   start(): void {
-    this.timer.start(FIRST_WARNING_MS);
+    this.timer.start(LASTING_WAIT_MS);
+    let wasReady = false;
+    this.database.track('runtime.state.ready', false, ({ value }) => {
+      if (value?.value === 1 && !wasReady)
+        this.log.info(`is ready, with members ${this.cluster.view.members.join(', ')}`, { code: READY_CODE });
+      wasReady = value?.value === 1;
+    });
     this.cluster.onQuorum((quorate) => {
       if (!quorate) {
-        if (!this.timer.running) this.timer.start(FIRST_WARNING_MS);
+        if (this.timer.running) return;
+        this.log.info('has lost quorum');
+        this.timer.start(LASTING_WAIT_MS);
         return;
       }
       this.timer.stop();

@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
-import { HandlerWatch } from '../../core/dist/engines/handler-watch.js';
+import { HandlerWatch, SLOW_HANDLER_CODE } from '../../core/dist/engines/handler-watch.js';
 import { logText } from '../../platform/dist/logging/log-line.js';
 import { logsTo } from '../dist/log.js';
 import { ProgramLog } from '../dist/program-log.js';
+import { READY_CODE } from '../dist/quorum-watch.js';
 
 describe("a user's text", () => {
   const text = 'a\u001b[2J\n\u009b\u202e';
@@ -16,6 +17,48 @@ describe("a user's text", () => {
 
   it('stays text in the log of a daemon', () =>
     assert.equal(logText('shop', text, { name: text }), `[shop  ] ${escaped} name=${escaped}`));
+});
+
+describe('the warnings of a member', () => {
+  let warnings: string[];
+  let elapse: () => void;
+  let logs: ReturnType<typeof logsTo>;
+
+  beforeEach(() => {
+    const due = new Set<() => void>();
+    warnings = [];
+    elapse = () => due.forEach((expire) => (due.delete(expire), expire()));
+    const log = new ProgramLog((level, line) => level === 'warn' && warnings.push(line), {
+      timer: (expire) => ({
+        start: () => void due.add(expire),
+        stop: () => void due.delete(expire),
+        running: false,
+      }),
+    });
+    logs = logsTo((...line) => log.write(...line));
+  });
+
+  it('name a wait of the engines once, and only if it lasts', () => {
+    const wait = (): void => {
+      for (const name of ['locks', 'shop'])
+        logs(name).warn('waits for node 3', { code: 'COTERIE_W_STATE_WAITS' });
+    };
+    wait();
+    logs('member').info('is ready', { code: READY_CODE });
+    elapse();
+    assert.deepEqual(warnings, []);
+    wait();
+    elapse();
+    assert.deepEqual(warnings, ['shop: waits for node 3 {"code":"COTERIE_W_STATE_WAITS"}']);
+  });
+
+  it('name a handler that is a little slow only the second time', () => {
+    for (const count of [0, 1]) {
+      logs('shop').warn('slow', { code: SLOW_HANDLER_CODE, ms: 200 });
+      elapse();
+      assert.equal(warnings.length, count);
+    }
+  });
 });
 
 describe('slow handlers of a member', () => {

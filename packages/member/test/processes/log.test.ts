@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join as path } from 'node:path';
 import { CheckpointsClient } from '@coterie/engine-checkpoints/client';
 import { LocksClient } from '@coterie/engine-locks/client';
-import { join } from '@coterie/member';
+import { join, type Member } from '@coterie/member';
 import { until } from '@coterie/test-support';
 import { joining, MemberProject, onPorts } from '@coterie/test-support/members/member-program';
 import { freePorts } from '../../dist/free-ports.js';
@@ -41,6 +41,56 @@ describe('the log of a member', function () {
       await project.remove();
     }
   });
+
+  it("has no warning and no daemon's terms in a start, a rolling restart and a stop, but names a wait that lasts", async () => {
+    const members = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
+    const lines: string[] = [];
+    const log = (level: string, message: string): void => void lines.push(`${level} ${message}`);
+    const settings = { totem: { token: 5000 }, quorum: { founding_timeout: 600_000 } };
+    const start = (node: number) =>
+      join({ cluster: 'quiet', members, key: false, runDir: false, log, settings, node });
+    const all = await Promise.all([start(0), start(1)]);
+    try {
+      const waits = () => lines.filter((line) => /^warn .*accepts no writes: it waits for node 3/.test(line));
+      await until(
+        () => waits().length === 2,
+        () => lines.join('\n'),
+        60_000,
+      );
+      const running: Member[] = all;
+      running.push(await start(2));
+      await Promise.all(running.map(({ ready }) => ready));
+      assert.equal(waits().length, 2);
+      lines.length = 0;
+      for (const node of [0, 1, 2]) {
+        await LocksClient.connect(running[node]);
+        await running[node]!.close();
+        await (running[node] = await start(node)).ready;
+      }
+    } finally {
+      for (const member of all) await member.close();
+    }
+    // A busy machine can delay a member, which is worth its warning.
+    const unwanted =
+      /^(warn|error) (?!COTERIE_W_MEMBER_SLOW)|daemon|cmap|primary component|client disconnected/;
+    assert.deepEqual(
+      lines.filter((line) => unwanted.test(line)),
+      [],
+    );
+  });
+
+  for (const thread of ['program', 'worker'] as const)
+    it(`has no wait for a successor when all members of join.local close, in the ${thread}'s thread`, async () => {
+      const lines: string[] = [];
+      const settings = { totem: { token: 5000 }, quorum: { handover_timeout: 600_000 } };
+      const members = await join.local(3, { thread, settings, log: (_, line) => void lines.push(line) });
+      await Promise.all(members.map(({ ready }) => ready));
+      await using checkpoints = await CheckpointsClient.connect(members[0]);
+      await (await checkpoints.open('orders')).set('a', new Uint8Array(1));
+      if (thread === 'program') await Promise.all(members.map((member) => member.close()));
+      else for (const member of members) await member.close();
+      assert.doesNotMatch(lines.join('\n'), /STATE_HANDOVER/);
+    });
 
   it('has no warning for a session that ended while it was apart, and no address for metrics', async () => {
     const members = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
