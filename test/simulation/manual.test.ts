@@ -21,6 +21,7 @@ describe('The project of the manual', function () {
     copyFileSync(join(ROOT, 'test/simulation/manual-recipes.mjs'), project.path('recipes.mjs'));
     assert.equal(passes('recipes.mjs'), 8);
     assert.equal(passes('dist/news.test.js'), 1);
+    assert.equal(passes('dist/limiter.test.js'), 1);
   });
 
   for (const when of ['before', 'after'])
