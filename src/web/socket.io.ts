@@ -6,18 +6,18 @@ import { createAdapter as adapterOf, type AdapterOptions, type Groups } from '@c
 
 export type { AdapterOptions, Groups };
 
-type Adapter = ReturnType<typeof adapterOf>;
+type Adapter = Awaited<ReturnType<typeof adapterOf>>;
 
 /** A member is alone on its ring at first, where nobody would get the messages that have waited. */
 const READY_TIMEOUT_MS = 10_000;
 
-/** Returns the `adapter` for one Socket.IO server, once it is in its process group, whose servers reach each other's clients. */
-export function createAdapter(cpg: Groups, options?: AdapterOptions): Promise<Adapter>;
 /** Returns the adapter at once. What it sends to other servers waits for the member. It ends with the member. */
 export function createAdapter(
   member: Member | PromiseLike<Member | Groups>,
   options?: AdapterOptions,
 ): Adapter;
+/** Returns the `adapter` for one Socket.IO server, once it is in its process group, whose servers reach each other's clients. */
+export function createAdapter(cpg: Groups, options?: AdapterOptions): Promise<Adapter>;
 export function createAdapter(
   node: Groups | Member | PromiseLike<Member | Groups>,
   options?: AdapterOptions,

@@ -28,10 +28,10 @@ interface Namespace {
 /** Acts on the sockets of this process. */
 const local = Adapter.prototype;
 
-/** Returns the `adapter` for one Socket.IO server, once it is in its process group, whose servers reach each other's clients. */
-export function createAdapter(cpg: Groups, options?: AdapterOptions): Promise<typeof Adapter>;
 /** Returns the adapter at once. What it sends to other servers waits for the client. */
 export function createAdapter(cpg: PromiseLike<Groups>, options?: AdapterOptions): typeof Adapter;
+/** Returns the `adapter` for one Socket.IO server, once it is in its process group, whose servers reach each other's clients. */
+export function createAdapter(cpg: Groups, options?: AdapterOptions): Promise<typeof Adapter>;
 export function createAdapter(
   cpg: Groups | PromiseLike<Groups>,
   { group = 'socket.io' }: AdapterOptions = {},

@@ -195,7 +195,7 @@ describe('Applications with only the tarball', function () {
     it('passes its tests under Jest 29, without a flag', async () => {
       const output = await registry.type(
         cwd,
-        '../node_modules/.bin/jest --runInBand --cacheDirectory=../jest 2>log || { cat log >&2; false; }; cat log',
+        'timeout 240 ../node_modules/.bin/jest --runInBand --cacheDirectory=../jest 2>log || { cat log >&2; false; }; cat log',
       );
       assert.match(output, new RegExp(`Tests: +${entries.length + 3} passed`));
     });
@@ -244,7 +244,7 @@ describe('Applications with only the tarball', function () {
       await replicas[2]!.says(/^waits$/);
       await get(0, '/logout');
       replicas[2]!.type('');
-      await slow;
+      assert.equal((await slow).status, 200);
       assert.equal((await get(1, '/', cookie)).visits, 1);
     });
 

@@ -150,7 +150,7 @@ test("takes the objects of Jest's context as plain data", async () => {
   const { given, own } = (await members[1].use(shelf).row()) as any;
   for (const { list, map, date, bytes } of [given, own])
     expect([list, [...map.get(1)], date.getTime(), String(bytes)]).toEqual([[1], [2], 0, 'a']);
-  await expect(members[0].use(shelf).fail()).rejects.toMatchObject({ message: 'no', code: 'NO' });
+  await expect(members[0].use(shelf).fail()).rejects.toMatchObject({ cause: { message: 'no', code: 'NO' } });
   await expect(members[0].use(shelf).put(new (class Own {})())).rejects.toThrow(/plain data/);
   // @ts-expect-error
   void (() => members[0].use(shelf).put(1));
@@ -167,9 +167,9 @@ test('simulates a cluster, and transfers a state', async () => {
   const c = cluster({ nodes: 3, plugins: [tags] });
   c.start();
   await c.settled();
-  c.node(3).crash();
+  c.crash(3);
   await c.use(tags, 1).add('a');
-  c.node(3).start();
+  c.restart(3);
   await c.settled();
   expect(await c.use(tags, 3).of('a')).toEqual([1]);
 });`;

@@ -153,7 +153,7 @@ describe('The web adapters', function () {
       assert.throws(() => new SessionStore(first as never), /second argument/);
     assert.throws(() => new SessionStore(one, { expires: 1 } as never), /not one of prefix, ttl/);
     assert.throws(() => new KeyvStore(one, { maxBytes: '1mb' as never }), /number of bytes/);
-    await assert.rejects(createAdapter({} as never), /CpgClient.connect/);
+    await assert.rejects(createAdapter({} as CpgClient), /CpgClient.connect/);
   });
 
   it('advise member.use to a program that has left out its member', async () => {
