@@ -1,3 +1,5 @@
+import vm = require('node:vm');
+
 /**
  * Loads an entry point with the `require` of Node.js, if Jest's own has failed because it takes no ES modules.
  * scripts/build/commonjs.mjs writes the callers.
@@ -5,5 +7,7 @@
 export = function requireOutsideJest(error: NodeJS.ErrnoException, from: string, path: string): unknown {
   if (!process.env['JEST_WORKER_ID'] || (error.code !== 'ERR_REQUIRE_ESM' && error.name !== 'SyntaxError'))
     throw error;
-  return process.getBuiltinModule('module').createRequire(from)(path);
+  // The `process` of a test is a copy, whose `createRequire` in Jest 30 is Jest's own.
+  const real = vm.runInThisContext('process') as NodeJS.Process;
+  return real.getBuiltinModule('module').createRequire(from)(path);
 };
