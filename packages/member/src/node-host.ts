@@ -207,7 +207,10 @@ export class NodeHost {
       warn: (message) => this.log('warn', message),
       error: (message) => this.log('error', message),
     });
-    const carryOver = { states: this.states, wanted: () => leaving.aborted && !this.leaving.signal.aborted };
+    // A node that carries its state over waits for no successor, and the members of a closing `join.local` have none.
+    const isLast = (): boolean => options.staying !== undefined && Atomics.load(options.staying, 0) === 0;
+    const wanted = (): boolean => leaving.aborted && (!this.leaving.signal.aborted || isLast());
+    const carryOver = { states: this.states, wanted };
     const node = await MemberNode.build({ ...options, nodes }, id, listener, this.log, carryOver);
     this.events.running(true);
     const starting = node.start();
