@@ -70,9 +70,10 @@ describe('the log of a member', function () {
     } finally {
       for (const member of all) await member.close();
     }
-    // A busy machine can delay a member, which is worth its warning.
+    // A busy machine can delay a member, which is worth its warning. And with this long timeout, Totem can take a
+    // member that leaves within 2.5 s of its last join for one that is cut off.
     const unwanted =
-      /^(warn|error) (?!COTERIE_W_MEMBER_SLOW)|daemon|cmap|primary component|client disconnected/;
+      /^(warn|error) (?!COTERIE_W_MEMBER_SLOW|totem: node . is reachable)|daemon|cmap|primary component|client disconnected/;
     assert.deepEqual(
       lines.filter((line) => unwanted.test(line)),
       [],
