@@ -1,3 +1,4 @@
+// oxlint-disable-next-line typescript/no-require-imports -- a CommonJS module has no other import
 import vm = require('node:vm');
 
 /**
