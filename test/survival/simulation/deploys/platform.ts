@@ -173,7 +173,12 @@ export class Platform implements Site {
   }
 
   private strike({ what }: Fault): void {
-    const running = this.slots.filter(({ replica }) => replica.state !== 'ended' && !replica.isCutOff);
+    const { size, spares } = this.plan;
+    // A canary in `members` never returns, and only an operator can give up one whose end nobody has seen.
+    const running = this.slots.filter(
+      ({ replica }) =>
+        replica.state !== 'ended' && !replica.isCutOff && (replica.seat?.id ?? 0) <= size + spares,
+    );
     if (running.length === 0) return;
     const slot = this.world.random.pick(running);
     const { replica } = slot;
