@@ -113,7 +113,7 @@ export class SessionStore extends Store {
   override touch(sid: string, data: SessionData, callback?: Callback): void;
   override touch(sid: string, data: SessionData, callback?: Callback): unknown {
     return settle(callback, async () => {
-      if (this.options.disableTouch) return;
+      if (isSet(this.options.disableTouch)) return;
       const id = idOf(this.prefix, sid);
       const ttl = this.ttlOf(data);
       if (ttl <= 0) return this.remove(id);
@@ -198,7 +198,7 @@ export class SessionStore extends Store {
   private ttlOf(data: SessionData): number {
     const ms =
       typeof this.ttl === 'function' ? this.ttl(data) * 1000 || 0 : ttlOfCookie(data, this.ttl * 1000);
-    return this.options.disableTTL && ms > 0 ? ENDLESS_MS : Math.min(ms, ENDLESS_MS);
+    return isSet(this.options.disableTTL) && ms > 0 ? ENDLESS_MS : Math.min(ms, ENDLESS_MS);
   }
 }
 
@@ -209,6 +209,11 @@ function ttlOfCookie(data: Partial<SessionData>, defaultMs: number): number {
   const isOfRequest = 'req' in data && typeof originalMaxAge === 'number';
   const ttl = isOfRequest ? originalMaxAge : new Date(expires).getTime() - Date.now();
   return Number.isFinite(ttl) ? ttl : defaultMs;
+}
+
+/** An option from an environment variable is a string. */
+function isSet(option: unknown): boolean {
+  return Boolean(option) && option !== 'false';
 }
 
 function withSlack(ttl: number): number {

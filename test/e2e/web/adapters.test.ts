@@ -156,12 +156,25 @@ describe('The web adapters', function () {
     await assert.rejects(createAdapter({} as CpgClient), /CpgClient.connect/);
   });
 
+  it('take the string "false" of an environment variable as false', async () => {
+    const ttlWith = async (disableTTL: string): Promise<number> => {
+      const store = new SessionStore(one, { prefix: disableTTL, ttl: 60, disableTTL: disableTTL as never });
+      await store.set('a', { cookie: {} } as SessionData);
+      return ((await one.use(web).call('session', `${disableTTL} a`)) as { ttl: number }).ttl;
+    };
+    assert.ok((await ttlWith('false')) < 120_000 && (await ttlWith('true')) > 120_000);
+  });
+
   it('advise member.use to a program that has left out its member', async () => {
     const runDir = temporaryFolder('coterie-no-daemon-');
     const before = process.env;
     process.env = { ...before, COTERIE_RUN_DIR: runDir };
     try {
       await assert.rejects(use(web).call('session', 'a'), /call member\.use\(engine\)/);
+      await assert.rejects(
+        CpgClient.connect(Promise.resolve(one) as never),
+        /the result of "await join\(\)"/,
+      );
       await assert.rejects(use(web, { runDir }).call('session', 'a'), /start coteried/);
     } finally {
       process.env = before;

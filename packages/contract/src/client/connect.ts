@@ -80,7 +80,8 @@ export async function connect(options: ConnectOptions): Promise<Connection> {
       });
       if (named === undefined) rememberSocket(at);
       return new Connection(inflow, reader, welcome.nodeId, welcome.maxMessageSize, at, requests);
-    } catch (error) {
+    } catch (thrown) {
+      const error = named === undefined ? besideMember(thrown) : thrown;
       if (options.plugin !== undefined && error instanceof Refusal && error.csError === CsError.NOT_EXIST)
         throw new Refusal(
           error.csError,
@@ -125,6 +126,17 @@ async function firstListening(
     `no daemon listens at ${sockets.join(' or ')}: ${remedy}`,
     { cause: absent?.cause },
   );
+}
+
+/** A program that has joined, and names no daemon, has most likely forgotten its member. `join` sets this global. */
+function besideMember(error: unknown): unknown {
+  const isAbsent = error instanceof CoterieError && error.code === 'COTERIE_E_CLIENT_ABSENT';
+  if (!isAbsent || !(Symbol.for('@coterie/member/joined') in globalThis)) return error;
+  const remedy =
+    'give the client the result of "await join()" as its first argument, or call member.use(engine)';
+  return new CoterieError(error.code, `no daemon listens, but this program is a member: ${remedy}`, {
+    cause: error,
+  });
 }
 
 function isForbidden(error: unknown): boolean {

@@ -98,18 +98,9 @@ function connector(service: number, daemon: DaemonOptions): ClientHost['connect'
             new CoterieError('COTERIE_E_CLIENT_LOST', 'the connection was given up'),
         );
       },
-      (error: Error) => listener.ended(besideMember(error, daemon)),
+      (error: Error) => listener.ended(error),
     );
   };
-}
-
-/** A program that has joined has most likely forgotten to name its member. `join` sets this global. */
-function besideMember(error: Error, { path, runDir }: DaemonOptions): Error {
-  const isAbsent = error instanceof CoterieError && error.code === 'COTERIE_E_CLIENT_ABSENT';
-  if (!isAbsent || (path ?? runDir) !== undefined || !(Symbol.for('@coterie/member/joined') in globalThis))
-    return error;
-  const message = 'use(engine) looks for a daemon, but this program is a member: call member.use(engine)';
-  return new CoterieError(error.code, message, { cause: error });
 }
 
 /** A connection that has ended throws, and its `closed` reports that. */
