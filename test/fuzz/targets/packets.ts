@@ -22,6 +22,7 @@ import {
   decodeMergeDetect,
   decodeOrfToken,
   decodePing,
+  decodeTimedNotice,
   isDirectAck,
   noticeOf,
 } from '@coterie/totem/internal';
@@ -89,6 +90,11 @@ function decode(packet: Uint8Array): string {
     case PacketType.holdCancel: {
       const notice = noticeOf(view, 0, length);
       if (notice === Notice.ping || notice === Notice.pong) return ping(view);
+      if (notice === Notice.renewal || notice === Notice.grant || notice === Notice.reservation) {
+        const fields = decodeTimedNotice(view, 0, length);
+        assert.ok(fields === undefined || Number.isFinite(fields.value));
+        return fields === undefined ? 'notice_malformed' : 'timed notice';
+      }
       const reason = decodeHoldCancel(view, 0, length, holdCancel);
       if (reason !== undefined) return reason;
       sane(holdCancel.ringSequence);
