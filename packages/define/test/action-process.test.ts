@@ -230,6 +230,16 @@ describe('a value between an action and a service in its node', () => {
     assert.equal(JSON.stringify(rows.map(Object.freeze)), JSON.stringify(expected));
   });
 
+  it('has the constructor Object if it is a proxy of a plain object, and otherwise that of the node', () => {
+    class Client {
+      static readonly version = 3;
+    }
+    assert.equal(seenByChild({ value: 'on' })[0].constructor, Object);
+    assert.equal(seenByChild({ constructor: 'own' })[0].constructor, 'own');
+    assert.equal(seenByChild(Object.create(null) as object)[0].constructor, undefined);
+    assert.equal((seenByChild(new Client())[0].constructor as typeof Client).version, 3);
+  });
+
   it('keeps its identity if it is a listener', () => {
     const [emitter] = seenByChild(new EventEmitter());
     const listener = (): void => undefined;

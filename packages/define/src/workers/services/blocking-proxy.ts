@@ -12,6 +12,7 @@ export const TRAPS = {
   keys: (target: object): Name[] => Reflect.ownKeys(target).filter((key) => packKey(key) !== undefined),
   isEnumerable: (target: object, key: Name): boolean | undefined =>
     Reflect.getOwnPropertyDescriptor(target, key)?.enumerable,
+  isPlain: (target: object): boolean => target.constructor === Object,
   apply: (target: () => unknown, self: unknown, ...args: unknown[]): unknown =>
     Reflect.apply(target, self, args),
 };
@@ -45,7 +46,11 @@ export function blockingProxy(local: object, ask: (trap: Trap, ...args: unknown[
     };
   };
   const proxy: object = new Proxy(local, {
-    get: (_, key): unknown => (isLocal(key) ? Reflect.get(local, key) : ask('get', key)),
+    get(_, key): unknown {
+      if (isLocal(key)) return Reflect.get(local, key);
+      // Libraries, and `deepEqual` of Node.js 24, recognise a plain object by this process's `Object`.
+      return key === 'constructor' && ask('isPlain') === true ? Object : ask('get', key);
+    },
     set: (_, key, value) => (isLocal(key) ? Reflect.set(local, key, value) : ask('set', key, value) === true),
     has: (_, key) => (isLocal(key) ? key in local : ask('has', key) === true),
     deleteProperty: (_, key) =>
