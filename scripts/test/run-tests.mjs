@@ -44,8 +44,13 @@ async function runStages(targets, options, verdict) {
   let others = targets.includes('ci') ? filesOf(['slow']).filter((file) => !files.includes(file)) : [];
   if (options.shard !== undefined) [files, others] = [files, others].map((all) => shard(all, options.shard));
   const progress = options.resume ? await resume([files, options.title], verdict) : undefined;
-  const how = { runtime, title: options.title, progress, msLeft: undefined };
+  const how = { runtime, portableRuntime: ownRuntime, title: options.title, progress, msLeft: undefined };
   await runFiles(files, how, verdict);
+  if (targets.includes('ci') && runtime.node !== ownRuntime.node) {
+    console.log(`The quick tests run again, on ${runtime.node}.`);
+    const quick = files.filter((file) => groupOf(file).suite === 'quick');
+    await runFiles(quick, { ...how, portableRuntime: runtime, progress: undefined }, verdict);
+  }
   if (others.length > 0) await runUntilDeadline(others, how, verdict);
   progress?.finish();
   if (options.title !== undefined && verdict.passes + verdict.failures + verdict.pending === 0)
@@ -74,14 +79,14 @@ async function runUntilDeadline(files, how, verdict) {
   );
 }
 
-async function runFiles(all, { runtime, title, progress, msLeft }, verdict) {
+async function runFiles(all, { runtime, portableRuntime, title, progress, msLeft }, verdict) {
   const files = all.filter((file) => !progress?.earlier.has(file));
   if (minutesOf(files) > 3)
     console.log(`${files.length} files: about ${minutesOf(files).toFixed(0)} minutes on two cores.`);
   /** @param {import('./schedule.mjs').Job} job @param {string | undefined} cgroup */
   const run = async (job, cgroup) => {
     if (msLeft?.() <= 0) return;
-    const { node, env } = PORTABLE.includes(job.suite) ? ownRuntime : runtime;
+    const { node, env } = PORTABLE.includes(job.suite) ? portableRuntime : runtime;
     const how = { node, env: { ...env, TEST_CGROUP: cgroup }, progress, msLeft };
     try {
       progress?.checkTree();

@@ -50,7 +50,8 @@ describe('The test runner', () => {
     const suites = jobsOf(filesOf('ci')).map(({ suite }) => suite);
     for (const suite of ['lint', 'quick', 'long', 'simulation', 'e2e', 'faults', 'interop'])
       assert.ok(suites.includes(suite), suite);
-    const left = CI_MINUTES.planned - minutesOf(filesOf('ci'));
+    // The quick tests run on two versions of Node.js.
+    const left = CI_MINUTES.planned - minutesOf(filesOf('ci')) - minutesOf(filesOf('quick'));
     const tooLong = filesOf('slow').filter((file) => minutesOf([file]) > left);
     assert.deepEqual(tooLong, [], `split what takes over ${left.toFixed(1)} minutes: ${tooLong.join(' ')}`);
   });
