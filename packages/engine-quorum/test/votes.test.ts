@@ -1,47 +1,7 @@
 import assert from 'node:assert/strict';
 import { majority } from '../dist/calculation.js';
 import { NodeFlag, NodeState, NodeTable } from '../dist/nodes.js';
-import type { FixedRules, Rules } from '../dist/rules.js';
-import { Votes } from '../dist/votes.js';
-
-const fixedRules: FixedRules = {
-  waitForAll: undefined,
-  lastManStanding: false,
-  lastManStandingWindow: 10_000,
-  tieBreaker: 'none',
-  allowDownscale: false,
-  trackExpectedVotes: false,
-};
-
-function votesOf(expectedVotes: number, rules: Partial<Rules> = {}, fixed: Partial<FixedRules> = {}): Votes {
-  const all: Rules = {
-    votes: 1,
-    expectedVotes,
-    twoNode: false,
-    waitForAll: false,
-    tieBreaker: 'none',
-    device: undefined,
-    deviceAllowed: true,
-    warnings: [],
-    ...rules,
-  };
-  return new Votes(1, { ...fixedRules, ...fixed }, all, 0);
-}
-
-let sequence = 0;
-
-/** Node 1 and `others` form a ring, and all of them report their votes. */
-function meet(
-  votes: Votes,
-  others: readonly number[],
-  report = { votes: 1, expectedVotes: 0, flags: 0 },
-): void {
-  const ring = { representative: 1, sequence: ++sequence };
-  votes.install({ ring, members: [1, ...others] });
-  votes.takeReport(1, { ...votes.self });
-  for (const id of others) votes.takeReport(id, report);
-  votes.settle();
-}
+import { meet, nextRing, votesOf } from './voting-node.js';
 
 describe('votes', () => {
   it('need a majority of those expected and of those present', () => {
@@ -128,7 +88,7 @@ describe('votes', () => {
     assert.deepEqual([late.quorate, late.waitingForAll], [true, false]);
 
     const broken = votesOf(3, { waitForAll: true });
-    broken.install({ ring: { representative: 1, sequence: ++sequence }, members: [1, 2] });
+    broken.install({ ring: nextRing(), members: [1, 2] });
     broken.takeReport(2, { votes: 1, expectedVotes: 3, flags: NodeFlag.quorate });
     meet(broken, [3]);
     assert.deepEqual([broken.quorate, broken.waitingForAll], [false, true], 'that ring did not last');
@@ -142,10 +102,7 @@ describe('votes', () => {
   it('of the survivors are the only ones expected after the window of last_man_standing', () => {
     const votes = votesOf(4, {}, { lastManStanding: true });
     meet(votes, [2, 3, 4]);
-    assert.equal(
-      votes.install({ ring: { representative: 1, sequence: ++sequence }, members: [1, 2, 3] }),
-      true,
-    );
+    assert.equal(votes.install({ ring: nextRing(), members: [1, 2, 3] }), true);
     votes.shrink();
     assert.equal(votes.self.expectedVotes, 4, 'not while members still have to speak');
     for (const id of [1, 2, 3]) votes.takeReport(id, { votes: 1, expectedVotes: 4, flags: NodeFlag.quorate });
