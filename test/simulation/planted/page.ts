@@ -26,8 +26,6 @@ A detection rate counts the random schedules that fail with the bug. No test dep
 ${sections.join('\n')}
 ## Changes of single operators
 
-\`npm run stryker -- --mutate FILE[:FROM-TO]\` changes the operators of a built file of \`packages/totem\` one by one, and runs the
-quick tests of the package until one fails (StrykerJS 9.6; later versions need Node.js 22). A change that no test notices either
-costs only time, or has no effect outside, or is left to the slower tests, or needs a new test.
+[Mutation testing](../../../CONTRIBUTING.md#mutation-testing) makes these changes.
 `;
 }
