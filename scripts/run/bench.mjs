@@ -4,7 +4,7 @@ import { runNamed } from './run-named.mjs';
 const program = (name) => ['node', `bench/dist/${name}.js`];
 const PLAIN = [
   ...['side-by-side', 'busy-host', 'conditions', 'cost', 'deploys', 'durable', 'fresh', 'http', 'locks'],
-  ...['query-threads', 'reads', 'sam', 'sick', 'start', 'steps', 'transactions', 'web'],
+  ...['query-threads', 'reads', 'sam', 'sick', 'start', 'steps', 'transactions', 'web', 'write'],
 ];
 
 process.exitCode = await runNamed({

@@ -26,6 +26,7 @@ export type { TokenOutbox } from './ports/token-hook.js';
 export { CallMonitor, type MonitoredCall } from './ports/call-hooks.js';
 export { ImportableEngines, LoadedModules } from './ports/importable-engines.js';
 export { type MemoryLimits, type MemoryUser, NodeMemory } from './ports/node-memory.js';
+export { Terminator } from './ports/terminator.js';
 export { systemMemory } from './system/system-memory.js';
 
 // For handlers that run in other threads and processes

@@ -12,6 +12,7 @@ import {
 } from '@coterie/core';
 import {
   closeOnExec,
+  systemTerminator,
   FileStorage,
   importAsPlugin,
   RecentLines,
@@ -35,7 +36,14 @@ import {
   reportProblem,
   type Storage,
 } from '@coterie/sdk';
-import { ImportableEngines, LoadedModules, NodeMemory, systemMemory, TestHost } from '@coterie/sdk/host';
+import {
+  ImportableEngines,
+  LoadedModules,
+  NodeMemory,
+  systemMemory,
+  Terminator,
+  TestHost,
+} from '@coterie/sdk/host';
 import type { MemberConfiguration } from './configuration.js';
 import { configure } from './configure.js';
 import { MemberEngine } from './engine.js';
@@ -140,6 +148,7 @@ export class MemberNode {
         [HistoryStore, history],
         [LoadedModules, loadedModules()],
         [NodeMemory, systemMemory()],
+        [Terminator, systemTerminator()],
         ...(options.isTest ? [[TestHost, true] as const] : []),
         ...(hasOwnThread ? [[ImportableEngines, true] as const] : []),
       ]),

@@ -1,5 +1,5 @@
-// What Node.js has no interface for: locked code (lock_code.cc), close-on-exec (src/processes/descriptors.ts), and
-// SCHED_RR (realtime.cc).
+// What Node.js has no interface for: locked code (lock_code.cc), close-on-exec (src/processes/descriptors.ts),
+// SCHED_RR (realtime.cc), and a cheap time limit (terminator.cc).
 #include <fcntl.h>
 #include <node_api.h>
 #include <pthread.h>
@@ -9,6 +9,7 @@
 
 #include "lock_code.h"
 #include "realtime.h"
+#include "terminator.h"
 
 #define QUOTE(text) #text
 #define QUOTE_VALUE(macro) QUOTE(macro)
@@ -57,6 +58,7 @@ NAPI_MODULE_INIT() {
   napi_set_named_property(env, exports, "closeOnExec", close_on_exec);
   napi_create_function(env, "lockCode", NAPI_AUTO_LENGTH, LockCode, nullptr, &lock_code);
   napi_set_named_property(env, exports, "lockCode", lock_code);
+  napi_set_named_property(env, exports, "runTerminable", CreateTerminator(env));
   napi_create_string_utf8(env, QUOTE_VALUE(SOURCE_HASH), NAPI_AUTO_LENGTH, &hash);
   napi_set_named_property(env, exports, "sourceHash", hash);
   return exports;

@@ -19,5 +19,6 @@ export { ReservedRingIds } from './storage/reserved-ring-ids.js';
 export { StoredRingId } from './storage/ring-id-store.js';
 export { type Obstacle, obstacleToFile, obstacleToFolder } from './storage/writable.js';
 export { importAsPlugin, outsideOfEngines, SystemSupervisor } from './supervision/supervisor.js';
+export { systemTerminator } from './supervision/terminator.js';
 export { SystemTimers } from './timers.js';
 export { LONGEST_PATH, serve, UnixListener } from './unix-listener.js';

@@ -1,7 +1,14 @@
 import { join } from 'node:path';
 import { ConfigurationEditor, LocalSocket } from '@coterie/contract';
 import { SOCKET_NAME } from '@coterie/contract/client';
-import { ImportableEngines, LoadedModules, NodeMemory, systemMemory } from '@coterie/contract/host';
+import {
+  ImportableEngines,
+  LoadedModules,
+  NodeMemory,
+  systemMemory,
+  Terminator,
+} from '@coterie/contract/host';
+import { systemTerminator } from '@coterie/platform';
 import { loadedModules } from '@coterie/platform/modules';
 import type { Ports } from '../plugins/container.js';
 
@@ -12,6 +19,7 @@ export function daemonPorts(editor: ConfigurationEditor, runDir: string): Ports 
     [ImportableEngines, true],
     [LoadedModules, loadedModules()],
     [NodeMemory, systemMemory()],
+    [Terminator, systemTerminator()],
     [LocalSocket, { path: join(runDir, SOCKET_NAME) }],
   ]);
 }

@@ -23,6 +23,7 @@ import {
   LoadedModules,
   NodeMemory,
   PerProcessServices,
+  Terminator,
   TestHost,
   type TokenOutbox,
 } from '@coterie/contract/host';
@@ -58,13 +59,14 @@ export const OPTIONAL_PORTS = {
   Owner,
   PerProcessServices,
   Refusals,
+  Terminator,
   TestHost,
   TimeLimits,
 };
 export type Ports = Injected<typeof PORTS> & Partial<Injected<typeof OPTIONAL_PORTS>>;
 
 export function timeLimitOf(ports: Ports, limitMs: number): TimeLimit {
-  return ports.TimeLimits?.(limitMs) ?? new RealTimeLimit(limitMs);
+  return ports.TimeLimits?.(limitMs) ?? new RealTimeLimit(limitMs, ports.Terminator);
 }
 
 /** The members that run the engine, or all members if the executive does not report that. */

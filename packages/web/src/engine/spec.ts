@@ -11,8 +11,6 @@ import { tables } from './tables.js';
 export const spec = {
   name: 'web',
   tables,
-  // Each handler bounds its own work, and a time limit would start a thread for each batch while the token waits.
-  handlerTimeout: Infinity,
   // Only the nodes' memory limits the data.
   maxBytes: Infinity,
   inject: { counters: Counters, rng: Random, refusals: Refusals },

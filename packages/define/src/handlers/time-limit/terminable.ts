@@ -4,8 +4,7 @@ import { LimitError } from '../../wire/limit-error.js';
 let sandbox: { readonly context: { work?: (() => void) | undefined }; readonly script: Script } | undefined;
 
 /**
- * Runs `work`, and returns false if V8 has terminated it after `timeoutMs` of real time. Each call starts a thread,
- * which takes some 0.1 ms.
+ * The `Terminator` for hosts that offer none. It uses `vm`, which starts and joins a thread for each call.
  */
 export function runTerminable(work: () => void, timeoutMs: number): boolean {
   if (timeoutMs === Infinity) {

@@ -1,3 +1,4 @@
+import type { Terminator } from '@coterie/contract/host';
 import type { TimeLimit } from './port.js';
 import { isDebuggerAttached } from './debugger.js';
 import { runTerminable, timeLimitExceeded } from './terminable.js';
@@ -29,7 +30,10 @@ export class RealTimeLimit implements TimeLimit {
   private job = '';
   private jobBegan = 0;
 
-  constructor(private readonly limitMs: number) {}
+  constructor(
+    private readonly limitMs: number,
+    private readonly terminator: Terminator = runTerminable,
+  ) {}
 
   run(work: () => void): boolean {
     if (this.limitMs === Infinity || isDebuggerAttached()) {
@@ -39,7 +43,7 @@ export class RealTimeLimit implements TimeLimit {
     const cpuBefore = threadCpuMs();
     let began = 0;
     this.job = '';
-    const finished = runTerminable(() => {
+    const finished = this.terminator(() => {
       began = performance.now();
       work();
     }, this.limitMs);
