@@ -110,7 +110,7 @@ class EntryTransfer<T> implements Synchroniser {
   readonly deliveries: SyncDelivery[] = [
     syncDelivery(MessageId.announce, Announcement, (message, from) => this.announced(message, from)),
     syncDelivery(MessageId.digests, Digests, (message, from) =>
-      this.fromSpeaker(message.ring, from)?.takeDigests(message),
+      this.fromSource(message.ring, from)?.takeDigests(message),
     ),
     syncDelivery(
       MessageId.missing,
@@ -118,7 +118,7 @@ class EntryTransfer<T> implements Synchroniser {
       (message) => this.isNow(message.ring) && this.sender?.want(message),
     ),
     syncDelivery(MessageId.parts, Parts, (message, from) =>
-      this.fromSpeaker(message.ring, from)?.takeParts(message),
+      this.fromSource(message.ring, from)?.takeParts(message),
     ),
     syncDelivery(
       MessageId.complete,
@@ -133,9 +133,9 @@ class EntryTransfer<T> implements Synchroniser {
   /** Members that do not have the state of the last ring yet. */
   private readonly behind = new Set<NodeId>();
 
-  /** The last synchronised ring. `speaker` is the node that sends the entries on it. */
+  /** The last synchronised ring. `source` is the node that sends the entries on it. */
   private last: View = { ring: { representative: 0, sequence: 0 }, members: [] };
-  private speaker: NodeId = 0;
+  private source: NodeId = 0;
   /**
    * The last ring on which the winning state had quorum. `inherited` is the same for the state that this node has
    * adopted.
@@ -260,9 +260,9 @@ class EntryTransfer<T> implements Synchroniser {
     if (winner === undefined || this.behind.size === 0) return;
     this.winnerChanged = winner.side.size > 0;
     this.winnerQuorateIn = winner.quorateIn;
-    this.speaker = announcements.find(({ side }) => sameSide(side, winner.side))!.node;
+    this.source = announcements.find(({ side }) => sameSide(side, winner.side))!.node;
     const digests = announcements.every(({ node, some }) => !this.behind.has(node) || some === 1);
-    if (this.speaker === cluster.nodeId) this.beginSending(digests);
+    if (this.source === cluster.nodeId) this.beginSending(digests);
     if (own !== undefined && isBehind) this.beginReceiving(own, digests);
   }
 
@@ -310,8 +310,8 @@ class EntryTransfer<T> implements Synchroniser {
    * Returns the receiver if the message is from the current transfer's sender. On the sender, also counts the message
    * as delivered.
    */
-  private fromSpeaker(ring: RingId, from: NodeId): EntryReceiver<T> | undefined {
-    if (!this.isNow(ring) || from !== this.speaker) return undefined;
+  private fromSource(ring: RingId, from: NodeId): EntryReceiver<T> | undefined {
+    if (!this.isNow(ring) || from !== this.source) return undefined;
     if (from === this.cluster.nodeId) this.sender?.arrived();
     return this.receiver;
   }

@@ -186,7 +186,7 @@ class SnapshotTransfer<T> implements Synchroniser {
     if (!heard) return 'again';
     // A later announcement may let a durable state of any rank win.
     const wanted = this.durable ? this.sides : election.contenders.flatMap((each) => this.needed(each));
-    return wanted.some(({ speaker }) => speaker === cluster.nodeId) ? this.send(view) : 'done';
+    return wanted.some(({ source }) => source === cluster.nodeId) ? this.send(view) : 'done';
   }
 
   activate(): void {
@@ -261,7 +261,7 @@ class SnapshotTransfer<T> implements Synchroniser {
 
   private piece({ ring, total, offset, data }: Piece, from: NodeId): void {
     if (!this.election.isAbout(ring)) return;
-    const sender = this.sides.find(({ speaker }) => speaker === from);
+    const sender = this.sides.find(({ source }) => source === from);
     // If only this side's own state is needed, this node has it already.
     if (sender === undefined || (this.state.merge === undefined && this.isOwn(sender.side))) return;
     sender.take(total, offset, data);

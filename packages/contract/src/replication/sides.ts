@@ -32,13 +32,13 @@ export class SideState {
   private total = -1;
 
   /**
-   * @param speaker the first node to announce the side, which sends its snapshot
+   * @param source the first node to announce the side, which sends its snapshot
    * @param quorateIn the sequence of the last ring on which the side had quorum
    * @param time the agreed time of its state
    */
   constructor(
     readonly side: Side,
-    readonly speaker: NodeId,
+    readonly source: NodeId,
     readonly quorateIn: number,
     readonly time: number,
   ) {}

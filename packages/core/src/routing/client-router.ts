@@ -21,7 +21,7 @@ import type { HandlerWatch } from '../engines/handler-watch.js';
 import type { ClusterState } from '../engines/cluster-state.js';
 import { SESSIONS_ENDED } from '../engines/engine-sessions.js';
 import { observed, readinessOf, type Readiness } from '../engines/readiness.js';
-import { Reserve } from './backlog.js';
+import { Reserve } from './unread-budget.js';
 import { EngineClients, LocalClient } from './clients.js';
 import {
   CONNECTIONS,

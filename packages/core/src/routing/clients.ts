@@ -12,7 +12,7 @@ import type { MonitoredCall } from '@coterie/contract/host';
 import { REFUSED_ID } from '@coterie/contract/internal';
 import { ConnectionCounts, type CountedConnection } from '@coterie/observe';
 import type { Answerable } from '../engines/callers.js';
-import { Backlog, OWN_BACKLOG, type Borrower, type Reserve } from './backlog.js';
+import { OWN_UNREAD_BYTES, UnreadBudget, type Borrower, type Reserve } from './unread-budget.js';
 import { Pace } from './pace.js';
 
 /** The size of the header of a response or an event: i32 id at 0, i32 size at 8, i32 error at 16. */
@@ -47,7 +47,7 @@ export class LocalClient implements Answerable, CountedConnection, Borrower {
   private served = 0;
   private open = true;
   private readonly pace = new Pace();
-  private readonly backlog = new Backlog();
+  private readonly budget = new UnreadBudget();
   /** Whether its latest message was answered with TRY_AGAIN, to make it read. */
   private prompted = false;
   /** The bytes written to the connection, and how many of them the client had read at the last call of `spend`. */
@@ -171,8 +171,8 @@ export class LocalClient implements Answerable, CountedConnection, Borrower {
 
   /** Returns whether the client has read since it began its last message, without being prompted. */
   readsBetweenMessages(): boolean {
-    this.backlog.update(this.unread);
-    return this.backlog.reading && !this.prompted;
+    this.budget.update(this.unread);
+    return this.budget.reading && !this.prompted;
   }
 
   /** Lets the client send at once, whatever it has sent before. */
@@ -192,10 +192,10 @@ export class LocalClient implements Answerable, CountedConnection, Borrower {
   sends(continued: boolean): void {
     this.prompted = false;
     if (!this.behind) return;
-    const { backlog, unread } = this;
-    backlog.update(unread);
-    if (!continued) backlog.begins();
-    backlog.sending(unread);
+    const { budget, unread } = this;
+    budget.update(unread);
+    if (!continued) budget.begins();
+    budget.sending(unread);
   }
 
   /** Returns the milliseconds until the client may send again. */
@@ -252,7 +252,7 @@ export class LocalClient implements Answerable, CountedConnection, Borrower {
     this.connection.commit();
     this.written += size;
     if (kind === 'event') {
-      this.backlog.added(size);
+      this.budget.added(size);
       this.counts.dispatched++;
     } else this.counts.responses++;
     return true;
@@ -260,13 +260,13 @@ export class LocalClient implements Answerable, CountedConnection, Borrower {
 
   /** Reserves room for a frame. If there is none, it disconnects the program and returns undefined. */
   private room(kind: 'response' | 'event', size: number): { view: DataView; offset: number } | undefined {
-    const { backlog, unread } = this;
-    backlog.update(unread);
-    if (this.counts.paused) backlog.sending(unread);
+    const { budget, unread } = this;
+    budget.update(unread);
+    if (this.counts.paused) budget.sending(unread);
     const wanted = unread + size;
-    if (wanted > OWN_BACKLOG && wanted <= backlog.limit) this.reserve.claim(this, wanted);
+    if (wanted > OWN_UNREAD_BYTES && wanted <= budget.limit) this.reserve.claim(this, wanted);
     if (!this.open) return undefined;
-    const room = this.connection.reserve(kind, size, backlog.limit);
+    const room = this.connection.reserve(kind, size, budget.limit);
     if (room !== undefined) return room;
     if (size > MAX_FRAME_BYTES)
       this.close(`its engine has a frame of ${size} bytes for it, which is too long`);

@@ -586,7 +586,7 @@ describe('client router', () => {
       assert.match(one.connection.closedFor ?? '', /^it does not read: 8\d MiB/);
     });
 
-    it('evicts the largest backlog when all together exceed the reserve', () => {
+    it('evicts the program with the most unread bytes when all together exceed the reserve', () => {
       const [large, small, recovered] = [program(), program(), program()];
       const grow = (one: typeof large, mebibytes: number): void => {
         for (let i = 0; i < mebibytes; i += 50) {
@@ -604,7 +604,7 @@ describe('client router', () => {
       assert.deepEqual([small.connection.closedFor, recovered.connection.closedFor], [undefined, undefined]);
     }).timeout(30_000);
 
-    it('bounds the backlogs of many programs in total, although each is within its own limit', () => {
+    it('bounds the unread bytes of many programs in total, although each is within its own limit', () => {
       const all = Array.from({ length: 18 }, program);
       for (const one of all) one.gets(60);
       const closed = all.flatMap(({ connection }) => connection.closedFor ?? []);

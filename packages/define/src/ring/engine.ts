@@ -22,7 +22,7 @@ import type { EngineDescription } from '../definition/spec.js';
 import { ErrorLog } from './error-log.js';
 import type { Applied, Form } from './form.js';
 import { forbidden, unusable } from '../handlers/invocation.js';
-import { Quarantine } from './isolation/quarantine.js';
+import { SuspectHandlers } from './isolation/suspect-handlers.js';
 import { Listeners } from './listeners.js';
 import { Watches } from './live/watches.js';
 import { randomId } from '../client/random-id.js';
@@ -128,19 +128,20 @@ export class DefinedEngine implements Engine {
       () => this.form,
     ));
     const results = new ResultCheck(ports, sender.requestToken);
-    const quarantine = new Quarantine(description.name, ports);
+    const suspectHandlers = new SuspectHandlers(description.name, ports);
     const replica = (this.replica = new Replica(
       versions,
       ports,
       environment,
       this.clock,
-      [results.delivery, this.clock.walls.delivery, quarantine.delivery],
+      [results.delivery, this.clock.walls.delivery, suspectHandlers.delivery],
       () => this.gate.stateReplaced(),
     ));
     this.sync = replica.sync;
     const latest = versions.at(-1)!;
     this.tablesForm =
-      latest.tables && new TablesForm(description, latest, replica, environment, ports, sender, quarantine);
+      latest.tables &&
+      new TablesForm(description, latest, replica, environment, ports, sender, suspectHandlers);
     const importer = this.tablesForm && new Importer(this.tablesForm.runtime, replica.peers, ports, sender);
     this.stateForm = new StateForm(versions, replica, results, importer, ports, sender);
     this.gate = new QueryGate(sender, replica, this.stateForm, this.tablesForm);

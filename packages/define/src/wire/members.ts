@@ -4,7 +4,7 @@ import { named, withText } from './layout.js';
 /* The messages between members, other than steps. */
 
 /** An SDK from before tables knows only steps, up to the kind `ended`. */
-export const MessageId = { step: 0, hello: 1, results: 2, wall: 3, quarantined: 4 } as const;
+export const MessageId = { step: 0, hello: 1, results: 2, wall: 3, suspectHandler: 4 } as const;
 
 /** The last millisecond that a `Date` can have. */
 export const LATEST_TIME = 8.64e15;
@@ -77,7 +77,7 @@ export const Results = struct({
 export type Results = Infer<typeof Results>;
 
 /** The `text` is the name of a command or a query that has failed a trial. */
-export const Quarantined = withText(struct({ remainingMs: u32 }), { remainingMs: 0 });
+export const SuspectHandler = withText(struct({ remainingMs: u32 }), { remainingMs: 0 });
 
 /** A member's answer to a poll of the wall clocks. The first answer begins the poll. */
 export const WallReading = struct({ sequence: safeU64, wall: safeU64, representative: u32, poll: u32 });

@@ -45,9 +45,9 @@ export class Roster {
   /** The claim of a spare that has moved up, until {@link vacate}. */
   private former: Claim | undefined;
   private lastStep: number;
-  /** Since when this replica has listened without a pause. */
-  private awake: number;
-  /** When it has last known of a ring with quorum. */
+  /** The end of this replica's last pause. The silence of a peer counts only from then. */
+  private listeningSince: number;
+  /** When this replica last knew of a ring with quorum. */
   private quorumAt = -Infinity;
 
   constructor(
@@ -56,7 +56,7 @@ export class Roster {
     private readonly size: number,
     now: number,
   ) {
-    this.awake = this.lastStep = now;
+    this.listeningSince = this.lastStep = now;
   }
 
   /** This replica's node id; undefined if it has none, or has lost it. */
@@ -70,7 +70,7 @@ export class Roster {
     return { ...report, turn: nextToLeave(report, this.present(this.lastStep)) };
   }
 
-  /** The addresses that get the reports. */
+  /** The addresses to which this replica sends its report: those from DNS, of all holders, and of all that answer. */
   audience(now: number): readonly string[] {
     const holders = [...this.claims.values()]
       .filter(({ released }) => !released)
@@ -94,7 +94,7 @@ export class Roster {
     // A spare that moves up is listed as a spare until it vacates that id, and a former holder may have had the same
     // address.
     const best = present
-      .sort((a, b) => Number(this.speaks(b)) - Number(this.speaks(a)) || b.id - a.id)
+      .sort((a, b) => Number(this.holderReports(b)) - Number(this.holderReports(a)) || b.id - a.id)
       .filter(({ address }, i) => present.findIndex((other) => other.address === address) === i);
     return new Map(best.sort((a, b) => a.id - b.id).map(({ id, address }) => [id, address]));
   }
@@ -106,19 +106,19 @@ export class Roster {
     if (this.peers.size > MAX_PEERS) this.peers.delete(this.peers.keys().next().value!);
     const news = report.claims.filter((claim) => {
       const known = this.claims.get(claim.id);
-      return known === undefined || beats(claim, known);
+      return known === undefined || outranks(claim, known);
     });
     for (const claim of news) this.claims.set(claim.id, claim);
-    if (!this.stands(this.held)) this.held = undefined;
-    if (!this.stands(this.wanted)) this.wanted = undefined;
-    for (const claim of news) if (claim.replica === this.replica && !claim.released) this.consider(claim);
+    if (!this.isBestForItsId(this.held)) this.held = undefined;
+    if (!this.isBestForItsId(this.wanted)) this.wanted = undefined;
+    for (const claim of news) if (claim.replica === this.replica && !claim.released) this.answerOffer(claim);
   }
 
   /** Claims an id, or takes the one that it has claimed. Call it more often than once a second. */
   step(now: number, wall: number): void {
     const hasQuorum = this.rings(now).length > 0;
-    // Peers only seem silent to a replica that has stalled, or that returns from the minority side of a partition.
-    if (now - this.lastStep > REPORT_TTL_MS || (hasQuorum && !this.hadQuorum(now))) this.awake = now;
+    // After a stall or a partition of this replica, old reports prove no silence: the peers get a new timeout.
+    if (now - this.lastStep > REPORT_TTL_MS || (hasQuorum && !this.hadQuorum(now))) this.listeningSince = now;
     this.lastStep = now;
     if (hasQuorum) this.quorumAt = now;
     if (this.phase !== 'stays') {
@@ -126,7 +126,7 @@ export class Roster {
       this.wanted = undefined;
       return;
     }
-    if (!this.stands(this.offered) && this.obstacle(now) !== undefined) return;
+    if (!this.isBestForItsId(this.offered) && this.obstacle(now) !== undefined) return;
     if (this.wanted === undefined) {
       const id = this.vacancy(now);
       if (id === undefined) return;
@@ -145,7 +145,7 @@ export class Roster {
    * is not listed.
    */
   vacate(): void {
-    if (this.stands(this.former)) this.giveBack(this.former);
+    if (this.isBestForItsId(this.former)) this.giveBack(this.former);
     this.former = undefined;
     this.quorate = [];
   }
@@ -198,7 +198,7 @@ export class Roster {
   }
 
   /** Takes the id that a leaving voter has transferred to this spare, or gives it back if it cannot use it. */
-  private consider(offer: Claim): void {
+  private answerOffer(offer: Claim): void {
     const isFree = this.wanted === undefined && (this.id ?? FIRST_SPARE) > this.size;
     if (isFree && offer.id <= this.size) this.wanted = this.offered = offer;
     else this.giveBack(offer);
@@ -230,8 +230,11 @@ export class Roster {
     if (rings.some((members) => members.includes(id))) return false;
     const claim = this.claims.get(id);
     if (claim === undefined || this.hasEnded(claim, now)) return true;
-    const heardAt = this.speaks(claim) ? this.peers.get(claim.address)!.at : -Infinity;
-    if (this.listed?.includes(claim.address) === false && now - Math.max(heardAt, this.awake) > REPORT_TTL_MS)
+    const heardAt = this.holderReports(claim) ? this.peers.get(claim.address)!.at : -Infinity;
+    if (
+      this.listed?.includes(claim.address) === false &&
+      now - Math.max(heardAt, this.listeningSince) > REPORT_TTL_MS
+    )
       return true;
     return rings.length > 0 && this.isSilent(claim, now);
   }
@@ -245,12 +248,13 @@ export class Roster {
     );
   }
 
-  private speaks({ address, replica }: Claim): boolean {
+  /** Returns whether the claim is this replica's own, or the latest report from its address is its holder's. */
+  private holderReports({ address, replica }: Claim): boolean {
     return replica === this.replica || this.peers.get(address)?.report.replica === replica;
   }
 
   private isSilent({ address }: Claim, now: number): boolean {
-    return now - Math.max(this.peers.get(address)?.at ?? -Infinity, this.awake) > PEER_TIMEOUT_MS;
+    return now - Math.max(this.peers.get(address)?.at ?? -Infinity, this.listeningSince) > PEER_TIMEOUT_MS;
   }
 
   /** The latest reports of the replicas that answer. */
@@ -268,7 +272,7 @@ export class Roster {
     return [this.quorate, ...this.live(now).map(({ quorate }) => quorate)].filter(({ length }) => length > 0);
   }
 
-  private stands(claim: Claim | undefined): boolean {
+  private isBestForItsId(claim: Claim | undefined): boolean {
     return claim !== undefined && this.claims.get(claim.id) === claim;
   }
 
@@ -281,8 +285,8 @@ function isSame(one: Claim, other: Claim): boolean {
   return one.id === other.id && one.term === other.term && one.replica === other.replica;
 }
 
-/** Returns whether one claim beats another. The order is total, so that all replicas keep the same claim. */
-function beats(one: Claim, other: Claim): boolean {
+/** Orders the claims to one id. The order is total, so that all replicas keep the same claim. */
+function outranks(one: Claim, other: Claim): boolean {
   if (one.term !== other.term) return one.term > other.term;
   if (one.since !== other.since) return one.since < other.since;
   if (one.replica !== other.replica) return one.replica < other.replica;

@@ -8,7 +8,7 @@ import type { Keyspace } from '../../storage/keyspace.js';
 import type { Runtime } from '../../handlers/runtime.js';
 import type { Transaction } from '../../handlers/transaction.js';
 import { ExpiringMap } from './expiring-map.js';
-import type { Quarantine } from './quarantine.js';
+import type { SuspectHandlers } from './suspect-handlers.js';
 import { TrialProcess } from './trial-process.js';
 import type { TrialJob } from '../../workers/trials/protocol.js';
 
@@ -47,7 +47,7 @@ export class Trials {
   constructor(
     private readonly runtime: Runtime,
     code: LoadedCode | undefined,
-    private readonly quarantine: Quarantine,
+    private readonly suspectHandlers: SuspectHandlers,
     ports: Ports,
     private readonly host: TrialHost,
   ) {
@@ -65,16 +65,16 @@ export class Trials {
 
   /** @param isSuspect whether the caller knows that a lost node may have run the job */
   verdict(job: TrialJob, isSuspect = false): Verdict {
-    const { suspects, quarantine, queue } = this;
+    const { suspects, suspectHandlers, queue } = this;
     if (
       this.process === undefined ||
-      (!isSuspect && suspects.isEmpty && quarantine.isEmpty && queue.size === 0)
+      (!isSuspect && suspects.isEmpty && suspectHandlers.isEmpty && queue.size === 0)
     )
       return 'run';
     const digest = digestOf(job.line);
     const known = this.verdicts.get(digest);
     if (known !== undefined) return known;
-    if (!isSuspect && !queue.has(digest) && !suspects.get(digest) && !quarantine.has(nameOf(job.line)))
+    if (!isSuspect && !queue.has(digest) && !suspects.get(digest) && !suspectHandlers.has(nameOf(job.line)))
       return 'run';
     if (queue.size < MAX_QUEUED && !queue.has(digest)) queue.set(digest, job);
     // The job stays a suspect for as long as it waits.
@@ -107,7 +107,7 @@ export class Trials {
   }
 
   private convict(name: string, harm: string): Error {
-    this.quarantine.add(name);
+    this.suspectHandlers.add(name);
     return new LimitError(
       'FATAL',
       `${name} has ended a process in which it was tried (${harm}), so no node runs it`,

@@ -8,7 +8,7 @@ import type { EngineDescription } from '../../definition/spec.js';
 import { sharedSettings } from '../node-settings.js';
 import type { Applied, Form, StepSender } from '../form.js';
 import { unusable, type HandlerEnvironment } from '../../handlers/invocation.js';
-import type { Quarantine } from '../isolation/quarantine.js';
+import type { SuspectHandlers } from '../isolation/suspect-handlers.js';
 import { Trials } from '../isolation/trials.js';
 import { timeLimitOf, type Ports } from '../ports.js';
 import { Feed } from '../reads/feed.js';
@@ -55,7 +55,7 @@ export class TablesForm implements Form {
     environment: HandlerEnvironment,
     private readonly ports: Ports,
     private readonly sender: StepSender,
-    private readonly quarantine: Quarantine,
+    private readonly suspectHandlers: SuspectHandlers,
   ) {
     this.runtime = new Runtime(
       version,
@@ -78,7 +78,7 @@ export class TablesForm implements Form {
     this.gauges = new SizeGauges(engine.name, ports, replica, this.runtime.schemas);
     this.schemaReport = new SchemaReport(engine.name, ports, replica, this.runtime.schemas);
     this.work = new WorkReport(engine.name, ports, () => replica.tables.store, replica.peers);
-    this.trials = new Trials(this.runtime, code, quarantine, ports, {
+    this.trials = new Trials(this.runtime, code, suspectHandlers, ports, {
       keyspace: () => replica.tables.store,
       now: () => sender.now(),
       decided: () => void (report.running || report.start(0)),
@@ -90,7 +90,7 @@ export class TablesForm implements Form {
       ...source,
       version,
       threads,
-      isOpen: () => replica.usesTables && quarantine.isEmpty,
+      isOpen: () => replica.usesTables && suspectHandlers.isEmpty,
       report: reads.report,
     });
     replica.safe.changed = () => this.feed.update();
@@ -134,7 +134,7 @@ export class TablesForm implements Form {
     this.feed.update();
     if (!this.replica.tables.started) return;
     this.report();
-    this.quarantine.announce();
+    this.suspectHandlers.announce();
     if (this.hasLostNode) this.executor.scheduled.suspectDue(this.sender.now());
     this.hasLostNode = false;
   }
@@ -155,7 +155,7 @@ export class TablesForm implements Form {
     this.schemaReport.stop();
     this.work.stop();
     this.trials.stop();
-    this.quarantine.stop();
+    this.suspectHandlers.stop();
   }
 
   wake(): void {

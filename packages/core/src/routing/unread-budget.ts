@@ -1,7 +1,7 @@
 import { EVENT_QUEUE_LIMIT } from '@coterie/contract';
 
 /** Bytes that a program may leave unread without a share of the {@link Reserve}. */
-export const OWN_BACKLOG = 128 * 1024;
+export const OWN_UNREAD_BYTES = 128 * 1024;
 const MAX_RESERVE_BYTES = 1024 * 1024 * 1024;
 const RESERVE_SHARE_OF_MEMORY = 1 / 8;
 /**
@@ -14,7 +14,7 @@ const MESSAGES_BETWEEN_READS = 16;
  * bring it more than {@link EVENT_QUEUE_LIMIT}: its own message and those of all other senders. So the limit counts
  * from its last sign of life.
  */
-export class Backlog {
+export class UnreadBudget {
   /** Bytes of all events for the program, and of those that it is known to have read. */
   private written = 0;
   private read = 0;
@@ -77,9 +77,7 @@ export class Reserve {
     );
   }
 
-  /**
-   * Makes room for a backlog of `bytes`. If there is none, it evicts the largest backlogs, perhaps that of `borrower`.
-   */
+  /** Makes room for `bytes` unread. If there is none, it evicts the programs with the most, perhaps `borrower` too. */
   claim(borrower: Borrower, bytes: number): void {
     this.set(borrower, bytes);
     if (this.used <= this.size) return;
@@ -96,7 +94,7 @@ export class Reserve {
   }
 
   private set(borrower: Borrower, bytes: number): void {
-    const share = Math.max(0, bytes - OWN_BACKLOG);
+    const share = Math.max(0, bytes - OWN_UNREAD_BYTES);
     this.used += share - (this.shares.get(borrower) ?? 0);
     if (share === 0) this.shares.delete(borrower);
     else this.shares.set(borrower, share);

@@ -1,10 +1,10 @@
 import { reportProblem, type SyncDelivery, type Timer } from '@coterie/contract';
 import { syncDelivery } from '@coterie/contract/host';
 import type { Ports } from '../ports.js';
-import { MessageId, Quarantined } from '../../wire/index.js';
+import { MessageId, SuspectHandler } from '../../wire/index.js';
 import { ExpiringMap } from './expiring-map.js';
 
-const QUARANTINE_MS = 3_600_000;
+const SUSPICION_MS = 3_600_000;
 const MAX_NAMES = 100;
 const MAX_NAME_CHARS = 200;
 const REFRESH_MS = 60_000;
@@ -13,11 +13,11 @@ const REFRESH_MS = 60_000;
  * The commands and queries that have failed a trial. For an hour, all members give each call of them a trial
  * first, whatever its arguments.
  */
-export class Quarantine {
+export class SuspectHandlers {
   readonly delivery: SyncDelivery = syncDelivery(
-    MessageId.quarantined,
-    Quarantined,
-    ({ text, remainingMs }) => this.keep(text, Math.min(remainingMs, QUARANTINE_MS)),
+    MessageId.suspectHandler,
+    SuspectHandler,
+    ({ text, remainingMs }) => this.keep(text, Math.min(remainingMs, SUSPICION_MS)),
   );
   private readonly names: ExpiringMap<true>;
   private readonly refresh: Timer;
@@ -39,14 +39,17 @@ export class Quarantine {
   }
 
   add(name: string): void {
-    this.keep(name, QUARANTINE_MS);
+    this.keep(name, SUSPICION_MS);
     this.announce();
   }
 
   /** Also called for each new ring: the node that the work has killed restarts without knowing of it. */
   announce(): void {
     for (const [text, left] of this.names.remaining())
-      this.ports.Outbox.send(MessageId.quarantined, Quarantined, { text, remainingMs: Math.floor(left) });
+      this.ports.Outbox.send(MessageId.suspectHandler, SuspectHandler, {
+        text,
+        remainingMs: Math.floor(left),
+      });
   }
 
   stop(): void {
