@@ -1,11 +1,14 @@
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
 import { createServer, type ListenOptions, type Server } from 'node:net';
-import { CoterieError } from '@coterie/sdk';
+import { attempt, CoterieError } from '@coterie/sdk';
 
 /** The first port of development clusters, which must not disturb a real one on corosync's default port, 5405. */
 const FIRST = 5505;
 const BLOCKS = 50;
+/** The size of `sun_path`, to which Node.js 20 pads an abstract name with zero bytes. */
+const PADDED_LENGTH = 108;
 
 /** Ports that no other development cluster takes before {@link release}. */
 export interface Ports {
@@ -23,7 +26,7 @@ export async function reservePorts(address: string, count: number, base?: number
   const starts = base === undefined ? blocks : [base];
   for (const start of starts) {
     const numbers = Array.from({ length: count }, (_, i) => start + i);
-    const locks = await Promise.all(locksOf(address, numbers).map(listen));
+    const locks = (await Promise.all(numbers.map((port) => lock(address, port)))).flat();
     const release = (): void => locks.forEach((server) => server?.close());
     // Without the locks, a probe could take a port from another cluster's daemon.
     const free = locks.every(Boolean) && (await Promise.all(numbers.map((port) => isFree(address, port))));
@@ -41,13 +44,17 @@ export async function reservePorts(address: string, count: number, base?: number
 }
 
 /**
- * Returns the locks of these ports: abstract Unix sockets, which only Linux has. They end with the process, belong to
- * the network namespace as ports do, and are in no transport's way.
+ * Locks a port with abstract Unix sockets, which only Linux has. They end with the process, belong to the network
+ * namespace as ports do, and are in no transport's way. An undefined item means that another process has the lock.
  */
-function locksOf(address: string, ports: readonly number[]): ListenOptions[] {
-  return process.platform === 'linux'
-    ? ports.map((port) => ({ path: `\0coterie-dev/${address}/${port}` }))
-    : [];
+async function lock(address: string, port: number): Promise<(Server | undefined)[]> {
+  if (process.platform !== 'linux') return [];
+  const name = `coterie-dev/${address}/${port}`;
+  const padded = await listen({ path: `\0${name}`.padEnd(PADDED_LENGTH, '\0') });
+  // 0.1.7 on Node.js 24 binds the name without padding. Node.js 20 cannot, and finds that lock only in the kernel's list.
+  const plain = padded && (await listen({ path: `\0${name}` }));
+  const isTaken = !plain && attempt(() => readFileSync('/proc/net/unix', 'latin1'))?.includes(` @${name}\n`);
+  return plain || isTaken ? [padded, plain] : [padded];
 }
 
 async function listen(where: ListenOptions): Promise<Server | undefined> {
