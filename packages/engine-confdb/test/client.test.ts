@@ -49,7 +49,7 @@ describe('ConfdbClient', () => {
 
   it('rejects with the answer of the service', async () => {
     const node = new FakeNode();
-    node.database.protect('lock.ed');
+    node.database.protect('lock.ed', false);
     await using daemon = await serve(node);
     await using confdb = await ConfdbClient.connect({ runDir: daemon.runDir });
     await assert.rejects(confdb.set('lock.ed', value.u8(1)), refusal(CsError.ACCESS));
@@ -75,7 +75,7 @@ describe('ConfdbClient', () => {
 
   it('tracks a key and a prefix over one connection', async () => {
     const node = new FakeNode();
-    const before = node.database.trackers.size;
+    const before = node.database.activeTrackers.size;
     await using daemon = await serve(node);
     await using confdb = await ConfdbClient.connect({ runDir: daemon.runDir });
     const one = await confdb.track('app.one');
@@ -96,12 +96,12 @@ describe('ConfdbClient', () => {
     }
     assert.deepEqual(kinds, ['add app.two', 'add app.one', 'delete app.one']);
     await one.return();
-    assert.equal(node.database.trackers.size, before);
+    assert.equal(node.database.activeTrackers.size, before);
   });
 
   it('tracks until the loop ends or the client is closed, even while it waits', async () => {
     const node = new FakeNode();
-    const before = node.database.trackers.size;
+    const before = node.database.activeTrackers.size;
     await using daemon = await serve(node);
     const confdb = await ConfdbClient.connect({ runDir: daemon.runDir });
     const unread = await confdb.track('app.one');
@@ -109,7 +109,7 @@ describe('ConfdbClient', () => {
     const waiting = read.next();
     await Promise.all([unread.return(), read.return()]);
     assert.deepEqual(await waiting, { done: true, value: undefined });
-    assert.equal(node.database.trackers.size, before);
+    assert.equal(node.database.activeTrackers.size, before);
     const last = (await confdb.track('app.one')).next();
     await Promise.all([confdb.close(), confdb.close()]);
     assert.deepEqual(await last, { done: true, value: undefined });

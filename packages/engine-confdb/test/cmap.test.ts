@@ -79,7 +79,7 @@ describe('cmap', () => {
     const program = new Program();
     const { node } = program;
     node.database.set('locked.key', value.u8(1));
-    node.database.protect('locked.key');
+    node.database.protect('locked.key', false);
     const one = Uint8Array.of(1);
     const errors: [what: string, got: number, expected: number][] = [
       ['read-only', program.set('locked.key', ValueType.uint8, one), CsError.ACCESS],
@@ -122,7 +122,7 @@ describe('cmap', () => {
       program.ask(MapRequest.adjust, lib.Adjust, { key, step }).error;
     program.put('count.er', value.u8(250));
     program.put('some.text', value.string('x'));
-    program.node.database.protect('lock.ed');
+    program.node.database.protect('lock.ed', false);
     assert.equal(adjust('count.er', 10), CsError.OK);
     assert.equal(program.node.database.get('count.er')?.value, 4);
     assert.equal(adjust('some.text', 1), CsError.INVALID_PARAM);
@@ -188,7 +188,7 @@ describe('cmap', () => {
   it('limits the iterators and trackers of a client, and ends them with the client', () => {
     const program = new Program();
     const { database, engine } = program.node;
-    const before = database.trackers.size;
+    const before = database.activeTrackers.size;
     const open = (ask: () => Frame): number => {
       for (let count = 0; count < 10_000; count++) {
         const { error } = ask();
@@ -209,7 +209,7 @@ describe('cmap', () => {
     );
     assert.equal(handleOf(new Program(program.node).iterate('')), 1);
     engine.onDisconnect(program.client);
-    assert.equal(database.trackers.size, before);
+    assert.equal(database.activeTrackers.size, before);
   });
 
   it('shows configuration and statistics as two maps, and the second can only be reset', () => {

@@ -1,24 +1,27 @@
 import assert from 'node:assert/strict';
-import { CsError, value, type Client, type ConfigurationFile, type DatabaseValue } from '@coterie/sdk';
+import { CsError, value, type Client, type ConfigurationFile } from '@coterie/sdk';
 import { requestHandlers } from '@coterie/sdk/host';
 import { ServiceError } from '@coterie/sdk/client';
 import { type StreamServer } from '@coterie/test-support';
 import { ObjectClient, type ConfdbObject, type ObjectChange } from '../dist/objects-client.js';
 import { ObjectsEngine } from '../dist/objects.js';
+import { KeyChange, KeyEvent, ObjectsEvent, ROOT } from '../dist/objects-wire.js';
 import { ReplicatedMap } from '../dist/replicated-map.js';
 import { type EngineNode, serve } from './serve.js';
-import { FakeDatabase } from './ports.js';
+import { CountingDatabase } from './ports.js';
 
 /** The engine of objects, on simulated ports. */
 class ObjectsNode implements EngineNode {
   readonly nodeId = 1;
-  readonly database = new FakeDatabase();
+  readonly database = new CountingDatabase();
   errors: string[] = [];
+  lastClient: Client | undefined;
   readonly engine = new ObjectsEngine(this.database, new ReplicatedMap(this.database), {
     reload: () => Promise.resolve({ errors: this.errors }),
   } as unknown as ConfigurationFile);
 
   rawRequest(client: Client, id: number, body: DataView): boolean {
+    this.lastClient = client;
     const handler = requestHandlers(ObjectsEngine).find((each) => each.id === id);
     const decoded = handler?.codec.decode(body, 0, body.byteLength);
     if (handler === undefined || !decoded?.ok) return false;
@@ -116,12 +119,12 @@ describe('ObjectClient', () => {
     await assert.rejects(second.set('count', value.u8(1)), refused);
     await assert.rejects(second.parent(), refused);
     await assert.rejects(objects.root.destroy(), refused);
-    node.database.protect('totem.token');
+    node.database.protect('totem.token', false);
     await assert.rejects((await find(objects.root, 'totem')).destroy(), refused);
   });
 
   it('reports changes of an object, or of all objects below it', async () => {
-    const before = node.database.trackers.size;
+    const before = node.database.activeTrackers.size;
     const app = await objects.root.create('app');
     const own = await app.track();
     const deep = await objects.root.track({ recursive: true });
@@ -153,7 +156,7 @@ describe('ObjectClient', () => {
     await own.return();
     await deep.return();
     // The daemon notices the end of a connection a little later.
-    while (node.database.trackers.size !== before) await objects.root.get('none');
+    while (node.database.activeTrackers.size !== before) await objects.root.get('none');
   });
 
   it('stops tracking when its signal is aborted, and does not track a missing object', async () => {
@@ -168,13 +171,13 @@ describe('ObjectClient', () => {
   });
 
   it('ends its loops and their connections when it is closed', async () => {
-    const before = node.database.trackers.size;
+    const before = node.database.activeTrackers.size;
     const unread = await objects.root.track();
     const read = await objects.root.track();
     const waiting = read.next();
     await Promise.all([unread.return(), read.return()]);
     assert.deepEqual(await waiting, { done: true, value: undefined });
-    while (node.database.trackers.size !== before) await objects.root.get('none');
+    while (node.database.activeTrackers.size !== before) await objects.root.get('none');
     const last = (await objects.root.track()).next();
     await Promise.all([objects.close(), objects.close()]);
     assert.deepEqual(await last, { done: true, value: undefined });
@@ -182,9 +185,14 @@ describe('ObjectClient', () => {
   });
 
   it('throws in the loop if an event is invalid', async () => {
-    const app = await objects.root.create('app');
-    const changes = await app.track();
-    node.database.set('app.odd', { type: 99, value: Uint8Array.of(1) } as unknown as DatabaseValue);
+    const changes = await objects.root.track();
+    const key = { parent: ROOT, object: ROOT, objectName: '', keyName: 'odd' };
+    node.lastClient!.dispatch(ObjectsEvent.key, KeyEvent, {
+      ...key,
+      change: KeyChange.add,
+      type: 99,
+      value: Uint8Array.of(1),
+    });
     await assert.rejects(changes.next(), { code: 'COTERIE_E_CLIENT_PROTOCOL' });
   });
 

@@ -7,10 +7,10 @@ import { ObjectTree, type TreeObject } from '../dist/object-tree.js';
 import { ObjectsEngine } from '../dist/objects.js';
 import { ROOT } from '../dist/objects-wire.js';
 import { ReplicatedMap } from '../dist/replicated-map.js';
-import { FakeDatabase } from './ports.js';
+import { CountingDatabase } from './ports.js';
 
-function treeOf(...keys: string[]): { tree: ObjectTree; database: FakeDatabase } {
-  const database = new FakeDatabase();
+function treeOf(...keys: string[]): { tree: ObjectTree; database: CountingDatabase } {
+  const database = new CountingDatabase();
   for (const key of keys) database.set(key, value.u8(1));
   return { tree: new ObjectTree(database), database };
 }
@@ -112,7 +112,7 @@ describe('confdb', () => {
     });
     fc.assert(
       fc.property(fc.array(request, { maxLength: 30 }), (requests) => {
-        const database = new FakeDatabase();
+        const database = new CountingDatabase();
         database.set('app.key', value.u8(1));
         const engine = new ObjectsEngine(database, new ReplicatedMap(database), undefined);
         const client = new FakeClient();
@@ -131,14 +131,14 @@ describe('confdb', () => {
           assert.equal(client.take().filter(({ kind }) => kind === 'response').length, 1, String(method));
         }
         engine.onDisconnect(client);
-        assert.equal(database.trackers.size, 0);
+        assert.equal(database.activeTrackers.size, 0);
       }),
       { numRuns: 300 },
     );
   });
 
   /** A program that sends requests, and gets the bodies of the responses. */
-  function program(database: FakeDatabase) {
+  function program(database: CountingDatabase) {
     const engine = new ObjectsEngine(database, new ReplicatedMap(database), undefined);
     const client = new FakeClient();
     engine.onConnect(client);
@@ -151,7 +151,7 @@ describe('confdb', () => {
   }
 
   it('gives numbers of the file as text to clients that want it, and accepts text for them', () => {
-    const database = new FakeDatabase();
+    const database = new CountingDatabase();
     database.set('totem.token', value.u32(3000));
     database.set('app.size', value.u32(5));
     const { engine, client, child } = program(database);
@@ -175,7 +175,7 @@ describe('confdb', () => {
   });
 
   it('treats four bytes without a type as an int when it adjusts them', () => {
-    const database = new FakeDatabase();
+    const database = new CountingDatabase();
     database.set('app.count', { type: 12, value: Uint8Array.of(255, 255, 255, 255) });
     database.set('app.bytes', { type: 12, value: Uint8Array.of(1, 2, 3) });
     const { engine, client, child } = program(database);
@@ -189,7 +189,7 @@ describe('confdb', () => {
   });
 
   it('does not search all keys when one is added or deleted', () => {
-    const database = new FakeDatabase();
+    const database = new CountingDatabase();
     const { engine, client } = program(database);
     engine.track({ object: ROOT, recursive: 1 }, client);
     let searches = 0;
@@ -206,7 +206,7 @@ describe('confdb', () => {
   });
 
   it('refuses a reload without a file', () => {
-    const database = new FakeDatabase();
+    const database = new CountingDatabase();
     const engine = new ObjectsEngine(database, new ReplicatedMap(database), undefined);
     const client = new FakeClient();
     engine.reload(undefined, client);

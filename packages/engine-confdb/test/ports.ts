@@ -1,103 +1,34 @@
 import assert from 'node:assert/strict';
-import {
-  CoterieError,
-  ValueType,
-  type Adjusted,
-  type Client,
-  type Cluster,
-  type Codec,
-  type Database,
-  type DatabaseChange,
-  type DatabaseValue,
-  type Logger,
-  type View,
-} from '@coterie/sdk';
+import { MemoryDatabase } from '@coterie/observe';
+import type { Client, Cluster, Codec, DatabaseChange, View } from '@coterie/sdk';
 import { deliveryHandlers, requestHandlers } from '@coterie/sdk/host';
-import { FakeClient, FakeOutbox } from '@coterie/test-support';
+import { FakeClient, FakeOutbox, RecordedLog } from '@coterie/test-support';
 import { CmapEngine } from '../dist/cmap.js';
 import { ReplicatedMap } from '../dist/replicated-map.js';
 
-interface Tracker {
-  readonly key: string;
-  readonly prefix: boolean;
-  readonly listener: (change: DatabaseChange) => void;
-}
+/** The node's database, with a count of its trackers. An error of a listener fails the test. */
+export class CountingDatabase extends MemoryDatabase {
+  readonly activeTrackers = new Set<() => void>();
 
-/** A minimal database that keeps the contract. */
-export class FakeDatabase implements Database {
-  readonly trackers = new Set<Tracker>();
-  private readonly values = new Map<string, DatabaseValue>();
-  private readonly protected = new Set<string>();
-
-  get(key: string): DatabaseValue | undefined {
-    return this.values.get(key);
+  constructor() {
+    super(assert.ifError);
   }
 
-  set(key: string, value: DatabaseValue): void {
-    if (typeof value.value === 'string' && value.value.length > 16_384) {
-      throw new CoterieError('COTERIE_E_DATABASE_VALUE', 'too long');
-    }
-    const old = this.values.get(key);
-    if (!old && !/^[A-Za-z0-9._\-/:]{3,255}$/.test(key))
-      throw new CoterieError('COTERIE_E_DATABASE_KEY', key);
-    if (old?.type === value.type && old.value === value.value) return;
-    this.values.set(key, value);
-    this.tell({ kind: old ? 'modify' : 'add', key, old, value });
-  }
-
-  adjust(key: string, step: number): Adjusted {
-    const old = this.values.get(key);
-    if (!old) return 'missing';
-    if (old.type !== ValueType.uint8) return 'not-integer';
-    this.set(key, { type: ValueType.uint8, value: (old.value + step) & 0xff });
-    return 'done';
-  }
-
-  delete(key: string): boolean {
-    const old = this.values.get(key);
-    if (!this.values.delete(key)) return false;
-    this.tell({ kind: 'delete', key, old, value: undefined });
-    return true;
-  }
-
-  keys(prefix = ''): string[] {
-    return [...this.values.keys()].filter((key) => key.startsWith(prefix)).sort();
-  }
-
-  track(key: string, prefix: boolean, listener: (change: DatabaseChange) => void): () => void {
-    const tracker = { key, prefix, listener };
-    this.trackers.add(tracker);
-    return () => this.trackers.delete(tracker);
-  }
-
-  change(): never {
-    throw new Error('not used by this engine');
-  }
-
-  onChange(): never {
-    throw new Error('not used by this engine');
-  }
-
-  readOnly(key: string): boolean {
-    return this.protected.has(key);
-  }
-
-  protect(key: string): void {
-    this.protected.add(key);
-  }
-
-  private tell(change: DatabaseChange): void {
-    for (const { key, prefix, listener } of this.trackers) {
-      if (prefix ? change.key.startsWith(key) : change.key === key) listener(change);
-    }
+  override track(key: string, prefix: boolean, listener: (change: DatabaseChange) => void): () => void {
+    const remove = super.track(key, prefix, listener);
+    this.activeTrackers.add(remove);
+    return () => {
+      this.activeTrackers.delete(remove);
+      remove();
+    };
   }
 }
 
 /** The engine of one node, on simulated ports. */
 export class FakeNode {
-  readonly database = new FakeDatabase();
+  readonly database = new CountingDatabase();
   readonly sent: DataView[] = [];
-  readonly log: string[] = [];
+  readonly log = new RecordedLog();
   readonly engine: CmapEngine;
   full = false;
   shutdown: string | undefined;
@@ -119,17 +50,8 @@ export class FakeNode {
       onQuorum: () => () => undefined,
     };
     this.outbox = new FakeOutbox(cluster);
-    const line = (message: string) => void this.log.push(message);
-    const logger: Logger = {
-      error: line,
-      warn: line,
-      info: line,
-      debug: line,
-      trace: line,
-      enabled: () => false,
-    };
     const replicated = new ReplicatedMap(this.database);
-    this.engine = new CmapEngine(cluster, this.database, logger, this.outbox, replicated);
+    this.engine = new CmapEngine(cluster, this.database, this.log, this.outbox, replicated);
     this.engine.start();
   }
 

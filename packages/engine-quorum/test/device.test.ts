@@ -83,7 +83,13 @@ describe('quorum device', () => {
     assert.equal(lab.node(2).dump().totalVotes, 3);
     lab.advance(10_000);
     assert.equal(lab.node(2).dump().totalVotes, 2);
-    assert.match(lab.node(2).logger.lines.join('\n'), /quorum device "QD" timed out: it has stopped polling/);
+    assert.match(
+      lab
+        .node(2)
+        .logger.lines.map(({ message }) => message)
+        .join('\n'),
+      /quorum device "QD" timed out: it has stopped polling/,
+    );
   });
 
   it('can continue polling after it was removed from the configuration', () => {
@@ -95,7 +101,7 @@ describe('quorum device', () => {
     assert.equal(device.poll(1), CsError.OK);
     lab.advance(9_999);
     assert.deepEqual(
-      lab.node(2).logger.lines.filter((line) => line.includes('did not poll')),
+      lab.node(2).logger.lines.filter(({ message }) => message.includes('did not poll')),
       [],
     );
     lab.install([2]);

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { MemoryDatabase } from '@coterie/observe';
 import {
   value,
   type Client,
@@ -13,11 +14,11 @@ import {
   type SyncView,
 } from '@coterie/sdk';
 import { deliveryHandlers, requestHandlers } from '@coterie/sdk/host';
-import { FakeClient, FakeOutbox } from '@coterie/test-support';
+import { FakeClient, FakeOutbox, ManualTime, RecordedLog } from '@coterie/test-support';
 import { PrimaryComponent } from '../dist/primary.js';
 import { QuorumEngine } from '../dist/quorum.js';
 import { VotequorumEngine } from '../dist/votequorum.js';
-import { FakeClients, FakeDatabase, FakeLogger, FakeNodelist, FakeStorage, FakeTimers } from './ports.js';
+import { FakeClients, FakeNodelist, FakeStorage } from './ports.js';
 
 export interface Sent {
   readonly service: number;
@@ -47,9 +48,9 @@ const RELOADING = 'config.totemconfig_reload_in_progress';
 /** One node with both engines, on simulated ports. */
 export class LabNode {
   forecast: QuorumForecast | undefined;
-  readonly database = new FakeDatabase();
-  readonly logger = new FakeLogger();
-  readonly timers = new FakeTimers();
+  readonly database = new MemoryDatabase(assert.ifError);
+  readonly logger = new RecordedLog();
+  readonly timers = new ManualTime();
   readonly storage: FakeStorage;
   readonly nodelist: FakeNodelist;
   readonly clients = { quorum: new FakeClients(), votequorum: new FakeClients() };

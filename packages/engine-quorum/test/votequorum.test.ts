@@ -162,7 +162,11 @@ describe('votequorum', () => {
     broken.failing = true;
     const node = new LabNode(1, { votes: [1, 1, 1], settings, storage: broken });
     node.start();
-    await until(() => /error The highest expected votes/.test(node.logger.lines.join('\n')));
+    await until(() =>
+      node.logger.lines.some(
+        ({ level, message }) => level === 'error' && message.startsWith('The highest expected votes'),
+      ),
+    );
   });
 
   it('announces that it leaves, with allow_downscale', () => {
@@ -241,8 +245,8 @@ describe('votequorum', () => {
 
   it('does not let clients change settings that need a restart', () => {
     const { database } = new Lab({ votes: [1] }).node(1);
-    assert.ok(database.protected.includes('quorum.wait_for_all'));
-    assert.ok(!database.protected.includes('quorum.expected_votes'));
+    assert.ok(database.readOnly('quorum.wait_for_all'));
+    assert.ok(!database.readOnly('quorum.expected_votes'));
   });
 
   it('stops waiting for all on every member when one key is set', () => {
