@@ -8,7 +8,7 @@ export type { AdapterOptions, Groups };
 
 type Adapter = Awaited<ReturnType<typeof adapterOf>>;
 
-/** A member is alone on its ring at first, where nobody would get the messages that have waited. */
+/** The longest wait for the member to be ready. Before that it is alone on its ring, and nobody would get its messages. */
 const READY_TIMEOUT_MS = 10_000;
 
 /** Returns the adapter at once. What it sends to other servers waits for the member. It ends with the member. */

@@ -2,7 +2,6 @@ import type { ErrorCode } from '@coterie/contract';
 import './errors.js';
 import type { Problem } from './configuration.js';
 
-/** Collects the problems of one file. */
 export class Problems {
   readonly list: Problem[] = [];
 
@@ -21,7 +20,7 @@ export class Problems {
   }
 }
 
-/** `corosync.conf:14: [COTERIE_E_...] message`: one line for people. */
+/** Formats a problem as `corosync.conf:14: error: message [COTERIE_E_...]`. */
 export function formatProblem({ code, severity, file, line, message }: Problem): string {
   const where = line > 0 ? `${file}:${line}` : file;
   return `${where}: ${severity}: ${message} [${code}]`;

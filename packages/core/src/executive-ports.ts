@@ -43,7 +43,7 @@ export interface ExecutivePorts {
   readonly volatile?: boolean | undefined;
   /** Passes replicated states, by engine, to the next executive of this process. `wanted` says whether one follows. */
   readonly carryOver?: { readonly states: Map<string, unknown>; wanted(): boolean } | undefined;
-  /** Whether the nodelist comes from discovery, which lists each replica until it gives that up. */
+  /** Whether the nodelist comes from discovery, which lists each replica until that leaves or falls silent. */
   readonly discovers?: boolean | undefined;
   /** Without this port the daemon cannot start programs, and refuses engines that need to. */
   readonly processes?: Processes | undefined;

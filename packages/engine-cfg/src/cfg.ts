@@ -35,7 +35,7 @@ const Message = { reenable: 0, kill: 1, shutdown: 2, reload: 3, crypto: 4 } as c
 const RELOAD_ERROR = 'config.reload_error_message';
 /** The default of `cfg.shutdown_timeout` in milliseconds. */
 const SHUTDOWN_TIMEOUT = 5000;
-/** For 30 s, a reload waits for another one or for a change of keys, because corosync-cfgtool never retries. */
+/** A reload is retried for 30 s while another reload or a key rotation runs, because corosync-cfgtool never retries. */
 const RELOAD_RETRIES = 300;
 const RELOAD_RETRY_MS = 100;
 /** The default of `totem.netmtu` in bytes. */

@@ -67,7 +67,7 @@ export class LocksEngine implements Engine, ClaimListener {
   private readonly heartbeats: Heartbeats | undefined;
   private readonly delay: LockDelay | undefined;
   private readonly deviceDelay: DeviceDelay | undefined;
-  /** The locks that programs have lost with quorum, until the end of the lock-delay. */
+  /** The locks that programs lost when this node lost quorum. They are released when the lock-delay ends. */
   private readonly givenUp: GivenUp[] = [];
 
   constructor(
@@ -271,7 +271,7 @@ export class LocksEngine implements Engine, ClaimListener {
     this.watches.changedAll();
   }
 
-  /** A holder needs time to notice its loss, and this node may regain quorum within milliseconds. */
+  /** Releases a held lock only after the lock-delay: quorum may return before its holder has noticed the loss. */
   private giveUp(claim: GivenUp): void {
     if (!claim.keep || this.delay === undefined) return this.send(claim);
     this.givenUp.push(claim);

@@ -62,7 +62,7 @@ export interface MemberConfiguration {
   readonly listens: boolean;
   /** Set by `join.local`. */
   readonly isTest?: boolean;
-  /** Counts the members of one `join.local` that are not closing, in shared memory. At 0, no successor can come. */
+  /** Counts the members of one `join.local` that are not closing, in shared memory. At 0, none waits to hand its state over. */
   readonly staying?: Int32Array | undefined;
 }
 

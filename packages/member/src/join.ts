@@ -47,7 +47,7 @@ async function joinAs(
     isTest: role === 'test',
     staying,
   };
-  // A client without a member reads this for its advice.
+  // A client that finds no daemon reads this global, and then advises passing it the member.
   Object.defineProperty(globalThis, Symbol.for('@coterie/member/joined'), { value: true });
   for (const warning of optionWarnings(options)) log('warn', warning);
   try {

@@ -197,7 +197,7 @@ export class NodeHost {
     discovery?: Discovery,
   ): Promise<void> {
     const { options } = this;
-    // Clients in this thread have to see that the last node's connections have ended, before the next one blocks it.
+    // A starting node blocks this thread, so the clients here first get time to notice the end of the previous node.
     if (this.node !== undefined) await setTimeout(RETRY_DELAY_MS);
     const nodes = discovery?.nodes ?? options.nodes;
     // Secondaries do not load the executive. Jest on Node.js 20 fails to link concurrent imports that share a module.
@@ -207,7 +207,7 @@ export class NodeHost {
       warn: (message) => this.log('warn', message),
       error: (message) => this.log('error', message),
     });
-    // A node that carries its state over waits for no successor, and the members of a closing `join.local` have none.
+    // `wanted` skips the wait for a successor, which also suits `join.local` once all its members are closing.
     const isLast = (): boolean => options.staying !== undefined && Atomics.load(options.staying, 0) === 0;
     const wanted = (): boolean => leaving.aborted && (!this.leaving.signal.aborted || isLast());
     const carryOver = { states: this.states, wanted };

@@ -71,7 +71,7 @@ export class PortStream extends Duplex implements StreamSocket {
   }
 
   override _destroy(error: Error | null, done: (error?: Error | null) => void): void {
-    // A port closes only in a later phase of the event loop, and a node that starts blocks that loop for long.
+    // The other end gets this note at once. It would see the port close only later, when a starting node may block it.
     this.port.postMessage('destroyed' satisfies Note);
     this.port.close();
     const { written } = this;

@@ -5,7 +5,7 @@ import { LASTING_WAIT_MS, READY_CODE } from './quorum-watch.js';
 
 /** Milliseconds for which slow handlers are collected. The executive reports one a minute for each engine. */
 const SUMMARY_DELAY_MS = 10_000;
-/** A handler can take so long while V8 has not compiled it. It is half of the members' token timeout. */
+/** The longest first run of a handler that is put down to V8's compiler: half of the members' token timeout. */
 const COLD_HANDLER_MS = 200;
 
 /** Passes the executive's lines on, and chooses the warnings for the author of a program instead of an operator. */
@@ -15,7 +15,7 @@ export class ProgramLog {
   private readonly wereSlow = new Set<string>();
   private isSummaryDue = false;
   private readonly summary: Timer;
-  /** One line for each reason why engines wait: that of the last engine, since the program's own follow the built-in ones. */
+  /** The warnings of waiting engines, by reason. The last engine's wins, because the program's own engines come last. */
   private readonly waits = new Map<string, string>();
   private readonly lastingWait: Timer;
   private hasAnnouncedWait = false;
@@ -33,7 +33,7 @@ export class ProgramLog {
 
   write(level: LogLevel, message: string, { subsystem, fields }: Origin): void {
     const { code, ms } = fields;
-    // `QuorumWatch` reports the quorum, and the clients of a member that leaves are the program's own.
+    // Two lines are dropped: `QuorumWatch` reports the quorum, and a program knows that its own clients are disconnected.
     if (subsystem === 'quorum' && 'members' in fields) return;
     if (subsystem === 'ipc' && level === 'info' && 'engine' in fields) return;
     if (code === 'COTERIE_W_STATE_WAITS') {

@@ -1,7 +1,7 @@
 import type { Cluster, ConfiguredNode, Database, Logger, Nodelist, Timer, Timers } from '@coterie/sdk';
 import { WARNING_INTERVAL_MS } from './wait-warning.js';
 
-/** Replicas that are started together wait less than this for each other. */
+/** Only a longer wait gets a warning, because replicas that start together always wait a little for each other. */
 export const LASTING_WAIT_MS = 5000;
 /** Marks the line which says that no engine waits any more. */
 export const READY_CODE = 'ready';

@@ -15,7 +15,7 @@ export class Relays {
 
   constructor(private readonly path: string) {}
 
-  /** Returns false if the node has not answered the handshake, and the client can go to the next one without noticing. */
+  /** Connects a client to the node. Returns false if that gives no answer: the client can then try the next node. */
   async add(stream: PortStream, leases: boolean): Promise<boolean> {
     const hello = stream.destroyed ? undefined : await firstChunk(stream);
     if (hello === undefined) return false;
@@ -44,7 +44,7 @@ export class Relays {
 
   /**
    * Ends all connections, because the node has gone or is no longer used. A node that still runs passes a lock on as soon
-   * as its connection ends, so it learns of that after the program.
+   * as its connection ends, so connections with locks stay open until the program has had time to notice.
    */
   async hangUp(): Promise<void> {
     // What the node has sent last may still be unread.

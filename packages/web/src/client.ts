@@ -11,7 +11,7 @@ const TIMEOUT_MS = 5000;
 /** A table's keys have 1,024 characters at most, and a URL can be longer. */
 const MAX_KEY_CHARS = 200;
 
-/** What shows that the first argument is the options of this store or of one for Redis. */
+/** Options of this store, or of one for Redis. A first argument with one of them was passed in place of the member. */
 const MISTAKEN = ['prefix', 'ttl', 'exact', 'maxBytes', 'client', 'sendCommand', 'url'];
 
 export type Client = EngineClient<Web>;
@@ -34,7 +34,7 @@ export function clientOf(node: Node & { use?(engine: typeof web): unknown }): Cl
   return clients.get(node)!;
 }
 
-/** A client whose calls wait for another one, in their order, or fail with its error. */
+/** Returns a client that passes its calls to the promised one, in their order. They fail if the promise is rejected. */
 function deferred(promise: Promise<Client>): Client {
   promise.catch(() => undefined);
   const methods = [...web.commands, ...web.queries].map((name) => [

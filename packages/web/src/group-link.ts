@@ -5,7 +5,7 @@ import { decode, encode } from './codec.js';
 
 const REJOIN_MS = 200;
 const POLL_MS = 10;
-/** A node that has restarted is alone on its ring at first. Messages wait so long for the processes of other nodes. */
+/** A node that has restarted is alone on its ring at first. Messages wait up to this long for the other nodes. */
 const MERGE_TIMEOUT_MS = 10_000;
 const INTRODUCTION_TIMEOUT_MS = 1000;
 /** Well below the 64 MiB that a connection queues. */
@@ -34,12 +34,12 @@ export interface Groups {
   ): Promise<{ send(data: Uint8Array): Promise<void> | undefined; readonly closed: Promise<unknown> }>;
 }
 
-/** The fields that a link adds to each message. Those of 0.1.7 have none. */
+/** The fields that a link adds to each message. Messages of 0.1.7 lack them. */
 interface Envelope {
-  /** Identifies the link, and `sequence` its message, so that one which is sent again is delivered once. */
+  /** The sending link's random id. With `sequence`, it lets receivers drop a message that was sent twice. */
   readonly origin: string;
   readonly sequence: number;
-  /** The time since the link's previous broadcast, if it has made one. */
+  /** The time since the link's previous broadcast. A receiver that has never heard this link has missed that one. */
   readonly idleMs?: number;
 }
 
@@ -53,7 +53,7 @@ export interface LinkEvents {
 }
 
 export class GroupLink {
-  /** Resolves when the link first sends, and has heard the other processes. Undefined afterwards. */
+  /** Resolves when the link has joined its group, and has heard the other processes. Undefined afterwards. */
   starting: Promise<void> | undefined;
   private readonly origin = randomBytes(9).toString('base64url');
   /** The messages that the group has not delivered back yet, by their sequence numbers. */
@@ -183,7 +183,6 @@ export class GroupLink {
     this.events.message(message, from);
   }
 
-  /** Drops the oldest unconfirmed messages while `isDropped` holds. */
   private forget(isDropped: (sequence: number) => boolean): void {
     for (const [sequence, { length }] of this.unconfirmed) {
       if (!isDropped(sequence)) return;

@@ -29,7 +29,7 @@ export interface KeyvOptions {
 /** The engine's last advice to each client. All caches compete for one budget, so their stores share it. */
 const advice = new WeakMap<Client, RenewBelow>();
 
-/** A storage adapter for keyv 5 and 6. Give each `Keyv` its own. keyv's type of an adapter demands `on`. */
+/** A storage adapter for keyv 5 and 6. Give each `Keyv` its own. It is an emitter only because keyv's types demand `on`. */
 export class KeyvStore extends EventEmitter {
   /** keyv 5 sets this. keyv 6 puts it into the keys. */
   namespace: string | undefined;
@@ -72,7 +72,7 @@ export class KeyvStore extends EventEmitter {
     const result = await this.client
       .setCached(id, [key, text], ms, this.maxBytes)
       .catch(async (error: CoterieError) => {
-        // Redis would have stored the value, and keyv's callers rarely check. So the old one must not stay.
+        // Callers of keyv rarely check the result, so a refused value must not leave the old one in the cache.
         if (REFUSED.includes(error.code)) await this.client.remove('cache', id);
         throw error;
       });

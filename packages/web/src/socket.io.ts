@@ -68,7 +68,7 @@ function adapterOf(cpg: Groups | Promise<Groups>, group: string): [typeof Adapte
     ended: () => namespaces.forEach((adapter) => adapter.close()),
   });
 
-  /** `ClusterAdapter` acts on local sockets only after the publication, so that later calls of the program overtake it. */
+  /** Acts on local sockets at once. `ClusterAdapter` does so only after publishing, so later calls would overtake it. */
   class GroupAdapter extends ClusterAdapterWithHeartbeat {
     /** The uid of this namespace in each process. */
     private readonly uids = new Map<string, string>();

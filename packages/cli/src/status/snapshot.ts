@@ -134,7 +134,7 @@ export interface StateProblem {
   readonly engine: string;
   readonly kind: string;
   readonly text: string;
-  /** Whether the engine serves all the same. Undefined for daemons up to 0.1.7. */
+  /** Whether the engine accepts requests despite this problem. Undefined for daemons up to 0.1.7. */
   readonly serves?: boolean | undefined;
 }
 
@@ -202,9 +202,9 @@ export interface Snapshot {
   readonly waiting: string | undefined;
   /** The code of `waiting`. With `absentNodes`, only other nodes or `coterie force` can end the wait. */
   readonly waitingCode: string | undefined;
-  /** What `runtime.state.problem.*` says. */
+  /** The engines' problems with their replicated state, from `runtime.state.problem.*`. */
   readonly problems?: readonly StateProblem[];
-  /** With `problems`: the part of `waiting` that they do not explain. */
+  /** The reasons in `waiting` that are not among the `problems`. Set only if there are problems. */
   readonly otherWaits?: string | undefined;
   /** Says that the daemon cannot write to its state folder. */
   readonly unwritable?: string | undefined;

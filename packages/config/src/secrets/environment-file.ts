@@ -4,7 +4,7 @@ const NAME = /^[A-Za-z_]\w*=/;
 /** A line that is meant as a variable: a name without a value, or a name with dots or dashes. */
 const MALFORMED = /^\s*(?:export\s+)?(?:[A-Z_][A-Z\d_]*\s*$|[A-Za-z_]\w*[.-][\w.-]*\s*=)/;
 const INI_SECTION = /^\s*\[[^\]]+\]\s*$/;
-/** The end of a full line of wrapped base64, whose narrowest usual width is 60. Hexadecimal text has only one case. */
+/** The last 60 characters of a wrapped line of base64, which is rarely shorter. Mixed case rules out hexadecimal. */
 const WRAPPED = /^(?=.*[a-z])(?=.*[A-Z])[A-Za-z\d+/]{60}$/;
 /** The text up to the closing quote, and the rest of that line. */
 const CLOSING: Readonly<Record<string, RegExp | undefined>> = {
@@ -81,7 +81,7 @@ function isQuoted(text: string, variable: string): boolean {
 function endsWrappedBase64(lines: readonly string[], at: number): boolean {
   const [previous = '', line = '', next = ''] = [lines[at - 1], lines[at], lines[at + 1]];
   if (!/^[A-Za-z\d]+==?$/.test(line)) return false;
-  // The name of an empty variable has no lower case and no second `=`, and follows no line of base64 alone.
+  // `ABC=` may be an empty variable. Lower case, a second `=`, or pure base64 in the line before rules that out.
   if (endsBase64(lines, at) && (/[a-z]|==/.test(line) || !previous.includes('='))) return true;
   const isPadded = line.length % 4 === 0 && /[a-z]/.test(line);
   return next.startsWith('-----END') || (isPadded && /^[A-Za-z\d+/]{64}$/.test(previous.slice(-64)));
@@ -92,7 +92,7 @@ function endsBase64(lines: readonly string[], at: number): boolean {
   return line.length % 4 === 0 && /^[A-Za-z\d+/]+=*$/.test(line) && WRAPPED.test(previous.slice(-60));
 }
 
-/** Whether the lines of a quoted value suggest that its own closing quote is missing. Keys and INI texts do not. */
+/** Whether a quoted value contains assignments, so that its closing quote is probably missing. PEM and INI may. */
 function takesInAssignments(parts: readonly string[]): boolean {
   if (/^\s*(-----BEGIN|\[)/.test(parts.join('\n'))) return false;
   return parts.some(

@@ -128,7 +128,7 @@ async function firstListening(
   );
 }
 
-/** A program that has joined, and names no daemon, has most likely forgotten its member. `join` sets this global. */
+/** Advises passing the member to the client, if no daemon listens and `join` has set its global in this program. */
 function besideMember(error: unknown): unknown {
   const isAbsent = error instanceof CoterieError && error.code === 'COTERIE_E_CLIENT_ABSENT';
   if (!isAbsent || !(Symbol.for('@coterie/member/joined') in globalThis)) return error;

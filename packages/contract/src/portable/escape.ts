@@ -2,7 +2,7 @@
 
 /** Control characters, line separators, and what changes the direction of text. */
 const UNPRINTABLE = /[\u0000-\u001f\u007f-\u009f\u2028-\u202e\u2066-\u2069]/g;
-/** As much as a caller gets of an error's message. */
+/** The characters of an error that a log keeps: as many as a caller gets of its message. */
 const KEPT_CHARS = 10_000;
 
 /** Escapes unprintable characters for a terminal, as `\x1b` or `\u202e`. */

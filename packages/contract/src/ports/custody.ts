@@ -98,8 +98,8 @@ export interface Custody {
    */
   readonly founders?: readonly NodeId[] | undefined;
   /**
-   * Whether each node that discovery has not given up is on the current ring. Undefined if the nodelist does not come from
-   * discovery, so that an unlisted node may still run.
+   * Whether all replicas that discovery still lists are on the current ring, so that no other can have a state. Undefined
+   * if the nodelist does not come from discovery, because an unlisted node may then still run.
    */
   readonly allPresent?: boolean | undefined;
   /** How long a majority without any state waits for the other nodes, in milliseconds. May be Infinity. */

@@ -108,8 +108,8 @@ export interface ProcessGroup extends ProcessIdentity {
    * Sends a signal such as `SIGTERM` to every process of the group. `undefined` sends none and only checks. Returns
    * false if the group has no process left.
    * @param workerDelay under a keeper, lets the program end its own workers: a child in a process group of its own gets
-   * the signal only when its ancestors have ended, or after so many milliseconds. Default 0. The job of a shell that
-   * traps the signal is no worker. SIGHUP with Infinity is a reload: while the leader runs, only its group gets that.
+   * the signal only when its ancestors have ended, or after so many milliseconds. Default 0. A job of a shell that
+   * traps the signal gets it at once. SIGHUP with Infinity is a reload, which only a running leader's group gets.
    * @throws TypeError if this system has no such signal
    */
   signal(name: string | undefined, workerDelay?: number): boolean;

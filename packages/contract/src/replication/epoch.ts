@@ -54,7 +54,7 @@ export const EpochConfig = struct({
 });
 export type EpochConfig = Infer<typeof EpochConfig>;
 
-/** Whether each listed node has run the engine. */
+/** Whether the engine's rollout is complete: each listed node is a voter. */
 export function isRolledOut(config: EpochConfig | undefined, listed: readonly number[]): boolean {
   return listed.every((node) => config?.voters.includes(node));
 }

@@ -32,7 +32,7 @@ export type Knowledge = Pick<NodeState, 'config' | 'version' | 'used' | 'formerI
  */
 export class NodeState {
   role: Role = 'learner';
-  /** The id under which this process has had a vote, as long as no other process can have got that vote. */
+  /** The id under which this process voted as a spare. It is cleared once another process may have got that vote. */
   formerId: NodeId | undefined;
   config: EpochConfig | undefined;
   /** The version and log of this node's complete state. They stay unchanged while the node receives another state. */

@@ -57,7 +57,7 @@ export const Flag = {
   foundersYield: 2097152,
   /** The member's nodelist comes from discovery. The next two flags count only if all members have this one. */
   discovers: 4194304,
-  /** Each node of that nodelist is on the ring. Discovery has given up all others. */
+  /** All replicas that discovery still lists are on the ring, so the member waits for no other. */
   allPresent: 8388608,
   /** The member has moved to another id, and has kept the vote of its former one: see {@link formerIdOf}. */
   moved: 16777216,
@@ -110,8 +110,8 @@ export function flagsOf(set: Readonly<Partial<Record<keyof typeof Flag, boolean>
 }
 
 /**
- * Returns the id whose vote a member has kept. It is in the place of the wall clock, because earlier releases accept no
- * further field, and a ring that knows a configuration founds no history.
+ * Returns the former id of a member that has moved and still casts that id's vote. It reuses the field `wall`, because
+ * earlier releases accept no further field. Only a founding reads the wall clock, and a ring with such a member founds nothing.
  */
 export function formerIdOf(report: Report): NodeId | undefined {
   return has(report, Flag.moved) ? report.wall : undefined;

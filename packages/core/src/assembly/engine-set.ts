@@ -69,7 +69,7 @@ export class EngineSet {
     this.warnOfLostEngines();
   }
 
-  /** A node that lacks an engine has to report its loss, because the nodes that had it may have been killed. */
+  /** Warns of engines that only replicas which are gone have run. Those may have been killed before they could warn. */
   private warnOfLostEngines(): void {
     const { inventory, state } = this.offer;
     if (state.synchronising || !state.foundQuorate || allPresent(this.offer) !== true) return;

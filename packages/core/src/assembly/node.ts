@@ -286,7 +286,7 @@ export class NodeParts {
           observations.delaySampled(interval, late);
           this.monitor.sampled(interval, paused);
           this.progress.sampled(interval);
-          // The age of a commit counts from the first poll.
+          // This poll notices new commits, because their age counts from the first poll that finds them.
           this.commitAge();
         },
         timeoutsAdapted: (milliseconds) => this.lengthened.changed(milliseconds),

@@ -24,7 +24,7 @@ export function needsRing(
   return state.leaving && volatile === true && custodiansOf(engines).length > 0;
 }
 
-/** Returns whether this node has yet to become a voter of an engine, which it can only in the ring. */
+/** Returns whether this node has yet to become a voter of an engine. For that, it has to be in the ring. */
 export function lacksVote(standing: Standing, engines: readonly RunningEngine[]): boolean {
   return hasVotes(standing) && custodiansOf(engines).some(({ votes }) => votes === false);
 }
@@ -39,7 +39,7 @@ function custodiansOf(engines: readonly RunningEngine[]): Custodian[] {
   );
 }
 
-/** Returns a poll of the age of the oldest commit in flight, in milliseconds since the first poll that found it. */
+/** Returns a function that gives the milliseconds since one of its calls first saw the oldest commit in flight. */
 export function watchCommits(clock: Clock, engines: readonly RunningEngine[]): () => number {
   let seen: readonly { readonly commit: number | undefined; readonly at: number }[] = [];
   return () => {

@@ -15,7 +15,7 @@ import { hasUsedFolder, stemOf, storesIn } from './state-folder.js';
 
 export const RETIRED = 'quorum.retired_engines';
 
-/** While a node hands its state over, its clients can still make durable writes. */
+/** The phases of a stop. During `handsOver`, clients can still make durable writes, so the node's disk may yet change. */
 export type StopPhase = 'handsOver' | 'leaves';
 
 interface Missing {
@@ -141,7 +141,7 @@ export class Inventory {
     return [...before].filter(([node, was]) => this.incarnations.get(node) !== was).map(([node]) => node);
   }
 
-  /** Ends the sightings of the engines that no member has any more, and returns those. Call it if no other node may run. */
+  /** Returns the engines that no member runs any more, and stops waiting for their nodes. No other node may be running. */
   giveUpAbsent({ sequence: ring }: RingId): readonly string[] {
     const members = [...this.members.values()];
     const lost = [...this.lacked].filter((name) => !members.some((items) => items.has(name)));
@@ -186,7 +186,7 @@ export class Inventory {
     return found;
   }
 
-  /** Adopts a node's sightings. One of itself only refines a known one, because it may have no state and no epoch yet. */
+  /** Adopts a node's sightings. Its sighting of itself counts only if it was sighted before: it may have no state yet. */
   private inherit(from: NodeId, { sightings }: InventoryMessage): void {
     for (const [name, all] of sightings) {
       if (this.knowsVoters(name)) continue;

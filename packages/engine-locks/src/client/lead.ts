@@ -3,9 +3,9 @@ import { CoterieError } from '@coterie/sdk';
 import { isBusy, isLost, retry } from '@coterie/sdk/client';
 import type { Lock } from './lock.js';
 
-/** The connection of a failed request may end this many milliseconds before that of the lock. */
+/** How long a failed request waits for the lock's loss, because their two connections do not end at the same time. */
 const LOSS_LAG_MS = 1000;
-/** How a call of an engine fails without its daemon. */
+/** The codes with which a call of an engine fails when its daemon is gone. */
 const INTERRUPTED_CALL = /^COTERIE_E_CALL_(ABORTED|TIMEOUT|UNANSWERED)$/;
 
 /** The work of a leader. It must stop when `signal` aborts. */

@@ -12,7 +12,7 @@ export function isProgramMissing({ step, code = '', reason }: NotStarted): boole
   return step === undefined ? OLD_NO_PROGRAM.test(reason) : NO_PROGRAM.includes(code);
 }
 
-/** Whether the directory or the user of a shell command is gone. Without a keeper, the former is an ENOENT of `spawn`. */
+/** Whether a shell command's directory or user is missing. Without a keeper, a missing directory is ENOENT in `spawn`. */
 export function isFaultOfProgram({ step, code, reason }: NotStarted): boolean {
   if (step === undefined) return OLD_FAULT_OF_PROGRAM.test(reason);
   return step === 'chdir' || step === 'setuid' || (step === 'spawn' && code === 'ENOENT');

@@ -9,7 +9,6 @@ export const MAX_SIZE = 15;
 export const PEER_TIMEOUT_MS = 5000;
 /** The time for which a report about quorum is believed. */
 const REPORT_TTL_MS = 1500;
-/** The maximum number of replicas whose reports are kept. */
 const MAX_PEERS = 256;
 
 /** Why a replica gets no id, and the addresses concerned. */
@@ -239,7 +238,7 @@ export class Roster {
     return rings.length > 0 && this.isSilent(claim, now);
   }
 
-  /** Returns whether a claim has ended: its holder has released it, or another process has its address. */
+  /** A claim ends when its holder releases it, or when another process has its address. */
   private hasEnded({ released, address, replica }: Claim, now: number): boolean {
     if (address === this.address) return released || replica !== this.replica;
     const peer = this.peers.get(address);

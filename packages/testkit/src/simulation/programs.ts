@@ -53,7 +53,7 @@ export class SimulatedPrograms {
     const command = file === '/bin/sh' && flag === '-c' ? script! : what.command.join(' ');
     const behaviour = this.installed.get(command);
     if (behaviour === undefined) {
-      // A real shell would start and exit with 127, so this stands for a failure before the program.
+      // An unknown command simulates a keeper that cannot start, because a real shell would start and exit with 127.
       const reason = `ENOENT ${command}`;
       hear(LATENCY, () => listener.ended({ kind: 'not-started', reason, step: 'keeper', code: 'ENOENT' }));
       return undefined;

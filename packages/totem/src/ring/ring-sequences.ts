@@ -4,7 +4,7 @@ export const RING_SEQUENCE_STEP = 4;
 /** The largest plausible increase of the ring sequence. A larger one is not accepted at once. */
 const MAX_JUMP = 2 ** 32;
 
-/** The increase that indicates a restart, at which a node skips the 1,024 sequences that it had reserved. */
+/** A ring sequence that is this far ahead indicates a restart, at which a node skips the 1,024 that it had reserved. */
 const MIN_RESTART_JUMP = 256;
 
 /** Tracks the highest ring sequence, because a new ring needs one that no node has seen. */

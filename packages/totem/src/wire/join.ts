@@ -52,7 +52,6 @@ export function joinSize(
   return FIXED_SIZE + 4 * (procCount + failedCount) + unlisted + unheard;
 }
 
-/** The size in bytes of this join with all its additions. */
 export function encodedJoinSize({ proc, failed, unlisted, unheard, grantsLeases }: Join): number {
   return (
     joinSize(proc.length, failed.length, unlisted?.length, unheard?.length) + (grantsLeases ? MARK_SIZE : 0)

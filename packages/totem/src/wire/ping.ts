@@ -7,7 +7,7 @@ const FIXED_SIZE = 49;
 const ENTRY_SIZE = 8;
 /** The flags in the byte after the entries, which 0.1.6 neither writes nor reads. */
 const EXEMPT = 1;
-/** 0.1.7 would keep such a node out for too long. So this flag comes with the first one, which is all that 0.1.7 reads. */
+/** Sent together with `EXEMPT`: 0.1.7 reads only that flag, and would keep a node without its vote out for too long. */
 const LACKS_VOTE = 2;
 
 export const Flag = {

@@ -19,7 +19,6 @@ export function decodeTimedNotice(view: DataView, offset: number, length: number
   return { value, milliseconds: view.getUint32(offset + NOTICE_SIZE + 8, true) };
 }
 
-/** Writes the packet and returns its size. */
 export function encodeTimedNotice(
   notice: Notice,
   from: NodeId,

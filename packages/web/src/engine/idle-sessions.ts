@@ -6,7 +6,7 @@ import { SESSIONS_EVICTED } from './warnings.js';
 
 const MAX_SAMPLES = 4;
 const MAX_EVICTED_OF_SAMPLE = 10;
-/** A session that has no second request after so long goes first. A younger one may be a login. */
+/** A session without a second request for this long is evicted first. A younger one may be a login in progress. */
 const UNUSED_MS = 60_000;
 
 /**

@@ -62,7 +62,7 @@ export function rowsOf(context: Context, name: Name): Omit<EngineTable<Row>, 'by
   return context[name];
 }
 
-/** Returns a row unless it has expired: its timer can be late. With a string as `windowMs`, 0.1.7 wrote a string as the expiry. */
+/** Returns a row unless it has expired, because its timer can be late. A string as the expiry, from 0.1.7, counts as expired. */
 export function live<R extends Row>(
   rows: { get(id: string): R | undefined },
   id: string,

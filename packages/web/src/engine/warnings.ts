@@ -1,4 +1,4 @@
-/* A node reports a budget with each write to it, and shows the warning until five minutes after the last. */
+/* The warnings of full budgets. Each write to such a budget reports one, which the node then shows for five minutes. */
 import type { Limit } from '@coterie/sdk';
 import { budgetOf } from './budgets.js';
 import type { Context } from './tables.js';

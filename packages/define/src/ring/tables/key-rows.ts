@@ -3,14 +3,15 @@ import { Prefix, firstWith } from '../../storage/keyspace.js';
 import type { WriteSet } from '../../storage/write-set.js';
 
 /*
- * The rows of idempotency keys. Each has a name, and an entry in the order of expiry, by which any release deletes it.
- * A program's key is named by its encoding, which begins with `s`. Other names begin with these:
+ * An idempotency key is stored as a row with a name, and an index entry with its expiry and that name. All releases delete
+ * rows through that index, so an earlier one also expires the kinds that it does not know. The first character of a name
+ * is its kind: `s` for a program's key, from `encodePart`, or one of the following.
  */
-/** An end user's key. The user's id and the key follow. */
+/** The key of an end user: `u`, the user's id, and the key. */
 const OF_USER = 'u';
-/** A row with the digest of the sorted call. The name of its key follows, and it expires just before that key. */
+/** The digest of a key's call with its fields sorted: `c`, and the name of that key. It expires just before the key. */
 const SORTED = 'c';
-/** A row with the bytes of one user's rows. The user's id follows, and it is deleted with the last of those rows. */
+/** The total bytes of one user's rows: `b`, and the user's id. It is deleted with the user's last key. */
 const USED = 'b';
 
 export function keyName(key: string, user: string | undefined): string {

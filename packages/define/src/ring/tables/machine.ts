@@ -43,7 +43,7 @@ export class TableMachine {
     return !this.store.isEmpty;
   }
 
-  /** The number of records that were committed. A record names the one that it has read. */
+  /** The number of records that were committed. A record is valid only at the revision that it has read. */
   get revision(): number {
     return this.head.revision;
   }
@@ -156,7 +156,7 @@ export class TableMachine {
     return (this.cache.rows ??= new CallerRows(this.store));
   }
 
-  /** Each row says from when on some node should run `gone`. */
+  /** Returns a row for each caller that has gone, with the time. A later batch runs the handler `gone` for it. */
   private takeGone(now: number): string[] {
     return this.callers.takeGone(now).map((id) => writeLine(Prefix.gone + encodePart(id), `${now}`));
   }

@@ -32,7 +32,7 @@ export class DiskWait {
   /** The ring that a member has ended with a join which this node had to ignore. */
   private ended: RingId | undefined;
   private saidGoodbye = false;
-  /** The highest sequence of a restarted node, and the time by which all members have said whether their disks have it. */
+  /** The highest ring sequence of a restarted node, and the deadline for the members' reservations of it. */
   private expected = 0;
   private repliesDueAt = -Infinity;
   private readonly timer: Timer;
@@ -71,7 +71,7 @@ export class DiskWait {
     if (state !== 'operational' || members.includes(from) || !sequences.isJump(sequence)) return false;
     this.expect(sequence);
     if (!this.holds(sequence + RING_SEQUENCE_STEP)) return true;
-    // A ring without quorum loses nothing by a round, and the node may give it quorum without the slow member.
+    // A ring without quorum admits the node at once: it has no work to stall, and the node may bring it quorum.
     if (members.length === 1 || upcalls.quorum?.()?.possible(members) === false) return false;
     const now = ports.clock.now();
     return now < this.repliesDueAt || members.some((id) => now < (peers.reservesUntil.get(id) ?? -Infinity));

@@ -23,7 +23,7 @@ export class Peers {
   readonly joinedAt = new Column<number>();
   readonly diskNoticeAt = new Column<number>();
   readonly disturbedAt = new Column<number>();
-  /** Until when a member asks to admit no restarted node, because its disk has yet to store the sequence. */
+  /** Until when a member wants a restarted node kept out, because its own disk lacks that node's ring sequence. */
   readonly reservesUntil = new Column<number>();
   /** The ring sequence of its last join. */
   readonly sequence = new Column<number>(MAX_NODES + 1);

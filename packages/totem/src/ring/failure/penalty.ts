@@ -17,7 +17,7 @@ const CONTRAST = 4;
  * instead. Loss that is too light to stall a ring rarely has such runs.
  */
 const RUN_OF_MISSES = 0b11111;
-/** The most misses among 32 pings of a node that answers. Loss that can stall a ring hardly ever causes so few. */
+/** A node that misses at most this many of 32 pings counts as answering. Loss that can stall a ring causes more. */
 const FEW_MISSES = 4;
 
 /**
@@ -76,7 +76,7 @@ export class Penalty {
     this.value = Math.min(LIMIT_MS, Math.max(least, this.value + MAX_OUTAGE_MS));
   }
 
-  /** Ends a suspicion without the decay, if the node answers its pings again. A relapse soon counts. */
+  /** Ends a suspicion at once if the node answers its pings again. Some penalty remains, so a relapse is suspected sooner. */
   pardon(): void {
     if (!this.isSuspect || this.recentMisses > FEW_MISSES) return;
     this.value = REUSE_MS;

@@ -158,7 +158,7 @@ export class Pings {
   private peerOf(id: NodeId, { incarnation, lacksVote }: Ping): Peer {
     let peer = this.r.peers.pinged.get(id);
     if (peer === undefined || (peer.incarnation ?? incarnation) !== incarnation) {
-      // A restart clears the penalty. But a suspect without a vote would stall the ring with the transfer of all state.
+      // A restart clears the penalty, except of a suspect without a vote: its state transfer would stall the ring again.
       const kept = lacksVote && peer?.penalty.isSuspect ? peer.penalty : undefined;
       this.r.peers.pinged.record(id, (peer = new Peer(this.round, kept)));
     }
