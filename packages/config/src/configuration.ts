@@ -4,7 +4,6 @@ import type { TotemSettings } from '@coterie/totem';
 import type { Secrets } from './secrets/secrets.js';
 import type { SharedKey } from './shared-key.js';
 
-/** A node of the nodelist. */
 export interface NodeSettings extends ConfiguredNode {
   /** The `ring0_port` of its first link, or 0 if the transport's own port applies. */
   readonly port: number;
@@ -94,9 +93,9 @@ export interface Host {
   readonly addresses: readonly string[];
   /** Addresses of the `hosts` in {@link NamesToResolve}, as far as they could be resolved. */
   readonly resolved?: ReadonlyMap<string, readonly string[]>;
-  /** Those for which the resolver has not answered yet. */
+  /** The hosts for which the resolver has not answered yet. */
   readonly unanswered?: ReadonlySet<string>;
-  /** Numbers of its `users` and `groups`, likewise. */
+  /** The ids of the `users` and `groups` in {@link NamesToResolve}, as far as they could be resolved. */
   readonly users?: ReadonlyMap<string, number>;
   readonly groups?: ReadonlyMap<string, number>;
 }
@@ -107,7 +106,7 @@ export interface NamesToResolve {
   /** The `name`s of nodes, which are only resolved to find this host's node. */
   readonly aliases?: readonly string[];
   readonly ipVersion?: TotemTransportSettings['ipVersion'];
-  /** Whether so much of the host tells which node this is, and the id of every node. */
+  /** Whether the names that are resolved so far identify this host's node, and give the id of every node. */
   readonly suffices?: (host: Host) => boolean;
   readonly users: readonly string[];
   readonly groups: readonly string[];
@@ -119,7 +118,7 @@ export interface SourceFile {
   readonly text: string;
   /** It was not UTF-8, and was decoded as Latin-1. */
   readonly isLegacy?: boolean;
-  /** By every user of this machine. */
+  /** Whether every user of this machine may read the file. */
   readonly readableByOthers?: boolean;
 }
 
@@ -137,9 +136,9 @@ export interface Source extends Omit<SourceFile, 'text'> {
 /** The file with the key that the nodes share, as it was read. */
 export interface KeyFile {
   readonly file: string;
-  /** The first 4,096 of them, which whoever loads the configuration gives away; undefined: it could not be read. */
+  /** The file's first 4,096 bytes, which the configuration takes over. Undefined if the file could not be read. */
   readonly bytes?: Uint8Array;
-  /** Why not. */
+  /** Why the file could not be read. */
   readonly fault?: string;
   readonly readableByOthers: boolean;
 }
@@ -177,7 +176,7 @@ export interface LoadInput extends Source {
   readonly transports: readonly string[];
   /** The capabilities of the transports whose manifests declare them. */
   readonly capabilities?: ReadonlyMap<string, TransportCapabilities>;
-  /** No daemon starts with the file now: problems with which one would start are errors too. */
+  /** Set if the file is only checked, not used for a start: problems that a start would tolerate are then errors. */
   readonly strict?: boolean;
 }
 

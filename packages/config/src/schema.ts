@@ -28,7 +28,6 @@ interface Extra {
 
 const largest = { uint8: 0xff, uint16: 0xffff, uint32: 0xffff_ffff } as const;
 
-/** A whole number of an icmap type. */
 export function whole(type: keyof typeof largest, description: string, extra: Extra = {}): SectionSchema {
   return { type: 'integer', minimum: 0, maximum: largest[type], ...extra, description, 'x-icmap': type };
 }
@@ -68,7 +67,7 @@ export function unused(schema: SectionSchema, why: string): SectionSchema {
   return { ...schema, description: `${schema['description']} This setting has no effect.`, 'x-unused': why };
 }
 
-/** A switch of which corosync knows one position only. Every other word means the other one. */
+/** A switch for which corosync recognises only one word. Any other text selects the opposite. */
 export function toggle(
   values: readonly [string, string],
   otherwise: string,

@@ -15,7 +15,6 @@ import { FileComparison } from './file-comparison.js';
 import { findOutliers } from './protection.js';
 import type { NodeReport } from './reload-wire.js';
 
-/** The messages of a reload. */
 export interface ReloadMessages {
   check(round: number): void;
   verdict(asker: NodeId, round: number, report: ReloadReport): void;

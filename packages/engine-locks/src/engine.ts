@@ -225,7 +225,7 @@ export class LocksEngine implements Engine, ClaimListener {
 
   granted(claim: Claim): void {
     this.programs.granted(claim);
-    // Programs hear it when all members know it. After a change of the ring that is the end of synchronisation.
+    // Programs learn of a change once all members have it. After a change of the ring, that is when synchronisation ends.
     if (claim.owner.node === this.cluster.nodeId && !this.cluster.synchronising)
       this.stability.reached(() => this.programs.agreed(claim));
   }

@@ -115,7 +115,7 @@ join.local = async (count: number, options: Partial<JoinOptions> = {}): Promise<
   const places = ports.map((port, i) => [i + 1, { ring0_addr: LOCALHOST, ring0_port: port }] as const);
   const members = Object.fromEntries(places);
   const { history } = options;
-  // Whoever chooses that thread has actions in the node in production too.
+  // With an explicit `thread: 'program'`, actions also run inside the node in production, so this is no test setup.
   const role = options.thread === 'program' ? 'program' : 'test';
   const staying = new Int32Array(new SharedArrayBuffer(4)).fill(count);
   return Promise.all(

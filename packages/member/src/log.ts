@@ -4,7 +4,6 @@ import { oneLine } from '@coterie/sdk/internal';
 
 export type LogLevel = 'error' | 'warn' | 'info';
 
-/** Receives a line of the member's log. */
 export type Log = (level: LogLevel, message: string) => void;
 
 /** Shows what needs attention on standard error. */

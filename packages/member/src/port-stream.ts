@@ -48,7 +48,7 @@ export class PortStream extends Duplex implements StreamSocket {
   }
 
   override _write(chunk: Uint8Array, _: string, done: () => void): void {
-    // A message takes the whole memory behind a view along.
+    // `postMessage` copies a view's whole buffer, so only the view's bytes are passed.
     const bytes = new Uint8Array(chunk);
     this.unconfirmedBytes += MESSAGE_BYTES + bytes.length;
     this.port.postMessage(bytes satisfies Note, [bytes.buffer]);

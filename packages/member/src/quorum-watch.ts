@@ -37,7 +37,7 @@ export class QuorumWatch {
         return;
       }
       this.timer.stop();
-      // At the level of the warning that it ends.
+      // This line is a warning too, so that whoever saw the wait also sees its end.
       if (this.warned) this.log.warn(`has quorum now, with members ${this.cluster.view.members.join(', ')}`);
       this.warned = false;
     });

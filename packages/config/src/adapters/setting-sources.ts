@@ -4,7 +4,7 @@ import { resolve } from 'node:path';
 import { SPECIAL_FILE } from '@coterie/contract/internal';
 import type { SettingSources, SettingText } from '../configuration.js';
 
-/** A bundle of all public root certificates has a quarter of it. */
+/** The largest file of a setting: four times a bundle of all public root certificates. */
 const MAX_FILE_BYTES = 1024 * 1024;
 
 /** The files and the environment of this process. Each is read once. @param folder where relative paths start */

@@ -121,7 +121,7 @@ function read(
   problems: Problems,
   mayBeEmpty: boolean,
 ): string | undefined {
-  // A secret is easily pasted where its place belongs.
+  // Users sometimes paste the secret itself in place of its path or variable, so messages must not quote it.
   const place = /^(\.{0,2}\/|[A-Z][A-Z0-9_]*$)/.test(value) ? ` ${shown(value)}` : '';
   const isFile = key.endsWith('_file');
   const what = `${name} comes from the ${isFile ? 'file' : 'environment variable'}${place}`;

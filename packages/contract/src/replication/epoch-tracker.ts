@@ -21,7 +21,7 @@ import { syncDelivery } from './sync-delivery.js';
 const DISK_TIMEOUT_MS = 5000;
 const SAVE_RETRY_MS = 1000;
 const SEND_RETRY_MS = 10;
-/** When all nodes are stopped together, the last voter waits so long to hear that the non-voters leave too. */
+/** When all nodes are stopped together, the last voter waits up to this long to hear that the non-voters leave too. */
 const NON_VOTER_GRACE_MS = 3000;
 /** A change of one of these flags triggers another report. */
 const REPORTED =

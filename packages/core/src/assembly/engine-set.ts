@@ -10,7 +10,7 @@ import type { EngineOffer } from './offer.js';
 
 /** The time after the beginning of a stop at which the node leaves its ring. Units have `TimeoutStopSec=100`. */
 const STOP_DEADLINE_MS = 97_000;
-/** The parts of it that the engines leave to the owners and the hand-over, and the owners to the hand-over. */
+/** The time that the engines must leave for the owners and the hand-over, and the owners for the hand-over. */
 const RESERVED_MS = { afterEngines: 7000, afterOwners: 2000 };
 
 /** All engines of this node. It notifies them of the node's events, and publishes which of them take part. */

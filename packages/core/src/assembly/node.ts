@@ -227,7 +227,6 @@ export class NodeParts {
     frontEnds.unshift(new StreamServer(server));
   }
 
-  /** Requests a new ring, for this reason. */
   gather(code: GatherRequest, why: string = describeReason(code)): void {
     this.observations.emit({ kind: 'asked', why, code });
     this.totem.gather(code);

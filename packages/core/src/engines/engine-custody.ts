@@ -230,7 +230,6 @@ export class EngineCustody implements Custody, RingFollower {
     clientRouter.resume();
   }
 
-  /** Returns a numeric setting of the section `quorum`. */
   private setting(name: string): number | undefined {
     const found = Number(this.instance.database.get(`quorum.${name}`)?.value);
     return Number.isFinite(found) ? found : undefined;

@@ -28,6 +28,5 @@ export interface RingFollower {
    */
   handOver?(leftMs: number): Promise<void> | undefined;
   disconnected?(client: Client): void;
-  /** Called when the engine's instance has ended. */
   end?(): void;
 }

@@ -47,7 +47,6 @@ export interface SupervisionPorts {
   readonly awaitsProgram: boolean;
   /** Called when a public property of {@link Supervision} has changed. */
   readonly changed: () => void;
-  /** Called when the program has sent a message. */
   readonly messageReceived: () => void;
   /** The name of a program that has to be ready before this one starts. */
   readonly dependency?: () => string | undefined;
@@ -56,7 +55,6 @@ export interface SupervisionPorts {
   /** Further variables for the next process. */
   readonly variables?: () => Readonly<Record<string, string>> | undefined;
   readonly output?: (lines: readonly string[], dropped: number) => void;
-  /** Called when all processes of a run have ended. */
   readonly runEnded?: () => void;
 }
 
@@ -234,7 +232,6 @@ export class Supervision {
     if (this.phase === 'running' && this.hasPassed(before)) this.warn('quorum', 'its lease has expired');
   }
 
-  /** Quorum was gained or lost. */
   quorumChanged(): void {
     if (!this.terms.requiresQuorum) return;
     if (!this.ports.quorate()) {

@@ -166,7 +166,7 @@ function learn(r: RingContext, join: Join, proc: NodeSet, failed: NodeSet): bool
 /** Returns whether another ring's verdict on this node is credible. Waiting for its join would cost a consensus timeout. */
 function isKnownAbsent(r: RingContext, id: NodeId): boolean {
   if (r.disk.hung.includes(id) || r.quarantine.nodes.includes(id)) return true;
-  // This node was released because that one has left, and has ignored its LEAVE.
+  // This node's quarantine has just ended because a member left. It ignored that LEAVE, so a silent node is that member.
   return r.withdrawal.isJustReleased && !r.peers.hasRecentJoin(id, r.ports.clock.now(), r.lease.silence.gap);
 }
 

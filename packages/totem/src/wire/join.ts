@@ -132,7 +132,6 @@ function hasDuplicates(ids: readonly NodeId[]): boolean {
   return new Set(ids).size !== ids.length;
 }
 
-/** Writes the packet and returns its size. */
 export function encodeJoin(join: Join, view: DataView, offset: number): number {
   const { proc, failed, unlisted = [], unheard } = join;
   writeHeader(view, offset, PacketType.join, 0, join.nodeId);

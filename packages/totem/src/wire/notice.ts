@@ -28,7 +28,6 @@ export function noticeOf(view: DataView, offset: number, length: number): number
   return length >= NOTICE_SIZE ? view.getUint32(offset + HOLD_CANCEL_SIZE, true) : 0;
 }
 
-/** Writes the packet and returns its size. */
 export function encodeNotice(notice: Notice, nodeId: NodeId, view: DataView, offset: number): number {
   encodeHoldCancel({ nodeId, representative: nodeId, ringSequence: 0 }, view, offset);
   view.setUint32(offset + HOLD_CANCEL_SIZE, notice, true);
