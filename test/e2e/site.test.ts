@@ -103,8 +103,8 @@ describeWith([browser], 'The site of the manual', function () {
   });
 
   it('draws diagrams', async () => {
-    await open('/');
-    await page.locator('.diagram svg').getByText('executive', { exact: true }).waitFor();
+    await open('/docs/internals/transactions.html');
+    await page.locator('.diagram svg').getByText('the token', { exact: true }).waitFor();
   });
 
   it('fits a phone, where a menu has the sidebar', async () => {
