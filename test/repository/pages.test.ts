@@ -55,6 +55,17 @@ describe('The pages', function () {
   });
 });
 
+describe('The page on the command line', () => {
+  it('explains each field of "status --json", and no other', () => {
+    const page = text('docs/reference/cli.md');
+    let generated = /^- \*\*status\*\*:([^]*?)^- /m.exec(page)![1]!;
+    while (generated.includes('(')) generated = generated.replaceAll(/\([^()]*\)/g, '');
+    const firstColumn = page.split('### The fields of `status`')[1]!.match(/^\|[^|]+/gm)!;
+    const namesIn = (part: string): string[] => part.match(/`\w+`/g)!.sort();
+    assert.deepEqual(namesIn(firstColumn.join()), namesIn(generated));
+  });
+});
+
 describe('The README', () => {
   it('states the limits, and links the manual, the changelog and the licence', () => {
     assert.ok(headings('README.md').includes('limits'));
