@@ -48,7 +48,7 @@ export class PortStream extends Duplex implements StreamSocket {
   }
 
   override _write(chunk: Uint8Array, _: string, done: () => void): void {
-    // A message takes the whole memory behind a view along.
+    // `postMessage` copies a view's whole buffer, so only the view's bytes are passed.
     const bytes = new Uint8Array(chunk);
     this.unconfirmedBytes += MESSAGE_BYTES + bytes.length;
     this.port.postMessage(bytes satisfies Note, [bytes.buffer]);
@@ -71,7 +71,7 @@ export class PortStream extends Duplex implements StreamSocket {
   }
 
   override _destroy(error: Error | null, done: (error?: Error | null) => void): void {
-    // A port closes only in a later phase of the event loop, and a node that starts blocks that loop for long.
+    // The other end gets this note at once. It would see the port close only later, when a starting node may block it.
     this.port.postMessage('destroyed' satisfies Note);
     this.port.close();
     const { written } = this;

@@ -10,7 +10,7 @@ import type { EngineOffer } from './offer.js';
 
 /** The time after the beginning of a stop at which the node leaves its ring. Units have `TimeoutStopSec=100`. */
 const STOP_DEADLINE_MS = 97_000;
-/** The parts of it that the engines leave to the owners and the hand-over, and the owners to the hand-over. */
+/** The time that the engines must leave for the owners and the hand-over, and the owners for the hand-over. */
 const RESERVED_MS = { afterEngines: 7000, afterOwners: 2000 };
 
 /** All engines of this node. It notifies them of the node's events, and publishes which of them take part. */
@@ -69,7 +69,7 @@ export class EngineSet {
     this.warnOfLostEngines();
   }
 
-  /** A node that lacks an engine has to report its loss, because the nodes that had it may have been killed. */
+  /** Warns of engines that only replicas which are gone have run. Those may have been killed before they could warn. */
   private warnOfLostEngines(): void {
     const { inventory, state } = this.offer;
     if (state.synchronising || !state.foundQuorate || allPresent(this.offer) !== true) return;

@@ -227,7 +227,6 @@ export class NodeParts {
     frontEnds.unshift(new StreamServer(server));
   }
 
-  /** Requests a new ring, for this reason. */
   gather(code: GatherRequest, why: string = describeReason(code)): void {
     this.observations.emit({ kind: 'asked', why, code });
     this.totem.gather(code);
@@ -286,7 +285,7 @@ export class NodeParts {
           observations.delaySampled(interval, late);
           this.monitor.sampled(interval, paused);
           this.progress.sampled(interval);
-          // The age of a commit counts from the first poll.
+          // This poll notices new commits, because their age counts from the first poll that finds them.
           this.commitAge();
         },
         timeoutsAdapted: (milliseconds) => this.lengthened.changed(milliseconds),

@@ -52,7 +52,6 @@ export function joinSize(
   return FIXED_SIZE + 4 * (procCount + failedCount) + unlisted + unheard;
 }
 
-/** The size in bytes of this join with all its additions. */
 export function encodedJoinSize({ proc, failed, unlisted, unheard, grantsLeases }: Join): number {
   return (
     joinSize(proc.length, failed.length, unlisted?.length, unheard?.length) + (grantsLeases ? MARK_SIZE : 0)
@@ -133,7 +132,6 @@ function hasDuplicates(ids: readonly NodeId[]): boolean {
   return new Set(ids).size !== ids.length;
 }
 
-/** Writes the packet and returns its size. */
 export function encodeJoin(join: Join, view: DataView, offset: number): number {
   const { proc, failed, unlisted = [], unheard } = join;
   writeHeader(view, offset, PacketType.join, 0, join.nodeId);
