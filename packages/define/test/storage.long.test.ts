@@ -6,7 +6,7 @@ import fc from 'fast-check';
 import { droppedField } from '../dist/definition/dropped-fields.js';
 import { drain, flatten, unflatten } from '../dist/ring/state/snapshot.js';
 import { decodeKey, encodeKey } from '../dist/storage/keys.js';
-import { writeLine, type Keyspace } from '../dist/storage/keyspace.js';
+import { prefixEnd, writeLine, type Keyspace } from '../dist/storage/keyspace.js';
 import { PagedStore } from '../dist/storage/paged-store.js';
 import { StoredText } from '../dist/storage/memory/stored-text.js';
 import { WriteSet } from '../dist/storage/write-set.js';
@@ -94,6 +94,27 @@ describe('the store of tables', () => {
         assert.deepEqual(new Map(copy.scan('k')), model);
       }
     });
+
+  it('finds the first key of a prefix after each write, and while it loads the entries of another store', () => {
+    const random = new Prng(1);
+    const [store, copy, model] = [new PagedStore(), new PagedStore(), new Map<string, string>()];
+    const check = (keyspace: Keyspace): void => {
+      for (const prefix of 'abc') agrees(keyspace, model, prefix, prefixEnd(prefix));
+    };
+    for (let round = 0; round < 300; round++) {
+      const key = 'abc'[random.below(3)]! + ['', '1', '2'][random.below(3)]!;
+      const value = random.below(2) === 0 ? undefined : `${round}`;
+      if (value === undefined) model.delete(key);
+      else model.set(key, value);
+      store.apply([writeLine(key, value)]);
+      check(store);
+    }
+    for (const entry of store.entries()) {
+      for (const prefix of 'abc') copy.get(prefix);
+      copy.load(new StoredText(entry.toString()));
+    }
+    check(copy);
+  });
 
   it('gives back the space of deleted rows', () => {
     const store = new PagedStore();

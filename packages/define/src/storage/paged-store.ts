@@ -2,7 +2,7 @@ import { contentOffset } from './memory/arena.js';
 import { Directory } from './memory/directory.js';
 import { EntryKind } from './entry.js';
 import { Inheritance } from './inheritance.js';
-import { lowerBound, prefixEnd, type Keyspace, type Pair } from './keyspace.js';
+import { firstWith, lowerBound, prefixEnd, type Keyspace, type Pair } from './keyspace.js';
 import { PageReader } from './memory/page-reader.js';
 import { Page } from './page.js';
 import { SearchKey } from './memory/search-key.js';
@@ -55,6 +55,8 @@ export class PagedStore implements Keyspace {
   /** Kept between checkpoints, because a new iterator would have to skip all deleted entries. */
   private logCursor: Iterator<[number, LogEntry], undefined> | undefined;
   private oldest: [number, LogEntry] | undefined;
+  /** A cache of each prefix's first pair: every write asks whether a timer, an expiry or other work is due. */
+  private readonly firsts = new Map<string, Pair | undefined>();
   private lsn = 0;
   private pageChars = 0;
   private logChars = 0;
@@ -81,6 +83,7 @@ export class PagedStore implements Keyspace {
     );
     for (const { delta } of pages) delta?.retire();
     this.directory.retire();
+    this.firsts.clear();
     this.latest.isHeld = false;
     versions.current++;
     return new PagedStore(versions, inheritance);
@@ -92,11 +95,14 @@ export class PagedStore implements Keyspace {
   }
 
   get(key: string): string | undefined {
-    return this.latest.get(key);
+    if (key.length !== 1) return this.latest.get(key);
+    const first = this.first(key);
+    return first?.[0] === key ? first[1] : undefined;
   }
 
   seek(from: string, to: string, reverse = false): Pair | undefined {
-    return this.latest.seek(from, to, reverse);
+    const isFirst = from.length === 1 && !reverse && to === prefixEnd(from);
+    return isFirst ? this.first(from) : this.latest.seek(from, to, reverse);
   }
 
   /** All pairs with this prefix. The store must not change meanwhile. */
@@ -117,6 +123,7 @@ export class PagedStore implements Keyspace {
     for (const page of overfull) if (page.delta !== undefined) this.rewrite(page);
     this.checkpoint(Math.min(MAX_CHECKPOINT_STEPS, 8 + writes.length));
     this.seal();
+    for (const write of writes) this.firsts.delete(write[0]!);
   }
 
   /** Returns all pages and log entries, in the order of their keys. */
@@ -169,6 +176,13 @@ export class PagedStore implements Keyspace {
       this.lsn = Math.max(this.lsn, page.lsn);
     }
     this.seal();
+    this.firsts.clear();
+  }
+
+  private first(prefix: string): Pair | undefined {
+    const { firsts } = this;
+    if (!firsts.has(prefix)) firsts.set(prefix, firstWith(this.latest, prefix));
+    return firsts.get(prefix);
   }
 
   private seal(): void {

@@ -52,7 +52,7 @@ export interface Limit {
   readonly bytes: number;
 }
 
-/** An engine without a limit of its own would leave the keys of its neighbours only their least share. */
+/** An engine without `maxBytes` claims only the default, or the idempotency keys of other engines would get only their minimum. */
 function claimOf({ maxBytes }: { readonly maxBytes: number }): number {
   return maxBytes === Infinity ? DEFAULT_MAX_BYTES : maxBytes;
 }

@@ -118,7 +118,7 @@ export class QueryPool {
       const [only] = thread.tenants.keys();
       if (only === tenant || only!.needsOwnThread) return only === tenant;
     }
-    return !tenant.needsOwnThread && isQuarantine(thread) === tenant.isSuspect;
+    return !tenant.needsOwnThread && isForSuspects(thread) === tenant.isSuspect;
   }
 
   private get limit(): number {
@@ -130,16 +130,16 @@ export class QueryPool {
   }
 
   private hasRoomFor(tenant: PoolTenant): boolean {
-    return this.threads.length < this.limit && !this.isQuarantineFull(tenant);
+    return this.threads.length < this.limit && !this.areSuspectThreadsFull(tenant);
   }
 
   /** Suspects leave one thread to the others. */
-  private isQuarantineFull({ isSuspect }: PoolTenant): boolean {
-    return isSuspect && this.threads.filter(isQuarantine).length >= this.limit - 1;
+  private areSuspectThreadsFull({ isSuspect }: PoolTenant): boolean {
+    return isSuspect && this.threads.filter(isForSuspects).length >= this.limit - 1;
   }
 
   private evictFor(tenant: PoolTenant): boolean {
-    const candidates = this.isQuarantineFull(tenant) ? this.threads.filter(isQuarantine) : this.threads;
+    const candidates = this.areSuspectThreadsFull(tenant) ? this.threads.filter(isForSuspects) : this.threads;
     const idle = candidates.findLast(({ request }) => request === undefined);
     if (idle !== undefined) this.end(idle);
     return idle !== undefined;
@@ -190,10 +190,10 @@ export class QueryPool {
     const { threads, waiting } = this;
     const isWaitingForBatch = waiting.size > 0 && threads.every(({ importing }) => importing === undefined);
     this.contendedTicks = isWaitingForBatch ? this.contendedTicks + 1 : 0;
-    const quarantine = threads.filter(isQuarantine);
-    if (quarantine.length > 0 && quarantine.every(({ busyMs }) => busyMs >= MAX_SUSPECT_WAIT_MS))
+    const forSuspects = threads.filter(isForSuspects);
+    if (forSuspects.length > 0 && forSuspects.every(({ busyMs }) => busyMs >= MAX_SUSPECT_WAIT_MS))
       for (const tenant of waiting)
-        if (!quarantine.some(({ importing }) => importing === tenant)) tenant.trust();
+        if (!forSuspects.some(({ importing }) => importing === tenant)) tenant.trust();
     this.update();
   }
 
@@ -214,7 +214,7 @@ function isStalled({ busyMs, importing }: Thread): boolean {
   return busyMs >= (importing === undefined ? STALLED_BATCH_MS : STALLED_IMPORT_MS);
 }
 
-function isQuarantine({ tenants }: Thread): boolean {
+function isForSuspects({ tenants }: Thread): boolean {
   for (const { isSuspect } of tenants.keys()) if (!isSuspect) return false;
   return true;
 }
