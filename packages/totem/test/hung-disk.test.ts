@@ -126,6 +126,22 @@ describe('a ring with a disk that hangs', function () {
     forms(world, [1, 2], 1000);
   });
 
+  it('reports no broken connection to a restarted node that waits for a disk, but one that is really broken', () => {
+    const world = started(1, [1, 2, 3]);
+    const broken = (): unknown[] => [1, 3].flatMap((id) => totemOf(world, id).brokenConnections());
+    world.crash(2);
+    forms(world, [1, 3], 20_000);
+    world.hungDisks.set(3, []);
+    world.disks.set(2, 2 * AHEAD);
+    world.start(2);
+    const isReported = (within: number): boolean =>
+      world.schedule.runUntil(() => broken().length > 0, within);
+    assert.equal(isReported(HUNG_MS - 500), false);
+    world.filter = (from, to) => from + to === 5;
+    world.recoverDisk(3);
+    assert.ok(world.schedule.runUntil(() => totemOf(world, 1).brokenConnections().length > 0, 60_000));
+  });
+
   it('admits a restarted node within two join intervals if all disks are sound', () => {
     const world = started(1, [1, 2, 3]);
     restart(world, 2);

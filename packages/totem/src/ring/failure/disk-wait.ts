@@ -41,7 +41,7 @@ export class DiskWait {
 
   constructor(
     private readonly r: FailureContext<
-      'absence' | 'sequences' | 'lease' | 'fail' | 'firstSequence' | Sending
+      'absence' | 'excluded' | 'sequences' | 'lease' | 'fail' | 'firstSequence' | Sending
     >,
   ) {
     this.timer = r.createTimer(() => r.transitions.resume(() => this.check()));
@@ -69,6 +69,7 @@ export class DiskWait {
     const { state, membership, sequences, peers, ports, upcalls } = this.r;
     const { members } = membership;
     if (state !== 'operational' || members.includes(from) || !sequences.isJump(sequence)) return false;
+    this.r.excluded.restarted(from);
     this.expect(sequence);
     if (!this.holds(sequence + RING_SEQUENCE_STEP)) return true;
     // A ring without quorum admits the node at once: it has no work to stall, and the node may bring it quorum.

@@ -58,6 +58,11 @@ export class ExcludedNodes {
     node.last = now;
   }
 
+  /** The verdict was about the node's former process, and says nothing about its connections. */
+  restarted(id: NodeId): void {
+    this.outside.delete(id);
+  }
+
   /** Returns the nodes that have been sending for at least a token timeout. The others may just be about to join. */
   present(now: number, token: number): (readonly [id: NodeId, by: NodeId])[] {
     const present: (readonly [id: NodeId, by: NodeId])[] = [];
