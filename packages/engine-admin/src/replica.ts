@@ -168,11 +168,7 @@ export class Replica {
   }
 
   private read(): string {
-    try {
-      return this.editor.read();
-    } catch {
-      return '';
-    }
+    return attempt(() => this.editor.read()) ?? '';
   }
 
   private queue(operation: () => Promise<Verdict>): Promise<Verdict> {

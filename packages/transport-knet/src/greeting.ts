@@ -3,15 +3,12 @@
  * always sealed.
  */
 import { isIP } from 'node:net';
-import type { NodeId } from '@coterie/sdk';
+import { attempt } from '@coterie/sdk';
+import type { ResolvedMember } from '@coterie/sdk/transport';
 import { GREETING_HEADER, PacketKind, senderOf, VERSION } from './packet.js';
 
 /** A process with a node id, at its address and UDP port. */
-export interface Holder {
-  readonly nodeId: NodeId;
-  readonly address: string;
-  readonly port: number;
-}
+export type Holder = ResolvedMember;
 
 export interface Greeting extends Holder {
   /** The tag of the cluster's name. */
@@ -43,12 +40,7 @@ export function encodeGreeting(greeting: Greeting): Uint8Array {
 
 /** Returns undefined if the packet is malformed, or has addresses of another family. */
 export function decodeGreeting(packet: Uint8Array, family: number): Greeting | undefined {
-  let fields: unknown;
-  try {
-    fields = JSON.parse(Buffer.from(packet.subarray(GREETING_HEADER)).toString());
-  } catch {
-    return undefined;
-  }
+  const fields = attempt((): unknown => JSON.parse(Buffer.from(packet.subarray(GREETING_HEADER)).toString()));
   if (!Array.isArray(fields)) return undefined;
   const [cluster, step, challenge, echo, life, age, waiting, address, port, rows] = fields as unknown[];
   const sender = holderOf([senderOf(packet, 0), address, port], family);

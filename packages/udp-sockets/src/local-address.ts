@@ -1,3 +1,4 @@
+import { attempt } from '@coterie/sdk';
 import type { Family } from '@coterie/sdk/transport';
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
@@ -68,13 +69,10 @@ export function interfaceOf(address: string): string | undefined {
   const wanted = plain(address);
   // Several interfaces may have the same link-local address.
   const scope = address.split('%')[1];
-  try {
-    for (const [name, addresses] of Object.entries(networkInterfaces())) {
-      if (scope !== undefined && scope !== name) continue;
-      if (addresses?.some((one) => one.address === wanted)) return name;
-    }
-  } catch {
-    // The process has no file descriptors left.
+  // This fails if the process has no file descriptors left.
+  for (const [name, addresses] of Object.entries(attempt(networkInterfaces) ?? {})) {
+    if (scope !== undefined && scope !== name) continue;
+    if (addresses?.some((one) => one.address === wanted)) return name;
   }
   // Node.js leaves out interfaces without carrier. Only IPv6 sockets need the interface by then.
   if (!isIPv6(wanted)) return undefined;
@@ -86,24 +84,17 @@ export function interfaceOf(address: string): string | undefined {
 export function isRunning(address: string): boolean {
   if (address.startsWith('127.')) return true;
   const wanted = plain(address);
-  try {
-    return Object.values(networkInterfaces()).some((all) => all?.some((one) => one.address === wanted));
-  } catch {
-    return true;
-  }
+  const interfaces = attempt(networkInterfaces);
+  return !interfaces || Object.values(interfaces).some((all) => all?.some((one) => one.address === wanted));
 }
 
 /** Returns the IPv6 addresses of all interfaces, in any state. Only Linux lists them. */
 function ipv6Addresses(): { address: string; device: string }[] {
-  try {
-    const rows = readFileSync('/proc/net/if_inet6', 'latin1').matchAll(/^([\da-f]{32}) .* (\S+)$/gm);
-    return Array.from(rows, ([, digits = '', device = '']) => ({
-      address: plain(digits.replace(/.{4}(?!$)/g, '$&:')),
-      device,
-    }));
-  } catch {
-    return [];
-  }
+  const table = attempt(() => readFileSync('/proc/net/if_inet6', 'latin1')) ?? '';
+  return Array.from(table.matchAll(/^([\da-f]{32}) .* (\S+)$/gm), ([, digits = '', device = '']) => ({
+    address: plain(digits.replace(/.{4}(?!$)/g, '$&:')),
+    device,
+  }));
 }
 
 /**
@@ -119,11 +110,7 @@ export function mtuOf(device: string | undefined): number | undefined {
 }
 
 function attributeOf(device: string | undefined, name: string): number | undefined {
-  try {
-    return Number(readFileSync(`/sys/class/net/${device}/${name}`, 'utf8'));
-  } catch {
-    return undefined;
-  }
+  return attempt(() => Number(readFileSync(`/sys/class/net/${device}/${name}`, 'utf8')));
 }
 
 /** Whether the address belongs to this machine. */

@@ -6,6 +6,7 @@
 import { createRequire } from 'node:module';
 import { fileURLToPath } from 'node:url';
 import type { Ajv2020, Options, ValidateFunction } from 'ajv/dist/2020.js';
+import { attempt } from '../diagnostics/attempt.js';
 
 /** The exports of such a file, by the key of schema and options. */
 type Validators = Readonly<Record<string, (formats: Options['formats']) => ValidateFunction>>;
@@ -47,10 +48,6 @@ function loadAjv(): typeof Ajv2020 {
 }
 
 function read(file: URL): Validators {
-  try {
-    return require(fileURLToPath(file)) as Validators;
-  } catch {
-    // `tsc` alone does not write the file.
-    return {};
-  }
+  // `tsc` alone does not write the file.
+  return attempt(() => require(fileURLToPath(file)) as Validators) ?? {};
 }

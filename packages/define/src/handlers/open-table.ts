@@ -1,3 +1,4 @@
+import { attempt } from '@coterie/contract';
 import { decodeKey } from '../storage/keys.js';
 import {
   Prefix,
@@ -288,9 +289,5 @@ export class OpenTable {
  * repair it.
  */
 function indexedValues(index: CatalogIndex, row: unknown): string | undefined {
-  try {
-    return indexValues(index, row);
-  } catch {
-    return undefined;
-  }
+  return attempt(() => indexValues(index, row));
 }

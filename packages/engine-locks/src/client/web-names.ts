@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { attempt } from '@coterie/sdk';
 import { LONGEST_NAME } from '../wire.js';
 
 /** A shared lock that a manager takes and releases to learn that its earlier requests have arrived everywhere. */
@@ -23,12 +24,8 @@ export class WebNames {
 
   decode(encoded: string): string {
     if (!encoded.startsWith('-"')) return this.used.get(encoded)?.name ?? encoded;
-    try {
-      return JSON.parse(encoded.slice(1)) as string;
-    } catch {
-      // Other clients may use any name.
-      return encoded;
-    }
+    // Other clients may use any name.
+    return attempt(() => JSON.parse(encoded.slice(1)) as string) ?? encoded;
   }
 }
 

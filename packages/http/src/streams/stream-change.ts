@@ -1,3 +1,4 @@
+import { attempt } from '@coterie/sdk';
 import type { Identity } from '@coterie/sdk/define';
 import { fromTypedJson } from '@coterie/sdk/portable';
 import { identityOf } from '../call-request.js';
@@ -7,13 +8,7 @@ import { Refusal, invalidCall } from '../problem.js';
 
 /** Reads the body of a request for a shared stream. @throws Refusal */
 export function changeOf(text: string): StreamChange {
-  let change: Partial<StreamChange> | null = null;
-  try {
-    change = JSON.parse(text) as typeof change;
-  } catch {
-    // The check below refuses it.
-  }
-  const { client, add, remove } = (change ?? {}) as Partial<StreamChange>;
+  const { client, add, remove } = attempt(() => JSON.parse(text) as Partial<StreamChange> | null) ?? {};
   const isAddition = (each: unknown): boolean =>
     Array.isArray(each) && Number.isSafeInteger(each[0]) && typeof each[2] === 'boolean';
   if (

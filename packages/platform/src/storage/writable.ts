@@ -14,6 +14,7 @@ import {
 } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { getSystemErrorMap } from 'node:util';
+import { attempt } from '@coterie/contract';
 
 /*
  * Finds out whether a path can be written. Permissions do not tell: root passes every check in /proc, and can make
@@ -29,7 +30,7 @@ export interface Obstacle {
 
 /** @param makesFolder whether the writer makes the file's folder if that is missing */
 export function obstacleToFile(path: string, makesFolder: boolean): Obstacle | undefined {
-  return attempt(path, () => {
+  return probing(path, () => {
     const found = look(path);
     if (found === undefined) {
       if (isLink(path)) return obstacleToFile(resolve(dirname(path), readlinkSync(path)), false);
@@ -53,7 +54,7 @@ export function obstacleToFolder(path: string): Obstacle | undefined {
 
 /** @param deeper the files are to be in a new folder below `path` */
 function obstacleBelow(path: string, deeper: boolean): Obstacle | undefined {
-  return attempt(path, () => {
+  return probing(path, () => {
     const found = look(path);
     if (found === undefined) {
       if (isLink(path)) return certainly(`${path} is a dangling symbolic link`);
@@ -73,7 +74,7 @@ function obstacleBelow(path: string, deeper: boolean): Obstacle | undefined {
   });
 }
 
-function attempt(path: string, test: () => Obstacle | undefined): Obstacle | undefined {
+function probing(path: string, test: () => Obstacle | undefined): Obstacle | undefined {
   try {
     return test();
   } catch (error) {
@@ -88,11 +89,7 @@ function attempt(path: string, test: () => Obstacle | undefined): Obstacle | und
 /** Returns whether the user of this process is root or the owner, so no other user is likely to have more rights. */
 function isOwn(path: string): boolean {
   const uid = process.getuid?.();
-  try {
-    return uid === 0 || statSync(path).uid === uid;
-  } catch {
-    return false;
-  }
+  return uid === 0 || (attempt(() => statSync(path).uid === uid) ?? false);
 }
 
 function certainly(reason: string): Obstacle {

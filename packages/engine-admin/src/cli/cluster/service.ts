@@ -3,6 +3,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { connect } from 'node:net';
 import { dirname, join } from 'node:path';
+import { attempt } from '@coterie/sdk';
 import { SOCKET_NAME, defaultRunDir } from '@coterie/sdk/client';
 import { ownerOf } from '../../owner.js';
 import { connectAdmin } from './admin.js';
@@ -143,11 +144,7 @@ export class Service {
 
 /** False for a zombie, and for another program that has got the pid of a stale file. */
 function isDaemon(pid: number): boolean {
-  try {
-    return readFileSync(`/proc/${pid}/cmdline`, 'latin1').includes('coteried');
-  } catch {
-    return false;
-  }
+  return attempt(() => readFileSync(`/proc/${pid}/cmdline`, 'latin1'))?.includes('coteried') ?? false;
 }
 
 /** The units that systemd stops with the daemon, such as corosync-qdevice.service. */
