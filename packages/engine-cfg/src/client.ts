@@ -1,5 +1,5 @@
-import { CoterieError, CsError, empty, rest, struct, u32, type Infer, type NodeId } from '@coterie/sdk';
-import { Channel, Connections, ServiceError, type DaemonOptions } from '@coterie/sdk/client';
+import { CoterieError, CsError, empty, rest, struct, u32, type NodeId } from '@coterie/sdk';
+import { Channel, Connections, unless, type DaemonOptions } from '@coterie/sdk/client';
 import * as lib from './client-wire.js';
 import { CfgEvent, CfgRequest, Reply, Shutdown } from './client-wire.js';
 import './errors.js';
@@ -74,7 +74,9 @@ export class CfgClient implements AsyncDisposable {
   /** The state of a node of the nodelist, by default the local one; undefined if the nodelist does not have it. */
   async nodeState(nodeId?: NodeId): Promise<NodeState | undefined> {
     const query = { node: nodeId ?? (await this.localNode()), version: lib.STATUS_VERSION };
-    const answer = await this.status(query);
+    const status = this.channel.ask(CfgRequest.nodeStatus, lib.NodeStatusQuery, query, Status);
+    // A node outside the nodelist is an error with knet, and a node without links with udp.
+    const answer = await unless(undefined, [CsError.FAILED_OPERATION], status);
     if (answer === undefined) return undefined;
     const { reachable, links } = readLinks(answer.tail);
     const [first] = links;
@@ -160,16 +162,6 @@ export class CfgClient implements AsyncDisposable {
           await connection.call(CfgRequest.replyToShutdown, lib.ShutdownReply, { reply }, empty);
         },
       };
-    }
-  }
-
-  /** A node outside the nodelist is an error with knet, and a node without links with udp. */
-  private async status(query: Infer<typeof lib.NodeStatusQuery>): Promise<Infer<typeof Status> | undefined> {
-    try {
-      return await this.channel.ask(CfgRequest.nodeStatus, lib.NodeStatusQuery, query, Status);
-    } catch (error) {
-      if (error instanceof ServiceError && error.csError === CsError.FAILED_OPERATION) return undefined;
-      throw error;
     }
   }
 }

@@ -1,5 +1,5 @@
 import { CsError, empty, f64 } from '@coterie/contract';
-import { connect, type Connection, type DaemonOptions, ServiceError } from '@coterie/contract/client';
+import { connect, type Connection, type DaemonOptions, unless } from '@coterie/contract/client';
 import { argumentOutOfRange } from '@coterie/contract/portable';
 import type { ActionFailure } from '../../storage/action-rows.js';
 import type { ClockReport } from '../../wire/reports.js';
@@ -193,13 +193,8 @@ export class EngineInspector implements AsyncDisposable {
    * effect
    */
   async resetClock(byMs: number): Promise<boolean> {
-    try {
-      await this.connection.call(RequestId.resetClock, f64, byMs, empty);
-      return true;
-    } catch (error) {
-      if (error instanceof ServiceError && error.csError === CsError.BAD_OPERATION) return false;
-      throw error;
-    }
+    const reset = this.connection.call(RequestId.resetClock, f64, byMs, empty).then(() => true);
+    return unless(false, [CsError.BAD_OPERATION], reset);
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -218,22 +213,14 @@ export class EngineInspector implements AsyncDisposable {
 
   /** Returns undefined if the node runs an earlier release. */
   private async sizes(): Promise<Sizes | undefined> {
-    try {
-      return (await this.connection.call(RequestId.sizes, empty, undefined, JsonResponse)) as Sizes;
-    } catch (error) {
-      if (error instanceof ServiceError && error.csError === CsError.INVALID_PARAM) return undefined;
-      throw error;
-    }
+    const sizes = this.connection.call(RequestId.sizes, empty, undefined, JsonResponse) as Promise<Sizes>;
+    return unless(undefined, [CsError.INVALID_PARAM], sizes);
   }
 
   /** Returns no tables on a node of an earlier release, where each table is stored under its name. */
   private async tables(): Promise<EngineSchema['tables']> {
-    try {
-      return (await ask<EngineSchema>(this.connection, { kind: 'schema' })).value.tables;
-    } catch (error) {
-      if (error instanceof ServiceError && error.csError === CsError.INVALID_PARAM) return [];
-      throw error;
-    }
+    const tables = ask<EngineSchema>(this.connection, { kind: 'schema' }).then(({ value }) => value.tables);
+    return unless([], [CsError.INVALID_PARAM], tables);
   }
 
   private scan(prefix: string, after: string, limit: number): Promise<ScanPage> {
