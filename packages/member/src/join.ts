@@ -24,13 +24,12 @@ import type { ThreadData } from './thread.js';
  * @throws CoterieError COTERIE_E_MEMBER_OPTIONS with all problems, COTERIE_E_MEMBER_ENDED
  */
 export function join(options: JoinOptions | DiscoverOptions): Promise<Member> {
-  return joinAs('program', options);
+  return joinWith(options, { isTest: false });
 }
 
-async function joinAs(
-  role: 'program' | 'test',
+async function joinWith(
   options: JoinOptions | DiscoverOptions,
-  staying?: Int32Array,
+  setup: Pick<MemberConfiguration, 'isTest' | 'staying'>,
 ): Promise<Member> {
   const { signal, log = attention } = options;
   signal?.throwIfAborted();
@@ -42,11 +41,7 @@ async function joinAs(
   refuseBundle();
   if ((workerData as Partial<ThreadData> | null)?.isCoterieMember)
     throw needsOwnModule('the module of an engine');
-  const configuration = {
-    ...configurationOf(options, thisHost(), process.cwd()),
-    isTest: role === 'test',
-    staying,
-  };
+  const configuration = { ...configurationOf(options, thisHost(), process.cwd()), ...setup };
   // A client that finds no daemon reads this global, and then advises passing it the member.
   Object.defineProperty(globalThis, Symbol.for('@coterie/member/joined'), { value: true });
   for (const warning of optionWarnings(options)) log('warn', warning);
@@ -116,25 +111,13 @@ join.local = async (count: number, options: Partial<JoinOptions> = {}): Promise<
   const members = Object.fromEntries(places);
   const { history } = options;
   // With an explicit `thread: 'program'`, actions also run inside the node in production, so this is no test setup.
-  const role = options.thread === 'program' ? 'program' : 'test';
+  const isTest = options.thread !== 'program';
   const staying = new Int32Array(new SharedArrayBuffer(4)).fill(count);
+  const defaults = { cluster: 'local', thread: 'program', key: false, runDir: false } as const;
   return Promise.all(
     places.map(([node]) => {
       const own = history === undefined ? {} : { history: path(history, `${node}`) };
-      return joinAs(
-        role,
-        {
-          cluster: 'local',
-          thread: 'program',
-          key: false,
-          runDir: false,
-          ...options,
-          ...own,
-          members,
-          node,
-        },
-        staying,
-      );
+      return joinWith({ ...defaults, ...options, ...own, members, node }, { isTest, staying });
     }),
   );
 };

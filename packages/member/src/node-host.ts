@@ -12,6 +12,7 @@ import type { MemberConfiguration } from './configuration.js';
 import type { Discovery } from './discovery/discovery.js';
 import { ended } from './ended.js';
 import type { Log } from './log.js';
+import type { NodeHandle } from './member.js';
 import type { Discover } from './options.js';
 import { WaitWarning } from './wait-warning.js';
 import { PortStream } from './port-stream.js';
@@ -48,9 +49,7 @@ export class NodeHost {
   private readonly streams = new Set<PortStream>();
   /** Hands a client to the node. False if that does not listen now. */
   private serve: ((stream: PortStream, leases: boolean) => boolean | Promise<boolean>) | undefined;
-  private node:
-    | { report(problem: Problem | undefined): void; refused(limit: Limit, count?: number): void }
-    | undefined;
+  private node: Pick<NodeHandle, 'report' | 'refused'> | undefined;
   private readonly complaints = new Complaints(
     loggerOf((level, text) => this.log(level, text)),
     { now: () => performance.now(), wall: Date.now },

@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { withController } from '@coterie/sdk/portable';
 import { hostNames } from '@coterie/sdk/transport';
 
 const TIMEOUT_MS = 3000;
@@ -11,19 +12,15 @@ export interface Answer {
 }
 
 export async function lookUp(name: string, signal: AbortSignal): Promise<Answer> {
-  const done = new AbortController();
-  // The timer also keeps the thread alive, which the look-up does not.
-  const late = sleep(TIMEOUT_MS, undefined, { signal: done.signal });
-  const abort = (): void => done.abort();
-  signal.addEventListener('abort', abort);
   try {
-    const addresses = await Promise.race([hostNames.lookUp(name, 'ipv4-6').addresses, late]);
+    const addresses = await withController(signal, (done) => {
+      // The timer also keeps the thread alive, which the look-up does not.
+      const late = sleep(TIMEOUT_MS, undefined, { signal: done.signal });
+      return Promise.race([hostNames.lookUp(name, 'ipv4-6').addresses, late]);
+    });
     return addresses ? { addresses } : { addresses: [], failure: `no answer in ${TIMEOUT_MS} ms` };
   } catch (error) {
     const { code = String(error) } = error as NodeJS.ErrnoException;
     return { addresses: [], ...(code !== 'ENOTFOUND' && { failure: code }) };
-  } finally {
-    signal.removeEventListener('abort', abort);
-    abort();
   }
 }
