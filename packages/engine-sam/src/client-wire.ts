@@ -26,7 +26,7 @@ export const OUTPUT_LINES = 5;
 export const OUTPUT_ROOM = OUTPUT_LINES * (REASON_ROOM + 1);
 
 const Id = boundedString(slot(u16), 255);
-const Name = boundedString(slot(u16), NAME_ROOM);
+export const Name = boundedString(slot(u16), NAME_ROOM);
 const Reason = boundedString(slot(u16), REASON_ROOM);
 
 export const recoveries = ['quit', 'restart'] as const;

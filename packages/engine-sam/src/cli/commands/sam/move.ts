@@ -1,14 +1,13 @@
-import { Args, DaemonCommand, Flags, checkLength, explainErrors } from '@coterie/cli-kit';
+import { DaemonCommand, Flags, checkLength, explainErrors } from '@coterie/cli-kit';
 import { CsError } from '@coterie/sdk';
 import { NAME_ROOM } from '../../../client-wire.js';
 import { SamClient } from '../../../client/index.js';
+import { ID_ARGS } from '../../program-id.js';
 
 export default class SamMove extends DaemonCommand {
   static override summary = 'Move a singleton to another node, and wait until it runs there';
   static override examples = ['<%= config.bin %> sam move web --to 2'];
-  static override args = {
-    id: Args.string({ description: 'Id of the program in "coterie sam list"', required: true }),
-  };
+  static override args = ID_ARGS;
   static override flags = {
     to: Flags.integer({
       summary: 'Id of the target node; default: the next standby',

@@ -1,14 +1,11 @@
-import { Args, DaemonCommand, checkLength, explainErrors, paint } from '@coterie/cli-kit';
+import { DaemonCommand, checkLength, explainErrors, paint } from '@coterie/cli-kit';
 import { CsError } from '@coterie/sdk';
 import { SamClient } from '../../../client/index.js';
-
-const MAX_ID = 255;
+import { ID_ARGS, MAX_ID } from '../../program-id.js';
 
 export default class SamRestart extends DaemonCommand {
   static override summary = "Stop a program of the daemon's configuration, and start it again";
-  static override args = {
-    id: Args.string({ description: 'Id of the program in "coterie sam list"', required: true }),
-  };
+  static override args = ID_ARGS;
 
   async run(): Promise<void> {
     const { args, flags } = await this.parse(SamRestart);

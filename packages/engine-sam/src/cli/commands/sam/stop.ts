@@ -1,17 +1,14 @@
-import { Args, DaemonCommand, checkLength, explainErrors } from '@coterie/cli-kit';
+import { DaemonCommand, checkLength, explainErrors } from '@coterie/cli-kit';
 import { CsError } from '@coterie/sdk';
 import { SamClient } from '../../../client/index.js';
-
-const MAX_ID = 255;
+import { ID_ARGS, MAX_ID } from '../../program-id.js';
 
 export default class SamStop extends DaemonCommand {
   static override summary =
     'Stop a supervised program and all processes that it has started, and wait until they have exited';
   static override description =
     'A program of the configuration starts again with the daemon. A singleton moves to a node on which it is not stopped. A program that has already failed is only removed from the list. This command cannot stop programs that use libsam.';
-  static override args = {
-    id: Args.string({ description: 'Id of the program in "coterie sam list"', required: true }),
-  };
+  static override args = ID_ARGS;
 
   async run(): Promise<void> {
     const { args, flags } = await this.parse(SamStop);

@@ -1,0 +1,6 @@
+import { Args } from '@coterie/cli-kit';
+
+export const MAX_ID = 255;
+export const ID_ARGS = {
+  id: Args.string({ description: 'Id of the program in "coterie sam list"', required: true }),
+};
