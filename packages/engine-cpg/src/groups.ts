@@ -1,10 +1,7 @@
-import type { NodeId } from '@coterie/sdk';
+import type { GroupProcess, NodeId } from '@coterie/sdk';
 
 /** A member of a process group. `pid` is the number with which the process has joined. */
-export interface Process {
-  readonly nodeId: NodeId;
-  readonly pid: number;
-}
+export type Process = GroupProcess;
 
 /** Compares two processes by node and then by pid, which is their order in a group (exec/cpg.c, do_proc_join). */
 function compare(a: Process, b: Process): number {

@@ -162,24 +162,18 @@ async function readDaemon(runDir: string): Promise<{ now?: Snapshot; keys?: Keys
   } catch (thrown) {
     const error = withCause(thrown, runDir);
     if (!(error instanceof CoterieError)) throw error;
-    const what = `${error.message} [${error.code}]`;
-    if (lacksPlugin(error))
-      return {
-        found: [
-          {
-            severity: 'warning',
-            what,
-            hint: 'Install it, and this command examines the running daemon too.',
-          },
-        ],
-      };
-    if (OF_A_RUNNING_DAEMON.includes(error.code))
-      return { found: [{ severity: 'error', what, hint: remedyOf(error.code) }] };
-    if (error.code !== 'COTERIE_E_CLIENT_ABSENT')
-      return { found: [{ severity: 'warning', what, hint: remedyOf(error.code) }] };
-    const dead = checkDeadDaemon(runDir, unitOf(runDir), thisMachine);
-    return { found: [dead ?? { severity: 'warning', what, hint: 'Start coteried on this machine.' }] };
+    return { found: [whyUnread(error, runDir)] };
   }
+}
+
+function whyUnread(error: CoterieError, runDir: string): Finding {
+  const { code, message } = error;
+  const what = `${message} [${code}]`;
+  const warning = (hint: string): Finding => ({ severity: 'warning', what, hint });
+  if (lacksPlugin(error)) return warning('Install it, and this command examines the running daemon too.');
+  if (OF_A_RUNNING_DAEMON.includes(code)) return { severity: 'error', what, hint: remedyOf(code) };
+  if (code !== 'COTERIE_E_CLIENT_ABSENT') return warning(remedyOf(code));
+  return checkDeadDaemon(runDir, unitOf(runDir), thisMachine) ?? warning('Start coteried on this machine.');
 }
 
 function unitOf(runDir: string): string | undefined {

@@ -1,18 +1,15 @@
-import { printable } from '@coterie/cli-kit';
+import { columns, printable } from '@coterie/cli-kit';
 import type { ClockReport } from '@coterie/sdk/define';
 import { roundedDuration } from '../live/duration.js';
 
 /** An engine's time, and a line for the clock of each node. */
 export function clockLines(engine: string, { now, clocks, absent }: ClockReport): string[] {
-  const rows: (readonly [name: string, text: string])[] = [
+  const rows = [
     [`Engine ${printable(engine)}`, dateOf(now)],
-    ...clocks.map(
-      ({ node, wall }) => [`Node ${node}`, `${dateOf(wall)}${differenceOf(wall - now)}`] as const,
-    ),
-    ...absent.map((node) => [`Node ${node}`, 'not in the ring'] as const),
+    ...clocks.map(({ node, wall }) => [`Node ${node}`, `${dateOf(wall)}${differenceOf(wall - now)}`]),
+    ...absent.map((node) => [`Node ${node}`, 'not in the ring']),
   ];
-  const width = Math.max(...rows.map(([name]) => name.length));
-  return rows.map(([name, text]) => `${name.padEnd(width)}  ${text}`);
+  return columns(rows, '');
 }
 
 /** What a reset would do. */

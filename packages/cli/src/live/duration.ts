@@ -1,4 +1,4 @@
-const units = [
+export const units = [
   ['d', 86_400],
   ['h', 3600],
   ['min', 60],

@@ -1,5 +1,6 @@
 import type { NodeId } from '@coterie/sdk';
 import { attempt } from '@coterie/sdk/internal';
+import { LATEST } from '../status/keys.js';
 
 /** From the most severe on. */
 export const severities = ['error', 'warning', 'info', 'debug', 'trace'] as const;
@@ -24,6 +25,3 @@ export function entryOf(line: string, node: NodeId, ahead: number): LogEntry | u
   const time = at - ahead;
   return Math.abs(time) <= LATEST ? { at: time, node, severity: known, text } : undefined;
 }
-
-/** The last time that a Date can have. */
-const LATEST = 8.64e15;

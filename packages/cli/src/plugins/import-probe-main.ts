@@ -1,14 +1,7 @@
 /** Imports the plugins of the project in the first argument as a daemon does, and writes the result to descriptor 3. */
 import { writeFileSync } from 'node:fs';
-import { pathToFileURL } from 'node:url';
-import {
-  loadPlugins,
-  packageFiles,
-  planPlugins,
-  systemClock,
-  SystemTimers,
-  type HostSdk,
-} from '@coterie/core';
+import { packageFiles, planPlugins, type HostSdk } from '@coterie/core';
+import { loadForRehearsal } from '@coterie/core/internal';
 import { installedPlugins } from './installed.js';
 import type { Probed } from './start-check.js';
 
@@ -16,15 +9,7 @@ const [project, sdk] = process.argv.slice(2) as [string, string];
 // A daemon survives the errors of work that a plugin's import has started.
 process.on('uncaughtException', (error) => console.error(error));
 const plan = planPlugins(project, JSON.parse(sdk) as HostSdk, packageFiles);
-const loaded = await loadPlugins(
-  plan.order,
-  {
-    importModule: (path) => import(pathToFileURL(path).href),
-    timers: new SystemTimers(systemClock),
-    clock: systemClock,
-  },
-  plan.order.length > 0 ? plan.choices?.providers : {},
-);
+const loaded = await loadForRehearsal(plan.order.length > 0 ? plan : { order: [] });
 const { problems } = await installedPlugins({
   ...plan,
   problems: [...plan.problems, ...loaded.problems, ...loaded.warnings],

@@ -1,11 +1,11 @@
 /** The program of `rehearseInChild`. */
 import { pathToFileURL } from 'node:url';
-import { readConfiguration, type Problem } from '@coterie/config';
+import { readConfiguration, type Place, type Problem } from '@coterie/config';
 import { readPlugins, type PluginProblem } from '@coterie/core';
 import { loadForRehearsal, rehearse } from '@coterie/core/internal';
 import { CoterieError } from '@coterie/sdk';
 import { isDefect } from './import-failure.js';
-import { notRehearsed, type Place, type Rehearsal } from './rehearsal.js';
+import { notRehearsed, type Rehearsal } from './rehearsal.js';
 
 const PATH_CODES: readonly string[] = ['COTERIE_E_LOG_FILE', 'COTERIE_E_STATE_WRITE'];
 

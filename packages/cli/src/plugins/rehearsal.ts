@@ -1,13 +1,7 @@
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
-import type { Problem } from '@coterie/config';
+import type { Place, Problem } from '@coterie/config';
 import type { PluginProblem } from '@coterie/core';
-
-export interface Place {
-  readonly config: string;
-  readonly project: string;
-  readonly node: string | undefined;
-}
 
 export interface Rehearsal {
   readonly problems: readonly Problem[];

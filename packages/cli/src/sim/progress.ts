@@ -1,5 +1,6 @@
 import { paint } from '@coterie/cli-kit';
 import { impossible, ringEvents, ringStates, type Results } from '@coterie/testkit';
+import { units } from '../live/duration.js';
 
 /** Milliseconds between two updates of the bar on a terminal. */
 const REDRAW_INTERVAL = 250;
@@ -66,12 +67,6 @@ export class Progress {
     ].join(' · ');
   }
 }
-
-const units = [
-  ['d', 86_400],
-  ['h', 3600],
-  ['min', 60],
-] as const;
 
 /** Writes seconds in the largest unit that gives at least 2. */
 export function duration(seconds: number): string {

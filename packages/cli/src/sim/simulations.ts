@@ -112,12 +112,9 @@ export class Simulations {
     if (description !== undefined) this.print(`${description}\n`);
     this.print(describeRun(run, Infinity));
     const { violations, trace, packets, duration: simulated } = run;
+    const hash = trace.hash().toString(16).padStart(8, '0');
     if (violations.length > 0) process.exitCode = 1;
-    this.print(`${name}: ${violations.length} violations, ${packets} packets, trace ${hex(trace.hash())}`);
-    return { name, violations, packets, simulated, events: trace.events.length, hash: hex(trace.hash()) };
+    this.print(`${name}: ${violations.length} violations, ${packets} packets, trace ${hash}`);
+    return { name, violations, packets, simulated, events: trace.events.length, hash };
   }
-}
-
-function hex(hash: number): string {
-  return hash.toString(16).padStart(8, '0');
 }

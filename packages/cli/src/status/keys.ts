@@ -4,7 +4,7 @@ import type { DatabaseValue } from '@coterie/sdk';
 export const SETTINGS = ['totem.', 'nodelist.', 'quorum.device.', 'runtime.', 'resources.process.'];
 
 /** The last millisecond that a Date can have. */
-const LATEST = 8.64e15;
+export const LATEST = 8.64e15;
 
 /** Keys and values from the daemon's database. */
 export type Keys = ReadonlyMap<string, DatabaseValue>;

@@ -1,9 +1,7 @@
 import type { RingStatus } from '@coterie/engine-quorum/internal';
+import type { NodeStatus } from './snapshot.js';
 
-interface Voter {
-  readonly member: boolean;
-  readonly votes: number | undefined;
-}
+type Voter = Pick<NodeStatus, 'member' | 'votes'>;
 
 /**
  * How many members may fail at once, whichever they are, without a loss of quorum. Returns undefined if there is none,

@@ -19,11 +19,7 @@ const LINE_END = 10;
 const DESCRIPTION = '"kind":"node"';
 
 /** A part of a file, by its offsets. */
-interface Part {
-  readonly lines: readonly string[];
-  readonly begin: number;
-  readonly end: number;
-}
+type Part = Omit<LinePage, 'head'>;
 
 /** Reads the history of a node a page at a time. A page is from one file. */
 export class HistoryPages implements KeptLines {

@@ -23,7 +23,7 @@ const silent = loggerOf(() => undefined);
 
 /** Imports plugins only for {@link rehearse}, so without supervision. */
 export function loadForRehearsal(
-  { order, choices }: PluginPlan,
+  { order, choices }: Pick<PluginPlan, 'order' | 'choices'>,
   importModule = (path: string): Promise<unknown> => import(pathToFileURL(path).href),
 ): Promise<LoadResult> {
   const timers = new SystemTimers(systemClock);

@@ -199,11 +199,9 @@ export function versionOf(
   const least = (earlier?.number ?? 0) + 1;
   const number = spec.version ?? least;
   demand(isWithin(number, least, 255), `its version must be ${least} to 255`);
+  const schedulable = { ...commands, ...internal, ...actions };
   const cron = Object.entries(spec.cron ?? {}).map(([key, expression]) => {
-    demand(
-      Object.hasOwn({ ...commands, ...internal, ...actions }, key),
-      `"cron" names ${key}, which it lacks`,
-    );
+    demand(Object.hasOwn(schedulable, key), `"cron" names ${key}, which it lacks`);
     try {
       return [key, scheduleOf(expression)] as const;
     } catch (cause) {
@@ -214,10 +212,7 @@ export function versionOf(
   });
   const maxAttempts = new Map(Object.entries(spec.maxAttempts ?? {}));
   for (const [key, most] of maxAttempts) {
-    demand(
-      Object.hasOwn({ ...commands, ...internal, ...actions }, key),
-      `"maxAttempts" names ${key}, which it lacks`,
-    );
+    demand(Object.hasOwn(schedulable, key), `"maxAttempts" names ${key}, which it lacks`);
     demand(isWithin(most, 1, Infinity), `"maxAttempts" of ${key} must be a whole number from 1`);
   }
   const queryTimeouts = new Map(Object.entries(spec.queryTimeout ?? {}));

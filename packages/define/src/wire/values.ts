@@ -49,7 +49,7 @@ const PLAIN = 'j';
 /** Arguments, an answer or an event, as one line of text. @throws Error unless it is plain data within the limits */
 export function writeValue(value: unknown): string {
   if (value === undefined) return '';
-  const text = inspect(value) ? PLAIN + JSON.stringify(value) : writeState(value);
+  const text = checkValue(value) ? PLAIN + JSON.stringify(value) : writeState(value);
   if (text.length > MAX_VALUE_BYTES / 3 && Buffer.byteLength(text) > MAX_VALUE_BYTES) throw tooLarge();
   return text;
 }
@@ -61,13 +61,8 @@ export function writeValue(value: unknown): string {
 export function readValue(text: string): unknown {
   if (text === '') return undefined;
   const value: unknown = parseValue(text);
-  inspect(value);
+  checkValue(value);
   return value;
-}
-
-/** @throws Error unless it is plain data within the limits */
-export function checkValue(value: unknown): void {
-  inspect(value);
 }
 
 /** Parses trusted text, which {@link writeValue} has written. */
@@ -82,8 +77,8 @@ interface Walk {
   isJson: boolean;
 }
 
-/** Checks the limits, and returns whether JSON holds the value exactly. */
-function inspect(value: unknown): boolean {
+/** Returns whether JSON holds the value exactly. @throws Error unless it is plain data within the limits */
+export function checkValue(value: unknown): boolean {
   const walk = { whole: value, left: MAX_VALUE_BYTES, isJson: true };
   visit(value, 0, walk);
   return walk.isJson;

@@ -1,5 +1,6 @@
 import { formatRing, type NodeId } from '@coterie/sdk';
 import type { TraceEvent } from '../trace/event.js';
+import { getOrCreate } from '../get-or-create.js';
 import type { Checker, Report } from './checker.js';
 import { sameNodes } from './rings.js';
 
@@ -43,9 +44,7 @@ export class QuorumChecker implements Checker {
 
   private install(node: NodeId, name: string, members: readonly NodeId[]): void {
     this.leave(node);
-    let ring = this.rings.get(name);
-    if (ring === undefined)
-      this.rings.set(name, (ring = { members, verdicts: new Map(), present: new Set() }));
+    const ring = getOrCreate(this.rings, name, () => ({ members, verdicts: new Map(), present: new Set() }));
     ring.present.add(node);
     this.current.set(node, name);
   }

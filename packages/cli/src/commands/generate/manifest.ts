@@ -70,12 +70,9 @@ async function servicesOf(plugin: unknown, written: readonly Service[]): Promise
   });
 }
 
-function read(file: string): unknown {
-  return attempt((): unknown => JSON.parse(readFileSync(file, 'utf8')));
-}
-
 /** Leaves a file alone that has this value, because `coterie dev --watch` would build again. */
 function update(file: string, value: unknown): void {
-  if (JSON.stringify(read(file)) !== JSON.stringify(value))
+  const present = attempt((): unknown => JSON.parse(readFileSync(file, 'utf8')));
+  if (JSON.stringify(present) !== JSON.stringify(value))
     writeFileSync(file, `${JSON.stringify(value, undefined, 2)}\n`);
 }
