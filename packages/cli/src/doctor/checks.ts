@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import type { Finding } from '@coterie/cli-kit';
 import type { Configuration } from '@coterie/config';
+import { oneError, oneWarning } from '../one-finding.js';
 import type { PluginStatus } from '../status/snapshot.js';
 import type { Machine } from './machine.js';
 
@@ -40,13 +41,10 @@ export function checkMtu(
   const mtu = Number(device && machine.read(`/sys/class/net/${device}/mtu`));
   const { netmtu } = transportSettings;
   if (!(mtu > 0) || netmtu <= mtu) return [];
-  return [
-    {
-      severity: 'warning',
-      what: `totem.netmtu is ${netmtu}, but ${device} carries only ${mtu} bytes: larger packets are fragmented, and one lost fragment loses the packet.`,
-      hint: `Set "netmtu: ${mtu}" in the totem section on every node, or run: ip link set ${device} mtu ${netmtu}`,
-    },
-  ];
+  return oneWarning(
+    `totem.netmtu is ${netmtu}, but ${device} carries only ${mtu} bytes: larger packets are fragmented, and one lost fragment loses the packet.`,
+    `Set "netmtu: ${mtu}" in the totem section on every node, or run: ip link set ${device} mtu ${netmtu}`,
+  );
 }
 
 /** Checks this machine for multicast, if the transport declares that it uses it. */
@@ -58,75 +56,57 @@ export async function checkMulticast(
     return [];
   if (machine.interfaceOf(local.address) === undefined || (await machine.hearsItself(local.address)))
     return [];
-  return [
-    {
-      severity: 'error',
-      what: `Multicast does not work on the interface of ${local.address}: a packet to a multicast group did not come back.`,
-      hint: 'Check the interface with "ip -d link" and "ip maddr", or set "transport: udpu", which needs no multicast.',
-    },
-  ];
+  return oneError(
+    `Multicast does not work on the interface of ${local.address}: a packet to a multicast group did not come back.`,
+    'Check the interface with "ip -d link" and "ip maddr", or set "transport: udpu", which needs no multicast.',
+  );
 }
 
 export function checkBuffers(machine: Machine): Finding[] {
   return ['rmem_max', 'wmem_max'].flatMap((name) => {
     const limit = Number(machine.read(`/proc/sys/net/core/${name}`));
     if (!(limit > 0) || limit >= SOCKET_BUFFER) return [];
-    return [
-      {
-        severity: 'warning' as const,
-        what: `net.core.${name} limits socket buffers to ${limit} bytes, so packets are lost under load.`,
-        hint: `sysctl -w net.core.${name}=${SOCKET_BUFFER} raises the limit until the next boot, a line in /etc/sysctl.d permanently. A daemon with CAP_NET_ADMIN does not need that.`,
-      },
-    ];
+    return oneWarning(
+      `net.core.${name} limits socket buffers to ${limit} bytes, so packets are lost under load.`,
+      `sysctl -w net.core.${name}=${SOCKET_BUFFER} raises the limit until the next boot, a line in /etc/sysctl.d permanently. A daemon with CAP_NET_ADMIN does not need that.`,
+    );
   });
 }
 
 export function checkSharedMemory(machine: Machine): Finding[] {
   const free = machine.freeSpace('/dev/shm');
   if (free === undefined || free >= SHARED_MEMORY) return [];
-  return [
-    {
-      severity: 'error',
-      what: `/dev/shm is full (${free} bytes are free): programs that use corosync's libraries, such as Pacemaker, cannot connect.`,
-      hint: 'Delete what fills it ("du -sh /dev/shm/*"), or enlarge it: mount -o remount,size=1G /dev/shm',
-    },
-  ];
+  return oneError(
+    `/dev/shm is full (${free} bytes are free): programs that use corosync's libraries, such as Pacemaker, cannot connect.`,
+    'Delete what fills it ("du -sh /dev/shm/*"), or enlarge it: mount -o remount,size=1G /dev/shm',
+  );
 }
 
 /** @param failure why the daemon could not lock its code */
 export function checkLockedCode(failure: string | undefined): Finding[] {
   if (failure === undefined) return [];
-  return [
-    {
-      severity: 'warning',
-      what: `The daemon has not locked its code in memory (${failure}): when memory is short it waits for the disk, and may be evicted.`,
-      hint: 'Set LimitMEMLOCK=infinity in its unit, or give it CAP_IPC_LOCK (Docker: --cap-add IPC_LOCK), and restart it.',
-    },
-  ];
+  return oneWarning(
+    `The daemon has not locked its code in memory (${failure}): when memory is short it waits for the disk, and may be evicted.`,
+    'Set LimitMEMLOCK=infinity in its unit, or give it CAP_IPC_LOCK (Docker: --cap-add IPC_LOCK), and restart it.',
+  );
 }
 
 /** @param refusal why the daemon does not run under SCHED_RR, although it has asked for that */
 export function checkRealtime(refusal: string | undefined): Finding[] {
   if (refusal === undefined) return [];
-  return [
-    {
-      severity: 'warning',
-      what: `The daemon has no real-time priority (${refusal}): on a busy host it delays the token, and may be evicted. [COTERIE_W_REALTIME]`,
-      hint: 'Set LimitRTPRIO=2 in its unit, or give it CAP_SYS_NICE (Docker: --cap-add SYS_NICE), and restart it. If its cgroup has no real-time budget, set system.move_to_root_cgroup.',
-    },
-  ];
+  return oneWarning(
+    `The daemon has no real-time priority (${refusal}): on a busy host it delays the token, and may be evicted. [COTERIE_W_REALTIME]`,
+    'Set LimitRTPRIO=2 in its unit, or give it CAP_SYS_NICE (Docker: --cap-add SYS_NICE), and restart it. If its cgroup has no real-time budget, set system.move_to_root_cgroup.',
+  );
 }
 
 /** Warns of an unsynchronised clock. The ring needs no common time, but a person who compares two nodes' logs does. */
 export function checkClock(machine: Machine): Finding[] {
   if (machine.ask('timedatectl', 'show', '--property=NTPSynchronized', '--value') !== 'no') return [];
-  return [
-    {
-      severity: 'warning',
-      what: "This machine's clock is not synchronised: its log timestamps do not match those of other nodes.",
-      hint: 'Run "timedatectl set-ntp true", or install chrony.',
-    },
-  ];
+  return oneWarning(
+    "This machine's clock is not synchronised: its log timestamps do not match those of other nodes.",
+    'Run "timedatectl set-ntp true", or install chrony.',
+  );
 }
 
 /** Finds rules that drop packets. Only the other nodes can tell whether these are packets of the ring. */
@@ -146,11 +126,8 @@ export function checkFirewall(
   const ports = links ?? [local.port || transportSettings.interface.mcastport];
   const one = ports.length === 1;
   const { protocol = 'udp' } = capabilities;
-  return [
-    {
-      severity: 'warning',
-      what: 'The firewall of this machine drops some packets, perhaps those of the ring.',
-      hint: `Open ${protocol.toUpperCase()} port${one ? '' : 's'} ${ports.join(', ')} to the other nodes in both directions, for example: nft add rule inet filter input ${protocol} dport ${one ? ports[0] : `{ ${ports.join(', ')} }`} accept`,
-    },
-  ];
+  return oneWarning(
+    'The firewall of this machine drops some packets, perhaps those of the ring.',
+    `Open ${protocol.toUpperCase()} port${one ? '' : 's'} ${ports.join(', ')} to the other nodes in both directions, for example: nft add rule inet filter input ${protocol} dport ${one ? ports[0] : `{ ${ports.join(', ')} }`} accept`,
+  );
 }

@@ -1,7 +1,9 @@
 import type { Finding } from '@coterie/cli-kit';
 import { HistoryClient } from '@coterie/engine-history/client';
 import { CsError, type NodeId } from '@coterie/sdk';
-import { ServiceError } from '@coterie/sdk/client';
+import { unless } from '@coterie/sdk/client';
+import { oneWarning } from '../one-finding.js';
+import { namedNodes } from '../status/link-findings.js';
 import type { Snapshot } from '../status/snapshot.js';
 
 /** The packages of a node's plugins, by the names of the plugins. */
@@ -18,21 +20,18 @@ export async function checkClusterPlugins(
   let why = 'it needs a later release than 0.1.4';
   try {
     await using history = await HistoryClient.connect({ runDir, wait: 0 });
-    for (const node of ring)
-      await history.plugins(node).then(
-        (plugins) => known.set(node, plugins),
-        (error: unknown) => {
-          // Any other error may have taken a timeout, as would each further node.
-          if (!(error instanceof ServiceError && error.csError === CsError.INVALID_PARAM)) throw error;
-        },
-      );
+    for (const node of ring) {
+      // Any other error may have taken a timeout, as would each further node.
+      const plugins = await unless(undefined, [CsError.INVALID_PARAM], history.plugins(node));
+      if (plugins !== undefined) known.set(node, plugins);
+    }
   } catch (error) {
     why = (error as Error).message;
   }
   const unknown = ring.filter((node) => !known.has(node));
   const incomplete: Finding = {
     severity: 'warning',
-    what: `The comparison of plugins leaves out ${named(unknown)}: ${why}.`,
+    what: `The comparison of plugins leaves out ${namedNodes(unknown)}: ${why}.`,
     hint: 'Run "coterie plugins" there. A node answers only if it runs @coterie/engine-history.',
   };
   return [...missingPlugins(known), ...(unknown.length > 0 ? [incomplete] : [])];
@@ -49,16 +48,9 @@ export function missingPlugins(nodes: ReadonlyMap<NodeId, Plugins>): Finding[] {
       !packageName.startsWith('@coterie/') || having.some((other) => isMember(other) === isMember(node));
     const lacking = ids.filter((node) => !having.includes(node) && isExpected(node));
     if (lacking.length === 0) return [];
-    return [
-      {
-        severity: 'warning',
-        what: `The plugin ${name} (${packageName}) is missing on ${named(lacking)}, but runs on ${named(having)}.`,
-        hint: 'Unless that is intended, install it there and restart. A call hook guards only the nodes that run it.',
-      },
-    ];
+    return oneWarning(
+      `The plugin ${name} (${packageName}) is missing on ${namedNodes(lacking)}, but runs on ${namedNodes(having)}.`,
+      'Unless that is intended, install it there and restart. A call hook guards only the nodes that run it.',
+    );
   });
-}
-
-function named(nodes: readonly NodeId[]): string {
-  return `${nodes.length === 1 ? 'node' : 'nodes'} ${nodes.join(', ')}`;
 }

@@ -1,5 +1,6 @@
 import { isIP } from 'node:net';
 import type { Finding } from '@coterie/cli-kit';
+import { oneError, oneWarning } from '../one-finding.js';
 import type { NetworkSettings } from './checks.js';
 import type { Machine } from './machine.js';
 
@@ -43,23 +44,17 @@ function whyAbsent(link: number, address: string, machine: Machine): Omit<Findin
 /** Links may share `lo`: only a development cluster uses it, and it does not fail. */
 function shared(device: string, links: readonly number[]): Finding[] {
   if (links.length < 2 || device === 'lo') return [];
-  return [
-    {
-      severity: 'warning',
-      what: `Links ${links.join(', ')} use the same interface, ${device}: if it fails, all of them fail.`,
-      hint: 'Give each link a network with an interface, a cable and a switch of its own.',
-    },
-  ];
+  return oneWarning(
+    `Links ${links.join(', ')} use the same interface, ${device}: if it fails, all of them fail.`,
+    'Give each link a network with an interface, a cable and a switch of its own.',
+  );
 }
 
 function tooLong(device: string, links: readonly number[], wanted: number, machine: Machine): Finding[] {
   const mtu = Number(machine.read(`/sys/class/net/${device}/mtu`));
   if (!(mtu > 0) || wanted <= mtu) return [];
-  return [
-    {
-      severity: 'error',
-      what: `totem.knet_mtu is ${wanted}, but ${device} with link ${links.join(', ')} carries only ${mtu} bytes: larger packets are dropped.`,
-      hint: `Remove knet_mtu, and the daemon discovers the path MTU of each link; or run: ip link set ${device} mtu ${wanted}`,
-    },
-  ];
+  return oneError(
+    `totem.knet_mtu is ${wanted}, but ${device} with link ${links.join(', ')} carries only ${mtu} bytes: larger packets are dropped.`,
+    `Remove knet_mtu, and the daemon discovers the path MTU of each link; or run: ip link set ${device} mtu ${wanted}`,
+  );
 }

@@ -1,4 +1,5 @@
 import type { Finding } from '@coterie/cli-kit';
+import { oneWarning } from '../one-finding.js';
 import { isMember } from './link-findings.js';
 import type { Snapshot } from './snapshot.js';
 
@@ -10,13 +11,10 @@ export function connectionFindings(now: Snapshot): Finding[] {
   return pairs.flatMap(([one, other]) => {
     const outside = [one, other].find((id) => !isMember(now, id));
     if (outside === undefined && isNamed(now, one, other)) return [];
-    return [
-      {
-        severity: 'warning',
-        what: `${whoHearsWhom(now, one, other, outside)}.`,
-        hint: 'Check the firewalls, the switches and the cables between these two nodes, in both directions.',
-      },
-    ];
+    return oneWarning(
+      `${whoHearsWhom(now, one, other, outside)}.`,
+      'Check the firewalls, the switches and the cables between these two nodes, in both directions.',
+    );
   });
 }
 

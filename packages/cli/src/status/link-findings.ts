@@ -1,4 +1,5 @@
 import type { Finding } from '@coterie/cli-kit';
+import { oneWarning } from '../one-finding.js';
 import type { LinkStatus, NodeStatus, Snapshot } from './snapshot.js';
 
 /**
@@ -79,8 +80,8 @@ function otherKeys(others: readonly number[], { nodes, node, embedded }: Snapsho
   return {
     severity: 'error',
     what: thisNodeDiffers
-      ? `The key of this node differs from that of ${list(others)}: they cannot decrypt each other's packets.`
-      : `The key of ${list(others)} differs from that of this node: they cannot decrypt each other's packets.`,
+      ? `The key of this node differs from that of ${namedNodes(others)}: they cannot decrypt each other's packets.`
+      : `The key of ${namedNodes(others)} differs from that of this node: they cannot decrypt each other's packets.`,
     // After an interrupted rotation, it is the majority that has not read its key files yet.
     hint: embedded
       ? 'Give all replicas the same key. To rotate it, first give all of them the new one as secondaryKey.'
@@ -91,7 +92,7 @@ function otherKeys(others: readonly number[], { nodes, node, embedded }: Snapsho
 function missingAddress(link: number, paths: readonly Path[]): Finding {
   return {
     severity: 'warning',
-    what: `${capital(list(peers(paths)))} ${paths.length === 1 ? 'has' : 'have'} no address for link ${link}.`,
+    what: `${capital(namedNodes(peers(paths)))} ${paths.length === 1 ? 'has' : 'have'} no address for link ${link}.`,
     hint: `Add ring${link}_addr to the nodelist on every node, then run: coterie reload`,
   };
 }
@@ -106,7 +107,7 @@ function pathsDown(
   const all = down.length === paths.length && paths.length > 1;
   return {
     severity: 'warning',
-    what: `Link ${link} to ${list(peers(down))} is down: ${down[0]?.reason ?? 'no reason given'}.`,
+    what: `Link ${link} to ${namedNodes(peers(down))} is down: ${down[0]?.reason ?? 'no reason given'}.`,
     hint: `${others ? 'The other links still work. ' : ''}Check ${all ? 'the interface and cable here, and the switch' : 'the interface, the cable and the firewall there'}.`,
   };
 }
@@ -116,13 +117,10 @@ function lossy(link: number, paths: readonly Path[]): Finding[] {
   const losing = paths.filter(({ up, loss }) => up && loss !== undefined);
   if (losing.length === 0) return [];
   const rates = losing.map(({ peer, loss = 0 }) => `${Math.round(100 * loss)} % to node ${peer}`);
-  return [
-    {
-      severity: 'warning',
-      what: `Link ${link} loses packets: of the recent pings, ${rates.join(', ')}.`,
-      hint: 'Check the interfaces, cables and switch ports at both ends. If only one node reports loss to all others, begin there.',
-    },
-  ];
+  return oneWarning(
+    `Link ${link} loses packets: of the recent pings, ${rates.join(', ')}.`,
+    'Check the interfaces, cables and switch ports at both ends. If only one node reports loss to all others, begin there.',
+  );
 }
 
 /** Finds paths that carry smaller packets than others over the same link, or than any network should. */
@@ -133,13 +131,10 @@ function narrow(link: number, paths: readonly Path[]): Finding[] {
   if (thin.length === 0) return [];
   const least = Math.min(...thin.map(({ mtu = usual }) => mtu));
   const subject = thin.length === 1 ? 'The path' : 'The paths';
-  return [
-    {
-      severity: 'warning',
-      what: `${subject} to ${list(peers(thin))} over link ${link} ${thin.length === 1 ? 'carries' : 'carry'} only ${least.toLocaleString('en')} bytes.`,
-      hint: 'Packets to all nodes are fragmented to fit that path MTU. Compare the MTU of the interfaces and switches on the path.',
-    },
-  ];
+  return oneWarning(
+    `${subject} to ${namedNodes(peers(thin))} over link ${link} ${thin.length === 1 ? 'carries' : 'carry'} only ${least.toLocaleString('en')} bytes.`,
+    'Packets to all nodes are fragmented to fit that path MTU. Compare the MTU of the interfaces and switches on the path.',
+  );
 }
 
 function pathsOver({ links }: Snapshot, link: number): Path[] {
@@ -158,7 +153,7 @@ function peers(paths: readonly Path[]): number[] {
   return paths.map(({ peer }) => peer);
 }
 
-function list(nodes: readonly number[]): string {
+export function namedNodes(nodes: readonly number[]): string {
   return `node${nodes.length === 1 ? '' : 's'} ${nodes.join(', ')}`;
 }
 

@@ -1,4 +1,5 @@
 import type { Finding } from '@coterie/cli-kit';
+import { oneWarning } from '../one-finding.js';
 import type { Snapshot } from './snapshot.js';
 
 /** Names the members of each release, if the ring has several. */
@@ -10,11 +11,8 @@ export function versionFindings({ versions = {} }: Snapshot): Finding[] {
     const name = release === 'unknown' ? 'an earlier one' : release;
     return `${name} on ${nodes.length === 1 ? 'node' : 'nodes'} ${nodes.join(', ')}`;
   });
-  return [
-    {
-      severity: 'warning',
-      what: `The nodes run different releases of Coterie: ${groups.join('; ')}.`,
-      hint: 'That is expected during a rolling upgrade. To finish it, upgrade and restart the other nodes one by one.',
-    },
-  ];
+  return oneWarning(
+    `The nodes run different releases of Coterie: ${groups.join('; ')}.`,
+    'That is expected during a rolling upgrade. To finish it, upgrade and restart the other nodes one by one.',
+  );
 }
