@@ -74,9 +74,8 @@ export class CfgEngine implements Engine {
     const timeout = () => this.number('cfg.shutdown_timeout') ?? SHUTDOWN_TIMEOUT;
     this.poll = new ShutdownPoll(timers, timeout, () => this.shutDown());
     // The connection in this message is only for the sender, which knows what client has asked.
-    clusterReload.connect(() =>
-      this.outbox.send(Message.reload, lib.Reload, { node: nodeId, connection: 0n }),
-    );
+    clusterReload.announce = () =>
+      this.outbox.send(Message.reload, lib.Reload, { node: nodeId, connection: 0n });
     if (this.keys !== undefined) clusterReload.keys = this.keys;
   }
 

@@ -48,8 +48,9 @@ export class ClusterReload {
   /** The nodes that take part in the first phase; undefined while the ring is being synchronised. */
   participants: readonly NodeId[] | undefined;
   keys: KeyWatch | undefined;
-  private messages!: ReloadMessages;
-  private announce!: () => void;
+  messages!: ReloadMessages;
+  /** Sends corosync's message that makes all nodes apply their files. */
+  announce!: () => void;
   private readonly round: ChangeRound<Change, 'check' | 'synchronise' | 'apply', ReloadReport>;
 
   constructor(
@@ -64,15 +65,6 @@ export class ClusterReload {
       );
       this.end(CsError.TIMEOUT);
     });
-  }
-
-  /** @param announce sends corosync's message that makes all nodes apply their files */
-  connect(announce: () => void): void {
-    this.announce = announce;
-  }
-
-  connectChecks(messages: ReloadMessages): void {
-    this.messages = messages;
   }
 
   /** Starts a reload. `done` is called once. */

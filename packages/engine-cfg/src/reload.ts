@@ -59,11 +59,11 @@ export class ReloadEngine implements Engine {
       this.rotation.ringChanged();
       this.receiver.ringChanged();
     });
-    reload.connectChecks({
+    reload.messages = {
       check: (round) => outbox.send(ReloadMessage.check, Check, { round }),
       verdict: (asker, round, report) =>
         outbox.send(ReloadMessage.verdict, Verdict, { asker, round, report }),
-    });
+    };
   }
 
   @Request(ReloadRequest.reload, empty, { flowControl: true })

@@ -156,7 +156,7 @@ describe('cfg', () => {
       const keys = { underway: true, proceed: () => undefined };
       let checks = 0;
       node.reload.keys = keys;
-      node.reload.connectChecks({ check: () => checks++, verdict: () => undefined });
+      node.reload.messages = { check: () => checks++, verdict: () => undefined };
       node.reload.synchronised([1, 2]);
       node.request(node.client(), CfgRequest.reload);
       for (let now = 0; now < 30_000; now += 100) {

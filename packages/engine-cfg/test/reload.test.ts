@@ -41,11 +41,11 @@ function cluster(...reports: readonly ReloadReport[]) {
     reload.synchronised(reports.map((_, other) => other + 1));
     const send = (deliver: (to: ClusterReload, node: number) => void) =>
       nodes.forEach((to, other) => deliver(to, other + 1));
-    reload.connect(() => send((to, node) => void to.apply(node === i + 1)));
-    reload.connectChecks({
+    reload.announce = () => send((to, node) => void to.apply(node === i + 1));
+    reload.messages = {
       check: (round) => send((to) => void (world.heard && to.check(i + 1, round, `${i + 1} ${round}`))),
       verdict: (asker, round, said) => send((to, node) => node === asker && to.verdict(i + 1, round, said)),
-    });
+    };
     return reload;
   });
   return { ...world, world, nodes };
@@ -121,7 +121,7 @@ describe('a reload of the cluster', () => {
   it('asks all nodes about their keys with the same challenge, and with a new one each time', () => {
     const asked: unknown[] = [];
     const check = (...[, , challenge]: Parameters<ClusterReload['check']>) => void asked.push(challenge);
-    const reload = { check, connectChecks: nothing } as unknown as ClusterReload;
+    const reload = { check } as unknown as ClusterReload;
     const view = { ring: { representative: 1, sequence: 44 }, members: [1, 2] };
     for (const nodeId of [1, 2]) {
       const engine = new ReloadEngine(
@@ -212,7 +212,7 @@ describe('a reload of the cluster', () => {
   it('does not time out while the files are being applied', async () => {
     const { nodes, timers } = cluster(fine, fine);
     let announced = false;
-    nodes[0]!.connect(() => (announced = true));
+    nodes[0]!.announce = () => (announced = true);
     const outcome = begin(nodes[0]!);
     await new Promise(setImmediate);
     assert.ok(announced);
