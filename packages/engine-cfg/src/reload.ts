@@ -43,6 +43,8 @@ export class ReloadEngine implements Engine {
   private readonly rotation: KeyRotation;
   private readonly receiver: KeyReceiver;
   private readonly outbox: Outbox;
+  /** The members of the ring in which this node has last had the files checked. */
+  private asked: readonly NodeId[] = [];
 
   constructor(
     @inject(Cluster) private readonly cluster: Cluster,
@@ -68,7 +70,6 @@ export class ReloadEngine implements Engine {
 
   @Request(ReloadRequest.reload, empty, { flowControl: true })
   onReload(_: undefined, client: Client): void {
-    const { members } = this.cluster.view;
     this.reload.begin((error, nodes, files) => {
       // An error in a file is part of the result. The request fails only if there was no result at all.
       const hasResult = error === CsError.OK || nodes.some(({ errors }) => errors.length > 0);
@@ -76,7 +77,7 @@ export class ReloadEngine implements Engine {
       const result = {
         applied: error === CsError.OK,
         nodes,
-        ...files?.summary(members),
+        ...files?.summary(this.asked),
       };
       client.respond(ReloadResponse.reload, CsError.OK, ReloadAnswer, { result });
     });
@@ -112,7 +113,8 @@ export class ReloadEngine implements Engine {
 
   @Delivery(ReloadMessage.check, Check)
   onCheck({ round }: Infer<typeof Check>, from: NodeId): void {
-    const { ring } = this.cluster.view;
+    const { ring, members } = this.cluster.view;
+    if (from === this.cluster.nodeId) this.asked = members;
     void this.reload.check(from, round, `${formatRing(ring)} ${from} ${round}`);
   }
 

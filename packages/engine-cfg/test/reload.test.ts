@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import {
   CsError,
+  type Client,
   type Cluster,
   type ConfigurationFile,
   type Logger,
@@ -9,6 +10,7 @@ import {
 } from '@coterie/sdk';
 import { FakeOutbox } from '@coterie/test-support';
 import { ClusterReload, type Done } from '../dist/cluster-reload.js';
+import { FileComparison } from '../dist/file-comparison.js';
 import { KeyRotation } from '../dist/key-rotation.js';
 import { ReloadMessage } from '../dist/reload-wire.js';
 import { ReloadEngine } from '../dist/reload.js';
@@ -136,6 +138,30 @@ describe('a reload of the cluster', () => {
     }
     assert.deepEqual(asked.slice(0, 3), asked.slice(3));
     assert.equal(new Set(asked).size, 3);
+  });
+
+  it('is summarised for the ring that has checked the files, and not for an earlier or a later one', () => {
+    let done!: Done;
+    const reload = { begin: (given: Done) => (done = given), check: nothing };
+    const view = (...members: number[]) => ({ ring: { representative: 1, sequence: 44 }, members });
+    const ring = { nodeId: 1, view: view(1, 2) };
+    const engine = new ReloadEngine(
+      ring as unknown as Cluster,
+      reload as unknown as ClusterReload,
+      new FakeOutbox({} as Cluster),
+      { timer: nothing } as unknown as Timers,
+    );
+    const answers: unknown[] = [];
+    const respond = (...[, , , answer]: unknown[]) => answers.push(answer);
+    engine.onReload(undefined, { respond } as unknown as Client);
+    ring.view = view(1, 3);
+    engine.onCheck({ round: 1 }, 1);
+    ring.view = view(1, 2, 3);
+    const files = new FileComparison();
+    const settings = { nodelist: '1 2 3' };
+    for (const node of [1, 3]) files.add(node, { ...fine, settings });
+    done(CsError.OK, [], files);
+    assert.deepEqual(answers, [{ result: { applied: true, nodes: [], unreached: [2] } }]);
   });
 
   it('waits until the last change of keys has finished on all nodes', async () => {
