@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import {
   CsError,
+  type Client,
   type Cluster,
   type ConfigurationFile,
   type Logger,
@@ -9,6 +10,7 @@ import {
 } from '@coterie/sdk';
 import { FakeOutbox } from '@coterie/test-support';
 import { ClusterReload, type Done } from '../dist/cluster-reload.js';
+import { FileComparison } from '../dist/file-comparison.js';
 import { KeyRotation } from '../dist/key-rotation.js';
 import { ReloadMessage } from '../dist/reload-wire.js';
 import { ReloadEngine } from '../dist/reload.js';
@@ -41,11 +43,11 @@ function cluster(...reports: readonly ReloadReport[]) {
     reload.synchronised(reports.map((_, other) => other + 1));
     const send = (deliver: (to: ClusterReload, node: number) => void) =>
       nodes.forEach((to, other) => deliver(to, other + 1));
-    reload.connect(() => send((to, node) => void to.apply(node === i + 1)));
-    reload.connectChecks({
+    reload.announce = () => send((to, node) => void to.apply(node === i + 1));
+    reload.messages = {
       check: (round) => send((to) => void (world.heard && to.check(i + 1, round, `${i + 1} ${round}`))),
       verdict: (asker, round, said) => send((to, node) => node === asker && to.verdict(i + 1, round, said)),
-    });
+    };
     return reload;
   });
   return { ...world, world, nodes };
@@ -121,7 +123,7 @@ describe('a reload of the cluster', () => {
   it('asks all nodes about their keys with the same challenge, and with a new one each time', () => {
     const asked: unknown[] = [];
     const check = (...[, , challenge]: Parameters<ClusterReload['check']>) => void asked.push(challenge);
-    const reload = { check, connectChecks: nothing } as unknown as ClusterReload;
+    const reload = { check } as unknown as ClusterReload;
     const view = { ring: { representative: 1, sequence: 44 }, members: [1, 2] };
     for (const nodeId of [1, 2]) {
       const engine = new ReloadEngine(
@@ -136,6 +138,30 @@ describe('a reload of the cluster', () => {
     }
     assert.deepEqual(asked.slice(0, 3), asked.slice(3));
     assert.equal(new Set(asked).size, 3);
+  });
+
+  it('is summarised for the ring that has checked the files, and not for an earlier or a later one', () => {
+    let done!: Done;
+    const reload = { begin: (given: Done) => (done = given), check: nothing };
+    const view = (...members: number[]) => ({ ring: { representative: 1, sequence: 44 }, members });
+    const ring = { nodeId: 1, view: view(1, 2) };
+    const engine = new ReloadEngine(
+      ring as unknown as Cluster,
+      reload as unknown as ClusterReload,
+      new FakeOutbox({} as Cluster),
+      { timer: nothing } as unknown as Timers,
+    );
+    const answers: unknown[] = [];
+    const respond = (...[, , , answer]: unknown[]) => answers.push(answer);
+    engine.onReload(undefined, { respond } as unknown as Client);
+    ring.view = view(1, 3);
+    engine.onCheck({ round: 1 }, 1);
+    ring.view = view(1, 2, 3);
+    const files = new FileComparison();
+    const settings = { nodelist: '1 2 3' };
+    for (const node of [1, 3]) files.add(node, { ...fine, settings });
+    done(CsError.OK, [], files);
+    assert.deepEqual(answers, [{ result: { applied: true, nodes: [], unreached: [2] } }]);
   });
 
   it('waits until the last change of keys has finished on all nodes', async () => {
@@ -212,7 +238,7 @@ describe('a reload of the cluster', () => {
   it('does not time out while the files are being applied', async () => {
     const { nodes, timers } = cluster(fine, fine);
     let announced = false;
-    nodes[0]!.connect(() => (announced = true));
+    nodes[0]!.announce = () => (announced = true);
     const outcome = begin(nodes[0]!);
     await new Promise(setImmediate);
     assert.ok(announced);
