@@ -205,6 +205,15 @@ describe('the roster of one replica', () => {
         assert.equal(hasClaimed(), isAwake);
       });
 
+    it('and listens anew when it learns of quorum after more than five seconds without', () => {
+      run(PEER_TIMEOUT_MS, noRing);
+      run(1, ring);
+      run(PEER_TIMEOUT_MS, ring);
+      assert.equal(hasClaimed(), false);
+      run(1, ring);
+      assert.equal(hasClaimed(), true);
+    });
+
     it('at once if its holder has released it', () => {
       hear(3, { claims: [claim(3, 3, { released: true })] });
       run(1, ring);
@@ -248,7 +257,8 @@ describe('the roster of one replica', () => {
     it(`takes the id of a holder that ${evidence} and that it has never heard, after listening for ${waitMs} ms`, () => {
       if (quorate.length === 0) list(ME, 2, 3);
       const report = (): void => [2, 3].forEach((host) => hear(host, { quorate }));
-      hear(2, { claims: [claim(1), claim(2), claim(3)] });
+      hear(2, { claims: [claim(1), claim(2), claim(3)], quorate });
+      step();
       run(waitMs, report);
       assert.equal(own().includes(1), false);
       run(1, report);
