@@ -72,7 +72,7 @@ export class RingLog {
   get summary(): LogSummary {
     const { base, ring, index, nonce, lastWrite, commit, forces } = this;
     const all = index === 0 ? base.rings : [...base.rings, { ring, index, nonce }];
-    const rings = all.length > MAX_RINGS ? all.slice(-MAX_RINGS) : all;
+    const rings = all.slice(-MAX_RINGS);
     const since = rings.length < all.length ? rings[0]!.ring : base.since;
     return { since, lastWrite, commit, forces, rings };
   }
