@@ -125,7 +125,6 @@ export class Lease {
 
   /** Records the nodes that this node has adopted from a member's failed list. */
   adopted(nodes: NodeSet): void {
-    if (!this.applies) return;
     this.adoptedLeases = this.joined(this.adoptedLeases, {
       nodes,
       until: this.r.ports.clock.now() + this.protects(nodes),
@@ -334,7 +333,7 @@ export class Lease {
     const lost = this.renewals.areSupported
       ? this.renewals.expired(others, now + margin)
       : this.silence.unreached(others, now, graceMs);
-    if (lost.length === 0 || this.possible(without(alive, lost))) return;
+    if (this.possible(without(alive, lost))) return;
     this.early = this.joined(this.early, { nodes: lost, until: now + this.protects(lost) });
     r.membership.declareFailed(lost, 'cutOff');
     this.isQuorumImpossible = true;
