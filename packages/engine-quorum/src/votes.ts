@@ -147,7 +147,6 @@ export class Votes {
 
   /** Records a member's report about itself. Returns false if the table of nodes is full. */
   takeReport(from: NodeId, report: NodeReport): boolean {
-    const known = this.nodes.get(from) !== undefined;
     const node = this.nodes.enter(from);
     if (!node) return false;
     const { votes, expectedVotes, flags, state } = node;
@@ -163,7 +162,6 @@ export class Votes {
       leads || this.fixed.trackExpectedVotes ? report.expectedVotes : this.self.expectedVotes;
     if (node.votes > 1) this.lastManStanding = false;
     if (
-      !known ||
       node === this.self ||
       (report.flags & NodeFlag.first) !== 0 ||
       votes !== node.votes ||
@@ -276,12 +274,9 @@ export class Votes {
   /** Decides whether this partition is quorate (are_we_quorate in votequorum.c). */
   private decide(totalVotes: number): void {
     const expected = this.self.expectedVotes;
-    if (this.rules.waitForAll && this.waitingForAll) {
-      if (totalVotes !== expected) {
-        this.reason = `waiting for all: ${totalVotes} of ${expected} votes were seen`;
-        return;
-      }
-      this.setWaiting(false);
+    if (this.rules.waitForAll && this.waitingForAll && totalVotes !== expected) {
+      this.reason = `waiting for all: ${totalVotes} of ${expected} votes were seen`;
+      return;
     }
     this.quorate = totalVotes >= this.quorum;
     this.reason = `${totalVotes} of ${expected} votes, quorum is ${this.quorum}`;
