@@ -11,14 +11,19 @@ export const MUTATED = {
   'packages/contract/src/replication/log-summary.ts': ['log-summary'],
   // Election and epochs
   'packages/contract/src/replication/delegation.ts': ['delegation'],
-  'packages/contract/src/replication/election.ts': ['voter-change', 'state-position'],
-  'packages/contract/src/replication/epoch-decision.ts': ['voter-change', 'state-position'],
-  'packages/contract/src/replication/conflicts.ts': ['voter-change'],
+  'packages/contract/src/replication/election.ts': ['election'],
+  'packages/contract/src/replication/epoch-decision.ts': [
+    'epoch-decision',
+    'spares',
+    'voter-change',
+    'state-position',
+  ],
+  'packages/contract/src/replication/conflicts.ts': ['conflicts', 'spares', 'voter-change'],
   // The store's writes
   'packages/contract/src/replication/store-writer.ts': ['store-writer'],
   'packages/store-leveldb/src/database.ts': ['database'],
   // Leases
-  'packages/totem/src/ring/failure/lease.ts': ['quarantine.long'],
+  'packages/totem/src/ring/failure/lease.ts': ['lease-boundaries'],
   'packages/engine-sam/src/lease.ts': ['singleton'],
   // Locks and fencing tokens
   'packages/engine-locks/src/lock-table.ts': ['lock-table'],
@@ -29,12 +34,13 @@ export const MUTATED = {
   'packages/engine-quorum/src/votes.ts': [
     'votes',
     'vote-boundaries',
+    'rule-boundaries',
     'votequorum',
     'device',
     'early-loss',
     'explain',
   ],
-  'packages/engine-quorum/src/rules.ts': ['rules', 'votequorum'],
+  'packages/engine-quorum/src/rules.ts': ['rule-boundaries', 'rules', 'votequorum'],
   // Singletons
   'packages/engine-sam/src/singleton/singleton.ts': ['singleton'],
   // Discovery
@@ -42,10 +48,10 @@ export const MUTATED = {
   'packages/member/src/discovery/turns.ts': ['turns'],
   'packages/member/src/discovery/datagram.ts': ['datagram'],
   // The counts and lifetimes of the web adapters
-  'packages/web/src/engine/hits.ts': ['engine', 'budgets.long'],
-  'packages/web/src/engine/shared-counters.ts': ['engine', 'budgets.long'],
-  'packages/web/src/engine/sessions.ts': ['engine', 'budgets.long'],
-  'packages/web/src/engine/rows.ts': ['engine', 'budgets.long'],
+  'packages/web/src/engine/hits.ts': ['handlers'],
+  'packages/web/src/engine/shared-counters.ts': ['handlers'],
+  'packages/web/src/engine/sessions.ts': ['handlers'],
+  'packages/web/src/engine/rows.ts': ['handlers'],
 };
 
 /** @param {string} source @returns {string} */
