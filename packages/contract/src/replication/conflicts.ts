@@ -84,8 +84,8 @@ function mayReplace(winner: Report, loser: Report, changed: boolean, reports: Re
 }
 
 /**
- * Whether a state from the rollout of an engine must not replace the writes of another history. Its nodes were absent when
- * that one was founded: the voters had forgotten them, or discovery had given them up.
+ * Whether `own`, which was founded during the engine's rollout, must not replace the writes of `other`. `other` was
+ * founded while the nodes of `own` were absent and no longer awaited, so it is the cluster's history.
  */
 function mustYield(own: Report, other: Report, reports: Reports): boolean {
   if (!allHave(reports, Flag.discovers))

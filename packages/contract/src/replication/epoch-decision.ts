@@ -52,7 +52,7 @@ export class EpochDecision {
   writable = false;
   /** The members whose votes count. The others are learners. */
   readonly voting = new Set<NodeId>();
-  /** The former ids whose votes members have kept, each with that member. */
+  /** For each former id whose vote a member still casts after it has moved to another id: that member. */
   readonly moved = new Map<NodeId, NodeId>();
   readonly reports: Map<NodeId, Report>;
   private catchingUp = false;
@@ -105,7 +105,7 @@ export class EpochDecision {
     return [...all].filter((node) => !this.isPresent(node)).sort((a, b) => a - b);
   }
 
-  /** Whether a spare is absent that may have the state. Until an engine is rolled out, its configuration may lack that spare. */
+  /** Whether to wait for a spare that discovery lists but the ring lacks. During a rollout, it may have the only state. */
   get awaitsSpares(): boolean {
     if (!this.every(Flag.discovers) || this.every(Flag.allPresent)) return false;
     return !isRolledOut(this.config, longestList(this.reports));
@@ -311,7 +311,7 @@ export class EpochDecision {
 
   /** Returns the ids for which these members vote, apart from delegations. */
   private votesOf(members: readonly NodeId[]): ReadonlySet<NodeId> {
-    // Once another process has been promoted under a former id, the vote is that one's.
+    // If another process now votes under the former id, the member that has moved no longer casts that vote.
     const kept = [...this.moved].filter(([id, member]) => members.includes(member) && !this.voting.has(id));
     return new Set([...members.filter((node) => this.voting.has(node)), ...kept.map(([id]) => id)]);
   }

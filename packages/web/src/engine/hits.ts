@@ -56,7 +56,7 @@ export function removeRow(context: Context, name: Name, id: string): boolean {
   return remove(context, name, id);
 }
 
-/** Removes the counts whose timers would never be due: see `live`. It checks the table once, a page with each hit. */
+/** Removes the counts that 0.1.7 stored with a string as their expiry, which never expire. Each hit checks one page, once. */
 function removeInvalidRows(context: Context): void {
   const checked = context.budgets.get('hits')?.checked ?? '';
   if (checked === true) return;

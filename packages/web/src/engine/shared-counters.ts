@@ -6,7 +6,8 @@
  * count moves to the counters, so a flood displaces its own keys first. The counters of one period, which is as long as
  * a window, also count during the next. So each hit counts for at least a window.
  *
- * Nodes of 0.1.7 know only the counters. So each hit is added there too, and to a second array, which is subtracted.
+ * Nodes of 0.1.7 read only the counters, so a hit in a slot is added there too. A second array counts those hits,
+ * and this release subtracts it.
  */
 import { createHash } from 'node:crypto';
 import { budgetOf } from './budgets.js';
@@ -16,7 +17,7 @@ import { live, type Context, type Reading, type Slot } from './tables.js';
 const BUCKETS = 1024;
 const COUNTERS_IN_ROW = 64;
 const MAX_SLOTS = 64;
-/** More than a slot takes, so that those of a scope stay below the limiter's budget. */
+/** An upper bound of a slot's size, so that the slots of one scope fit into the limiter's budget. */
 const SLOT_BYTES = 40;
 
 interface Place {
