@@ -88,7 +88,11 @@ class Exercise {
     if (isScheduled && !(await this.isDone(key))) {
       await using operator = deployment.client(1);
       await operator.call('$retry', {});
-      await deployment.until(() => this.isDone(key), `the corrected ${key}`);
+      await deployment.until(async () => {
+        // A node remembers a failed trial for 10 s. A correction of the code would have restarted it, unlike this file.
+        if (kind === 'timer' && MISTAKES[name]!.costsNode) await operator.call('$retry', {});
+        return this.isDone(key);
+      }, `the corrected ${key}`);
     }
     assert.deepEqual(await client['missing']!(this.acknowledged), []);
   }
