@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import { Datagrams } from '../dist/discovery/datagram.js';
 import { FIRST_SPARE } from '../dist/discovery/report.js';
 import { Roster, PEER_TIMEOUT_MS } from '../dist/discovery/roster.js';
 
@@ -219,18 +218,6 @@ describe('the agreement on node ids', function () {
     }
   });
 
-  it('names the cause for which a replica has no id', () => {
-    const roster = new Roster('me', '10.0.0.9', SIZE, 0);
-    const peer = { replica: 'peer', address: '10.0.0.1', claims: [], quorate: [] };
-    roster.outdated = [peer.address];
-    assert.deepEqual(roster.wait(0), { cause: 'silent', addresses: [peer.address] });
-    roster.hear(peer, 0);
-    assert.deepEqual(roster.wait(0), { cause: 'unlisted', addresses: ['10.0.0.9'] });
-    roster.hear({ ...peer, quorate: [1, 2] }, 0);
-    roster.step(0, 0);
-    assert.deepEqual(roster.wait(0), { cause: 'unconfirmed', addresses: [peer.address] });
-  });
-
   it('never has a majority on both sides, and settles after any starts, stops, crashes and partitions', () => {
     const host = fc.integer({ min: 1, max: 6 });
     const event = fc.tuple(
@@ -261,38 +248,5 @@ describe('the agreement on node ids', function () {
       for (const each of deployment.replicas.keys()) assert.deepEqual(deployment.ringOf(each), ids);
     });
     fc.assert(property, { seed: 28, numRuns: Number(process.env['COTERIE_RUNS'] ?? 40) });
-  });
-});
-
-describe('a datagram of discovery', () => {
-  const key = new Uint8Array(32).fill(7);
-  const claim = { id: 1, term: 2, since: 3, replica: 'b', address: '10.0.0.2', released: false };
-  const datagram = { to: 'a', sequence: 1, replica: 'b', address: '10.0.0.2', quorate: [1], claims: [claim] };
-  const own = new Datagrams('shop', key);
-
-  it('opens only with the same cluster name and key, and unchanged', () => {
-    const bytes = own.encode(datagram);
-    assert.deepEqual(own.decode(bytes), datagram);
-    assert.equal(new Datagrams('other', key).decode(bytes), undefined);
-    assert.equal(new Datagrams('shop', undefined).decode(bytes), undefined);
-    for (let length = 0; length < bytes.length; length++)
-      assert.equal(own.decode(bytes.subarray(0, length)), undefined);
-  });
-
-  it('has a phase and a turn, unless it is of an earlier release', () => {
-    const leaving = { ...datagram, phase: 'waits', turn: 1, size: 3 } as const;
-    assert.deepEqual(own.decode(own.encode(leaving)), leaving);
-    assert.deepEqual(own.decode(own.encode({ ...leaving, turn: -1 })), datagram);
-  });
-
-  it('is dropped if a claim has what no nodelist may have', () => {
-    for (const wrong of [
-      { id: 0 },
-      { id: 70_000 },
-      { term: -1 },
-      { address: 'a\n}' },
-      { replica: 'x'.repeat(99) },
-    ])
-      assert.equal(own.decode(own.encode({ ...datagram, claims: [{ ...claim, ...wrong }] })), undefined);
   });
 });

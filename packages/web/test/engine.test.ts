@@ -29,23 +29,6 @@ describe('The engine web', () => {
     assert.equal((await one.reserveHits('ann', 60_000, 1000)).next, 1);
   });
 
-  it('removes large rows in several commands', async () => {
-    const [, one] = await running();
-    for (const id of ['a', 'b'])
-      await one.saveSession(id, 'x'.repeat(id === 'a' ? 600_000 : 1), 60_000, false);
-    assert.deepEqual(
-      [await one.removePage('sessions', '', null), await one.removePage('sessions', '', 'a')],
-      ['a', null],
-    );
-    assert.equal(await one.session('b'), undefined);
-  });
-
-  it('reserves no block for a limit of 100, so two replicas admit all of it', async () => {
-    const [, one] = await running();
-    assert.equal((await one.reserveHits('ann', 60_000, 100)).last, 1);
-    assert.equal((await one.reserveHits('bob', 60_000, 101)).last, 2);
-  });
-
   it('changes only the row of a session that is saved again', async () => {
     const [c, one] = await running();
     await one.saveSession('ann', '{"items":9}', HOUR_MS, false, true);

@@ -267,6 +267,11 @@ describe('The handlers of the engine web', () => {
     );
 
     it(
+      'reserve no block for a limit of 100, so two replicas admit all of it',
+      test((s) => assert.deepEqual([hit(s, ' a', 100).last, hit(s, ' b', 101).last], [1, 2])),
+    );
+
+    it(
       'take hits back down to 0, and keep the window',
       test((s) => {
         hit(s, ' a');
