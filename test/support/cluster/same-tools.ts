@@ -42,6 +42,8 @@ export function comparable(
   }
   return (
     text
+      // corosync-cpgtool pads the process ids, whose numbers of digits may differ.
+      .replace(/\t +(P\d\t)/g, '\t$1')
       .replace(/^(Date: +).*/gm, '$1now')
       // The sequence counts the rings since the first start.
       .replace(/^(Ring ID: +\d+\.)[0-9a-f]+/gm, '$1S')
