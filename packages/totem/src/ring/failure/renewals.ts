@@ -7,6 +7,8 @@ import { INTERVAL_PER_NODE_MS } from './pings.js';
 
 /** The number of times per interval that an unanswered renewal is repeated. */
 const ATTEMPTS_PER_INTERVAL = 4;
+/** A round's renewals grow with the square of its nodes. So does their interval, up to half of a grant's length. */
+const SPREAD_NODES = 40;
 
 export type RenewalContext = FailureContext<'arena' | 'joinPace' | 'failureTimeout'>;
 
@@ -33,7 +35,9 @@ export class Renewals {
   /** Asks those of these nodes whose last grant is an interval old, and discards the grants of all others. */
   ask(nodes: NodeSet, now: number): void {
     for (const id of this.grants.keys()) if (!nodes.includes(id)) this.grants.delete(id);
-    const interval = Math.max(this.r.joinPace.maxInterval, INTERVAL_PER_NODE_MS * nodes.length);
+    const { joinPace, settings } = this.r;
+    const spread = settings.consensus * Math.min(1 / 2, (nodes.length / SPREAD_NODES) ** 2);
+    const interval = Math.max(joinPace.maxInterval, INTERVAL_PER_NODE_MS * nodes.length, spread);
     if (now - this.lastAt < interval / ATTEMPTS_PER_INTERVAL) return;
     this.firstAt = Math.min(this.firstAt, now);
     this.lastAt = now;
