@@ -99,6 +99,16 @@ describe("The end of a node's own lease", () => {
     assert.deepEqual([recovering(besideCorosync()), recovering(new LoneLease())], [undefined, 870]);
   });
 
+  it('after its resignation follows the last join too, because the node asks for no grants', () => {
+    const resigned = (): LoneLease => gathering().fail(2, 3).at(320).meet(1, 2, 3);
+    const node = resigned().at(800);
+    node.r.peers.joinedAt.record(2, 800);
+    assert.deepEqual([node.resignations, cutOff(node), cutOff(resigned())], [[[1]], 800 + 600 - 30, 870]);
+    const recovering = resigned();
+    recovering.r.state = 'recovery';
+    assert.equal(cutOff(recovering), undefined);
+  });
+
   it('makes a token stale that comes after its timeout, on the same ring and with a provider', () => {
     const isOverdue = (node: LoneLease, time: number): boolean => node.at(time).lease.tokenIsOverdue;
     assert.deepEqual(

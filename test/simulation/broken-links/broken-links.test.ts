@@ -20,7 +20,10 @@ const SMALLER_THAN_RELEASED: Readonly<Record<string, readonly string[]>> = {
   'vvnnn running': ['2-3 2-5 3-4 3-5'],
 };
 /** Here each retry also loses a commit token, which is sent just before the joins of further nodes arrive. */
-const SLOWER_THAN_RELEASED: typeof SMALLER_THAN_RELEASED = { 'vnnnn running': ['1-3 1-4 2-3 2-5 3-5 4-5'] };
+const SLOWER_THAN_RELEASED: typeof SMALLER_THAN_RELEASED = {
+  'vvvnn running': ['1-3 2-4 2-5 3-5 4-5'],
+  'vnnnn running': ['1-3 1-4 2-3 2-5 3-5 4-5'],
+};
 
 describe('With any broken links that leave a majority of the voters (v) connected', function () {
   this.timeout(600_000);

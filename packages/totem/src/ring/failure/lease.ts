@@ -297,8 +297,8 @@ export class Lease {
   }
 
   private hasEnded(now: number): boolean {
-    // Other software sends no joins during recovery, so its silence is no evidence then.
-    if (this.r.state === 'recovery' && !this.renewals.areSupported) return false;
+    // Nodes send no joins during recovery, so their silence is no evidence then.
+    if (this.r.state === 'recovery' && !this.usesRenewals) return false;
     return now >= Math.max(this.endsAt, this.listensUntil);
   }
 
@@ -330,7 +330,7 @@ export class Lease {
     if (!this.hasEnded(now)) return;
     const others = without(alive, [r.me]);
     const graceMs = Math.max(r.settings.consensus - margin, r.settings.token + margin);
-    const lost = this.renewals.areSupported
+    const lost = this.usesRenewals
       ? this.renewals.expired(others, now + margin)
       : this.silence.unreached(others, now, graceMs);
     if (this.possible(without(alive, lost))) return;
@@ -343,8 +343,13 @@ export class Lease {
   /** Asks only if a grant would outlast the token's lease, so a quick change of the ring needs no renewal. */
   private askForRenewals(now: number): void {
     const { me, settings } = this.r;
-    if (this.renewals.areSupported && !this.resigned && now + settings.consensus > this.endsAt)
+    if (this.usesRenewals && now + settings.consensus > this.endsAt)
       this.renewals.ask(without(this.alive, [me]), now);
+  }
+
+  /** A node that has resigned asks for no grants, because they would make the others wait for it. */
+  private get usesRenewals(): boolean {
+    return this.renewals.areSupported && !this.resigned;
   }
 
   private possible(nodes: NodeSet): boolean {
