@@ -41,9 +41,11 @@ async function runInGuest(environment, total, architecture, files, settings) {
   // With the flags of .mocharc.json, mocha would start a second process, and load the unbundled modules with their source maps.
   const options = '--no-config --timeout 120000 --exit';
   const reporter = '--reporter scripts/test/reporter.mjs --reporter-option account=/run/out';
+  // The folder of a failed cluster is lost with the machine.
+  const onFailure = '{ code=1; tail -n 60 /tmp/coterie-*/*/log 2>/dev/null; }';
   const commands = files.map((file, index) => {
     const words = file.replace(/^\w+/, 'test/dist-test/deployment/infiniband/$&.guest.js');
-    return `node node_modules/mocha/bin/mocha.js ${options} ${reporter}/${index} ${words} || code=1`;
+    return `node node_modules/mocha/bin/mocha.js ${options} ${reporter}/${index} ${words} || ${onFailure}`;
   });
   const mocha = [settings, 'code=0', ...commands, 'exit $code'].join('\n');
   const out = memoryFolder('coterie-guest-');

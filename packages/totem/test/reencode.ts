@@ -33,6 +33,7 @@ import {
 import type { DropReason } from '@coterie/totem/internal';
 import { encodeNotice, Notice, noticeOf } from '../dist/wire/notice.js';
 import { decodePing, encodePing } from '../dist/wire/ping.js';
+import { decodeTimedNotice, encodeTimedNotice } from '../dist/wire/timed-notice.js';
 
 /** Decodes the packet and encodes it again. Returns the bytes, or the reason why the packet is refused. */
 export function reencode(packet: Uint8Array): Uint8Array | DropReason {
@@ -115,11 +116,17 @@ function reencodeHoldCancel(packet: Uint8Array, from: DataView): Uint8Array | Dr
   if (reason !== undefined) return reason;
   const notice = noticeOf(from, 0, packet.length);
   const ping = decodePing(from, 0, packet.length);
+  const fields = decodeTimedNotice(from, 0, packet.length);
   return encoded(undefined, (into) => {
     if (notice === Notice.disk || notice === Notice.keepalive)
       return encodeNotice(notice, cancel.nodeId, into, 0);
     if ((notice === Notice.ping || notice === Notice.pong) && ping !== undefined)
       return encodePing(notice, cancel.nodeId, ping, into, 0);
+    if (
+      (notice === Notice.renewal || notice === Notice.grant || notice === Notice.reservation) &&
+      fields !== undefined
+    )
+      return encodeTimedNotice(notice, cancel.nodeId, fields, into, 0);
     return encodeHoldCancel(cancel, into, 0);
   });
 }

@@ -20,6 +20,7 @@ import {
 import type { CommitToken, Join } from '@coterie/totem/internal';
 import { encodeNotice, Notice } from '../../dist/wire/notice.js';
 import { encodePing } from '../../dist/wire/ping.js';
+import { encodeTimedNotice } from '../../dist/wire/timed-notice.js';
 
 /** Arbitrary packets of every type, as an honest node may send them. */
 
@@ -132,6 +133,11 @@ const accusation = record({
   missedPercent: fc.nat({ max: 100 }),
   outages: fc.nat({ max: 0xffff }),
 });
+const timedNotices = record({
+  value: fc.double({ noNaN: true, noDefaultInfinity: true }),
+  milliseconds: u32,
+});
+
 const pings = record({
   incarnation: u32,
   round: u32,
@@ -149,6 +155,9 @@ const extensions = fc.oneof(
   fc
     .tuple(fc.constantFrom(Notice.ping, Notice.pong), nodeId, pings)
     .map(([notice, from, ping]) => bytesOf((into) => encodePing(notice, from, ping, into, 0))),
+  fc
+    .tuple(fc.constantFrom(Notice.renewal, Notice.grant, Notice.reservation), nodeId, timedNotices)
+    .map(([notice, from, fields]) => bytesOf((into) => encodeTimedNotice(notice, from, fields, into, 0))),
   fc
     .tuple(mergeDetects, record({ delivered: u32, service: u32, position: ringSequence }))
     .map((fields) => bytesOf((into) => encodeDirectAck(Object.assign(new DirectAck(), ...fields), into, 0))),
