@@ -7,6 +7,7 @@ import {
   OrfToken,
   PacketType,
   encodeOrfToken,
+  joinSize,
   orfTokenSize,
 } from '@coterie/totem/internal';
 import type { KnownBug } from './known-bug.js';
@@ -285,8 +286,8 @@ function wrongTypes(good: ReadonlyMap<number, Uint8Array>): Hostile[] {
     hostile.push({ bytes, reason: 'type' });
   }
   for (const [type, bytes] of good) {
-    // Behind its header an mcast may be of any length.
-    const whole = type === PacketType.mcast ? 45 : bytes.length;
+    // An mcast may have any length after its header, and a join of three nodes is complete after its lists.
+    const whole = type === PacketType.mcast ? 45 : type === PacketType.join ? joinSize(3, 0) : bytes.length;
     for (let length = 0; length < whole; length++)
       hostile.push({ bytes: bytes.slice(0, length), reason: cutReason(type, length) });
   }
