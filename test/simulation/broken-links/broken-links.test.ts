@@ -58,6 +58,16 @@ describe('With any broken links that leave a majority of the voters (v) connecte
     });
   }
 
+  it('the slower topology of vvvnn is as available as in those releases with 60 other seeds', () => {
+    const all = topologies('vvvnn');
+    const index = all.findIndex((each) => nameOf(each) === SLOWER_THAN_RELEASED['vvvnn running']![0]);
+    const released = parseFloat(pins['vvvnn running']!.split(' ')[index]!);
+    for (let seed = 5000; seed < 5060; seed++) {
+      const { downtime } = outcomeOf(all[index]!, 'running', () => createTotem, seed);
+      assert.ok(downtime <= released + RETRY, `seed ${seed}: ${downtime} instead of ${released}`);
+    }
+  });
+
   it('a ring with nodes of 0.1.4 is as available as one of 0.1.4 alone', async () => {
     const released = await releasedTotem(COMMITS['0.1.4']);
     const smaller = new Set<string>();
