@@ -48,7 +48,17 @@ describeWith(needs, 'the priority notice logs the start, the membership, quorum 
         await logs('ready');
         await cluster.start(2);
         await cluster.agree([1, 2], PATIENCE);
-        await cluster.node(2).run('corosync-cfgtool', '-R');
+        await logs('quorum');
+        // corosync sometimes loses the line of a reload that has succeeded, so it gets further tries.
+        await until(
+          async () => {
+            const { code, output } = await cluster.node(2).run('corosync-cfgtool', '-R');
+            assert.equal(code, 0, output);
+            return kind === 'coteried' || EVENTS['reload']![kind].test(log());
+          },
+          log,
+          PATIENCE,
+        );
         await cluster.node(2).run('corosync-cfgtool', '-H');
         await logs('loss');
         await cluster.node(1).stop();
