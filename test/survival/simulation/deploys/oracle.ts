@@ -53,8 +53,7 @@ export class Oracle {
     replica.log('gets the lock');
     const other = [...this.holders].find((holder) => holder !== replica && holder.state !== 'ended');
     if (other !== undefined) this.violate('holders', `${replica.name} gets the lock of ${other.name}`);
-    // Releases up to 0.1.7 pass a lock on at once when its node stops.
-    if (!replica.version.isEarlierRelease) this.holders.add(replica);
+    this.holders.add(replica);
   }
 
   released(replica: Replica): void {

@@ -64,11 +64,10 @@ export class Platform implements Site {
     this.time = new VirtualTime(this.world);
     this.size = plan.size;
     this.durable = plan.setup === 'durable';
-    const { fromEarlierRelease: isEarlierRelease, addsEngine } = plan;
-    this.old = { release: isEarlierRelease ? earlier : current, isEarlierRelease, engines: ['ledger'] };
+    const { fromEarlierRelease, addsEngine } = plan;
+    this.old = { release: fromEarlierRelease ? earlier : current, engines: ['ledger'] };
     this.next = {
       release: current,
-      isEarlierRelease: false,
       engines: addsEngine ? ['ledger', 'added'] : ['ledger'],
     };
   }

@@ -12,7 +12,6 @@ const LATENCY_MS = 0.3;
 /** A version of the program. */
 export interface Version {
   readonly release: Release;
-  readonly isEarlierRelease: boolean;
   readonly engines: readonly EngineName[];
 }
 
