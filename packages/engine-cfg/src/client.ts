@@ -1,5 +1,6 @@
 import { CoterieError, CsError, empty, rest, struct, u32, type NodeId } from '@coterie/sdk';
-import { Channel, Connections, unless, type DaemonOptions } from '@coterie/sdk/client';
+import { Channel, Connections, checkDaemonOptions, unless, type DaemonOptions } from '@coterie/sdk/client';
+import { checkArgument, checkOptions } from '@coterie/sdk/portable';
 import * as lib from './client-wire.js';
 import { CfgEvent, CfgRequest, Reply, Shutdown } from './client-wire.js';
 import './errors.js';
@@ -61,7 +62,8 @@ export class CfgClient implements AsyncDisposable {
   ) {}
 
   /** @throws CoterieError COTERIE_E_CLIENT_*, as `connect` of the SDK */
-  static async connect({ signal, ...daemon }: CfgClientOptions = {}): Promise<CfgClient> {
+  static async connect(options: CfgClientOptions = {}): Promise<CfgClient> {
+    const { signal, ...daemon } = checkDaemonOptions(options);
     const connections = new Connections(daemon);
     return new CfgClient(connections, await Channel.open(connections, CFG, signal));
   }
@@ -98,6 +100,7 @@ export class CfgClient implements AsyncDisposable {
    * (`cfg.shutdown_timeout`), and with EXIST if programs are already being asked.
    */
   async shutdown(how: ShutdownKind = 'request'): Promise<void> {
+    checkArgument('how', how, kinds);
     await this.channel.call(CfgRequest.tryShutdown, lib.TryShutdown, { how: Shutdown[how] }, empty);
   }
 
@@ -136,7 +139,7 @@ export class CfgClient implements AsyncDisposable {
    */
   shutdowns(options: { readonly signal?: AbortSignal } = {}): AsyncGenerator<ShutdownQuestion, void> {
     const own = new Connections(this.connections);
-    return own.loop(this.questions(own, options));
+    return own.loop(this.questions(own, checkOptions(options)));
   }
 
   async close(): Promise<void> {
@@ -158,7 +161,7 @@ export class CfgClient implements AsyncDisposable {
       yield {
         how: kinds[how] ?? 'request',
         answer: async (mind) => {
-          const reply = mind ? Reply.no : Reply.yes;
+          const reply = checkArgument('mind', mind, 'flag') ? Reply.no : Reply.yes;
           await connection.call(CfgRequest.replyToShutdown, lib.ShutdownReply, { reply }, empty);
         },
       };

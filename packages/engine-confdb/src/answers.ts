@@ -1,13 +1,34 @@
-import { CoterieError, type DatabaseValue } from '@coterie/sdk';
-import { encodeValue } from '@coterie/sdk/client';
+import { CoterieError, CsError, ValueType, type DatabaseValue } from '@coterie/sdk';
+import { ServiceError, bytesFrom, encodeValue, isAnswer } from '@coterie/sdk/client';
+import { checkArgument, wrongArgument } from '@coterie/sdk/portable';
 import { codecOf, valueFromBytes, valueToBytes } from './value-bytes.js';
 
-/** Encodes the value of `key` for the daemon. @throws TypeError for a number that its type cannot hold */
-export function written(stored: DatabaseValue | undefined, key: string): Uint8Array {
-  const codec = stored && codecOf(stored.type);
-  const value = stored?.value;
-  const numeric = typeof value === 'number' || typeof value === 'bigint';
-  return codec && numeric ? encodeValue(codec, value, key) : valueToBytes(stored);
+const TYPED_VALUE = "a value with a type, such as value.string('on') or value.u32(5) of coterie/sdk";
+
+/**
+ * Encodes a value for the daemon. The type is never guessed, because the readers of a key rely on it.
+ * @param what names the argument in a message
+ * @throws TypeError for a value that has no type, or does not fit its type
+ */
+export function written(stored: DatabaseValue, what: string): Uint8Array {
+  if (typeof stored?.type !== 'number') throw wrongArgument(what, TYPED_VALUE, stored);
+  const { type, value } = stored;
+  if (value instanceof Uint8Array || type === ValueType.binary) return bytesFrom(what, value);
+  const codec = codecOf(type);
+  if (codec) return encodeValue(codec, typeof value === 'boolean' ? Number(value) : (value as number), what);
+  checkArgument(what, value, 'string');
+  return valueToBytes(stored);
+}
+
+/** Explains NAME_TOO_LONG, which is the answer for every invalid key, also for one that is too short. */
+export function explainKey(key: string, error: unknown): never {
+  if (!isAnswer(error, CsError.NAME_TOO_LONG)) throw error;
+  const rule = 'a key has 3 to 255 characters of A-Z a-z 0-9 . _ - / :';
+  throw new ServiceError(
+    'COTERIE_E_CLIENT_REQUEST',
+    CsError.NAME_TOO_LONG,
+    `the key ${JSON.stringify(key)} is invalid (${rule})`,
+  );
 }
 
 /** Decodes the value of `key` from the daemon. @throws CoterieError COTERIE_E_CLIENT_PROTOCOL if it is invalid */

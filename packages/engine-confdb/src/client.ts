@@ -1,18 +1,22 @@
 import { CsError, empty, type DatabaseChange, type DatabaseValue, type Infer } from '@coterie/sdk';
 import {
-  type Channel,
   Connections,
+  checkDaemonOptions,
   leavable,
+  unless,
+  type Channel,
   type Connection,
   type DaemonOptions,
-  unless,
 } from '@coterie/sdk/client';
-import { read, written } from './answers.js';
+import { checkArgument, checkOptions } from '@coterie/sdk/portable';
+import { explainKey, read, written } from './answers.js';
 import * as lib from './client-wire.js';
 import { CHANGE_EVENT, type MapNumber, MapRequest, TrackFlag } from './client-wire.js';
 import { getValue, openMap } from './map-channel.js';
 
 export { readKeys } from './read-keys.js';
+
+const NO_BYTES = new Uint8Array(0);
 
 export interface ConfdbClientOptions extends DaemonOptions {
   /**
@@ -47,11 +51,9 @@ export class ConfdbClient implements AsyncDisposable {
   ) {}
 
   /** @throws CoterieError COTERIE_E_CLIENT_*, as `connect` of the SDK */
-  static async connect({
-    map = 'icmap',
-    signal,
-    ...daemon
-  }: ConfdbClientOptions = {}): Promise<ConfdbClient> {
+  static async connect(options: ConfdbClientOptions = {}): Promise<ConfdbClient> {
+    const { map = 'icmap', signal, ...daemon } = checkDaemonOptions(options);
+    checkArgument('map', map, Object.keys(lib.MapNumber));
     const connections = new Connections(daemon);
     return new ConfdbClient(connections, await openMap(connections, map, signal));
   }
@@ -62,8 +64,8 @@ export class ConfdbClient implements AsyncDisposable {
   }
 
   async set(key: string, value: DatabaseValue): Promise<void> {
-    const request = { key, type: value.type, value: written(value, key) };
-    await this.channel.call(MapRequest.set, lib.Set, request, empty);
+    const request = { key, value: written(value, `the value of ${key}`), type: value.type };
+    await this.channel.call(MapRequest.set, lib.Set, request, empty).catch((error) => explainKey(key, error));
   }
 
   /** Deletes a key. Returns false if there was no such key. */
@@ -85,10 +87,13 @@ export class ConfdbClient implements AsyncDisposable {
       key,
       type: value?.type ?? 0,
       expectedType: expected?.type ?? 0,
-      value: written(value, key),
-      expected: written(expected, key),
+      value: value === undefined ? NO_BYTES : written(value, `the value of ${key}`),
+      expected: expected === undefined ? NO_BYTES : written(expected, `the expected value of ${key}`),
     };
-    const answer = this.channel.call(MapRequest.exchange, lib.Exchange, request, empty).then(() => true);
+    const answer = this.channel.call(MapRequest.exchange, lib.Exchange, request, empty).then(
+      () => true,
+      (error) => explainKey(key, error),
+    );
     return unless(false, [CsError.FAILED_OPERATION], answer);
   }
 
@@ -124,10 +129,8 @@ export class ConfdbClient implements AsyncDisposable {
   /**
    * Tracks changes of `key`, or of all keys that start with it, until the loop over them ends or this client is closed.
    */
-  async track(
-    key: string,
-    { prefix = false, signal }: TrackOptions = {},
-  ): Promise<AsyncGenerator<DatabaseChange, void>> {
+  async track(key: string, options: TrackOptions = {}): Promise<AsyncGenerator<DatabaseChange, void>> {
+    const { prefix, signal } = checkOptions(options, { prefix: 'flag' }, arguments.length > 2);
     const connection = await this.channel.connected(signal);
     const clientHandle = ++this.trackers;
     const events = connection.collect<ChangeEvent>(

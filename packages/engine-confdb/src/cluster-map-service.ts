@@ -1,5 +1,6 @@
 import { type ClusterMap, CsError, Database, type DatabaseValue, inject } from '@coterie/sdk';
 import { ServiceError } from '@coterie/sdk/client';
+import { explainKey, written } from './answers.js';
 import type { Change } from './change.js';
 import { CLUSTER, Replicated, type ReplicatedMap } from './replicated-map.js';
 import { codecOf } from './value-bytes.js';
@@ -40,7 +41,10 @@ export class ClusterMapService implements ClusterMap {
     await Promise.resolve();
     const error = await new Promise<CsError>((resolve) => this.map.submit(change, resolve));
     if (error === CsError.OK || error === no) return error === CsError.OK;
-    throw new ServiceError('COTERIE_E_CLIENT_REQUEST', error, `${change.kind} ${change.key}`);
+    return explainKey(
+      change.key,
+      new ServiceError('COTERIE_E_CLIENT_REQUEST', error, `${change.kind} ${change.key}`),
+    );
   }
 }
 
@@ -53,10 +57,11 @@ function checked(key: string): string {
   );
 }
 
-/** A number outside the range of its type would wrap around on the wire. */
+/** Refuses a value without a type, and a number that would wrap around on the wire. */
 function checkRange(key: string, given: DatabaseValue | undefined): void {
-  if (given === undefined || codecOf(given.type)?.check?.(given.value as number | bigint) === undefined)
-    return;
+  if (given === undefined) return;
+  if (codecOf(given?.type)?.check?.(given.value as number | bigint) === undefined)
+    return void written(given, `the value of ${key}`);
   throw new ServiceError(
     'COTERIE_E_CLIENT_REQUEST',
     CsError.INVALID_PARAM,

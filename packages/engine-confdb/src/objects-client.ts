@@ -1,5 +1,12 @@
 import { CsError, type Codec, type DatabaseValue, type Infer } from '@coterie/sdk';
-import { Connections, type Connection, type DaemonOptions, unless } from '@coterie/sdk/client';
+import {
+  Connections,
+  checkDaemonOptions,
+  unless,
+  type Connection,
+  type DaemonOptions,
+} from '@coterie/sdk/client';
+import { checkOptions } from '@coterie/sdk/portable';
 import { read, written } from './answers.js';
 import * as lib from './objects-wire.js';
 import { ObjectsEvent, ObjectsRequest, ROOT, type KeyChange, type ReloadPhase } from './objects-wire.js';
@@ -45,7 +52,8 @@ export class ObjectClient implements AsyncDisposable {
   }
 
   /** @throws CoterieError COTERIE_E_CLIENT_*, as `connect` of the SDK */
-  static async connect({ signal, ...daemon }: ObjectClientOptions = {}): Promise<ObjectClient> {
+  static async connect(options: ObjectClientOptions = {}): Promise<ObjectClient> {
+    const { signal, ...daemon } = checkDaemonOptions(options);
     const connections = new Connections(daemon);
     return new ObjectClient({ connections, connection: await connections.connect(OBJECTS, signal) });
   }
@@ -136,7 +144,7 @@ export class ConfdbObject {
   }
 
   async set(key: string, value: DatabaseValue): Promise<void> {
-    const stored = { type: value.type, replace: 0, value: written(value, key) };
+    const stored = { value: written(value, `the value of ${key}`), type: value.type, replace: 0 };
     await this.call(
       ObjectsRequest.set,
       lib.SetIn,
@@ -163,9 +171,8 @@ export class ConfdbObject {
    * Yields changes of this object's keys and of its direct children, until the loop ends or the client is closed. The
    * loop has a connection of its own.
    */
-  async track({ recursive = false, signal }: ObjectTrackOptions = {}): Promise<
-    AsyncGenerator<ObjectChange, void>
-  > {
+  async track(options: ObjectTrackOptions = {}): Promise<AsyncGenerator<ObjectChange, void>> {
+    const { recursive, signal } = checkOptions(options, { recursive: 'flag' });
     const own = new Connections(this.session.connections);
     try {
       const connection = await own.connect(OBJECTS, signal);

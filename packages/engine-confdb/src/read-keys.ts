@@ -1,5 +1,6 @@
 import { CsError, empty, type DatabaseValue } from '@coterie/sdk';
-import { Connections, unless, type Channel } from '@coterie/sdk/client';
+import { Connections, checkDaemonOptions, unless, type Channel } from '@coterie/sdk/client';
+import { wrongArgument } from '@coterie/sdk/portable';
 import { Handle, Item, Key, MapRequest } from './client-wire.js';
 import { getValue, openMap } from './map-channel.js';
 
@@ -12,6 +13,8 @@ export async function readKeys(
   runDir: string,
   prefixes: readonly string[],
 ): Promise<ReadonlyMap<string, DatabaseValue>> {
+  checkDaemonOptions({ runDir });
+  if (!Array.isArray(prefixes as unknown)) throw wrongArgument('prefixes', 'an array of strings', prefixes);
   const keys = new Map<string, DatabaseValue>();
   for (const statistics of [false, true]) {
     const wanted = prefixes.filter((prefix) => prefix.startsWith('stats.') === statistics);

@@ -9,7 +9,7 @@ import {
   type ProcessGroups,
   Timers,
 } from '@coterie/sdk';
-import { isBusy, LocalLink, ServiceError, type Soon, soonOn } from '@coterie/sdk/client';
+import { LocalLink, ServiceError, bytesFrom, isBusy, soonOn, type Soon } from '@coterie/sdk/client';
 import {
   ClientEvent,
   ClientRequest,
@@ -22,7 +22,8 @@ import {
   McastRequestHead,
   PartialDeliver,
 } from './client-messages.js';
-import { MAX_GROUP_NAME, unbounded } from './group-name.js';
+import { encodeName } from './client/names.js';
+import { unbounded } from './group-name.js';
 
 const SERVICE = 2;
 /** No program has this pid. */
@@ -46,8 +47,7 @@ export class GroupsService {
   }
 
   private async join(owner: Owner, group: string, listener: GroupListener): Promise<ProcessGroupMember> {
-    const name = Buffer.from(group).toString('latin1');
-    if (name.length > MAX_GROUP_NAME) throw refused(CsError.NAME_TOO_LONG, group);
+    const name = encodeName(group);
     for (let delay = 0; ; delay = RETRY_MS) {
       await this.pause(owner, delay);
       try {
@@ -136,7 +136,8 @@ class Membership implements ProcessGroupMember {
     });
   }
 
-  send(data: Uint8Array): void {
+  send(message: Uint8Array): void {
+    const data = bytesFrom('data', message);
     if (this.isOver)
       throw new CoterieError('COTERIE_E_CLIENT_CLOSED', 'the plugin is no longer in the group');
     if (data.length > MAX_MESSAGE)

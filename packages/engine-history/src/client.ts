@@ -1,5 +1,6 @@
 import { empty, type LinePage, type LinesWanted, type NodeId } from '@coterie/sdk';
-import { Channel, Connections, type DaemonOptions } from '@coterie/sdk/client';
+import { Channel, Connections, checkDaemonOptions, type DaemonOptions } from '@coterie/sdk/client';
+import { checkArgument } from '@coterie/sdk/portable';
 import {
   Direction,
   HistoryRequest,
@@ -49,7 +50,8 @@ export class HistoryClient implements AsyncDisposable {
   ) {}
 
   /** @throws CoterieError COTERIE_E_CLIENT_*, as `connect` of the SDK */
-  static async connect({ signal, ...daemon }: HistoryClientOptions = {}): Promise<HistoryClient> {
+  static async connect(options: HistoryClientOptions = {}): Promise<HistoryClient> {
+    const { signal, ...daemon } = checkDaemonOptions(options);
     const connections = new Connections(daemon);
     const service = { service: SERVICE, requests: HistoryRequest, plugin: '@coterie/engine-history' };
     return new HistoryClient(connections, await Channel.open(connections, service, signal));
@@ -71,6 +73,8 @@ export class HistoryClient implements AsyncDisposable {
    * with TIMEOUT if it does not answer in five seconds, and with NOT_SUPPORTED if it does not keep these lines.
    */
   async read(node: NodeId, kind: KeptKind, wanted: LinesWanted = {}): Promise<HistoryPage> {
+    checkArgument('kind', kind, Object.keys(Kind));
+    checkArgument('wanted', wanted, 'object');
     const [direction, position] =
       'from' in wanted ? [Direction.from, wanted.from] : [Direction.before, wanted.before ?? NEWEST];
     const query = { node, kind: Kind[kind], direction, position };

@@ -10,6 +10,7 @@ import {
   Timers,
 } from '@coterie/sdk';
 import { isBusy, LocalLink, ServiceError, type Soon, soonOn } from '@coterie/sdk/client';
+import { checkName } from './client/check-name.js';
 import { onAbort } from '@coterie/sdk/portable';
 import './errors.js';
 import {
@@ -18,7 +19,6 @@ import {
   Granted,
   LockEvent,
   LockRequest,
-  LONGEST_NAME,
   Lost,
   LostReason,
   Mode,
@@ -70,7 +70,7 @@ export class LocksService {
     work: (lock: HeldLock) => T | Promise<T>,
     { mode = 'exclusive', signal }: Parameters<Locks['request']>[2] = {},
   ): Promise<T> {
-    if (Buffer.byteLength(name) > LONGEST_NAME) throw refused(CsError.NAME_TOO_LONG, name);
+    checkName(name);
     signal?.throwIfAborted();
     const held = new AbortController();
     const lost = owner.bind('the signal of a lock', (why: string, options?: ErrorOptions) =>
@@ -182,5 +182,5 @@ export class LocksService {
 }
 
 function refused(error: number, name: string): ServiceError {
-  return new ServiceError('COTERIE_E_CLIENT_REQUEST', error, `the lock ${name.slice(0, LONGEST_NAME)}`);
+  return new ServiceError('COTERIE_E_CLIENT_REQUEST', error, `the lock ${name}`);
 }

@@ -1,5 +1,6 @@
 import { empty, sameRing, type Infer, type NodeId, type RingId } from '@coterie/sdk';
-import { Channel, Connections, type DaemonOptions } from '@coterie/sdk/client';
+import { Channel, Connections, checkDaemonOptions, type DaemonOptions } from '@coterie/sdk/client';
+import { checkOptions } from '@coterie/sdk/portable';
 import type { Explanation } from './explanation.js';
 import {
   Model,
@@ -58,7 +59,8 @@ export class QuorumClient implements AsyncDisposable {
   ) {}
 
   /** @throws CoterieError COTERIE_E_CLIENT_*, as `connect` of the SDK */
-  static async connect({ signal, ...daemon }: QuorumClientOptions = {}): Promise<QuorumClient> {
+  static async connect(options: QuorumClientOptions = {}): Promise<QuorumClient> {
+    const { signal, ...daemon } = checkDaemonOptions(options);
     const connections = new Connections(daemon);
     return new QuorumClient(connections, await Channel.open(connections, QUORUM, signal));
   }
@@ -81,7 +83,7 @@ export class QuorumClient implements AsyncDisposable {
    */
   watch(options: { readonly signal?: AbortSignal } = {}): AsyncGenerator<QuorumState, void> {
     const own = new Connections(this.connections);
-    return own.loop(this.states(own, options));
+    return own.loop(this.states(own, checkOptions(options)));
   }
 
   /** Explains why this node's partition is or is not quorate, and what would change that. */

@@ -36,7 +36,7 @@ import { DaemonPrograms } from './daemon/daemon-programs.js';
 import { ProgramProblems } from './daemon/program-problems.js';
 import { SpawnQueue } from './daemon/spawn-queue.js';
 import { Survivors } from './daemon/survivors.js';
-import { Ledger } from './ledger.js';
+import { Ledger, MAX_LISTED } from './ledger.js';
 import { QuorumLease } from './quorum-lease.js';
 import { Registrations, type ClientState } from './registrations.js';
 import { Consents } from './shutdown/consents.js';
@@ -183,6 +183,9 @@ export class SamEngine implements Engine {
       .list()
       .filter(({ node, lastOutput }) => node !== 0 || lastOutput !== '')
       .map(({ id, node, lastOutput }) => ({ id, node, lastOutput: clip(lastOutput, OUTPUT_ROOM) }));
+    // The list lacks the singletons that are configured only on other nodes. Earlier clients ignore their details.
+    const elsewhere = this.singletons.roster.held().filter(({ id }) => !this.ledger.has(id));
+    for (const each of elsewhere.slice(0, MAX_LISTED)) programs.push({ ...each, lastOutput: '' });
     client.respond(SamRequest.details, CsError.OK, lib.Details, { programs });
   }
 

@@ -4,7 +4,7 @@ import { Streaks } from './streaks.js';
 const PREFIX = 'resources.process.';
 const STATE_KEY = /^resources\.process\.([^.]+)\.state$/;
 /** The maximum number of programs in a list. Clients can write these keys too, so there must be a limit. */
-const MAX_LISTED = 1000;
+export const MAX_LISTED = 1000;
 
 /** The record of a supervised program: the four keys of libsam, and some more. */
 export interface Entry {

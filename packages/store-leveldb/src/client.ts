@@ -1,6 +1,14 @@
 import { existsSync } from 'node:fs';
 import { CoterieError, CsError, empty, raw } from '@coterie/sdk';
-import { Connections, isAnswer, isBusy, type Connection, type DaemonOptions } from '@coterie/sdk/client';
+import {
+  Connections,
+  checkDaemonOptions,
+  isAnswer,
+  isBusy,
+  type Connection,
+  type DaemonOptions,
+} from '@coterie/sdk/client';
+import { checkArgument } from '@coterie/sdk/portable';
 import { writeBackup } from './backup-file.js';
 import { EMPTY_BACKUP } from './backup-format.js';
 import './errors.js';
@@ -13,7 +21,9 @@ export { backupEntries } from './backup-entries.js';
  * restore` reads it.
  * @throws CoterieError COTERIE_E_BACKUP, and COTERIE_E_CLIENT_* as `connect` of the SDK
  */
-export async function backup(file: string, { signal, ...daemon }: DaemonOptions = {}): Promise<number> {
+export async function backup(file: string, options: DaemonOptions = {}): Promise<number> {
+  const { signal, ...daemon } = checkDaemonOptions(options);
+  if (!Buffer.isBuffer(file)) checkArgument('file', file, 'string');
   if (existsSync(file)) throw failure(`${file} exists already`);
   const connections = new Connections(daemon);
   try {

@@ -82,7 +82,12 @@ export function boundedString(length: Field<number>, capacity: number): Field<st
   const inner = boundedBytes(length, capacity);
   return fixed(inner.align, inner.least, {
     check: checkText,
-    encode: (value, into, offset) => inner.encode(Buffer.from(value), into, offset),
+    encode(value, into, offset) {
+      const text = Buffer.from(value);
+      if (text.length <= capacity) return inner.encode(text, into, offset);
+      const start = JSON.stringify(`${value.slice(0, 20)}...`);
+      throw argumentOutOfRange(`the text ${start} has ${text.length} bytes, ${capacity} are the most`);
+    },
     read(from, at, end) {
       const value = inner.read(from, at, end, Infinity);
       return isFault(value) ? value : utf8(value);

@@ -1,4 +1,5 @@
 import { isUint8Array } from 'node:util/types';
+import { described } from '../portable/check-argument.js';
 import { invalidArgument } from '../portable/invalid-argument.js';
 import type { Codec } from './codec.js';
 import { type Field, Fault, within } from './field.js';
@@ -33,9 +34,7 @@ export function faultOf<T>(codec: Codec<T>, value: unknown): Fault | undefined {
 }
 
 export function expected(what: string, value: unknown): Fault {
-  const printable =
-    typeof value === 'number' || typeof value === 'bigint' || value === undefined || value === null;
-  return new Fault(`expected ${what}, got ${printable ? String(value) : `a value of type ${typeof value}`}`);
+  return new Fault(`expected ${what}, got ${described(value)}`);
 }
 
 export function checkBytes(value: unknown): Fault | undefined {

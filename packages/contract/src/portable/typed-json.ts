@@ -57,10 +57,16 @@ function encode(value: unknown, depth: number, readable: boolean, whole: unknown
   if (value instanceof Map) return { $: 'Map', v: Array.from(value, (pair) => pair.map(part)) };
   if (value instanceof Uint8Array)
     return { $: value.constructor === Uint8Array ? 'Uint8Array' : 'Buffer', v: base64Of(value) };
-  if (typeof value !== 'object' || ![Object.prototype, null].includes(Object.getPrototypeOf(value) as null))
-    throw invalidArgument(notPlainData(value, whole));
+  if (typeof value !== 'object' || !isPlainObject(value)) throw invalidArgument(notPlainData(value, whole));
   const fields = mapFields(value, part, false);
   return Object.hasOwn(value, '$') ? { $: 'object', v: fields } : fields;
+}
+
+/** Also accepts the objects of another realm, such as that of a test under Jest. */
+function isPlainObject(value: object): boolean {
+  const prototype = Reflect.getPrototypeOf(value);
+  if (prototype === null || prototype === Object.prototype) return true;
+  return Reflect.getPrototypeOf(prototype) === null && Object.hasOwn(prototype, 'isPrototypeOf');
 }
 
 function decode(value: unknown, depth: number, isStrict: boolean): unknown {

@@ -2,6 +2,9 @@ import { CsError, empty, raw, type Codec, type CoterieError, type NodeId } from 
 import {
   Channel,
   Connections,
+  ServiceError,
+  bytesFrom,
+  checkDaemonOptions,
   invalidValue,
   retry,
   unless,
@@ -9,11 +12,20 @@ import {
   type Connection,
   type DaemonOptions,
 } from '@coterie/sdk/client';
-import { CheckpointsRequest, Keep, NEVER, Name, OpenFlag } from '../wire.js';
+import { checkOptions } from '@coterie/sdk/portable';
+import { CheckpointsRequest, Keep, MAX_NAME, NEVER, Name, OpenFlag } from '../wire.js';
 import { Decoder, type UnreadableEntry } from './entry.js';
 import { Handle, openOn, type OpenTable } from './handle.js';
 import { CHECKPOINTS, type Session } from './session.js';
 import { Table } from './table.js';
+
+const TABLE_OPTIONS = {
+  value: 'object',
+  keepFor: 'number',
+  durable: 'flag',
+  create: 'flag',
+  onUnreadable: 'function',
+} as const;
 
 export interface TableOptions<T> {
   /** The codec of the values, such as `json()` or `json(schema)` of '@coterie/sdk/json'. Default: values are bytes. */
@@ -61,7 +73,8 @@ export class CheckpointsClient implements AsyncDisposable {
   }
 
   /** @throws CoterieError COTERIE_E_CLIENT_*, as `connect` of the SDK */
-  static async connect({ signal, ...daemon }: DaemonOptions = {}): Promise<CheckpointsClient> {
+  static async connect(options: DaemonOptions = {}): Promise<CheckpointsClient> {
+    const { signal, ...daemon } = checkDaemonOptions(options);
     const connections = new Connections(daemon);
     return new CheckpointsClient(connections, await Channel.open(connections, CHECKPOINTS, signal));
   }
@@ -77,6 +90,12 @@ export class CheckpointsClient implements AsyncDisposable {
    * @param name up to 256 bytes in UTF-8
    */
   async open<T = Uint8Array>(name: string, options: TableOptions<T> = {}): Promise<Table<T>> {
+    const { length } = bytesFrom('name', name);
+    if (length > MAX_NAME) {
+      const what = `the name of the table has ${length} bytes; at most ${MAX_NAME} are allowed`;
+      throw new ServiceError('COTERIE_E_CLIENT_REQUEST', CsError.NAME_TOO_LONG, what);
+    }
+    options = checkOptions(options, TABLE_OPTIONS, arguments.length > 2);
     const { value = raw as Codec<unknown> as Codec<T>, create = true, signal } = options;
     const keepFor = options.keepFor === undefined ? undefined : milliseconds(name, options.keepFor);
     const flags = (create ? OpenFlag.create : 0) | (options.durable ? OpenFlag.durable : 0);
@@ -102,7 +121,7 @@ export class CheckpointsClient implements AsyncDisposable {
    * closes it. Returns false if there was no such table.
    */
   async unlink(name: string): Promise<boolean> {
-    const request = { name: Buffer.from(name) };
+    const request = { name: bytesFrom('name', name) };
     const unlinked = retry(() => this.channel.call(CheckpointsRequest.unlink, Name, request, empty)).then(
       () => true,
     );
@@ -135,6 +154,7 @@ export class CheckpointsClient implements AsyncDisposable {
 }
 
 function milliseconds(table: string, keepFor: number): number {
-  if (!(keepFor >= 0)) throw invalidValue(table, 'keepFor is not a duration');
+  // Null would count as 0, and the table would end with its last user.
+  if (keepFor === null || keepFor < 0) throw invalidValue(table, 'keepFor is not a duration');
   return Math.min(NEVER, Math.ceil(keepFor));
 }

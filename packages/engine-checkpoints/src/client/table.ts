@@ -2,6 +2,7 @@ import { CsError, empty } from '@coterie/sdk';
 import {
   Connections,
   ServiceError,
+  bytesFrom,
   encodeValue,
   invalidValue,
   isAnswer,
@@ -11,8 +12,9 @@ import {
   withEffect,
   type CallOptions,
 } from '@coterie/sdk/client';
+import { checkOptions } from '@coterie/sdk/portable';
 import * as wire from '../wire.js';
-import { ANY_VERSION, CheckpointsRequest, MAX_VALUE, NEVER, WriteFlag } from '../wire.js';
+import { ANY_VERSION, CheckpointsRequest, MAX_KEY, MAX_VALUE, NEVER, WriteFlag } from '../wire.js';
 import { UnreadableEntry, type Decoder, type Entry } from './entry.js';
 import type { Handle, OpenTable } from './handle.js';
 import { idOf, isWhole, listed, read, readFresh, type Found } from './reading.js';
@@ -20,6 +22,7 @@ import { Watch, type Change, type Notice, type WatchOptions } from './watch.js';
 import { write, type Write } from './writing.js';
 
 const CONFLICT = [CsError.EXIST, CsError.FAILED_OPERATION];
+const CHANGE_OPTIONS = { soon: 'flag' } as const;
 
 export interface ReadOptions {
   /**
@@ -71,7 +74,8 @@ export class Table<T> implements AsyncIterable<readonly [string, Entry<T>]>, Asy
   }
 
   /** Returns an entry, or undefined if there is no such key. @throws UnreadableEntry */
-  async get(key: string, { fresh = false, signal }: ReadOptions = {}): Promise<Entry<T> | undefined> {
+  async get(key: string, options: ReadOptions = {}): Promise<Entry<T> | undefined> {
+    const { fresh, signal } = checkOptions(options, { fresh: 'flag' }, arguments.length > 2);
     const bytes = this.keyOf(key);
     const call = callOf(signal);
     // An unconfirmed barrier has changed nothing, so it is repeated.
@@ -93,17 +97,31 @@ export class Table<T> implements AsyncIterable<readonly [string, Entry<T>]>, Asy
   set(key: string, value: T, options: WriteOptions & { readonly ifVersion: number }): Promise<number | false>;
   set(key: string, value: T, options?: WriteOptions): Promise<number>;
   async set(key: string, value: T, options: WriteOptions = {}): Promise<number | false> {
-    const request = this.writeOf(key, value, options);
+    const request = this.writeOf(key, value, checkOptions(options, CHANGE_OPTIONS));
     const { signal } = options;
-    return await this.handle.write(
-      (table) => unless(false, CONFLICT, write(table, request, callOf(signal))),
-      signal,
-    );
+    try {
+      return await this.handle.write(
+        (table) => unless(false, CONFLICT, write(table, request, callOf(signal))),
+        signal,
+      );
+    } catch (error) {
+      if (!isAnswer(error, CsError.NAME_TOO_LONG)) throw error;
+      const { length } = request.key;
+      // A program in C can create a table with a lower limit.
+      const limit =
+        length > MAX_KEY ? `at most ${MAX_KEY} are allowed` : 'the table was created with a lower limit';
+      const what = `${this.name}: the key has ${length} bytes; ${limit}`;
+      throw new ServiceError('COTERIE_E_CLIENT_REQUEST', CsError.NAME_TOO_LONG, what);
+    }
   }
 
   /** Deletes an entry. Returns false if there was none, or if {@link ChangeOptions.ifVersion} does not hold. */
   async delete(key: string, options: ChangeOptions = {}): Promise<boolean> {
-    const { ifVersion = ANY_VERSION, soon = false, signal } = options;
+    const {
+      ifVersion = ANY_VERSION,
+      soon,
+      signal,
+    } = checkOptions(options, CHANGE_OPTIONS, arguments.length > 2);
     const request = { ifVersion, flags: soon ? WriteFlag.soon : 0, key: this.keyOf(key) };
     return await this.handle.write(({ connection, id }) => {
       const message = { ...request, table: id };
@@ -163,6 +181,7 @@ export class Table<T> implements AsyncIterable<readonly [string, Entry<T>]>, Asy
   watch(options?: WatchOptions & { readonly notices?: false }): AsyncGenerator<Change<T>, void>;
   watch(options: WatchOptions & { readonly notices: true }): AsyncGenerator<Change<T> | Notice, void>;
   watch(options: WatchOptions = {}): AsyncGenerator<Change<T> | Notice, void> {
+    bytesFrom('prefix', checkOptions(options, { notices: 'flag' }).prefix ?? '');
     const connections = new Connections(this.connections);
     return connections.loop(new Watch(this.handle.terms, this.decoder, options).changes(connections));
   }
@@ -199,11 +218,8 @@ export class Table<T> implements AsyncIterable<readonly [string, Entry<T>]>, Asy
   }
 
   private keyOf(key: string): Uint8Array {
-    try {
-      return Buffer.from(key);
-    } catch {
-      throw invalidValue(this.name, 'the key is not a string');
-    }
+    // Bytes are copied, because the caller may change them before the request is sent.
+    return Buffer.from(typeof key === 'string' ? key : bytesFrom(`${this.name}: key`, key));
   }
 }
 

@@ -1,5 +1,13 @@
 import { CsError, empty, type NodeId } from '@coterie/sdk';
-import { Channel, Connections, isAnswer, type Connection, type DaemonOptions } from '@coterie/sdk/client';
+import {
+  Channel,
+  Connections,
+  checkDaemonOptions,
+  isAnswer,
+  type Connection,
+  type DaemonOptions,
+} from '@coterie/sdk/client';
+import { checkOptions } from '@coterie/sdk/portable';
 import {
   ClientRequest,
   IterationHandle,
@@ -15,6 +23,12 @@ import { Group, type JoinOptions } from './group.js';
 import { decodeName, encodeName } from './names.js';
 
 const CPG = { service: 2, requests: ClientRequest, plugin: '@coterie/engine-cpg' };
+const JOIN_OPTIONS = {
+  onDeliver: 'function',
+  onConfiguration: 'function',
+  onRing: 'function',
+  limit: 'number',
+} as const;
 
 /** The address of the daemon: `path` or `runDir`. See `DaemonOptions` for the defaults. */
 export type CpgConnectOptions = DaemonOptions;
@@ -34,7 +48,8 @@ export class CpgClient implements AsyncDisposable {
   ) {}
 
   /** @throws CoterieError COTERIE_E_CLIENT_*, as `connect` of '@coterie/sdk/client' */
-  static async connect({ signal, ...daemon }: CpgConnectOptions = {}): Promise<CpgClient> {
+  static async connect(options: CpgConnectOptions = {}): Promise<CpgClient> {
+    const { signal, ...daemon } = checkDaemonOptions(options);
     const connections = new Connections(daemon);
     return new CpgClient(connections, await Channel.open(connections, CPG, signal));
   }
@@ -59,6 +74,7 @@ export class CpgClient implements AsyncDisposable {
    */
   async join(name: string | Uint8Array, options: JoinOptions = {}): Promise<Group> {
     const key = encodeName(name);
+    options = checkOptions(options, JOIN_OPTIONS, arguments.length > 2);
     const { signal } = options;
     const connection = await this.connections.connect(CPG, signal);
     const group = new Group(connection, key, options);

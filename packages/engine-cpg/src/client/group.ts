@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { CoterieError, CsError, empty, type Infer } from '@coterie/sdk';
-import { ServiceError, isAnswer, retry, type Connection } from '@coterie/sdk/client';
-import { invalidArgument } from '@coterie/sdk/portable';
+import { ServiceError, bytesFrom, isAnswer, retry, type Connection } from '@coterie/sdk/client';
+import { checkOptions, invalidArgument } from '@coterie/sdk/portable';
 import {
   ClientEvent,
   ClientRequest,
@@ -137,14 +137,17 @@ export class Group implements AsyncIterable<GroupEvent>, AsyncDisposable {
    * A longer message is fragmented, and the receivers reassemble it. Do not change `data` until the promise resolves.
    * Messages that are sent in the meantime wait, and also return a promise.
    *
+   * @param data a string is sent as UTF-8, and a typed array as the bytes of its memory
    * @throws ServiceError NOT_EXIST after {@link leave}.
    * @throws CoterieError COTERIE_E_CLIENT_OVERFLOW, _LOST, _CLOSED.
    */
-  send(data: Uint8Array, { safe = false }: SendOptions = {}): Promise<void> | undefined {
+  send(data: string | ArrayBufferView | ArrayBuffer, options: SendOptions = {}): Promise<void> | undefined {
+    const bytes = bytesFrom('data', data);
+    const { safe } = checkOptions(options, { safe: 'flag' }, arguments.length > 2);
     if (this.state !== 'joined') throw this.noMember();
     const guarantee = safe ? Guarantee.SAFE : Guarantee.AGREED;
-    if (this.sending !== undefined || data.length > this.atomic) return this.sendInTurn(data, guarantee);
-    return this.sendWhole(data, guarantee);
+    if (this.sending !== undefined || bytes.length > this.atomic) return this.sendInTurn(bytes, guarantee);
+    return this.sendWhole(bytes, guarantee);
   }
 
   /**

@@ -1,10 +1,10 @@
 import { CsError } from '@coterie/sdk';
-import { ServiceError } from '@coterie/sdk/client';
+import { ServiceError, bytesFrom } from '@coterie/sdk/client';
 import { MAX_GROUP_NAME } from '../group-name.js';
 
 /** Returns the name with one character for each byte, as the codecs need it. @throws ServiceError NAME_TOO_LONG */
 export function encodeName(name: string | Uint8Array): string {
-  const bytes = typeof name === 'string' ? Buffer.from(name) : name;
+  const bytes = bytesFrom('name', name);
   if (bytes.length > MAX_GROUP_NAME) {
     const what = `the group name has ${bytes.length} bytes; at most ${MAX_GROUP_NAME} are allowed`;
     throw new ServiceError('COTERIE_E_CLIENT_REQUEST', CsError.NAME_TOO_LONG, what);

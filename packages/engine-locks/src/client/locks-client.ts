@@ -3,6 +3,7 @@ import {
   Channel,
   Connections,
   ServiceError,
+  checkDaemonOptions,
   isBusy,
   isLost,
   leavable,
@@ -11,16 +12,9 @@ import {
   type Connection,
   type DaemonOptions,
 } from '@coterie/sdk/client';
-import {
-  ClaimState,
-  DeniedReason,
-  Flag,
-  LONGEST_NAME,
-  LockRequest,
-  Purge,
-  SERVICE,
-  type Listing,
-} from '../wire.js';
+import { checkArgument, checkOptions } from '@coterie/sdk/portable';
+import { ClaimState, DeniedReason, Flag, LockRequest, Purge, SERVICE, type Listing } from '../wire.js';
+import { checkName } from './check-name.js';
 import { lead, type LeadOptions, type Leadership } from './lead.js';
 import { Link, modeName, type Leader } from './link.js';
 import { LockManager } from './lock-manager.js';
@@ -32,6 +26,12 @@ const LOCKS = {
   requests: LockRequest,
   prepare: (connection: Connection) => new Link(connection),
 };
+const LOCK_OPTIONS = {
+  mode: ['exclusive', 'shared'],
+  ifAvailable: 'flag',
+  steal: 'flag',
+  keep: 'flag',
+} as const;
 
 /** The address of the daemon, and the connect timeout. */
 export type LocksConnectOptions = DaemonOptions;
@@ -101,7 +101,8 @@ export class LocksClient implements AsyncDisposable {
   ) {}
 
   /** @throws CoterieError COTERIE_E_CLIENT_*, as `connect` of '@coterie/sdk/client' */
-  static async connect({ signal, ...daemon }: LocksConnectOptions = {}): Promise<LocksClient> {
+  static async connect(options: LocksConnectOptions = {}): Promise<LocksClient> {
+    const { signal, ...daemon } = checkDaemonOptions(options);
     const connections = new Connections({ leases: true, ...daemon });
     return new LocksClient(
       connections,
@@ -131,6 +132,7 @@ export class LocksClient implements AsyncDisposable {
     ...rest: [(lock: Lock) => T | Promise<T>] | [LockOptions, (lock: Lock) => T | Promise<T>]
   ): Promise<T> {
     const [options, callback] = rest.length === 1 ? [{}, rest[0]] : rest;
+    checkArgument('callback', callback, 'function');
     const lock = await this.acquire(name, options);
     try {
       // With `ifAvailable` the callback has the type that takes undefined.
@@ -156,6 +158,7 @@ export class LocksClient implements AsyncDisposable {
   async acquire(name: string, options: LockOptions): Promise<Lock | undefined>;
   async acquire(name: string, options: LockOptions = {}): Promise<Lock | undefined> {
     checkName(name);
+    options = checkOptions(options, LOCK_OPTIONS, arguments.length > 2);
     // A program whose lock was stolen before it knew asks again. Two that steal from each other must not do so forever.
     for (let terms = options; ; terms = { ...options, steal: false }) {
       const lock = await this.claim(name, terms);
@@ -164,7 +167,9 @@ export class LocksClient implements AsyncDisposable {
   }
 
   /** Returns the holders and waiters of one lock, or by default of all locks, as this node knows them. */
-  async query(name = '', { signal }: { readonly signal?: AbortSignal } = {}): Promise<LockReport> {
+  async query(name = '', options: { readonly signal?: AbortSignal } = {}): Promise<LockReport> {
+    checkName(name);
+    const { signal } = checkOptions(options, {}, arguments.length > 2);
     const found = await this.use((link) => link.list(name, signal), signal);
     return {
       held: found
@@ -192,9 +197,10 @@ export class LocksClient implements AsyncDisposable {
    */
   leader(
     name: string,
-    { signal }: { readonly signal?: AbortSignal } = {},
+    options: { readonly signal?: AbortSignal } = {},
   ): AsyncGenerator<Leader | undefined, void> {
     checkName(name);
+    const { signal } = checkOptions(options, {}, arguments.length > 2);
     const leaving = new AbortController();
     const either = signal === undefined ? leaving.signal : AbortSignal.any([leaving.signal, signal]);
     const steps = this.leaders(name, either, leaving.signal);
@@ -212,7 +218,13 @@ export class LocksClient implements AsyncDisposable {
   async lead(name: string, options: LeadOptions, work: Leadership): Promise<void>;
   async lead(name: string, ...rest: [Leadership] | [LeadOptions, Leadership]): Promise<void> {
     const [options, work] = rest.length === 1 ? [{}, rest[0]] : rest;
-    await lead((signal) => this.acquire(name, { signal }), this.connections.signal, options, work);
+    checkArgument('work', work, 'function');
+    await lead(
+      (signal) => this.acquire(name, { signal }),
+      this.connections.signal,
+      checkOptions(options),
+      work,
+    );
   }
 
   /** @internal The descriptor of the connection, on which all locks depend. */
@@ -277,13 +289,6 @@ export class LocksClient implements AsyncDisposable {
       throw isLost(error) && isLost(error.cause) ? error.cause : error;
     }
   }
-}
-
-function checkName(name: string): void {
-  const length = Buffer.byteLength(name);
-  if (length <= LONGEST_NAME) return;
-  const what = `the name of the lock has ${length} bytes; at most ${LONGEST_NAME} are allowed`;
-  throw new ServiceError('COTERIE_E_CLIENT_REQUEST', CsError.NAME_TOO_LONG, what);
 }
 
 function flagsOf({ ifAvailable, steal, keep }: LockOptions): number {

@@ -1,5 +1,6 @@
 import { basename } from 'node:path';
 import type { ProcessEnd } from '@coterie/sdk';
+import { checkArgument, checkOptions } from '@coterie/sdk/portable';
 import { Variable } from '../supervision/channel.js';
 import { Supervised } from './supervised.js';
 import { supervise, type ProgramTerms, type SuperviseOptions } from './supervisor.js';
@@ -26,8 +27,8 @@ export async function register(
   const command = [process.execPath, ...process.execArgv, ...process.argv.slice(1)] as const;
   const name = basename(process.argv[1] ?? process.execPath);
   const supervisor = await supervise(
-    { ...terms, command, health: 'library' },
-    { name, stopOn: ['SIGTERM', 'SIGINT', 'SIGHUP'], ...options },
+    { ...checkArgument('terms', terms, 'object'), command, health: 'library' },
+    { name, stopOn: ['SIGTERM', 'SIGINT', 'SIGHUP'], ...checkOptions(options) },
   );
   const { end, failed } = await supervisor.ended;
   process.exit(exitCode(end, failed));

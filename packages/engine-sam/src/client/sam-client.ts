@@ -1,5 +1,11 @@
 import { empty } from '@coterie/sdk';
-import { Channel, Connections, ServiceError, type DaemonOptions } from '@coterie/sdk/client';
+import {
+  Channel,
+  Connections,
+  ServiceError,
+  checkDaemonOptions,
+  type DaemonOptions,
+} from '@coterie/sdk/client';
 import { Details, MoveProgram, Outdated, Program, Programs, SERVICE, SamRequest } from '../client-wire.js';
 import type { Entry } from '../ledger.js';
 
@@ -16,7 +22,8 @@ export class SamClient implements AsyncDisposable {
   ) {}
 
   /** @throws CoterieError COTERIE_E_CLIENT_*, as `connect` of the SDK */
-  static async connect({ signal, ...daemon }: SamClientOptions = {}): Promise<SamClient> {
+  static async connect(options: SamClientOptions = {}): Promise<SamClient> {
+    const { signal, ...daemon } = checkDaemonOptions(options);
     const connections = new Connections(daemon);
     return new SamClient(
       connections,
@@ -30,6 +37,11 @@ export class SamClient implements AsyncDisposable {
 
   /** Lists the programs of the daemon, those that use this package, and those that use libsam; at most 1000. */
   async list(): Promise<readonly ProgramEntry[]> {
+    return (await this.survey()).programs;
+  }
+
+  /** @internal The result of {@link list}, and the singletons that are configured only on other nodes. */
+  async survey(): Promise<{ programs: ProgramEntry[]; elsewhere: { id: string; node: number }[] }> {
     const { programs } = await this.channel.ask(SamRequest.list, empty, undefined, Programs);
     const details = await this.channel
       .ask(SamRequest.details, empty, undefined, Details)
@@ -39,10 +51,12 @@ export class SamClient implements AsyncDisposable {
         throw error;
       });
     const byId = new Map(details?.programs.map((each) => [each.id, each]));
-    return programs.map((program) => {
+    const listed = programs.map((program) => {
       const { node = 0, lastOutput = '' } = byId.get(program.id) ?? {};
       return { ...program, ...(node !== 0 && { node }), ...(lastOutput !== '' && { lastOutput }) };
     });
+    for (const { id } of programs) byId.delete(id);
+    return { programs: listed, elsewhere: [...byId.values()].filter(({ node }) => node !== 0) };
   }
 
   /**

@@ -1,5 +1,7 @@
 import { Socket } from 'node:net';
 import { CoterieError } from '@coterie/sdk';
+import { bytesFrom } from '@coterie/sdk/client';
+import { checkArgument } from '@coterie/sdk/portable';
 import { Variable } from '../supervision/channel.js';
 import { ownTime } from './time.js';
 
@@ -77,7 +79,7 @@ export class Supervised {
         'health checks need an interval: register({ interval })',
       );
     }
-    this.check = check;
+    this.check = checkArgument('check', check, 'function');
     if (this.started) void this.checkHealth();
   }
 
@@ -88,12 +90,12 @@ export class Supervised {
 
   /** Sets the signal that asks this process to end. The default is SIGTERM. */
   async setWarnSignal(signal: NodeJS.Signals): Promise<void> {
-    await this.ask(`warn ${signal}`);
+    await this.ask(`warn ${checkArgument('signal', signal, 'string')}`);
   }
 
-  /** Stores up to 1 MiB of data for later instances. Undefined deletes the data. */
-  async store(data: Uint8Array | undefined): Promise<void> {
-    await this.ask(`store ${Buffer.from(data ?? []).toString('base64')}`);
+  /** Stores up to 1 MiB of data for later instances. A string is stored as UTF-8. Undefined deletes the data. */
+  async store(data: string | ArrayBufferView | ArrayBuffer | undefined): Promise<void> {
+    await this.ask(`store ${Buffer.from(bytesFrom('data', data ?? '')).toString('base64')}`);
   }
 
   /** Returns the data that this or an earlier instance has stored last. */

@@ -1,10 +1,12 @@
 import { basename } from 'node:path';
 import type { ProcessEnd } from '@coterie/sdk';
-import { SystemProcesses } from '@coterie/sdk/client';
+import { SystemProcesses, checkDaemonOptions } from '@coterie/sdk/client';
+import { checkOptions } from '@coterie/sdk/portable';
 import { NAME_ROOM, REASON_ROOM, clip, recoveries, states } from '../client-wire.js';
 import { recordedState, type RecordedState } from '../recorded.js';
 import { Supervision } from '../supervision/supervision.js';
 import { defaultTerms, type Terms } from '../supervision/terms.js';
+import { checkTerms } from './check-terms.js';
 import { DaemonLease } from './daemon-lease.js';
 import { Registration } from './registration.js';
 import type { SamClientOptions } from './sam-client.js';
@@ -12,6 +14,13 @@ import { ownTime } from './time.js';
 
 /** The interval at which heartbeats are reported to the daemon. */
 const HEARTBEAT_REPORT_INTERVAL_MS = 1000;
+const SUPERVISE_OPTIONS = {
+  name: 'string',
+  recorded: 'flag',
+  onChange: 'function',
+  log: 'function',
+  stopOn: 'object',
+} as const;
 
 /** The terms of a program. `defaultTerms` has the defaults, and the default environment is that of this process. */
 export type ProgramTerms = Pick<Terms, 'command'> & Partial<Omit<Terms, 'user'>>;
@@ -52,7 +61,10 @@ export interface Outcome {
  * @throws CoterieError COTERIE_E_CLIENT_* if there is no daemon, which is needed for the record and for quorum
  */
 export async function supervise(terms: ProgramTerms, options: SuperviseOptions = {}): Promise<Supervisor> {
-  const supervisor = new Supervisor(terms, options);
+  const supervisor = new Supervisor(
+    checkTerms(terms),
+    checkOptions(checkDaemonOptions(options), SUPERVISE_OPTIONS),
+  );
   await supervisor.begin();
   return supervisor;
 }

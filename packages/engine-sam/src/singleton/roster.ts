@@ -42,6 +42,13 @@ export class Roster {
     return [...this.roles.keys()].filter((node) => this.roleOf(name, node) >= Role.holding);
   }
 
+  /** Each singleton that a node holds, with that node. */
+  held(): { id: string; node: NodeId }[] {
+    return [...this.roles].flatMap(([node, roles]) =>
+      [...roles].filter(([, role]) => role >= Role.holding).map(([id]) => ({ id, node })),
+    );
+  }
+
   standbys(name: string): NodeId[] {
     return [...this.roles.keys()]
       .filter((node) => this.roleOf(name, node) === Role.standby)

@@ -17,12 +17,16 @@ export default class SamList extends DaemonCommand {
   async run(): Promise<{ programs: Listing[] }> {
     const { flags } = await this.parse(SamList);
     await using client = await SamClient.connect({ runDir: this.exitIfHung(this.runDir(flags)) });
-    const entries = await client.list();
-    if (entries.length === 0) this.log('There are no supervised programs.');
+    const { programs: entries, elsewhere } = await client.survey();
+    if (entries.length === 0) this.log('There are no supervised programs on this node.');
     else {
       const head = ['id', 'name', 'state', 'pid', 'restarts', 'policy', 'supervisor', ''];
       for (const line of columns([head, ...entries.map(row)], '')) this.log(line);
     }
+    for (const { id, node } of elsewhere)
+      this.log(
+        `The singleton ${printable(id)} is on node ${node}. This node's corosync.conf does not list it.`,
+      );
     for (const { id, lastOutput } of entries) {
       if (lastOutput === undefined) continue;
       this.log(`\nThe output of ${printable(id)} before its last failure:`);
