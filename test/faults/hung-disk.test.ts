@@ -116,7 +116,35 @@ const busy = (title: string, setup: Partial<Scenario>): Scenario => ({
   },
 });
 
+/** With these settings, each of the two nodes can be quorate on its own. */
+const EITHER_NODE: Partial<Scenario> = { nodes: 2, quorum: ['two_node: 1', 'wait_for_all: 0'] };
+
+const defers: Scenario = {
+  title: 'leaves only node 1 quorate while node 2 waits for its disk, with two_node and without wait_for_all',
+  corosync: 'cannot',
+  ...EITHER_NODE,
+  async run(site) {
+    await bootAndHang(site, 1);
+    const { lines } = site.node(1).client;
+    const seen = lines.length;
+    await site.node(2).stop();
+    site.node(2).start();
+    await site.logs(1, /disk has not stored/);
+    await site.poll('node 2 without quorum', async () =>
+      site.node(2).client.quorum?.quorate === false ? undefined : 'node 2 has not given up quorum',
+    );
+    await site.logs(2, /waits for the disk of node 1/);
+
+    await recover(site, 1);
+    await site.formed();
+    await site.delivers();
+    const losses = lines.slice(seen).filter((line) => line.kind === 'quorum' && !line.quorate);
+    assert.deepEqual(losses, []);
+  },
+};
+
 describeScenarios('A disk that is busy', [
+  busy('with two_node and without wait_for_all', EITHER_NODE),
   busy('with two_node', { nodes: 2, quorum: ['two_node: 1'] }),
   busy('of three nodes', { totem: ['failure_timeout: 3000', 'quarantine: yes'] }),
 ]);
@@ -124,5 +152,6 @@ describeScenarios('A disk that is busy', [
 describeScenarios('A disk that hangs', [
   ...rotate(0, [3, 1]).map((hung) => restarts(hung)),
   restarts(3, [1]),
+  defers,
   ...rotate(1, [3, 1]).map(durable),
 ]);

@@ -62,7 +62,7 @@ describe('the vote of a spare that has moved up', () => {
   it('ends when an epoch admits another process under the former id, and not before', () => {
     const formerIdAfter = (decision: EpochDecision): number | undefined => {
       const node = new NodeState(false);
-      node.import({ config, version: moved.version[0], used: true, formerId: SPARE });
+      node.import({ config, version: moved.version[0], used: true, formerId: SPARE, lastEpoch: 5 });
       node.follow(decision, 1);
       return node.formerId;
     };
@@ -128,4 +128,29 @@ describe('an older history beside the writes of a younger one', () => {
 
   it('wins without discovery, and beside a member of release 0.1.7', () =>
     assert.deepEqual([winner([SPARE], 0), winner([SPARE], Flag.discovers, Flag.used)], ['older', 'older']));
+});
+
+describe('two histories of a rollout, of which the earlier one was founded by a clock that is ahead', () => {
+  const OLD = Flag.discovers | Flag.used;
+  const NEW = OLD | Flag.comparesEpochs;
+
+  function winner(flagsOfEarlier: number, flagsOfLater: number, voters = [SPARE]): string {
+    const reports = new Map([
+      [1002, reportOf(flagsOfLater, configOf([1002], 7, 100))],
+      [SPARE, reportOf(flagsOfEarlier, configOf(voters, 5, 200))],
+    ]);
+    const ranked = [...reports.keys()].map((node) => ({
+      node,
+      side: { agreed: ring, lowest: node, size: 1 },
+    }));
+    return resolve(ranked, reports).winner.node === SPARE ? 'earlier' : 'later';
+  }
+
+  it('are compared by their epochs', () => assert.equal(winner(NEW, NEW), 'later'));
+
+  it('are compared by the clocks if a member runs release 0.1.8, which decides so', () =>
+    assert.deepEqual([winner(OLD, NEW), winner(NEW, OLD)], ['earlier', 'earlier']));
+
+  it('leave the earlier one if only it has writes, or if its rollout is complete', () =>
+    assert.deepEqual([winner(NEW, NEW & ~Flag.used), winner(NEW, NEW, LISTED)], ['earlier', 'earlier']));
 });

@@ -71,6 +71,8 @@ export interface TotemUpcalls {
   commitAge?(): number;
   /** Returns whether this node cannot do its part of a majority's work, so that a sick node may be needed. */
   isImpaired?(): boolean;
+  /** Returns whether this node has quorum on the ring that it has installed last. */
+  isQuorate?(): boolean;
   /** Returns the quorum provider's forecast for the next ring, or undefined if there is no provider. */
   quorum?(): QuorumForecast | undefined;
   /** Called when this node cannot store a ring sequence, or has violated an invariant. The daemon must stop. */

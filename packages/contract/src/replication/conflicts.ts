@@ -84,15 +84,25 @@ function mayReplace(winner: Report, loser: Report, changed: boolean, reports: Re
 }
 
 /**
- * Whether `own`, which was founded during the engine's rollout, must not replace the writes of `other`. `other` was
- * founded while the nodes of `own` were absent and no longer awaited, so it is the cluster's history.
+ * Whether `own` must not replace the writes of `other`, which belongs to another history. A history whose rollout is
+ * incomplete yields to the one with which the cluster has continued since its nodes were given up. With discovery, the
+ * epochs show which one that is: they are ring sequences, so unlike the founding times they do not depend on a clock.
  */
 function mustYield(own: Report, other: Report, reports: Reports): boolean {
   if (!allHave(reports, Flag.discovers))
     return allHave(reports, Flag.foundersYield) && isProvisional(own) && !isProvisional(other);
   const id = historyOf(own);
-  const isOlder = id !== undefined && compareEpochs(id, historyOf(other)!) > 0;
-  return isOlder && (isProvisional(own) || !isRolledOut(own.config[0], own.listed));
+  const theirs = historyOf(other)!;
+  if (id === undefined) return false;
+  if (!allHave(reports, Flag.comparesEpochs)) return compareEpochs(id, theirs) > 0 && isInRollout(own);
+  // Only the latest state of a history speaks for it. Otherwise each of two histories could have to yield.
+  const ids = [...reports.values()].flatMap((report) => historyOf(report) ?? []);
+  if (ids.some((each) => sameHistory(each, theirs) && each.epoch > theirs.epoch)) return false;
+  return !has(own, Flag.used) || (isInRollout(own) && (!isInRollout(other) || id.epoch < theirs.epoch));
+}
+
+function isInRollout(report: Report): boolean {
+  return isProvisional(report) || !isRolledOut(report.config[0], report.listed);
 }
 
 /** Whether an operator has used a force to give up the writes that only `loser` has. */

@@ -177,6 +177,7 @@ export class EpochTracker implements Custodian, Ballots {
       config: node.config,
       version,
       used: node.used,
+      lastEpoch: node.lastEpoch,
       formerId: node.votes && this.isSpare ? cluster.nodeId : undefined,
       parts,
       wire: cluster.wire,
@@ -471,6 +472,7 @@ export class EpochTracker implements Custodian, Ballots {
       Flag.sparesNonVoters |
       Flag.foundersVote |
       Flag.foundersYield |
+      Flag.comparesEpochs |
       flagsOf({
         quorate,
         lenient: !byMajority,

@@ -2,9 +2,9 @@ import type { CustodyVerdict } from '../ports/custody.js';
 import type { NodeId } from '../ring.js';
 import { wasForcedOut, type Conflict } from './conflicts.js';
 import type { EpochDecision } from './epoch-decision.js';
-import { Origin, sameHistory, type EpochId } from './epoch.js';
+import { Origin, isRolledOut, sameHistory, type EpochId } from './epoch.js';
 import { contains } from './log-summary.js';
-import { Flag, has, historyOf, longestList, type Report } from './report.js';
+import { Flag, allHave, has, historyOf, longestList, type Report } from './report.js';
 
 export type Verdict = Omit<CustodyVerdict, 'voters'>;
 
@@ -66,6 +66,8 @@ export function lossOf(decision: EpochDecision): string | undefined {
   const { reason, source } = decision;
   if (reason === 'founded' && decision.missed.length > decision.absent.length)
     return `discovery has given up ${named(decision.missed)}, which may have had the only copy of its state: it begins empty`;
+  if (reason === 'continued' && mayHaveMissedEpochs(decision))
+    return `discovery has given up replicas that may have had later writes: ${startOf(decision)}`;
   if (reason === 'reset' && decision.some(Flag.used))
     return `no member has its latest state: ${startOf(decision)}`;
   if (reason !== 'forced' && source?.origin !== Origin.partialDisk) return undefined;
@@ -73,6 +75,23 @@ export function lossOf(decision: EpochDecision): string | undefined {
   const without = absent.length > 0 ? ` without ${named(absent)}` : '';
   if (reason === 'forced') return `forced on${without}: ${startOf(decision)}`;
   return absent.length > 0 ? `goes on from the disks${without}: what was in memory only is gone` : undefined;
+}
+
+/**
+ * Whether a member of the last epoch may have continued without the members of this ring. A member that still votes
+ * would know of that, and a voter that has delegated its vote has stopped. The members are counted instead of looked up,
+ * because discovery gives their ids to other processes. After the rollout, a ring has no vote only when all voters have
+ * been replaced, which ordinary deploys do.
+ */
+function mayHaveMissedEpochs({ reports, voting, source, config }: EpochDecision): boolean {
+  if (!allHave(reports, Flag.discovers) || voting.size > 0 || isRolledOut(config, longestList(reports)))
+    return false;
+  const peers = [...reports.values()].filter(({ config }) => config[0]?.id.epoch === source?.id.epoch);
+  const { members = [], delegations = [] } = peers[0]?.config[0] ?? {};
+  const running = members.filter(
+    (node) => !delegations.some((each) => each.voter === node && !each.incarnation),
+  );
+  return peers.filter((report) => has(report, Flag.tookPart)).length < running.length;
 }
 
 /**

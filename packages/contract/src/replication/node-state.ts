@@ -24,7 +24,7 @@ export type Role = 'learner' | 'recovered' | 'voter' | 'delegated';
 const PERSISTENT = Flag.votes | Flag.used | Flag.durable | Flag.excluded | NON_VOTER_FLAGS;
 
 /** What a node carries over when it rejoins under another id. */
-export type Knowledge = Pick<NodeState, 'config' | 'version' | 'used' | 'formerId'>;
+export type Knowledge = Pick<NodeState, 'config' | 'version' | 'used' | 'formerId' | 'lastEpoch'>;
 
 /**
  * What one node knows about the history of an engine's state, from ring to ring. Only its methods change it. See
@@ -35,6 +35,8 @@ export class NodeState {
   /** The id under which this process voted as a spare. It is cleared once another process may have got that vote. */
   formerId: NodeId | undefined;
   config: EpochConfig | undefined;
+  /** The number of the last epoch of which this process was a member, or 0. */
+  lastEpoch = 0;
   /** The version and log of this node's complete state. They stay unchanged while the node receives another state. */
   version: StateVersion | undefined;
   log = new RingLog(EMPTY_LOG);
@@ -61,6 +63,7 @@ export class NodeState {
       used: this.used && !this.ephemeral,
       uninterrupted: role === 'voter',
       delegates: role === 'delegated',
+      tookPart: this.lastEpoch === this.config?.id.epoch,
       moved: this.formerId !== undefined,
       restored: stored && this.stored!.epoch === 0,
     });
@@ -81,8 +84,8 @@ export class NodeState {
     this.nonVoters.recover(state.config.id, state.flags);
   }
 
-  import({ config, version, used, formerId }: Knowledge): void {
-    Object.assign(this, { config, version, used, formerId });
+  import({ config, version, used, formerId, lastEpoch }: Knowledge): void {
+    Object.assign(this, { config, version, used, formerId, lastEpoch });
   }
 
   /** Records that this node has a ring's complete state. */
@@ -154,6 +157,7 @@ export class NodeState {
     const isReplaced = decision.reason !== undefined && decision.reports.has(formerId);
     if (decision.moved.get(formerId) !== me || isReplaced) this.formerId = undefined;
     this.config = config;
+    if (decision.reason !== undefined) this.lastEpoch = config.id.epoch;
     if (decision.isChecked) this.nonVoters.follow(decision, me);
     if (this.role === 'delegated') return;
     if (!voting.has(me)) this.role = 'learner';

@@ -61,6 +61,10 @@ export const Flag = {
   allPresent: 8388608,
   /** The member has moved to another id, and has kept the vote of its former one: see {@link formerIdOf}. */
   moved: 16777216,
+  /** The member's release compares the histories of a rollout by their epochs. That needs the flag from all members. */
+  comparesEpochs: 33554432,
+  /** The member's process was a member of the last epoch that it knows, under its present id or a former one. */
+  tookPart: 67108864,
 } as const;
 
 export const REPORT = 0xfff8;

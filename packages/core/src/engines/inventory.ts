@@ -1,6 +1,7 @@
-import type { Database, NodeId, Nodelist, RingId, Storage } from '@coterie/contract';
+import type { Database, NodeId, Nodelist, RingId } from '@coterie/contract';
 import type { Peers } from '@coterie/contract/host';
 import { attempt } from '@coterie/contract/internal';
+import type { ExecutivePorts } from '../executive-ports.js';
 import {
   NAME,
   Status,
@@ -47,14 +48,14 @@ export class Inventory {
     private readonly incarnation: number,
     private readonly database: Database,
     private readonly nodelist: Nodelist,
-    private readonly storage: Storage,
+    private readonly ports: Pick<ExecutivePorts, 'storage' | 'discovers'>,
   ) {
-    this.seen = new SeenEngines(me, storage);
+    this.seen = new SeenEngines(me, ports.storage);
   }
 
   /** Scans the folder. Returns whether it has stores without an engine. */
   findOrphans(): boolean {
-    const files = attempt(() => this.storage.list?.()) ?? [];
+    const files = attempt(() => this.ports.storage.list?.()) ?? [];
     const ignored = storesIn(files).filter(
       ({ engine, node = this.me }) =>
         (node === this.me || !hasUsedFolder(files, engine, this.me)) &&
@@ -176,8 +177,9 @@ export class Inventory {
       for (const [name, { status, voters }] of items) {
         if (status !== Status.current || found.get(name)?.needed || this.has(name)) continue;
         // During a rollout, an engine's voters are only the nodes that already have it.
-        const needed =
-          voters.includes(this.me) || (voters.length > 0 && listed.every((node) => voters.includes(node)));
+        // With discovery, a replica of the old version can inherit the id of such a voter during a rollback.
+        const isVoter = this.ports.discovers !== true && voters.includes(this.me);
+        const needed = isVoter || (voters.length > 0 && listed.every((node) => voters.includes(node)));
         found.set(name, { why: `node ${member} runs it${needed ? ' and counts on this node' : ''}`, needed });
       }
     for (const [name, file] of this.orphans)

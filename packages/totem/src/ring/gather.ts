@@ -205,7 +205,7 @@ export function consensusTimedOut(r: RingContext): void {
       : r.failureTimeout.overdue(missing, elapsed);
   if (silent.length === 0 && missing.length > 0) return r.timers.consensus.start(r.settings.token / 4);
   // A join has begun this round, so a member that is cut off may not even have missed the token yet.
-  const lease = r.lease.protects(silent);
+  const lease = Math.max(r.lease.protects(silent), r.disk.deferredFor);
   if (lease > 0) return r.timers.consensus.start(lease);
   membership.declareFailed(silent, 'consensusTimeout');
   r.lease.evicted(silent);

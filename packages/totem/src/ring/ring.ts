@@ -26,6 +26,7 @@ import { cancelHold, endHold, mayBeHeld, releaseHeldToken, resendToken } from '.
 
 /** The maximum number of LEAVEs that are deferred until this node has forwarded the token. */
 const MAX_DEFERRED = 16;
+const TIMED_NOTICES: readonly number[] = [Notice.renewal, Notice.grant, Notice.reservation, Notice.deferral];
 
 /** The single-ring protocol: what each packet and each timer does in each state (corosync: totemsrp.c). */
 export class Ring {
@@ -145,11 +146,12 @@ export class Ring {
       const ping = decodePing(view, offset, length);
       if (ping === undefined) r.counters.drop('ping_malformed');
       else r.quarantine.received(notice, from, ping);
-    } else if (notice === Notice.renewal || notice === Notice.grant || notice === Notice.reservation) {
+    } else if (TIMED_NOTICES.includes(notice)) {
       const fields = decodeTimedNotice(view, offset, length);
       if (fields === undefined) r.counters.drop('notice_malformed');
       else if (notice === Notice.renewal) r.lease.renewalReceived(from, fields);
       else if (notice === Notice.grant) r.lease.renewals.grantReceived(from, fields);
+      else if (notice === Notice.deferral) r.disk.deferralReceived(from, fields);
       else r.disk.reservationReceived(from, fields);
     } else return false;
     return true;

@@ -20,6 +20,8 @@ export const Notice = {
   grant: 0x746e7247,
   /** `Rsrv`: a node returns with a far higher ring sequence, which the members have to store. It has further fields. */
   reservation: 0x76727352,
+  /** `Dfer`: the sender has quorum, and admits no restarted node until its disk answers. It has further fields. */
+  deferral: 0x72656644,
 } as const;
 export type Notice = (typeof Notice)[keyof typeof Notice];
 

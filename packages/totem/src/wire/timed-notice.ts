@@ -3,7 +3,7 @@ import { encodeNotice, NOTICE_SIZE, type Notice } from './notice.js';
 
 export const TIMED_NOTICE_SIZE = NOTICE_SIZE + 12;
 
-/** The fields of the notices `renewal`, `grant` and `reservation`. */
+/** The fields of the notices `renewal`, `grant`, `reservation` and `deferral`. */
 export interface TimedNotice {
   /** The time of a renewal on its sender's clock, or a ring sequence. */
   readonly value: number;

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { ROOT } from '@coterie/test-support';
+import { LOSS_CODES } from './oracle.js';
 import type { Plan } from './plan.js';
 import { Platform } from './platform.js';
 import { releaseIn } from './release.js';
@@ -15,6 +16,7 @@ const LOSS = /the only copy/;
 async function play(plan: Partial<Plan>, script: (platform: Platform) => Promise<unknown>): Promise<string> {
   const platform = new Platform({ ...USUAL, ...plan }, { current, earlier: current });
   await platform.time.run(script(platform));
+  platform.oracle.finish();
   const story = platform.story.join('\n');
   assert.deepEqual([...platform.oracle.violations], [], story);
   return story;
@@ -34,9 +36,12 @@ describe('A deploy that adds an engine', function () {
 
   const plans: Record<string, Partial<Plan>> = {
     'start first': {},
+    'stop first': { order: 'stop first' },
+    'start first, with a spare': { spares: 1 },
     'blue-green': { order: 'blue-green' },
     'blue-green, and the old voters are killed': { order: 'blue-green', ending: 'vanish' },
     'blue-green with one voter': { order: 'blue-green', size: 1 },
+    'blue-green with one voter and a spare': { order: 'blue-green', size: 1, spares: 1 },
     'after an aborted attempt': { abort: { canaries: 3, ending: 'SIGTERM' } },
     'after a canary has vanished': { abort: { canaries: 1, ending: 'vanish' }, order: 'stop first' },
     'after an aborted attempt with two non-voters in `members`': {
@@ -48,6 +53,7 @@ describe('A deploy that adds an engine', function () {
     it(`ends: ${title}`, async () => {
       const story = await play(plan, (platform) => platform.deploy());
       assert.equal(LOSS.test(story), plan.abort !== undefined && plan.setup === undefined, story);
+      if (plan.abort === undefined) assert.doesNotMatch(story, LOSS_CODES);
     });
 
   it('goes on with the vote of the spare that has moved up, while another voter is missing', () =>
@@ -88,6 +94,67 @@ describe('A deploy that adds an engine', function () {
       platform.cutOff(next.replica, 4000);
       await platform.time.wait(4000);
       await platform.ready([next, canary]);
+    }));
+
+  it('keeps the later writes when a canary whose clock is ahead returns', () =>
+    play({}, async (platform) => {
+      await platform.ready([1, 2, 3].map(() => platform.start(platform.old)));
+      const canary = platform.start(platform.next);
+      canary.replica.clockErrorMs = 3_600_000;
+      await platform.ready([canary]);
+      platform.cutOff(canary.replica, 15_000);
+      const next = platform.start(platform.next);
+      await platform.ready([next]);
+      await platform.ready([next, canary]);
+    }));
+
+  for (const isOtherCutOff of [true, false])
+    it(`logs ${isOtherCutOff ? 'a' : 'no'} possible loss when a canary returns while the other one is ${isOtherCutOff ? 'cut off' : 'present'}`, async () => {
+      const story = await play({}, async (platform) => {
+        const { canary } = await withCanary(platform);
+        const other = platform.start(platform.next);
+        await platform.ready([canary, other]);
+        platform.cutOff(canary.replica, 15_000);
+        await platform.time.wait(14_000);
+        if (isOtherCutOff) platform.cutOff(other.replica, 20_000);
+        await platform.ready([canary]);
+        await platform.ready([canary, other]);
+      });
+      assert.equal(/warn .*may have had later writes: it goes on/.test(story), isOtherCutOff, story);
+    });
+
+  it('logs a possible loss when a canary that had the id of a voter returns while the other one is cut off', async () => {
+    const story = await play({}, async (platform) => {
+      const { old, canary } = await withCanary(platform);
+      await platform.end(old.slice(2), 'SIGTERM');
+      await platform.time.until(() => canary.replica.node?.id === 3, 20_000);
+      const other = platform.start(platform.next);
+      await platform.ready([canary, other]);
+      platform.cutOff(canary.replica, 15_000);
+      await platform.time.wait(14_000);
+      platform.cutOff(other.replica, 20_000);
+      await platform.time.wait(2000);
+      await platform.ready([canary]);
+      await platform.ready([canary, other]);
+      await platform.time.wait(20_000);
+    });
+    assert.match(story, /\[new4 \d+\] warn .*may have had later writes/);
+  });
+
+  it('can be rolled back when it is half finished', () =>
+    play({}, async (platform) => {
+      const { old, canary } = await withCanary(platform);
+      await platform.end(old.slice(2), 'SIGTERM');
+      await platform.time.until(() => canary.replica.node?.id === 3, 20_000);
+      const second = platform.start(platform.next);
+      await platform.ready([canary, second]);
+      await platform.end(old.slice(1, 2), 'SIGTERM');
+      await platform.time.until(() => second.replica.node?.id === 2, 20_000);
+      await platform.ready([canary, second]);
+      for (const slot of [canary, second]) {
+        await platform.end([slot], 'SIGTERM');
+        await platform.ready([platform.start(platform.old)]);
+      }
     }));
 
   it('keeps the later writes when the first voter with the engine returns, whose id another replica has taken', () =>

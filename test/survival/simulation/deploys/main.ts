@@ -26,5 +26,5 @@ const total = await runSeeds({ name: 'deploys', options, from, count }, async (s
 });
 console.log(
   `${total.seeds} deploys from seed ${from}: ${total.failed} failed, ${total.sum('acknowledged')} acknowledged writes, ` +
-    `${total.sum('grants')} grants of the lock, ${total.seconds.toFixed(0)} s`,
+    `${total.sum('lost')} lost with a replica that was given up, ${total.sum('grants')} grants of the lock, ${total.seconds.toFixed(0)} s`,
 );

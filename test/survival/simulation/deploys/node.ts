@@ -18,6 +18,7 @@ export interface NodeParts {
   readonly release: Release;
   readonly world: Pick<SimulatedCluster, 'schedule' | 'random'>;
   readonly id: NodeId;
+  readonly clockErrorMs: number;
   /** The highest id that has a vote. */
   readonly size: number;
   readonly engines: readonly SimulatedPlugin[];
@@ -44,14 +45,16 @@ export class Node {
     const { release, world, id, folder } = parts;
     const random = world.random.fork();
     const process = (this.process = new release.SimulatedProcess(world.schedule, 0));
-    process.wallOffset = WALL_OFFSET_MS;
+    process.wallOffset = WALL_OFFSET_MS + parts.clockErrorMs;
     const network = { carry: (_: NodeId, ...packet: Parameters<NodeParts['send']>) => parts.send(...packet) };
     this.id = id;
     this.socket = new release.Socket(id, process, network as SimulatedCluster['network']);
     this.plugins = release.withClassicPlugins([release.locksPlugin, ...parts.engines]);
     this.configuration = this.configure();
     const storage = folder ?? new release.SimulatedDisk(id, random);
-    const log = loggerOf((level, line) => parts.log(`${level} ${line}`));
+    const log = loggerOf((level, line, fields) =>
+      parts.log([level, line, fields?.['code']].join(' ').trim()),
+    );
     const { provides } = release.storesPlugin(storage, process, new Map());
     const own = { name: 'simulation', plugin: { ...release.simulatedPlugin(this.socket), provides } };
     const ignore = (): void => undefined;

@@ -14,9 +14,13 @@ export interface Plan {
   readonly ending: Ending;
   readonly addsEngine: boolean;
   readonly fromEarlierRelease: boolean;
-  /** The deploy is first tried with this many further replicas, which then end. */
-  readonly abort?: { readonly canaries: number; readonly ending: Ending };
+  /** The deploy is first tried with this many further replicas, which then end, at once or after the faults. */
+  readonly abort?: { readonly canaries: number; readonly ending: Ending; readonly outlastsFaults?: boolean };
   readonly faults: readonly Fault[];
+  /** After this many steps of the rollout, the platform returns to the old version, unless that has no voter left. */
+  readonly rollBackAfter?: number;
+  /** Each replica's wall clock is right, or is ahead or behind by this much. */
+  readonly clockErrorMs?: number;
 }
 
 /** SIGTERM is followed by SIGKILL after 10 s. A replica that vanishes has no companion that tells the others. */
@@ -28,6 +32,8 @@ export interface Fault {
   readonly afterMs: number;
   /** A number is the length of a partition, in milliseconds. */
   readonly what: 'SIGKILL' | 'vanish' | number;
+  /** Whether it strikes only replicas of the new version. */
+  readonly strikesCanary?: boolean;
 }
 
 export function drawPlan(seed: number): Plan {
@@ -53,12 +59,31 @@ export function drawPlan(seed: number): Plan {
     afterMs: random.below(random.pick([30, 1000, 6000])),
     what: random.pick(['SIGKILL', 'vanish', 2000, 12_000] as const),
   }));
-  return {
+  const plan: Plan = {
     ...{ seed, size, setup, order, faults },
     spares: random.pick([0, 0, 1]),
     ending: random.pick(endings),
     addsEngine: random.chance(0.8),
     fromEarlierRelease: random.chance(0.3),
     ...(abort && { abort }),
+  };
+  if (!discovers) return plan;
+  // A second partition often begins shortly before the first one ends, so that the canaries never meet in between.
+  const isTrial = random.chance(0.3);
+  const step = isTrial ? 1 : 1 + random.below(steps);
+  const cuts = Array.from({ length: isTrial ? 2 : random.pick([0, 0, 1, 2]) }, (_, i): Fault => ({
+    ...{ step, what: 15_000, strikesCanary: true },
+    afterMs: 1000 + i * 12_000 + random.below(3000),
+  }));
+  // The version to which a platform rolls back has to accept the id of a voter whose engine it lacks.
+  const rollsBack = !plan.fromEarlierRelease && random.chance(0.4);
+  return {
+    ...plan,
+    faults: [...faults, ...cuts],
+    ...(isTrial && {
+      abort: { canaries: random.pick([1, 2, 2]), ending: plan.ending, outlastsFaults: true },
+    }),
+    ...(rollsBack && { rollBackAfter: 1 + random.below(steps - (abort ? 3 : 1)) }),
+    ...(random.chance(0.3) && { clockErrorMs: random.pick([10_000, 3_600_000]) }),
   };
 }

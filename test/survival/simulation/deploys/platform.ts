@@ -36,6 +36,7 @@ interface Slot {
 export async function simulateDeploy(plan: Plan, releases: Releases): Promise<Outcome> {
   const platform = new Platform(plan, releases);
   await platform.time.run(platform.deploy());
+  platform.oracle.finish();
   const { violations, counts } = platform.oracle;
   return { violations, counts, story: platform.story };
 }
@@ -78,6 +79,7 @@ export class Platform implements Site {
 
   log(line: string): void {
     this.story.push(`${this.world.now.toFixed(1)} ${line}`);
+    this.oracle.logged(line);
     if (line.includes('COTERIE_E_STATE_INVARIANT') && !line.startsWith('VIOLATION'))
       this.oracle.violate('invariant', line);
   }
@@ -91,19 +93,26 @@ export class Platform implements Site {
       const more = Array.from({ length: abort.canaries }, (_, i) => ids.length + 1 + i);
       const canaries = this.takeStep(() => more.map((id) => this.start(this.next, id)));
       if (!(await this.ready(canaries))) return;
+      if (abort.outlastsFaults) await this.outlastFaults();
       await this.takeStep(() => this.end(canaries, abort.ending));
       // Voters in `members` wait for a non-voter whose end they have not seen: the manual says to stop it first.
       if (this.plan.setup !== 'discover') await this.time.wait(GRACE_MS);
     }
     const together = order === 'blue-green' || order === 'recreate';
     const stopsFirst = order === 'stop first' || order === 'recreate';
+    const lastStep = this.step + (this.plan.rollBackAfter ?? Infinity);
+    const rollsBack = (): boolean => this.step === lastStep && this.hasOldVoter();
     for (const batch of together ? [old] : old.toReversed().map((slot) => [slot])) {
       if (stopsFirst) await this.takeStep(() => this.end(batch, ending));
+      if (rollsBack()) break;
       const next = this.takeStep(() => batch.map(({ replica }) => this.start(this.next, replica.seat?.id)));
       if (!(await this.ready(next))) return;
+      if (rollsBack()) break;
       if (!stopsFirst) await this.takeStep(() => this.end(batch, ending));
+      if (rollsBack()) break;
     }
-    await this.time.wait(Math.max(0, this.faultsEnd - this.world.now) + GRACE_MS);
+    if (rollsBack() && !(await this.rollBack(stopsFirst))) return;
+    await this.outlastFaults();
     await this.ready(this.slots);
   }
 
@@ -148,13 +157,43 @@ export class Platform implements Site {
       replica.after(GIVEN_UP_MS, () => this.oracle.givenUp(replica));
   }
 
+  private outlastFaults(): Promise<void> {
+    return this.time.wait(Math.max(0, this.faultsEnd - this.world.now) + GRACE_MS);
+  }
+
+  private running(version: Version): Slot[] {
+    return this.slots.filter(({ isWanted, replica }) => isWanted && replica.version === version);
+  }
+
+  private hasOldVoter(): boolean {
+    return this.running(this.old).some(({ replica }) => replica.isReady && replica.node!.id <= this.size);
+  }
+
+  /** Replaces the new replicas with old ones, one at a time. Returns false if one does not get ready. */
+  private async rollBack(stopsFirst: boolean): Promise<boolean> {
+    const { size, spares, ending } = this.plan;
+    const isShort = (): boolean => this.running(this.old).length < size + spares;
+    const startOld = (): Promise<boolean> => this.ready([this.takeStep(() => this.start(this.old))]);
+    this.log('the platform rolls back');
+    // Ending a further voter before the last one is replaced would cost the majority.
+    while (this.slots.filter(({ isWanted }) => isWanted).length < size + spares)
+      if (!(await startOld())) return false;
+    for (const slot of this.running(this.next)) {
+      if (!stopsFirst && isShort() && !(await startOld())) return false;
+      await this.takeStep(() => this.end([slot], ending));
+      if (stopsFirst && isShort() && !(await startOld())) return false;
+    }
+    return true;
+  }
+
   private launch(version: Version, id: NodeId | undefined): Replica {
-    const { setup } = this.plan;
+    const { setup, clockErrorMs } = this.plan;
     if (id !== undefined && (setup === 'folders' || setup === 'durable') && !this.folders.has(id))
       this.folders.set(id, new this.next.release.SimulatedDisk(id, this.world.random.fork()));
     const seat = setup === 'discover' ? undefined : { id: id!, folder: this.folders.get(id!) };
     const name = `${version === this.old ? 'old' : 'new'}${this.replicas.length + 1}`;
     const replica = new Replica(this, name, version, seat);
+    if (clockErrorMs !== undefined) replica.clockErrorMs = this.world.random.pick([-1, 0, 1]) * clockErrorMs;
     this.replicas.push(replica);
     replica.log('starts');
     runProgram(this, replica, this.oracle);
@@ -171,10 +210,10 @@ export class Platform implements Site {
     return action();
   }
 
-  private strike({ what }: Fault): void {
+  private strike({ what, strikesCanary }: Fault): void {
     const { size, spares } = this.plan;
     // A canary in `members` never returns, and only an operator can give up one whose end nobody has seen.
-    const running = this.slots.filter(
+    const running = (strikesCanary ? this.running(this.next) : this.slots).filter(
       ({ replica }) =>
         replica.state !== 'ended' && !replica.isCutOff && (replica.seat?.id ?? 0) <= size + spares,
     );

@@ -37,6 +37,8 @@ export class Replica {
   node: Node | undefined;
   state: 'runs' | 'stops' | 'ended' = 'runs';
   isCutOff = false;
+  /** By how much the wall clock is ahead. Set it before the node is built. */
+  clockErrorMs = 0;
   readonly address: string;
   private readonly roster: InstanceType<Release['Roster']> | undefined;
   private readonly states = new Map<string, unknown>();
@@ -176,6 +178,7 @@ export class Replica {
       const node = (this.node = new Node({
         ...{ release, id, world: site.world, size: site.size, folder: seat?.folder },
         engines: version.engines.map((name) => ({ name, plugin: engineOf(release, name, site.durable) })),
+        clockErrorMs: this.clockErrorMs,
         ports: seat ? {} : { carryOver, discovers: true },
         listed: () => this.listed(),
         send: (to, bytes, lag) => this.send(id, to, bytes, lag),

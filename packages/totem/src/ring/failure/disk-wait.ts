@@ -1,11 +1,11 @@
 import type { NodeId, RingId, Timer } from '@coterie/contract';
 import { encodeNotice, Notice, NOTICE_SIZE } from '../../wire/notice.js';
 import { encodeTimedNotice, TIMED_NOTICE_SIZE, type TimedNotice } from '../../wire/timed-notice.js';
-import { nodeSet, without, type NodeSet } from '../node-set.js';
+import { nodeSet, union, without, type NodeSet } from '../node-set.js';
 import { RING_SEQUENCE_STEP } from '../ring-sequences.js';
 import { broadcastLeave, ownJoin, sendJoin, type Sending } from '../send-join.js';
 import type { FailureContext } from './context.js';
-import { areMajority } from './nodelists.js';
+import { areMajority, isUnlisted } from './nodelists.js';
 
 /** The shortest timeout of a write. A busy disk may take this long, however short the token timeout is. */
 const MIN_DISK_TIMEOUT_MS = 1000;
@@ -23,6 +23,9 @@ const NOTICE_LIFETIME_MS = 8 * CHECK_INTERVAL_MS;
  * waits outside the running ring, until the disk answers or counts as hung. But a majority without a ring must not wait.
  * For that, this node resigns, leaves, and stays silent until the write completes. Unlike in a withdrawal it forms no
  * singleton ring, which would need the disk too.
+ *
+ * Some quorum settings, such as `two_node` without `wait_for_all`, make the waiting node quorate on a ring of its own.
+ * A quorate node therefore sends deferrals while it waits for its disk, and they make the restarted node resign.
  */
 export class DiskWait {
   /** The sequence that the disk has to store, or 0 if this node is not waiting, and when the wait began. */
@@ -35,13 +38,23 @@ export class DiskWait {
   /** The highest ring sequence of a restarted node, and the deadline for the members' reservations of it. */
   private expected = 0;
   private repliesDueAt = -Infinity;
+  /** When the last deferral that this node has received expires. */
+  private deferredUntil = -Infinity;
   private readonly timer: Timer;
   /** Lets the restarted node repeat its join when the members have replied, so that it does not wait for `merge`. */
   private readonly retry: Timer;
 
   constructor(
     private readonly r: FailureContext<
-      'absence' | 'excluded' | 'sequences' | 'lease' | 'fail' | 'firstSequence' | Sending
+      | 'absence'
+      | 'excluded'
+      | 'sequences'
+      | 'lease'
+      | 'fail'
+      | 'firstSequence'
+      | 'oldRing'
+      | 'joins'
+      | Sending
     >,
   ) {
     this.timer = r.createTimer(() => r.transitions.resume(() => this.check()));
@@ -88,6 +101,29 @@ export class DiskWait {
       this.retry.start(settings.join);
   }
 
+  /** Resigns if this node has started since the sender's ring was formed, and has a ring that could be quorate too. */
+  deferralReceived(from: NodeId, { value: sequence, milliseconds }: TimedNotice): void {
+    const { r } = this;
+    const { members } = r.membership;
+    if (sequence >= r.firstSequence || members.includes(from) || isUnlisted(r.settings, from)) return;
+    if (r.upcalls.quorum?.()?.possible(members) !== true) return;
+    if (this.deferredFor <= 0)
+      r.ports.log.warn(
+        `this node has no quorum while it waits for the disk of node ${from}, which has quorum`,
+      );
+    this.deferredUntil = r.ports.clock.now() + Math.min(milliseconds, NOTICE_LIFETIME_MS);
+    r.lease.resign(members);
+    // Only a new ring restores quorum. This round ends with the sender, or without it once its deferrals have stopped.
+    if (r.state !== 'operational') return;
+    r.membership.proc = union(r.membership.proc, [from]);
+    r.transitions.gather('foreignRing');
+  }
+
+  /** The milliseconds for which this node must not evict a silent node, because it would regain quorum without it. */
+  get deferredFor(): number {
+    return this.deferredUntil - this.r.ports.clock.now();
+  }
+
   /** Begins to store the sequence of a restarted node, and tells the members, which may not hear that node yet. */
   private expect(sequence: number): void {
     if (!this.r.sequences.isJump(sequence, this.expected)) return;
@@ -102,10 +138,22 @@ export class DiskWait {
     if (r.state !== 'operational' || r.membership.members.length === 1 || !r.sequences.isJump(expected))
       return;
     const milliseconds = this.holds(expected + RING_SEQUENCE_STEP) ? 0 : Math.max(0, this.untilHung);
-    const { arena } = r;
-    arena.reserve(TIMED_NOTICE_SIZE);
-    const fields = { value: expected, milliseconds };
-    r.broadcast(encodeTimedNotice(Notice.reservation, r.me, fields, arena.slab.view, arena.offset));
+    this.send(Notice.reservation, { value: expected, milliseconds });
+  }
+
+  private sendDeferral(): void {
+    const { state, lease, upcalls, oldRing, joins, ports, settings } = this.r;
+    // After a pause, this node may not have noticed yet that the others have continued without it.
+    const wasPaused = ports.clock.now() - joins.pausedAt < settings.token + settings.consensus;
+    if (wasPaused || (state === 'operational' && lease.tokenIsOverdue)) return;
+    if (upcalls.isQuorate?.() !== true) return;
+    this.send(Notice.deferral, { value: oldRing.sequence, milliseconds: NOTICE_LIFETIME_MS });
+  }
+
+  private send(notice: Notice, fields: TimedNotice): void {
+    const { r } = this;
+    r.arena.reserve(TIMED_NOTICE_SIZE);
+    r.broadcast(encodeTimedNotice(notice, r.me, fields, r.arena.slab.view, r.arena.offset));
   }
 
   private repeatJoin(): void {
@@ -140,6 +188,7 @@ export class DiskWait {
     if (waited < CHECK_INTERVAL_MS) return this.timer.start(QUICK_CHECK_INTERVAL_MS);
     this.timer.start(CHECK_INTERVAL_MS);
     this.sendReservation();
+    this.sendDeferral();
     if (waited < Math.max(MIN_DISK_TIMEOUT_MS, r.settings.token / 2)) return;
     if (!this.overdue)
       r.ports.log.error(`the disk has not stored the next ring id for ${Math.round(waited)} ms`);

@@ -67,7 +67,7 @@ export class Lease {
   constructor(
     private readonly r: SilenceContext &
       RenewalContext &
-      FailureContext<'token' | 'tokenLossTimeout' | 'absence'>,
+      FailureContext<'token' | 'tokenLossTimeout' | 'absence' | 'joins'>,
   ) {
     this.silence = new Silence(r);
     this.renewals = new Renewals(r);
@@ -299,7 +299,8 @@ export class Lease {
   private hasEnded(now: number): boolean {
     // Nodes send no joins during recovery, so their silence is no evidence then.
     if (this.r.state === 'recovery' && !this.usesRenewals) return false;
-    return now >= Math.max(this.endsAt, this.listensUntil);
+    // A pause can use up the lease without making the token timeout late, if the token rotates slowly.
+    return now >= Math.max(this.endsAt, this.listensUntil, this.graceAfterPause(this.r.joins.pausedAt));
   }
 
   /**
@@ -359,7 +360,8 @@ export class Lease {
     return this.answer.possible;
   }
 
-  private resign(left: NodeSet): void {
+  /** Gives up quorum until the next ring is installed. */
+  resign(left: NodeSet): void {
     if (this.resigned) return;
     this.resigned = true;
     this.quorum?.resign(left);
