@@ -66,6 +66,8 @@ export interface Configuration {
   readonly configVersion: bigint;
   /** The section of a plugin, after its schema filled in defaults; `{}` if the file has none. */
   section(name: string): Record<string, unknown>;
+  /** Whether an engine reads the section with its own name. Otherwise it reads the section of its plugin. */
+  hasOwnSection?(engine: string): boolean;
   /** Where a setting stands (`quorum.two_node`, `sam.process.0.user`), or else the section around it; 0: nowhere. */
   lineOf(setting: string): number;
   /**
@@ -172,6 +174,8 @@ export interface LoadInput extends Source {
   readonly key?: KeyFile;
   /** By section name, which is the plugin's name. */
   readonly pluginSchemas: ReadonlyMap<string, SectionSchema>;
+  /** The sections among `pluginSchemas` that belong to an engine whose plugin has another name. */
+  readonly engineSections?: readonly { readonly name: string; readonly fallsBack: boolean }[];
   /** Names that `totem.transport` may have. */
   readonly transports: readonly string[];
   /** The capabilities of the transports whose manifests declare them. */

@@ -131,6 +131,10 @@ function check(root: Section, input: LoadInput, problems: Problems): MutableConf
     system,
     configVersion: typeof version === 'bigint' ? version : 0n,
     section: (name) => sections.get(name)?.value ?? {},
+    hasOwnSection: (engine) =>
+      (input.engineSections ?? []).some(
+        ({ name, fallsBack }) => name === engine && (!fallsBack || sectionsOf(root, name).length > 0),
+      ),
     lineOf: (setting) => {
       const [name = '', ...path] = setting.split('.');
       const lines = sections.get(name)?.lines;

@@ -53,6 +53,11 @@ export function isListed(nodes: readonly Entry[], host: Host): boolean {
   return [...localRules(host)].some((matches) => nodes.some(matches));
 }
 
+/** Returns the entry that {@link findLocalNode} would choose. */
+export function localEntry<T extends Entry>(nodes: readonly T[], host: Host): T | undefined {
+  return [...localRules(host)].flatMap((matches) => nodes.filter(matches))[0];
+}
+
 /** Reports a node that was found by its name, if this host has none of its addresses. */
 export function checkOwnAddress({ node, links, line }: ListedNode, host: Host, problems: Problems): void {
   const own = new Set(host.addresses.map(canonicalAddress));

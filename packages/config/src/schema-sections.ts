@@ -182,6 +182,13 @@ const system = section({
     choice(['yes', 'no'], 'Whether corosync starts if socket buffers are small.'),
     'small socket buffers are no error',
   ),
+  action_stop_timeout: {
+    ...whole(
+      'uint32',
+      'Milliseconds for which a stopping node lets its running jobs finish. It then aborts their signals, and gives them 3 s to clean up, or a quarter of this time if that is longer. Default 4000.',
+    ),
+    maximum: 60_000,
+  },
   state_dir: text(
     'Folder where the daemon stores what it needs after a restart. Default: that of the systemd unit, else /var/lib/coterie if it runs as root, otherwise ~/.local/state/coterie.',
   ),

@@ -38,6 +38,7 @@ export {
   PerProcessServices,
   TestHost,
 } from './plugin/per-process.js';
+export { EngineSettings } from './ports/config.js';
 export { abridged } from './portable/escape.js';
 export { loggerOf, logNotice } from './ports/runtime.js';
 

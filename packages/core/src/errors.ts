@@ -16,6 +16,11 @@ export const errors = declareErrors({
     remedy:
       'Choose one in "providers": a daemon has that below "coterie" in its package.json, and a member in the options of join.',
   },
+  COTERIE_W_PLUGIN_SCHEMA: {
+    meaning:
+      'The schema in a package lacks settings that its engines define. The node takes them from the code, but commands that run no plugin code do not know them.',
+    remedy: 'Build the package, run "coterie generate manifest" in its folder, and install it again.',
+  },
   COTERIE_W_PLUGIN_VERSION: {
     meaning:
       'A plugin or a project depends on another version of a plugin than the one that runs. A node runs one version of each.',

@@ -1,18 +1,16 @@
 /** The program of `rehearseInChild`. */
 import { pathToFileURL } from 'node:url';
-import { readConfiguration, type Place, type Problem } from '@coterie/config';
+import { readConfiguration, withSchemas, type Place, type Problem } from '@coterie/config';
 import { readPlugins, type PluginProblem } from '@coterie/core';
 import { loadForRehearsal, rehearse } from '@coterie/core/internal';
 import { CoterieError } from '@coterie/sdk';
 import { isDefect } from './import-failure.js';
-import { notRehearsed, type Rehearsal } from './rehearsal.js';
+import type { Rehearsal } from './rehearsal.js';
 
 const PATH_CODES: readonly string[] = ['COTERIE_E_LOG_FILE', 'COTERIE_E_STATE_WRITE'];
 
 async function run(place: Place): Promise<Rehearsal> {
   const plan = readPlugins({ project: place.project });
-  const { configuration } = await readConfiguration(place, plan, true);
-  if (configuration === undefined) return notRehearsed('it cannot be read a second time');
   // The file may be for another host, and the daemon may run as another user, with other variables.
   const severity = 'warning';
   let hasDefect = false;
@@ -34,6 +32,11 @@ async function run(place: Place): Promise<Rehearsal> {
     (each): PluginProblem => ({ ...each, severity }),
   );
   if (loaded.problems.length > 0) return { problems: [], pluginProblems };
+  const read = await readConfiguration(place, withSchemas(plan, loaded.schemas ?? new Map()), true);
+  const { configuration } = read;
+  // The command has found no error with the schemas of the packages, but the code may define further settings.
+  if (configuration === undefined)
+    return { problems: read.problems.filter((each) => each.severity === 'error'), pluginProblems };
   const found = await rehearse(configuration, loaded.plugins).catch((error: unknown): Problem[] => {
     const { redactor } = configuration.secrets;
     if (!(error instanceof CoterieError)) return redactor.rethrow(error);

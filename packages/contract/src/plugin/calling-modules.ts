@@ -13,7 +13,7 @@ export function callingModules(below: (...args: never[]) => unknown): string[] {
     });
     const trace: { stack?: NodeJS.CallSite[] } = {};
     Error.captureStackTrace(trace, below);
-    const files = (trace.stack ?? []).map((site) => (site.isAsync() ? 'node:' : (site.getFileName() ?? '')));
+    const files = (trace.stack ?? []).map((site) => (site.isAsync() ? 'node:' : fileOf(site)));
     // The frames below one of Node.js belong to whoever has loaded the module.
     const end = files.findIndex((file) => file.startsWith('node:'));
     const own = files.slice(0, end < 0 ? undefined : end).filter((file) => file !== '');
@@ -21,4 +21,9 @@ export function callingModules(below: (...args: never[]) => unknown): string[] {
   } finally {
     Object.assign(Error, { prepareStackTrace, stackTraceLimit });
   }
+}
+
+/** The development server of Vite evaluates each module as text, and names its file only in a `sourceURL` comment. */
+function fileOf(site: NodeJS.CallSite): string {
+  return site.getFileName() ?? site.getScriptNameOrSourceURL() ?? '';
 }

@@ -27,6 +27,8 @@ export interface Config<T = Record<string, unknown>> {
   onValidate?(validator: (section: T, refuse: (fault: ConfigurationFault) => void) => void): () => void;
 }
 export const Config = token<Config>('Config');
+/** The section with the settings of an engine of `defineEngine`. In a plugin with further parts, it may not be `Config`. */
+export const EngineSettings = token<Config>('EngineSettings');
 
 /** A part of corosync.conf with which an engine cannot start. */
 export interface ConfigurationFault {

@@ -1,6 +1,12 @@
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { formatProblem, readConfiguration, type Configuration, type Problem } from '@coterie/config';
+import {
+  formatProblem,
+  readConfiguration,
+  withSchemas,
+  type Configuration,
+  type Problem,
+} from '@coterie/config';
 import { CoterieError, value, type Database, type ErrorCode } from '@coterie/contract';
 import { SOCKET_NAME } from '@coterie/contract/client';
 import { defaultStateDir, LOOP } from '@coterie/contract/internal';
@@ -69,11 +75,9 @@ export async function main(args: readonly string[], program: string): Promise<nu
     if (line.action === 'run' && !line.foreground && !line.detached) return await runDetached(program, args);
     const { configuration, plan } = await check(line);
     if (line.action === 'test') {
-      const { plugins, warnings } = await load(plan);
+      const { plugins, warnings, configuration: complete } = await load(line, plan, configuration);
       for (const warning of warnings) await reportError(formatPluginProblem(warning), line);
-      const problems = await rehearse(configuration, plugins, line).catch(
-        configuration.secrets.redactor.rethrow,
-      );
+      const problems = await rehearse(complete, plugins, line).catch(complete.secrets.redactor.rethrow);
       refuse(problems);
       for (const warning of problems) await reportError(formatProblem(warning), line);
       return print(`${line.config}: no errors`);
@@ -110,9 +114,10 @@ function refuse(problems: readonly Problem[]): void {
   throw new Refused(exitCodeOf(new CoterieError(first.code as ErrorCode, '')), problems.map(formatProblem));
 }
 
+type Checked = { readonly configuration: Configuration; readonly plan: PluginPlan };
+
 /** Runs all checks that need no plugin code. @throws Refused, CoterieError */
-async function check(line: CommandLine): Promise<{ configuration: Configuration; plan: PluginPlan }> {
-  const plan = readPlugins(line);
+async function check(line: CommandLine, plan: PluginPlan = readPlugins(line)): Promise<Checked> {
   const isTest = line.action === 'test';
   const { configuration, problems } = await readConfiguration(line, plan, isTest, {
     purpose: isTest ? 'check' : 'start',
@@ -127,8 +132,12 @@ async function check(line: CommandLine): Promise<{ configuration: Configuration;
   return { configuration, plan };
 }
 
-/** @throws Refused */
-async function load(plan: PluginPlan): Promise<LoadResult> {
+/** Imports the plugins, and reads the configuration again if their code defines further settings. @throws Refused */
+async function load(
+  line: CommandLine,
+  plan: PluginPlan,
+  first: Configuration,
+): Promise<LoadResult & Checked> {
   const importModule = (path: string): Promise<unknown> => importPlugin(path, plan.order);
   const loaded = await loadPlugins(
     plan.order,
@@ -138,7 +147,15 @@ async function load(plan: PluginPlan): Promise<LoadResult> {
   if (loaded.problems.length > 0) {
     throw new Refused(ExitCode.PLUGINS, loaded.problems.map(formatPluginProblem));
   }
-  return loaded;
+  if (!loaded.schemas?.size) return { ...loaded, plan, configuration: first };
+  first.key?.wipe();
+  const { configuration, plan: complete } = await check(line, {
+    ...withSchemas(plan, loaded.schemas),
+    problems: [],
+  });
+  // The log holds on to the redactor of the first configuration.
+  const secrets = configuration.secrets.after(first.secrets);
+  return { ...loaded, plan: complete, configuration: { ...configuration, secrets } };
 }
 
 /** One executive on this machine, from the import of its plugins to its exit. */
@@ -173,10 +190,11 @@ class Daemon {
     scheduling.setNiceValue();
     closeOnExec(this.log);
     const { logs } = this.logging;
-    const { plugins, warnings, importTimes } = await load(this.plan);
+    const loaded = await load(this.line, this.plan, this.configuration);
+    const { plugins, warnings, importTimes } = loaded;
     for (const { message, code } of warnings) this.log.warn(message, { code });
-    const configuration = await settleNetmtu(this.configuration, plugins, timers);
-    const file = new DaemonConfigurationFile(this.line, this.plan, configuration, this.logging);
+    const configuration = await settleNetmtu(loaded.configuration, plugins, timers);
+    const file = new DaemonConfigurationFile(this.line, loaded.plan, configuration, this.logging);
     const executive = new Executive(configuration, plugins, {
       clock: systemClock,
       timers,

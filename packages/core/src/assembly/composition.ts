@@ -41,7 +41,6 @@ import { guardOf, type Part, partOf, perProcessServices, runAsWork } from './ser
 
 interface OpenPlugin extends LoadedPlugin {
   readonly container: PluginContainer;
-  readonly section: LiveSection;
   readonly timers: EngineTimers;
   readonly guard: Guard;
 }
@@ -53,6 +52,8 @@ export class Composition {
   readonly transport: Transport;
   readonly frontEnds: Part[] = [];
   private readonly hosts = new Map<RunningEngine, EngineHost>();
+  private readonly sections: LiveSection[] = [];
+  private readonly openSection: (nameIn: (configuration: Configuration) => string) => LiveSection;
   private readonly all: readonly OpenPlugin[];
   private monitor: HookedCalls | undefined;
 
@@ -65,6 +66,11 @@ export class Composition {
     const log = logs('main');
     const failed = (error: unknown) => log.error(`a listener of a reload threw: ${String(error)}`);
     this.nodelist = new LiveNodelist(configuration, failed);
+    this.openSection = (nameIn) => {
+      const section = new LiveSection(configuration, nameIn, failed);
+      this.sections.push(section);
+      return section;
+    };
     // Plugins get read-only access.
     const recentLog: KeptLines | undefined = lines && { read: (wanted, bytes) => lines.read(wanted, bytes) };
     const shared = given(
@@ -83,18 +89,17 @@ export class Composition {
     this.containers = new PluginContainers(new Map([...shared, ...hostPorts]));
     this.all = plugins.map((plugin) => {
       const { name } = plugin.manifest;
-      const section = new LiveSection(configuration, name, failed);
       const guard = guardOf(plugin, offer);
       const timers = new EngineTimers(offer.timers, guard);
       const own = given(
-        [Config, section],
+        [Config, this.openSection(() => name)],
         [Logger, guard.log],
         [Counters, counters.of(name)],
         [Refusals, offer.refusals.of(name)],
         [Timers, timers],
       );
       const container = this.containers.open(plugin, own, () => offer.owners.open(name, guard));
-      return { ...plugin, container, section, timers, guard };
+      return { ...plugin, container, timers, guard };
     });
     this.transport = this.constructTransport(configuration);
   }
@@ -121,8 +126,10 @@ export class Composition {
     const engines: RunningEngine[] = [];
     for (const { plugin, manifest, container, guard } of this.all) {
       for (const type of plugin.engines) {
-        const range = manifest.services.find(({ number }) => number === engineIdentity(type)?.service)?.wire;
-        const host = new EngineHost(type, { name: manifest.name, container, guard }, offer, range);
+        const { name = '', wire } =
+          manifest.services.find(({ number }) => number === engineIdentity(type)?.service) ?? {};
+        const settings = this.openSection((now) => (now.hasOwnSection?.(name) ? name : manifest.name));
+        const host = new EngineHost(type, { name: manifest.name, container, guard, settings }, offer, wire);
         const running = host.open();
         if (running === undefined) continue;
         this.hosts.set(running, host);
@@ -152,13 +159,13 @@ export class Composition {
   }
 
   validate(configuration: Configuration): ConfigurationFault[] {
-    return this.all.flatMap(({ section }) => section.validate(configuration));
+    return this.sections.flatMap((section) => section.validate(configuration));
   }
 
   /** Notifies each plugin of what a reload has changed for it. */
   reload(configuration: Configuration): void {
     this.nodelist.reload(configuration);
-    for (const { section } of this.all) section.reload(configuration);
+    for (const section of this.sections) section.reload(configuration);
   }
 
   /** Stops the timers of all plugins and engines, and removes the engines' listeners. */

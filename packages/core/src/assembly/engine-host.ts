@@ -7,12 +7,13 @@ import {
   Logger,
   Refusals,
   Timers,
+  type Config,
   type Engine,
   type EngineOptions,
   type Injectable,
   type Timer,
 } from '@coterie/contract';
-import { engineIdentity } from '@coterie/contract/host';
+import { engineIdentity, EngineSettings } from '@coterie/contract/host';
 import { INVARIANT } from '@coterie/contract/internal';
 import { FIRST_FREE_SERVICE } from '../engines/service-numbers.js';
 import type { EngineOffer } from './offer.js';
@@ -76,6 +77,7 @@ export class EngineHost {
       readonly name: string;
       readonly container: PluginContainer;
       readonly guard: Guard;
+      readonly settings: Config;
     },
     private readonly offer: EngineOffer,
     private readonly range: WireRange | undefined,
@@ -315,6 +317,7 @@ export class EngineHost {
     const own = new Map<symbol, unknown>([
       [Cluster, cluster],
       [Clients, clients],
+      [EngineSettings, this.plugin.settings],
       [Logger, guard.log],
       [Counters, offer.counters.of(identity.name)],
       [Refusals, offer.refusals.of(identity.name)],

@@ -3,7 +3,7 @@ import type { Configuration } from '@coterie/config';
 import type { Config, ConfigurationFault, ConfiguredNode, Nodelist } from '@coterie/contract';
 import { Listeners } from '../engines/listeners.js';
 
-/** A plugin's section of the configuration that is in force. */
+/** A plugin's or an engine's section of the configuration that is in force. */
 export class LiveSection implements Config {
   section: Record<string, unknown>;
   present: boolean;
@@ -14,9 +14,10 @@ export class LiveSection implements Config {
 
   constructor(
     configuration: Configuration,
-    private readonly name: string,
+    private readonly nameIn: (configuration: Configuration) => string,
     failed: (error: unknown) => void,
   ) {
+    const name = nameIn(configuration);
     this.section = configuration.section(name);
     this.present = configuration.lineOf(name) > 0;
     this.secretKeys = configuration.secrets.keysOf(name);
@@ -37,17 +38,18 @@ export class LiveSection implements Config {
 
   validate(configuration: Configuration): ConfigurationFault[] {
     const faults: ConfigurationFault[] = [];
-    this.validators.call({ section: configuration.section(this.name), faults });
+    this.validators.call({ section: configuration.section(this.nameIn(configuration)), faults });
     return faults;
   }
 
   reload(configuration: Configuration): void {
-    const section = configuration.section(this.name);
-    const present = configuration.lineOf(this.name) > 0;
+    const name = this.nameIn(configuration);
+    const section = configuration.section(name);
+    const present = configuration.lineOf(name) > 0;
     if (present === this.present && isDeepStrictEqual(section, this.section)) return;
     this.section = section;
     this.present = present;
-    this.secretKeys = configuration.secrets.keysOf(this.name);
+    this.secretKeys = configuration.secrets.keysOf(name);
     this.listeners.call(section);
   }
 }

@@ -160,7 +160,7 @@ export class NodeParts {
       log: logs('ipc'),
     }));
 
-    const inventory = new Inventory(nodeId, clock.wall() >>> 0, database, nodelist, ports.storage);
+    const inventory = new Inventory(nodeId, clock.wall() >>> 0, database, nodelist, ports);
     const stateKeys = (this.stateKeys = new StateKeys(database, state, inventory, timers, log, owners));
     const engineOffer: EngineOffer = {
       ...{ ...offer, ...events, clientRouter, observations, stable, totem, nodelist, stateKeys, containers },
@@ -301,6 +301,7 @@ export class NodeParts {
         lacksVote: () => this.lacksVote(),
         commitAge: () => this.commitAge(),
         isImpaired: () => this.isImpaired(),
+        isQuorate: () => this.state.foundQuorate,
         quorum: () => this.state.outlook,
         fatal: this.events.fail,
       },

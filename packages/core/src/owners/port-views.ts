@@ -13,7 +13,7 @@ import {
   QuorumControl,
   type QuorumForecast,
 } from '@coterie/contract';
-import { describeToken } from '@coterie/contract/host';
+import { describeToken, EngineSettings } from '@coterie/contract/host';
 import type { PluginOwner } from './owner.js';
 
 type Method = (...args: unknown[]) => unknown;
@@ -21,6 +21,7 @@ type Method = (...args: unknown[]) => unknown;
 /** The methods whose last argument is a listener, or an object of listeners. A function that they return removes it. */
 const SUBSCRIBING = new Map<symbol, readonly string[]>([
   [Config, ['onReload', 'onValidate'] satisfies (keyof Config)[]],
+  [EngineSettings, ['onReload', 'onValidate'] satisfies (keyof Config)[]],
   [ConfigurationEditor, ['onChange'] satisfies (keyof ConfigurationEditor)[]],
   [Database, ['track', 'onChange'] satisfies (keyof Database)[]],
   [Nodelist, ['onReload'] satisfies (keyof Nodelist)[]],

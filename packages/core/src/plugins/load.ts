@@ -1,3 +1,4 @@
+import { missingSchemaOf, type SectionSchema } from '@coterie/config';
 import { CoterieError, type Clock, type Plugin, type Timers } from '@coterie/contract';
 import { engineIdentity } from '@coterie/contract/host';
 import type { PluginChoices } from './choices.js';
@@ -6,13 +7,16 @@ import { exportOf } from './exported.js';
 import { parameterProblems } from './parameters.js';
 import type { LoadedPlugin, PluginPackage, PluginProblem } from './plugin-package.js';
 import { describeThrown } from './thrown.js';
-import { problemOf, type Report } from './problems.js';
+import { problemOf, type Report, warningOf } from './problems.js';
 import { chooseProviders } from './providers.js';
 
 /** How long the import of a plugin's module, or the `start` of an engine, may take. */
 export const START_TIMEOUT = 10_000;
 /** How long an engine, or any other part of a node, may take to stop. */
 export const STOP_TIMEOUT = 2000;
+
+const REBUILD =
+  'its schema lacks settings of its engines; run "coterie generate manifest" in its project, and install it again';
 
 export interface LoadPorts {
   /** Imports the module with this absolute path. */
@@ -31,6 +35,8 @@ export interface LoadResult {
   readonly warnings: readonly PluginProblem[];
   /** The duration of each import in milliseconds, by package name. */
   readonly importTimes: ReadonlyMap<string, number>;
+  /** The schemas that replace outdated ones, by plugin name. The caller has to read the configuration again with them. */
+  readonly schemas?: ReadonlyMap<string, SectionSchema>;
 }
 
 /**
@@ -45,6 +51,7 @@ export async function loadPlugins(
   const plugins: LoadedPlugin[] = [];
   const problems: PluginProblem[] = [];
   const importTimes = new Map<string, number>();
+  const schemas = new Map<string, SectionSchema>();
   for (const found of packages) {
     const { manifest, packageName, version, entry, unusedDependencies } = found;
     const report: Report = (code, message) => problems.push(problemOf(packageName, code, message));
@@ -57,6 +64,8 @@ export async function loadPlugins(
       importTimes.set(packageName, ports.clock.now() - started);
       const plugin = checkPlugin(module, found, report);
       if (plugin !== undefined) plugins.push({ manifest, packageName, version, unusedDependencies, plugin });
+      const schema = plugin && missingSchemaOf(found, plugin);
+      if (schema !== undefined) schemas.set(manifest.name, schema);
     } catch (error) {
       if (error instanceof CoterieError) report(error.code, error.message);
       else report('COTERIE_E_PLUGIN_IMPORT', `importing ${entry} failed: ${describeThrown(error)}`);
@@ -66,7 +75,15 @@ export async function loadPlugins(
   const chosen = chooseProviders(plugins, providers);
   const errors = chosen.problems.filter(({ severity }) => severity === 'error');
   const warnings = chosen.problems.filter(({ severity }) => severity === 'warning');
-  return { plugins: errors.length > 0 ? [] : chosen.plugins, problems: errors, warnings, importTimes };
+  for (const { manifest, packageName } of plugins)
+    if (schemas.has(manifest.name)) warnings.push(warningOf(packageName, 'COTERIE_W_PLUGIN_SCHEMA', REBUILD));
+  return {
+    plugins: errors.length > 0 ? [] : chosen.plugins,
+    problems: errors,
+    warnings,
+    importTimes,
+    schemas,
+  };
 }
 
 /**

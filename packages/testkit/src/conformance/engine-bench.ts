@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
+import { definitionsIn } from '@coterie/config';
 import { CsError, type EngineIdentity, type Injectable, type NodeId } from '@coterie/sdk';
 import { engineIdentity } from '@coterie/sdk/host';
 import type { SimulatedClient } from '../simulation/client.js';
 import { SimulatedCluster, type ClusterOptions } from '../simulation/cluster.js';
-import type { Settings } from '../simulation/configuration.js';
+import type { SectionSettings, Settings } from '../simulation/configuration.js';
 import type { SimulatedPlugin } from '../simulation/plugins.js';
 import { pluginIn, type PluginContext } from './package-under-test.js';
 
@@ -20,7 +21,7 @@ export interface EngineSubject<E extends object> extends PluginContext {
    * nodes that are not upgraded yet run this release in the earliest version of its messages.
    */
   readonly earlier?: string | URL;
-  /** Settings of the plugin's section that have no default. */
+  /** Settings of the engine or of its plugin that have no default. */
   readonly settings?: Settings;
   /** Returns the state on which all members must agree, in a form that `deepStrictEqual` can compare. */
   state(engine: E): unknown;
@@ -38,6 +39,17 @@ export interface EngineSubject<E extends object> extends PluginContext {
 const SOON = 300;
 /** Milliseconds between two accounts of the counters in the database. */
 const ACCOUNT = 1000;
+
+/** Puts the settings that `defineEngine` lists into the engine's section, and all others into that of its plugin. */
+export function sectionsOf(plugin: SimulatedPlugin, engine: object, settings: Settings): SectionSettings {
+  const [definition] = definitionsIn({ engines: [engine] });
+  const sections: Record<string, Settings> = plugin.schema === undefined ? {} : { [plugin.name]: {} };
+  for (const [key, value] of Object.entries(settings)) {
+    const name = definition?.schema?.properties[key] ? definition.name : plugin.name;
+    sections[name] = { ...sections[name], [key]: value };
+  }
+  return sections;
+}
 
 /** Simulated clusters that run the engine, and what there is to ask them. */
 export class EngineBench<E extends object> {
@@ -63,11 +75,12 @@ export class EngineBench<E extends object> {
       plugin.plugin.engines.includes(engine),
       `the plugin ${plugin.name} has no ${engine.name}, or another copy of it: import it from the built package`,
     );
-    const { min = 1 } = plugin.wire ?? {};
+    const name = engineIdentity(engine)?.name ?? '';
+    const { min = 1 } = plugin.wires?.[name] ?? plugin.wire ?? {};
     const earlier =
       subject.earlier === undefined
-        ? { ...plugin, wire: { min, max: min } }
-        : await pluginIn(subject.earlier, subject);
+        ? { ...plugin, wires: { ...plugin.wires, [name]: { min, max: min } } }
+        : { wires: {}, ...(await pluginIn(subject.earlier, subject)) };
     return new EngineBench(subject, plugin, earlier);
   }
 
@@ -84,7 +97,7 @@ export class EngineBench<E extends object> {
     const cluster = new SimulatedCluster({
       ...options,
       plugins: (node) => [...plugins, { ...this.plugin, ...instead.get(node) }],
-      config: this.plugin.schema === undefined ? {} : { [this.plugin.name]: settings },
+      config: sectionsOf(this.plugin, this.subject.engine, settings),
     });
     if (listed !== undefined) cluster.list(listed);
     cluster.start(...(listed ?? []));

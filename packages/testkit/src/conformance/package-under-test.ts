@@ -80,6 +80,7 @@ export async function pluginIn(folder: string | URL, context?: PluginContext): P
     name,
     plugin: loaded.plugin,
     ...(wire === undefined ? {} : { wire }),
+    ...(services.length > 1 && { wires: Object.fromEntries(services.map((each) => [each.name, each.wire])) }),
     ...(found.schema === undefined ? {} : { schema: found.schema }),
   };
 }

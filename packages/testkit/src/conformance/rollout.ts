@@ -1,8 +1,11 @@
 import assert from 'node:assert/strict';
 import type { NodeId } from '@coterie/sdk';
-import type { EngineDefinition } from '@coterie/sdk/define';
+import { type EngineDefinition, isEngineDefinition } from '@coterie/sdk/define';
 import { SimulatedCluster } from '../simulation/cluster.js';
+import type { SimulatedPlugin } from '../simulation/plugins.js';
 import type { DefinitionSubject, Release } from './definition-subject.js';
+import { sectionsOf } from './engine-bench.js';
+import { pluginIn } from './package-under-test.js';
 import { assertCompatible, assertNothingLeft, tablesOf } from './unsafe-changes.js';
 
 const REST_MS = 300;
@@ -15,14 +18,15 @@ const MIGRATION_TIMEOUT_MS = 60_000;
  * step every node makes a change with the code that it has, on rows that the other code has written. None may fail.
  */
 export async function rollsOutAndBack(subject: DefinitionSubject<EngineDefinition>): Promise<void> {
-  const { definition, settings = {}, earlier = subject, plugins = [] } = subject;
+  const { definition, settings = {}, earlier = subject, plugins = [], folder } = subject;
   assertCompatible(earlier.definition, definition);
+  const packaged = folder === undefined ? definition : await pluginIn(folder, subject);
   const installed = new Map<NodeId, Release>();
   const releaseOf = (node: NodeId): Release => installed.get(node) ?? earlier;
   const cluster = new SimulatedCluster({
     nodes: 3,
-    plugins: (node) => [...plugins, releaseOf(node).definition],
-    config: Object.keys(settings).length === 0 ? {} : { [definition.name]: settings },
+    plugins: (node) => [...plugins, withRelease(packaged, releaseOf(node).definition, definition)],
+    config: Object.keys(settings).length === 0 ? {} : sectionsOf(packaged, definition.engine, settings),
   });
   let changes = 0;
   const statesOf = (release: Release): unknown[] =>
@@ -74,4 +78,18 @@ export async function rollsOutAndBack(subject: DefinitionSubject<EngineDefinitio
   for (const began = cluster.now; (await client.call('migrate')) !== 'done'; await cluster.run(REST_MS))
     assert.ok(cluster.now - began < MIGRATION_TIMEOUT_MS, 'the migration does not end');
   await changeEverywhere('after the migration');
+}
+
+/** Returns the package with `release` in place of `latest`. Its services and its other engines stay. */
+function withRelease(
+  packaged: SimulatedPlugin,
+  release: EngineDefinition,
+  latest: EngineDefinition,
+): SimulatedPlugin {
+  const { plugin, wires } = packaged;
+  if (isEngineDefinition(plugin)) return release;
+  const engines = plugin.engines.flatMap((engine) =>
+    latest.engines.includes(engine) ? release.engines : engine,
+  );
+  return { ...packaged, plugin: { ...plugin, engines }, wires: { ...wires, [release.name]: release.wire } };
 }

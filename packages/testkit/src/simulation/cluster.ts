@@ -1,3 +1,5 @@
+// Unlike the global function, this import still works under the fake timers of a test.
+import { setImmediate } from 'node:timers/promises';
 import type { Configuration } from '@coterie/config';
 import { type NodeId, type Plugin, sameRing } from '@coterie/sdk';
 import { clientOn, type EngineClient, type EngineDescription, type UseOptions } from '@coterie/sdk/define';
@@ -350,7 +352,7 @@ export class SimulatedCluster {
   private async drive(): Promise<void> {
     this.driving = true;
     while (this.calling.size > 0) {
-      await new Promise((resolve) => setImmediate(resolve));
+      await setImmediate();
       if (this.runs > 0) continue;
       this.unsettled = false;
       this.settledAt = this.now;
@@ -430,6 +432,6 @@ export class SimulatedCluster {
   private async settle(): Promise<void> {
     this.unsettled = false;
     this.settledAt = this.now;
-    await new Promise((resolve) => setImmediate(resolve));
+    await setImmediate();
   }
 }

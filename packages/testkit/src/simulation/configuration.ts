@@ -1,7 +1,16 @@
-import { formatProblem, loadConfiguration, settingSources, type Configuration } from '@coterie/config';
+import {
+  declarationsOf,
+  formatProblem,
+  loadConfiguration,
+  missingSchemaOf,
+  settingSources,
+  type Configuration,
+  type Installed,
+} from '@coterie/config';
 import type { NodeId } from '@coterie/sdk';
+import { isEngineDefinition } from '@coterie/sdk/define';
 import { addressOf } from './address.js';
-import type { SimulatedPlugin } from './plugins.js';
+import { loaded, type SimulatedPlugin } from './plugins.js';
 
 /** The settings of a section, by key. A list holds subsections. */
 export interface Settings {
@@ -49,17 +58,27 @@ export function configure(
   const all: SectionSettings = { ...defaults, totem: { ...defaults.totem, transport, ...totem } };
   const sections = [...names].map((name) => [name, { ...all[name], ...settings[name] }] as const);
   const list = nodes.map((id) => ({ ...addresses(id, links), nodeid: id, ...nodelist?.[id] }));
+  const { pluginSchemas, engineSections = [] } = declarationsOf({ found: plugins.map(installed) });
   const { configuration, problems } = loadConfiguration({
     file: 'corosync.conf',
     sections: { ...Object.fromEntries(sections), nodelist: { node: list } },
     node: `${node}`,
     host: { hostname: 'simulated', addresses: [] },
-    pluginSchemas: new Map(plugins.flatMap(({ name, schema }) => (schema ? [[name, schema]] : []))),
+    pluginSchemas,
+    engineSections,
     transports: [transport],
     sources: settingSources('.', true),
   });
   if (configuration === undefined) throw new TypeError(problems.map(formatProblem).join('\n'));
   return configuration;
+}
+
+/** Completes the schema as a daemon does, unless a test has given a single engine a schema of its own. */
+function installed(simulated: SimulatedPlugin): Installed['found'][number] {
+  const { plugin, schema } = simulated;
+  const found = { manifest: loaded(simulated).manifest, schema };
+  if (schema !== undefined && isEngineDefinition(plugin)) return found;
+  return { ...found, schema: missingSchemaOf(found, plugin) ?? schema };
 }
 
 function addresses(id: NodeId, links: number): Settings {

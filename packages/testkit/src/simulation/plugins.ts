@@ -17,8 +17,10 @@ export interface SimulatedPlugin {
   readonly plugin: Plugin;
   /** The JSON Schema of the plugin's section. Omit it if there is none. */
   readonly schema?: SectionSchema;
-  /** The range of wire versions of its engines, as in a manifest. Default 1. */
+  /** The range of wire versions of its engines, as in a manifest. Default: that of `defineEngine`, or else 1. */
   readonly wire?: { readonly min: number; readonly max: number };
+  /** The range of each engine by its name, if the plugin has several. It takes precedence over `wire`. */
+  readonly wires?: Readonly<Record<string, SimulatedPlugin['wire']>>;
 }
 
 /** The engines that every cluster of this project has. */
@@ -37,15 +39,12 @@ export function withClassicPlugins(plugins: readonly SimulatedPlugin[]): readonl
 }
 
 /** The plugin in the form in which the executive gets a checked package. */
-export function loaded({
-  name,
-  plugin,
-  wire = { min: 1, max: 1 },
-}: Omit<SimulatedPlugin, 'schema'>): LoadedPlugin {
+export function loaded({ name, plugin, wire, wires }: Omit<SimulatedPlugin, 'schema'>): LoadedPlugin {
   const services = plugin.engines.map((type) => {
     const identity = engineIdentity(type);
     if (identity === undefined) throw new TypeError(`${type.name} has no @ServiceEngine`);
-    return { name: identity.name, number: identity.service, wire };
+    const range = wires?.[identity.name] ?? wire ?? (type as Pick<SimulatedPlugin, 'wire'>).wire;
+    return { name: identity.name, number: identity.service, wire: range ?? { min: 1, max: 1 } };
   });
   const transports = Object.keys(plugin.transports);
   const lists = { services, transports, provides: [], requires: [], optional: [] };

@@ -1,8 +1,9 @@
-import { readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { Command } from '@coterie/cli-kit';
 import { projectAt } from '@coterie/cli-kit/internal';
+import { definitionsIn, type SectionSchema, withEngineSettings } from '@coterie/config';
 import { exportOf, packageFiles, readPackageJson } from '@coterie/core/project';
 import type { Plugin } from '@coterie/sdk';
 import { attempt } from '@coterie/sdk/internal';
@@ -19,7 +20,9 @@ interface Service {
 
 interface PackageJson {
   readonly coterie?: {
+    readonly name?: string;
     readonly entry?: string;
+    readonly config?: string;
     readonly service?: Service;
     readonly services?: readonly Service[];
   };
@@ -28,7 +31,7 @@ interface PackageJson {
 export default class GenerateManifest extends Command {
   static override summary = 'Update the manifest of an engine from its definition';
   static override description =
-    'A daemon reads the key "coterie" of package.json before it runs any code. This command imports the built entry of the package around the current folder, and writes the name, the service number, the versions and the schema of the settings that defineEngine has there. For a plugin made by definePlugin, it writes only the list of its engines: the name and the schema are yours.';
+    'A daemon reads the key "coterie" of package.json before it runs any code. This command imports the built entry of the package around the current folder, and writes the name, the service number, the versions and the schema of the settings that defineEngine has there. For a plugin made by definePlugin, it writes the list of its engines, and adds their settings to the schema of the plugin. The name and the rest of that schema are yours.';
 
   async run(): Promise<void> {
     await this.parse(GenerateManifest);
@@ -41,12 +44,19 @@ export default class GenerateManifest extends Command {
     const { isEngineDefinition } = await import('@coterie/sdk/define');
     const plugin = exportOf(await import(pathToFileURL(join(folder, entry)).href), 'plugin');
     if (!isEngineDefinition(plugin)) {
-      const { service, services = service ? [service] : [] } = json!.coterie!;
+      const { name = '', config, service, services = service ? [service] : [] } = json!.coterie!;
       const found = await servicesOf(plugin, services);
       if (found.length === 0) throw usage(`${entry} does not export a "plugin" with an engine`);
+      const engines = definitionsIn(plugin as Plugin);
+      const path = config ?? (engines.some(({ schema }) => schema !== undefined) ? SCHEMA : undefined);
+      if (path !== undefined && engines.length > 0)
+        update(
+          join(folder, path),
+          withEngineSettings({ name, services }, await schemaIn(join(folder, path)), engines),
+        );
       return update(file, {
         ...json,
-        coterie: { ...json?.coterie, kind: 'engine', service: undefined, services: found },
+        coterie: { ...json?.coterie, kind: 'engine', service: undefined, services: found, config: path },
       });
     }
     const { manifest, schema } = plugin;
@@ -68,6 +78,16 @@ async function servicesOf(plugin: unknown, written: readonly Service[]): Promise
     const { wire = written.find((each) => each.number === number)?.wire } = type as { wire?: unknown };
     return { name, number, wire };
   });
+}
+
+async function schemaIn(file: string): Promise<SectionSchema | undefined> {
+  // `--help` loads every command, and must not load the executive.
+  const { parseJson } = await import('@coterie/core/internal');
+  try {
+    return existsSync(file) ? (parseJson(readFileSync(file, 'utf8')) as SectionSchema) : undefined;
+  } catch (error) {
+    throw usage(`${file} cannot be read: ${(error as Error).message}`);
+  }
 }
 
 /** Leaves a file alone that has this value, because `coterie dev --watch` would build again. */
