@@ -3,7 +3,18 @@ import { runNamed } from './run-named.mjs';
 
 const program = (name) => ['node', `bench/dist/${name}.js`];
 const PLAIN = [
-  ...['side-by-side', 'busy-host', 'conditions', 'cost', 'deploys', 'durable', 'fresh', 'http', 'locks'],
+  ...[
+    'side-by-side',
+    'busy-host',
+    'conditions',
+    'cost',
+    'deploys',
+    'durable',
+    'fresh',
+    'http',
+    'jobs',
+    'locks',
+  ],
   ...['query-threads', 'reads', 'sam', 'sick', 'start', 'steps', 'transactions', 'web', 'write'],
 ];
 

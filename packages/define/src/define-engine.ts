@@ -106,8 +106,9 @@ export function defineEngine(given: object): EngineDefinition {
   const wire = { min: versions[0]!.number, max: latest.number };
   const settings = versions.flatMap((each) => Object.entries(each.spec.settings ?? {}));
   const secrets = versions.flatMap((each) => each.spec.secrets ?? []);
-  // `coterie generate manifest` finds only the class in a plugin that has further parts.
-  const plugin = definePlugin({ engines: [Object.assign(engine, { wire })] });
+  const plugin = definePlugin({ engines: [engine] });
+  // A plugin with further parts has only the class. Earlier releases of `coterie generate manifest` read its `wire`.
+  Object.assign(engine, { wire, definition: plugin });
   return Object.assign(plugin, description, {
     [VERSIONS]: versions,
     engine,
@@ -154,9 +155,9 @@ function classOf(description: EngineDescription, versions: readonly Version[]): 
   class Defined extends DefinedEngine {
     constructor(...values: unknown[]) {
       const injected = new Map(versions.map((version) => [version, pick(version.spec.inject ?? {}, values)]));
-      super(description, versions, pick({ ...PORTS, ...OPTIONAL_PORTS }, values) as Ports, (version) =>
-        injected.get(version)!,
-      );
+      const ports = pick({ ...PORTS, ...OPTIONAL_PORTS }, values) as Ports;
+      const Config = ports.EngineSettings ?? ports.Config;
+      super(description, versions, { ...ports, Config }, (version) => injected.get(version)!);
     }
   }
   tokens.forEach((token, index) =>

@@ -108,6 +108,11 @@ export const errors = declareErrors({
     remedy:
       'Provide the service with "perProcess: true", or pass plain data and callbacks whose results the service awaits.',
   },
+  COTERIE_W_SIDE_EFFECT: {
+    meaning:
+      'A command or a query has changed the cluster map, joined a process group or requested a lock. That is not rolled back if the command fails, and it happens again whenever the command runs again.',
+    remedy: 'Move the call to an action, and start the action from the command with "after".',
+  },
 });
 
 type Codes = typeof errors;

@@ -9,7 +9,7 @@ export {
   type EngineClient,
   type UseOptions,
 } from './client/client.js';
-export type { ClockReport } from './wire/reports.js';
+export type { ActionBacklog, ClockReport } from './wire/reports.js';
 export { defineEngine } from './define-engine.js';
 export {
   /** For hosts and tools. An engine does not need it. */

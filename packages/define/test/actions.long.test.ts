@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { defineEngine, table, type ActionContext, type EngineClient } from '@coterie/sdk/define';
 import type { SimulatedCluster } from '@coterie/testkit';
 import { agreed, deployed, logged, started } from './defined-engines.js';
@@ -114,7 +115,7 @@ describe('an action', function () {
 
   it('is aborted at its timeout, and at most so many run in the cluster', async () => {
     const signals: AbortSignal[] = [];
-    c.actions.fake(mail, { deliver: ({ signal }) => (signals.push(signal), hang()) });
+    c.actions.fake(mail, { deliver: ({ signal }) => (signals.push(signal), once(signal, 'abort')) });
     await Promise.all(c.ids.map((id) => c.use(mail, id).send('a')));
     await c.run(19_000);
     assert.deepEqual(
@@ -171,15 +172,15 @@ describe('an action', function () {
     assert.deepEqual(attempts(), [1]);
   });
 
-  it('can be retried at once, and dropped, only while it fails', async () => {
+  it('can be retried at once only while it fails, and can also be dropped while it waits', async () => {
     c.actions.fake(mail, { deliver: () => assert.fail('refused') });
     const client = c.use(mail, 2);
     const [timer, later] = [await client.send('a'), await client.send('b', 1e9)];
     await ran(5);
     await c.run(100);
-    assert.equal(await client.call('$retry', timer), true);
+    assert.deepEqual([await client.call('$retry', later), await client.call('$retry', timer)], [false, true]);
     await c.run(500);
-    assert.deepEqual([await client.call('$drop', later), await client.call('$drop', timer)], [false, true]);
+    assert.deepEqual([await client.call('$drop', later), await client.call('$drop', timer)], [true, true]);
     await c.run(100_000);
     assert.deepEqual([attempts(), Number(failing())], [[1, 2, 3, 4, 5, 6], 0]);
   });

@@ -2,7 +2,7 @@ import { counter, gauge, type Buckets, type Give, type Metric } from './metric.j
 import type { Reading } from './reading.js';
 
 /*
- * What the SDK counts for an engine with tables: `stats.ENGINE.call.NAME.*`, `table.NAME.rows` and `data.*`. Both forms
+ * What the SDK counts for an engine with tables: `stats.ENGINE.call.NAME.*`, `table.NAME.rows`, `backlog.NAME.*` and `data.*`. Both forms
  * have `clock.*`.
  */
 
@@ -10,10 +10,11 @@ const CALL = /^call\.([\w-]+)\.(count|errors|microseconds|ms_\d+)$/;
 const BOOKKEEPING = /^data\.(key|failure|caller)_bytes$/;
 const ROWS = /^table\.(\w+)\.rows$/;
 const DATA = /^data\.(\w*bytes|failing_actions)$/;
+const BACKLOG = /^backlog\.([\w-]+)\.(due|oldest_ms)$/;
 const CLOCK = /^clock\.(?:node\.(\d+)|engine)\.(ahead|behind)_ms$/;
 
 export function isOfDefinedEngine(name: string): boolean {
-  return CALL.test(name) || ROWS.test(name) || DATA.test(name) || CLOCK.test(name);
+  return [CALL, ROWS, DATA, BACKLOG, CLOCK].some((pattern) => pattern.test(name));
 }
 
 /** The numbers of each command and action. */
@@ -37,6 +38,15 @@ const ofEachEngine =
   (wanted: string) =>
   ({ plugins }: Reading, give: Give) => {
     for (const { plugin, name, value } of plugins) if (name === wanted) give(value, plugin);
+  };
+
+const ofEachBacklog =
+  (wanted: string, unit: number) =>
+  ({ plugins }: Reading, give: Give) => {
+    for (const { plugin, name, value } of plugins) {
+      const [, action, what] = BACKLOG.exec(name) ?? [];
+      if (what === wanted) give(value / unit, plugin, action!);
+    }
   };
 
 function durationsOf(numbers: ReadonlyMap<string, number>): Buckets {
@@ -113,6 +123,18 @@ export const engineCalls: readonly Metric[] = [
     ['engine'],
     'Actions whose last attempt has failed',
     ofEachEngine('data.failing_actions'),
+  ),
+  gauge(
+    'coterie_due_jobs',
+    ['engine', 'action'],
+    'Jobs that are due and have not started, in the whole cluster',
+    ofEachBacklog('due', 1),
+  ),
+  gauge(
+    'coterie_oldest_due_job_seconds',
+    ['engine', 'action'],
+    'How long the oldest of these jobs has been due',
+    ofEachBacklog('oldest_ms', 1000),
   ),
   gauge(
     'coterie_clock_error_seconds',

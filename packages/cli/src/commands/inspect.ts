@@ -1,4 +1,4 @@
-import { Args, DaemonCommand, paint } from '@coterie/cli-kit';
+import { Args, DaemonCommand, paint, printable } from '@coterie/cli-kit';
 import type { EngineInspector, PageRequest } from '@coterie/sdk/define';
 import { Flags } from '@oclif/core';
 import { VALUES_HELP } from '../data/words.js';
@@ -16,7 +16,7 @@ import {
 const MAX_PADDING = 50;
 
 export default class Inspect extends DaemonCommand {
-  static override summary = 'Show the tables, rows, timers and failing actions of an engine';
+  static override summary = 'Show the tables, rows, timers, backlog and failing actions of an engine';
   static override description = `For engines with tables. It shows the copy of one node, also without quorum. A listing has the rows as they are stored, and a search has them in the shape of the node's code. ${VALUES_HELP} With --json, values are as in "coterie call".`;
   static override examples = [
     'shop',
@@ -71,7 +71,7 @@ export default class Inspect extends DaemonCommand {
 
   private async overview(engine: string, inspector: EngineInspector): Promise<object> {
     const overview = await inspector.overview();
-    const { tables, bytes, limitBytes, bookkeeping, failingActions } = overview;
+    const { tables, bytes, limitBytes, bookkeeping, failingActions, backlog = [] } = overview;
     this.list({
       items: tables,
       columns: ['Table', 'Rows'],
@@ -84,6 +84,10 @@ export default class Inspect extends DaemonCommand {
         `Bookkeeping in bytes: idempotency keys ${keys} of ${keyLimit}, failures ${failures}, callers ${callers}.`,
       );
     }
+    for (const { name, due, oldestMs } of backlog.filter((each) => each.due > 0))
+      this.log(
+        `Due jobs of ${printable(name)}: ${due}. The oldest has waited for ${Math.round(oldestMs / 1000)} s.`,
+      );
     if (failingActions > 0)
       this.log(paint.bad(`Failing actions: ${failingActions}. See "coterie inspect ${engine} --failing".`));
     return overview;

@@ -2,12 +2,12 @@ import { Args, DaemonCommand, Flags } from '@coterie/cli-kit';
 import { confirmed } from '../confirmed.js';
 import { inspecting, usage } from './defined-engine.js';
 
-/** What an operator does with timers, cron jobs and actions that have failed. */
+/** What an operator does with timers, cron jobs and actions. */
 export abstract class ActionCommand extends DaemonCommand {
   static override args = {
     engine: Args.string({ description: 'Name of the engine', required: true, ignoreStdin: true }),
     timer: Args.string({
-      description: 'Its number in "coterie inspect ENGINE --failing"',
+      description: 'Its number in "coterie inspect ENGINE --failing" or "--timers"',
       ignoreStdin: true,
     }),
   };
@@ -22,18 +22,20 @@ export abstract class ActionCommand extends DaemonCommand {
     const { args, flags } = await this.parse(this.ctor as typeof ActionCommand);
     const { engine, timer } = args;
     const { all, name } = flags;
+    const pending = 'pending' in flags && flags.pending === true;
     const { operation } = this;
     if ((timer === undefined) === (!all && name === undefined))
       throw usage('give the number of a timer, or --all, or --name');
     if (timer !== undefined) return this.one(engine, timer, this.runDir(flags));
     if (operation === 'drop') {
+      const which = name === undefined ? 'all failed work' : `the work "${name}"`;
       this.log(
-        `This deletes ${name === undefined ? 'all failed work' : `the work "${name}"`} of ${engine}, for good.`,
+        `This deletes ${which} of ${engine}${pending ? ', also if it is waiting or running' : ''}, for good.`,
       );
       if (!(await confirmed())) return this.log('Nothing was changed.');
     }
     const count = await inspecting(engine, this.runDir(flags), (inspector) =>
-      inspector[`${operation}All`](name),
+      operation === 'drop' ? inspector.dropAll(name, { pending }) : inspector.retryAll(name),
     );
     this.log(`${operation === 'drop' ? 'Dropped' : 'Due again'}: ${count}.`);
   }
@@ -42,7 +44,7 @@ export abstract class ActionCommand extends DaemonCommand {
     if (!/^\d{1,15}$/.test(timer)) throw usage(`"${timer}" is not the number of a timer`);
     if (!(await inspecting(engine, runDir, (inspector) => inspector[this.operation](Number(timer)))))
       throw usage(
-        `${engine} has no failing action ${timer}: "coterie inspect ${engine} --failing" lists them`,
+        `${engine} has no failing action ${timer}${this.operation === 'drop' ? ', and no job with that number' : ''}: "coterie inspect ${engine} --failing" lists them`,
       );
   }
 }

@@ -1,6 +1,7 @@
 import { attempt, CoterieError, type TraceContext } from '@coterie/contract';
 import { withEffect } from '@coterie/contract/client';
 import type { Identity } from '../definition/identity.js';
+import { inProgramRealm } from '../wire/prototype.js';
 import { readValue } from '../wire/values.js';
 import { decodeAnswer, encodeContext, type Failure } from '../wire/index.js';
 
@@ -166,7 +167,9 @@ export class Calls {
 export function errorOf({ kind, message, name, code, data = '' }: Failure): CoterieError {
   const fields = { ...(readValue(data) as object | undefined), ...(name && { name }), ...(code && { code }) };
   const cause =
-    name === undefined && data === '' ? undefined : { cause: Object.assign(new Error(message), fields) };
+    name === undefined && data === ''
+      ? undefined
+      : { cause: Object.assign(inProgramRealm(new Error(message)), fields) };
   const error = new CoterieError(`COTERIE_E_CALL_${kind}`, message, cause);
   return Object.assign(error, Object.fromEntries(Object.entries(fields).filter(([key]) => !(key in error))));
 }

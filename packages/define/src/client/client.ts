@@ -1,6 +1,6 @@
 import { CoterieError } from '@coterie/contract';
 import { withEffect } from '@coterie/contract/client';
-import { argumentOutOfRange, invalidArgument } from '@coterie/contract/portable';
+import { argumentOutOfRange, checkArgument, checkOptions, invalidArgument } from '@coterie/contract/portable';
 import type { Receiver } from './audience.js';
 import { Caller } from './caller.js';
 import type { CallOptions, ClientOptions } from './calls.js';
@@ -94,8 +94,9 @@ export type EngineClient<D extends EngineDescription = EngineDescription> =
 export function clientOn<D extends EngineDescription>(
   engine: D,
   host: ClientHost,
-  { timeout = DEFAULT_TIMEOUT_MS, failWhenBlocked = false, callSites = true }: UseOptions = {},
+  useOptions: UseOptions = {},
 ): EngineClient<D> {
+  const { timeout = DEFAULT_TIMEOUT_MS, failWhenBlocked = false, callSites = true } = withTimeout(useOptions);
   if (!(timeout > 0)) throw argumentOutOfRange(`${engine.name}: a timeout of ${timeout} ms`);
   const subscriptions = new Subscriptions();
   const caller = new Caller(engine, host, subscriptions, timeout, failWhenBlocked, callSites);
@@ -116,6 +117,7 @@ export function clientOn<D extends EngineDescription>(
   const baseWith = (options: ClientOptions): Omit<ClientBase, 'withOptions'> => ({
     call: (name, ...args) => caller.call(name, args, options),
     on(name, listener, onError) {
+      checkArgument('listener', listener, 'function');
       try {
         return subscriptions.on(name, receiverOf(name, options), listener, onError);
       } catch (error) {
@@ -129,7 +131,7 @@ export function clientOn<D extends EngineDescription>(
       if (caller.isClosed) subscriptions.end(undefined);
       return loop;
     },
-    onResync: (listener) => subscriptions.onResync(listener),
+    onResync: (listener) => subscriptions.onResync(checkArgument('listener', listener, 'function')),
     close: () => caller.close(),
     [Symbol.asyncDispose]: () => caller.close(),
   });
@@ -142,12 +144,18 @@ export function clientOn<D extends EngineDescription>(
   const clientWith = (options: ClientOptions): object => {
     // This comes first, because a definition with `state` may have a command of this name.
     const client: Record<string, object> = {
-      withOptions: (more: CallOptions) => clientWith({ ...options, ...checked(engine.name, more) }),
+      withOptions: (more: CallOptions) =>
+        clientWith({ ...options, ...checked(engine.name, withTimeout(more)) }),
     };
     for (const name of names) client[name] = methodOf(name, options);
     return Object.assign(client, baseWith(options));
   };
   return clientWith({}) as EngineClient<D>;
+}
+
+/** Checks the options, and converts a numeric string. A timeout of NaN is left to the check of the range. */
+function withTimeout<T extends Pick<CallOptions, 'timeout'>>(options: T): T {
+  return checkOptions(options, Number.isNaN(options?.timeout) ? {} : { timeout: 'number' });
 }
 
 /** A misspelt option would silently lose its guarantee. */

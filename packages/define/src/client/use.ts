@@ -8,7 +8,14 @@ import {
   Random,
   Timers,
 } from '@coterie/contract';
-import { connect, type Connection, type DaemonOptions, ServiceError } from '@coterie/contract/client';
+import {
+  ServiceError,
+  checkDaemonOptions,
+  connect,
+  type Connection,
+  type DaemonOptions,
+} from '@coterie/contract/client';
+import { checkArgument, wrongArgument } from '@coterie/contract/portable';
 import { clientOn, type EngineClient, type UseOptions } from './client.js';
 import { serviceOf, versionsOf } from '../definition/identify.js';
 import type { EngineDescription } from '../definition/spec.js';
@@ -32,7 +39,10 @@ export function use<D extends EngineDescription>(
   daemon: DaemonOptions | Owner = {},
   options?: UseOptions,
 ): EngineClient<D> {
-  if ('setUnready' in daemon) return clientFor(daemon, engine, options);
+  if (!Array.isArray(engine?.commands)) throw wrongArgument('engine', 'the result of defineEngine', engine);
+  if ('setUnready' in checkArgument('daemon', daemon, 'object'))
+    return clientFor(daemon as Owner, engine, options);
+  daemon = checkDaemonOptions(daemon as DaemonOptions);
   const version = versionsOf(engine)?.at(-1);
   const reads =
     version?.tables && daemon.open && programReads(version, engine.service, daemon.open, systemTimers);
@@ -48,7 +58,7 @@ export async function describeEngine(
   { name, service = serviceOf(name) }: { readonly name: string; readonly service?: number },
   daemon: DaemonOptions = {},
 ): Promise<EngineDescription> {
-  const connection = await connect({ ...daemon, service, requests: RequestId });
+  const connection = await connect({ ...checkDaemonOptions(daemon), service, requests: RequestId });
   try {
     return (await connection.call(RequestId.describe, empty, undefined, JsonResponse)) as EngineDescription;
   } finally {

@@ -2,11 +2,21 @@ import { token } from '@coterie/contract';
 
 /** The limits of one action. */
 export interface ActionOptions {
-  /** Milliseconds after which an attempt fails and its signal aborts. 1 ms to 24 hours. Default 30,000. */
+  /**
+   * Milliseconds after which the signal of an attempt aborts. Time that the attempt spends waiting for a process, or
+   * behind another job, does not count. 1 ms to 24 hours. Default 30,000.
+   */
   readonly timeout?: number;
   /** The maximum number of attempts that run at once in the whole cluster. 1 to 256. Default 16. */
   readonly concurrency?: number;
+  /**
+   * The delay before a failed job is retried, in milliseconds. It begins at `first` (default 1,000), and doubles with
+   * each failure up to `max` (default 600,000, or `first` if that is longer). Each is 1 ms to 30 days.
+   */
+  readonly backoff?: { readonly first?: number; readonly max?: number };
 }
+
+export const DEFAULT_BACKOFF = { first: 1000, max: 600_000 };
 
 export type ActionFunction = (context: never, ...args: never[]) => unknown;
 
@@ -14,6 +24,7 @@ export type ActionFunction = (context: never, ...args: never[]) => unknown;
 export interface Action extends Required<ActionOptions> {
   readonly name: string;
   readonly run: ActionFunction;
+  readonly backoff: Readonly<typeof DEFAULT_BACKOFF>;
 }
 
 /** Returns the function that runs in place of an action. Only the testkit offers this port. */
@@ -22,6 +33,7 @@ export const ActionFakes = token<ActionFakes>('ActionFakes');
 
 const MAX_TIMEOUT_MS = 24 * 3_600_000;
 const MAX_CONCURRENCY = 256;
+const MAX_BACKOFF_MS = 30 * MAX_TIMEOUT_MS;
 
 /** @param demand throws unless the condition holds */
 export function actionsOf(
@@ -33,15 +45,34 @@ export function actionsOf(
     demand(Object.hasOwn(functions, name), `"actionOptions" names ${name}, which "actions" lacks`);
   return new Map(
     Object.entries(functions).map(([name, run]) => {
-      const { timeout = 30_000, concurrency = 16, ...unknown } = options[name] ?? {};
+      const { timeout = 30_000, concurrency = 16, backoff = {}, ...unknown } = options[name] ?? {};
       demand(typeof run === 'function', `the action ${name} must be a function`);
-      demand(Object.keys(unknown).length === 0, `the options of ${name} are timeout and concurrency`);
+      demand(
+        Object.keys(unknown).length === 0,
+        `the options of ${name} are timeout, concurrency and backoff`,
+      );
       demand(timeout >= 1 && timeout <= MAX_TIMEOUT_MS, `the timeout of ${name} is 1 ms to 24 hours`);
       demand(
         Number.isInteger(concurrency) && concurrency >= 1 && concurrency <= MAX_CONCURRENCY,
         `the concurrency of ${name} is 1 to ${MAX_CONCURRENCY}`,
       );
-      return [name, { name, run: run.bind(functions), timeout: Math.ceil(timeout), concurrency }];
+      const {
+        first = Math.min(DEFAULT_BACKOFF.first, backoff?.max ?? Infinity),
+        max = Math.max(DEFAULT_BACKOFF.max, first),
+        ...other
+      } = backoff ?? {};
+      demand(
+        typeof backoff === 'object' &&
+          Object.keys(other).length === 0 &&
+          first >= 1 &&
+          +first <= +max &&
+          max <= MAX_BACKOFF_MS,
+        `the backoff of ${name} is { first, max }: two delays from 1 ms to 30 days, of which "first" is not the longer one`,
+      );
+      return [
+        name,
+        { name, run: run.bind(functions), timeout: Math.ceil(timeout), concurrency, backoff: { first, max } },
+      ];
     }),
   );
 }

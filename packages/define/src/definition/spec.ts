@@ -151,7 +151,13 @@ export type TransactionContext<
   U = Identity,
 > = TablesOf<B> &
   Omit<AuthContext<U>, keyof B> &
-  Omit<CommandContext<never, never, E, T>, 'state' | 'random' | 'after'> & {
+  Omit<CommandContext<never, never, E, T>, 'state' | 'random' | 'after' | 'cancel'> & {
+    /**
+     * Cancels a timer, or the further attempts of a job. With `abort`, it also aborts the signal of an attempt that is
+     * running. Returns false if there was nothing to cancel.
+     */
+    readonly cancel: ((timer: number, options: { readonly abort?: boolean }) => boolean) &
+      ((timer: number) => boolean);
     /**
      * Schedules an internal command or an action, to run after at least `milliseconds`. Returns the timer's
      * number, for `cancel`.
@@ -195,9 +201,9 @@ type ArgumentsOf<H> = H extends (context: never, ...args: infer A) => unknown ? 
 export interface ActionContext<P = Record<never, never>, T = unknown, Names extends string = string & {}> {
   /** The unique id of this scheduled action, which is the same in each attempt. Use it as an idempotency key. */
   readonly id: string;
-  /** The number of this attempt, from 1. */
+  /** The number of this attempt, from 1. It also counts interrupted attempts, so it can exceed `maxAttempts`. */
   readonly attempt: number;
-  /** Aborts when the attempt ends, times out, or its node stops or loses quorum. */
+  /** Aborts when the attempt ends, times out or is cancelled with `abort`, and when its node stops or loses quorum. */
   readonly signal: AbortSignal;
   readonly settings: T;
   /** Calls a command or a query of this engine. Internal commands are allowed. */
@@ -277,7 +283,7 @@ export interface TablesSpec<
   readonly actions?: A &
     Readonly<Record<M, unknown>> &
     Handlers<NoInfer<ActionContext<P, Widened<T>, N | Commands | Queries | keyof Migratable> & Injected<I>>>;
-  /** The timeout and the concurrency of actions, by name. */
+  /** The timeout, the concurrency and the backoff of actions, by name. */
   readonly actionOptions?: NoInfer<{ readonly [K in M]?: ActionOptions }>;
   /**
    * Cron schedules for commands and actions without arguments: `{ report: '0 3 * * *' }`. Times are UTC

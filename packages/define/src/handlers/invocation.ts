@@ -1,6 +1,6 @@
 import { types } from 'node:util';
 import { attempt, CoterieError } from '@coterie/contract';
-import { cancelTimer, setActionId } from '../storage/action-rows.js';
+import { abortAttempt, cancelTimer, setActionId } from '../storage/action-rows.js';
 import { InvalidCallError, LimitError } from '../wire/limit-error.js';
 import type { WriteSet } from '../storage/write-set.js';
 import { addTimer } from '../storage/timer-queue.js';
@@ -129,7 +129,17 @@ export function effectsContext(
   running: () => Effects,
 ): object {
   return {
-    cancel: (timer: number) => cancelTimer(running().writes, timer),
+    // `timers.forEach(cancel)` passes an index as the second argument.
+    cancel: (timer: number, options?: { readonly abort?: unknown } | number) => {
+      const { writes } = running();
+      const { abort = false, ...unknown } = typeof options === 'object' ? { ...options } : {};
+      if (typeof options === 'boolean' || typeof abort !== 'boolean' || Object.keys(unknown).length > 0)
+        throw new TypeError('cancel: the options must be { abort: true } or { abort: false }');
+      if (abort && typeof timer !== 'number')
+        throw new TypeError('cancel: the timer must be the number that "after" has returned');
+      const wasScheduled = cancelTimer(writes, timer);
+      return (abort && abortAttempt(writes, timer)) || wasScheduled;
+    },
     after: (milliseconds: number, ...call: [string, ...unknown[]]) => {
       const { writes, now } = running();
       if (!Number.isFinite(milliseconds))

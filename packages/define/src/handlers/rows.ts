@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { describe } from './invocation.js';
 import { isOutOfRoom } from '../wire/limit-error.js';
 import { decodeKey } from '../storage/keys.js';
+import { prototypeOf } from '../wire/prototype.js';
 import { parseValue, writeValue } from '../wire/values.js';
 import type { TableSchema } from '../definition/table-schema.js';
 
@@ -77,7 +78,7 @@ export function downgradeRow(schema: TableSchema, encoded: string, shape: number
 
 /** A migration that copies an absent field makes it undefined, which loses nothing. */
 function defined(row: unknown): unknown {
-  if (row === null || typeof row !== 'object' || Object.getPrototypeOf(row) !== Object.prototype) return row;
+  if (row === null || typeof row !== 'object' || prototypeOf(row) !== Object.prototype) return row;
   return Object.fromEntries(
     Object.entries(row).flatMap(([key, value]) => (value === undefined ? [] : [[key, defined(value)]])),
   );

@@ -7,6 +7,7 @@ import { writeValue } from '../wire/values.js';
 import { handlerLimitMs, type Version } from '../definition/version.js';
 import { success, type Repair } from '../wire/index.js';
 import type { TableSchema } from '../definition/table-schema.js';
+import { injectedForHandlers } from './side-effects.js';
 import { TableView } from './table-view.js';
 import type { Transaction } from './transaction.js';
 
@@ -68,7 +69,10 @@ export class Runtime {
       Object.defineProperty(own, 'auth', { get: () => running().auth, enumerable: true });
     // A spread would call the getters.
     this.context = Object.freeze(
-      Object.defineProperties(own, Object.getOwnPropertyDescriptors(environment.injected(version))),
+      Object.defineProperties(
+        own,
+        Object.getOwnPropertyDescriptors(injectedForHandlers(version, environment)),
+      ),
     );
   }
 

@@ -1,17 +1,23 @@
-import { LimitError } from '../wire/limit-error.js';
+import { LimitError, isOutOfRoom } from '../wire/limit-error.js';
+import { nameOf } from './invocation.js';
 import { TemporaryError } from './rows.js';
 import { hasIdentity } from '../wire/index.js';
 
 const BUGS = [TypeError, ReferenceError, RangeError, SyntaxError];
+const MAX_NAME_CHARS = 200;
 
 /**
  * The error that the caller of this line gets. An end user gets what the author has thrown on purpose, but nothing that
  * may name the key of a row or the path of a file.
  */
 export function errorForCaller(line: string, error: unknown): unknown {
+  if (error instanceof LimitError) {
+    if (isOutOfRoom(error)) return error;
+    // The caller may have made many calls, and an uncaught error shows only its message.
+    const reason = error.kind === 'FATAL' && hasIdentity(line) ? 'no node runs this call' : error.message;
+    return new LimitError(error.kind, `${nameOf(line).slice(0, MAX_NAME_CHARS)}: ${reason}`);
+  }
   if (!hasIdentity(line) || !(error instanceof Error)) return error;
-  if (error instanceof LimitError)
-    return error.kind === 'FATAL' ? new LimitError('FATAL', 'no node runs this call') : error;
   if (error instanceof TemporaryError) return new Error('the call is not possible while the tables change');
   if (isBug(error)) return new TypeError('the engine has failed: its log has the cause');
   const { table, unique } = error as { table?: unknown; unique?: unknown };

@@ -12,6 +12,11 @@ interface CallCounters {
   readonly buckets: readonly Counter[];
 }
 
+/** Returns the name of a command or an action as a part of a counter's key. */
+export function counterNameOf(name: string): string {
+  return name.replace(/[^\w-]/g, '_').slice(0, 100);
+}
+
 /** Counts the commands and actions that this node runs, as `stats.ENGINE.call.NAME.*`. */
 export class CallStatistics {
   private readonly byName = new Map<string, CallCounters>();
@@ -36,7 +41,7 @@ export class CallStatistics {
   /** Creates no counters for an unknown name, because clients can send any name. */
   private create(name: string): CallCounters | undefined {
     if (!this.version.commands.has(name) && !this.version.actions.has(name)) return undefined;
-    const key = name.replace(/[^\w-]/g, '_').slice(0, 100);
+    const key = counterNameOf(name);
     const counter = (what: string): Counter => this.ports.Counters.counter(`call.${key}.${what}`);
     const counters = {
       calls: counter('count'),

@@ -340,7 +340,11 @@ export class DefinedEngine implements Engine {
   @Request(RequestId.sizes, empty)
   sizes(_: undefined, client: Client): void {
     if (!this.replica.complete) client.respond(RequestId.sizes, CsError.TRY_AGAIN);
-    else client.respond(RequestId.sizes, CsError.OK, JsonResponse, this.replica.quota().sizes);
+    else
+      client.respond(RequestId.sizes, CsError.OK, JsonResponse, {
+        ...this.replica.quota().sizes,
+        backlog: this.tablesForm?.backlog.current,
+      });
   }
 
   /** Nodes with later code may emit events that this one does not declare. */

@@ -19,6 +19,7 @@ import {
 import {
   type Audit,
   CallMonitor,
+  EngineSettings,
   ImportableEngines,
   LoadedModules,
   NodeMemory,
@@ -53,6 +54,7 @@ export const PORTS = {
 export const OPTIONAL_PORTS = {
   ActionFakes,
   CallMonitor,
+  EngineSettings,
   ImportableEngines,
   LoadedModules,
   NodeMemory,

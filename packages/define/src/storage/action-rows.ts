@@ -1,6 +1,6 @@
 import type { NodeId } from '@coterie/contract';
 import { encodePart } from './keys.js';
-import { Prefix, type Keyspace } from './keyspace.js';
+import { Prefix, pairsWith, type Keyspace } from './keyspace.js';
 import type { WriteSet } from './write-set.js';
 import { deleteTimer, putTimer, timerWith } from './timer-queue.js';
 
@@ -10,7 +10,28 @@ import { deleteTimer, putTimer, timerWith } from './timer-queue.js';
  * row has the error.
  */
 
-export type Lease = readonly [timer: number, node: NodeId, attempt: number, expires: number];
+/**
+ * `timer` is negative once the job no longer waits for the attempt. Such a lease only occupies a slot, also for earlier
+ * releases, which find no timer with that number. The mark `cancelled` asks the node to abort the attempt, and
+ * `stopping` says that the node has begun an orderly stop.
+ */
+export type Lease = readonly [
+  timer: number,
+  node: NodeId,
+  attempt: number,
+  expires: number,
+  mark?: 'cancelled' | 'stopping',
+];
+
+/** What is known about the attempts of a job apart from its failures. Earlier releases ignore this row. */
+export interface Interruptions {
+  /** The number of attempts that do not count against `maxAttempts`. */
+  readonly count: number;
+  /** Whether the next attempt needs a process of its own. */
+  readonly isolated?: boolean | undefined;
+  /** Whether the node of the last attempt was lost. */
+  readonly lost?: boolean | undefined;
+}
 
 /** The failure of an action, or of a command that a timer has run. */
 export interface ActionFailure {
@@ -44,6 +65,10 @@ export function leasesOf(keyspace: Keyspace, action: string): Lease[] {
   return JSON.parse(keyspace.get(Prefix.leases + encodePart(action)) ?? '[]') as Lease[];
 }
 
+export function allLeases(keyspace: Keyspace): Lease[] {
+  return [...pairsWith(keyspace, Prefix.leases)].flatMap(([, text]) => JSON.parse(text) as Lease[]);
+}
+
 export function setLeases(writes: WriteSet, action: string, leases: readonly Lease[]): void {
   writes.put(Prefix.leases + encodePart(action), leases.length === 0 ? undefined : JSON.stringify(leases));
 }
@@ -61,10 +86,33 @@ export function setFailure(writes: WriteSet, timer: number, failure: ActionFailu
     writes.put(Prefix.failureCount, `${Number(writes.get(Prefix.failureCount) ?? 0) + change}`);
 }
 
+export function interruptionsOf(keyspace: Keyspace, timer: number): Interruptions {
+  const text = keyspace.get(Prefix.interruptions + timer);
+  return text === undefined ? { count: 0 } : (JSON.parse(text) as Interruptions);
+}
+
+export function setInterruptions(writes: WriteSet, timer: number, row: Interruptions): void {
+  writes.set(Prefix.interruptions + timer, row.count > 0 || row.isolated ? JSON.stringify(row) : undefined);
+}
+
+/** Asks the node that runs an attempt of this job to abort it. Returns false if no attempt is running. */
+export function abortAttempt(writes: WriteSet, timer: number): boolean {
+  for (const [key, text] of pairsWith(writes, Prefix.leases)) {
+    const leases = JSON.parse(text) as Lease[];
+    const at = leases.findIndex(([leased]) => leased > 0 && leased === timer);
+    if (at < 0) continue;
+    const [, node, attempt, expires] = leases[at]!;
+    writes.put(key, JSON.stringify(leases.with(at, [timer, node, attempt, expires, 'cancelled'])));
+    return true;
+  }
+  return false;
+}
+
 /** Removes a timer, whether it is for a command or an action. */
 export function cancelTimer(writes: WriteSet, timer: number): boolean {
   if (!deleteTimer(writes, timer)) return false;
   writes.set(Prefix.action + timer, undefined);
+  writes.set(Prefix.interruptions + timer, undefined);
   setFailure(writes, timer, undefined);
   return true;
 }

@@ -4,6 +4,7 @@
  */
 
 import { types } from 'node:util';
+import { inProgramRealm } from '../wire/prototype.js';
 
 const END = '\x01';
 const TUPLE = '[';
@@ -59,7 +60,7 @@ function decodePart(part: string): unknown {
       ? text
       : text.replace(ESCAPED, (_, hex: string) => String.fromCharCode(parseInt(hex, 16)));
   if (part[0] === 'b') return text === '1';
-  return part[0] === 'd' ? new Date(decodeNumber(text)) : decodeNumber(text);
+  return part[0] === 'd' ? inProgramRealm(new Date(decodeNumber(text))) : decodeNumber(text);
 }
 
 function escape(character: string): string {

@@ -57,6 +57,7 @@ export const Prefix = {
   timerId: 'v',
   timer: 'w',
   action: 'x',
+  interruptions: 'y',
 } as const;
 
 /** The least key above this one. */

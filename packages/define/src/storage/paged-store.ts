@@ -105,9 +105,9 @@ export class PagedStore implements Keyspace {
     return isFirst ? this.first(from) : this.latest.seek(from, to, reverse);
   }
 
-  /** All pairs with this prefix. The store must not change meanwhile. */
-  *scan(prefix: string): Generator<Pair, void> {
-    const cursor = this.latest.cursor(prefix, prefixEnd(prefix));
+  /** Yields all pairs with this prefix, or a range of them. The store must not change meanwhile. */
+  *scan(prefix: string, from = prefix, to = prefixEnd(prefix)): Generator<Pair, void> {
+    const cursor = this.latest.cursor(from, to);
     for (let pair; (pair = cursor.next()) !== undefined;) yield pair;
   }
 

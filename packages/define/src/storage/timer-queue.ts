@@ -61,6 +61,12 @@ export function firstTimerOf(keyspace: Keyspace, command: string): AgreedTimer |
   return pair && timerOf(pair);
 }
 
+/** Returns the prefix of the keys of a queue, and the key below which its timers are due at `now`. */
+export function queueOf(command: string, now: number): { prefix: string; dueBelow: string } {
+  const prefix = Prefix.timer + encodePart(command);
+  return { prefix, dueBelow: prefixEnd(prefix + encodePart(now)) };
+}
+
 export function timerWith(keyspace: Keyspace, id: number): AgreedTimer | undefined {
   const key = keyspace.get(Prefix.timerId + id);
   return key === undefined ? undefined : timerOf([key, keyspace.get(key)!]);

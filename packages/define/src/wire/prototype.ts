@@ -13,3 +13,14 @@ export function prototypeOf(value: object): unknown {
   const isOwn = typeof type === 'function' && type.prototype === prototype;
   return (isOwn && LOCAL.get(Function.prototype.toString.call(type))) || prototype;
 }
+
+const ADOPT = Symbol.for('@coterie/adopt@1');
+
+/**
+ * Prepares a value that Coterie has just created for the program's code. Under Jest, the value becomes an instance of
+ * the test's own classes: `src/jest-realm.cts` of the package `coterie` provides that function. Elsewhere, nothing changes.
+ */
+export function inProgramRealm<T>(value: T): T {
+  (globalThis as { [ADOPT]?: (value: unknown) => void })[ADOPT]?.(value);
+  return value;
+}

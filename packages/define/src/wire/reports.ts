@@ -12,9 +12,20 @@ export interface ClockReport {
   readonly reset: { readonly byMs: number } | { readonly refusal: string };
 }
 
+/** The jobs of one action that are due, and have not started. */
+export interface ActionBacklog {
+  readonly name: string;
+  /** The number of these jobs. */
+  readonly due: number;
+  /** The milliseconds for which the oldest of them has been due. */
+  readonly oldestMs: number;
+}
+
 /** All failing work, or that with one name. */
 export interface WorkSelection {
   readonly name?: string | undefined;
+  /** Whether to drop the waiting and running work with this name too. Nodes of 0.1.8 and earlier refuse it. */
+  readonly pending?: boolean;
   /** The `next` of the previous slice. */
   readonly from?: number | undefined;
 }

@@ -1,7 +1,8 @@
+import { types } from 'node:util';
 import { notPlainData } from '@coterie/contract/portable';
 import { parse, stringify } from 'devalue';
 import { LimitError } from './limit-error.js';
-import { prototypeOf } from './prototype.js';
+import { inProgramRealm, prototypeOf } from './prototype.js';
 
 /** The limit for the serialised arguments of a call, for an answer and for an event. */
 export const MAX_VALUE_BYTES = 1_000_000;
@@ -12,7 +13,9 @@ const MAX_DEPTH = 100;
 export function writeLeaf(value: unknown, whole?: unknown): string | undefined {
   if (typeof value !== 'object' || value === null || isContainer(value)) return undefined;
   const prototype = prototypeOf(value);
-  if (prototype === Date.prototype) return `D${(value as Date).getTime()}`;
+  // Fake timers replace `Date` with a subclass, whose instances name the real class as their constructor.
+  if (types.isDate(value) && (prototype === Date.prototype || value.constructor.name === 'Date'))
+    return `D${value.getTime()}`;
   if (prototype === Buffer.prototype) return `B${(value as Buffer).toString('base64')}`;
   if (prototype === Uint8Array.prototype) return `U${Buffer.from(value as Uint8Array).toString('base64')}`;
   throw new TypeError(notPlainData(value, whole));
@@ -40,7 +43,7 @@ export function readState(text: string, maxBytes = Infinity): unknown {
   const refuse = (): never => {
     throw new TypeError('not a leaf');
   };
-  return parse(text, { Leaf, Date: refuse, ArrayBuffer: refuse });
+  return inProgramRealm(parse(text, { Leaf, Date: refuse, ArrayBuffer: refuse }));
 }
 
 /** Marks a value that JSON holds exactly. That is true of most values, and JSON is much faster. */
@@ -67,7 +70,7 @@ export function readValue(text: string): unknown {
 
 /** Parses trusted text, which {@link writeValue} has written. */
 export function parseValue(text: string): unknown {
-  return text[0] === PLAIN ? JSON.parse(text.slice(1)) : readState(text, 2 * MAX_VALUE_BYTES);
+  return text[0] === PLAIN ? inProgramRealm(JSON.parse(text.slice(1))) : readState(text, 2 * MAX_VALUE_BYTES);
 }
 
 interface Walk {
@@ -116,8 +119,7 @@ function visitParts(value: object, depth: number, walk: Walk): void {
   } else if (isContainer(value)) for (const part of value as Iterable<unknown>) visit(part, depth, walk);
   else if (value instanceof Uint8Array || prototype === Uint8Array.prototype)
     walk.left -= (value as Uint8Array).length;
-  else if (!(value instanceof Date) && prototype !== Date.prototype)
-    throw new TypeError(notPlainData(value, walk.whole));
+  else if (!types.isDate(value)) throw new TypeError(notPlainData(value, walk.whole));
   if (walk.left < 0) throw tooLarge();
 }
 

@@ -46,6 +46,11 @@ export function inheritedByThread(): Partial<Inherited> {
   return { execArgv: execArgv.filter((flag) => !PROCESS_FLAG.test(flag)), env };
 }
 
+/** Returns the flags that limit this process's heap. `NODE_OPTIONS` reaches a child process in any case. */
+export function heapFlags(): string[] {
+  return process.execArgv.filter((flag) => /^--max[-_]old[-_]space[-_]size([-_]percentage)?=/.test(flag));
+}
+
 function inheritedFlags(): string[] {
   const takesNext = (flag = ''): boolean => VALUE_FLAG.exec(flag)?.at(-1) === '';
   return process.execArgv.filter(

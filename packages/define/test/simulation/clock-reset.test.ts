@@ -254,7 +254,8 @@ describe('a shift of the time of an engine with tables', function () {
       await c.use(jobs).act();
       const began = c.now;
       await shift(direction);
-      await c.run(began + 39 * SECOND - c.now);
+      // The attempt ignores its signal, so the job waits for its timeout and for a grace period of the same length.
+      await c.run(began + 79 * SECOND - c.now);
       assert.equal(c.actions.runs.length, 1);
       await c.run(4 * SECOND);
       assert.equal(c.actions.runs.length, 2);

@@ -22,7 +22,7 @@ import {
   ScanPage,
   ScanRequest,
 } from '../../wire/index.js';
-import type { WorkSelection, WorkSlice } from '../../wire/reports.js';
+import type { ActionBacklog, WorkSelection, WorkSlice } from '../../wire/reports.js';
 
 /** The sizes of an engine's data on one node. */
 export interface EngineOverview {
@@ -41,6 +41,8 @@ export interface EngineOverview {
   readonly bookkeeping?: Readonly<Record<'keys' | 'keyLimit' | 'failures' | 'callers', number>>;
   /** The number of timers, cron jobs and actions whose last attempt has failed. */
   readonly failingActions: number;
+  /** For each action, the jobs that were due at the node's last count. Absent on a node of an earlier release. */
+  readonly backlog?: readonly ActionBacklog[];
 }
 
 export interface PageRequest {
@@ -160,22 +162,26 @@ export class EngineInspector implements AsyncDisposable {
     return (await this.command(RETRY_ACTION, timer)) as boolean;
   }
 
-  /** Deletes work that has failed, or for which no member has code. Returns false if no such work has this number. */
+  /**
+   * Deletes a job and aborts its running attempt, or deletes a timer that has failed or for which no member has code.
+   * Returns false if no such work has this number.
+   */
   async drop(timer: number): Promise<boolean> {
     return (await this.command(DROP_ACTION, timer)) as boolean;
   }
 
   /** Like {@link retry}, for all failed work or for that with this name. Returns the number of timers retried. */
   retryAll(name?: string): Promise<number> {
-    return this.inSlices(RETRY_ACTION, name);
+    return this.inSlices(RETRY_ACTION, { name });
   }
 
   /**
    * Like {@link drop}, for all failed work or for that with this name. Work for which no member has code is
-   * deleted only by name. Returns the number of timers deleted.
+   * deleted only by name. With a name and `pending`, it also deletes the work that is waiting or running. Returns the
+   * number of timers deleted.
    */
-  dropAll(name?: string): Promise<number> {
-    return this.inSlices(DROP_ACTION, name);
+  dropAll(name?: string, { pending = false }: { readonly pending?: boolean } = {}): Promise<number> {
+    return this.inSlices(DROP_ACTION, { name, ...(pending && { pending }) });
   }
 
   /**
@@ -201,10 +207,10 @@ export class EngineInspector implements AsyncDisposable {
     return this.connection.close();
   }
 
-  private async inSlices(command: string, name: string | undefined): Promise<number> {
+  private async inSlices(command: string, selection: WorkSelection): Promise<number> {
     let total = 0;
     for (let from: number | undefined = 0; from !== undefined;) {
-      const slice = (await this.command(command, { name, from })) as WorkSlice;
+      const slice = (await this.command(command, { ...selection, from })) as WorkSlice;
       total += slice.count;
       from = slice.next;
     }

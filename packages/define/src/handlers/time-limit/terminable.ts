@@ -1,5 +1,6 @@
 import { Script, createContext } from 'node:vm';
 import { LimitError } from '../../wire/limit-error.js';
+import { holdingOutput } from './held-output.js';
 
 let sandbox: { readonly context: { work?: (() => void) | undefined }; readonly script: Script } | undefined;
 
@@ -17,14 +18,16 @@ export function runTerminable(work: () => void, timeoutMs: number): boolean {
     work();
     finished = true;
   };
-  try {
-    script.runInContext(context, { timeout: Math.ceil(timeoutMs), displayErrors: false });
-  } catch (error) {
-    if ((error as { code?: unknown } | undefined)?.code !== 'ERR_SCRIPT_EXECUTION_TIMEOUT') throw error;
-  } finally {
-    context.work = undefined;
-  }
-  return finished;
+  return holdingOutput(() => {
+    try {
+      script.runInContext(context, { timeout: Math.ceil(timeoutMs), displayErrors: false });
+    } catch (error) {
+      if ((error as { code?: unknown } | undefined)?.code !== 'ERR_SCRIPT_EXECUTION_TIMEOUT') throw error;
+    } finally {
+      context.work = undefined;
+    }
+    return finished;
+  });
 }
 
 export class TimeLimitError extends LimitError {}

@@ -1,6 +1,7 @@
 import type { Terminator } from '@coterie/contract/host';
 import type { TimeLimit } from './port.js';
 import { isDebuggerAttached } from './debugger.js';
+import { holdingOutput } from './held-output.js';
 import { runTerminable, timeLimitExceeded } from './terminable.js';
 import { threadCpuMs } from './thread-cpu.js';
 
@@ -43,10 +44,12 @@ export class RealTimeLimit implements TimeLimit {
     const cpuBefore = threadCpuMs();
     let began = 0;
     this.job = '';
-    const finished = this.terminator(() => {
-      began = performance.now();
-      work();
-    }, this.limitMs);
+    const finished = holdingOutput(() =>
+      this.terminator(() => {
+        began = performance.now();
+        work();
+      }, this.limitMs),
+    );
     if (!finished) this.charge(threadCpuMs() - cpuBefore - (this.jobBegan - began));
     return finished;
   }

@@ -5,26 +5,29 @@ import type { EngineDescription } from '../../definition/spec.js';
 import type { ClientHost } from '../../client/host.js';
 import { killGroup, spawnChild } from '../../workers/child.js';
 import type { LoadedCode } from '../../workers/launch.js';
+import { heapFlags } from '../../workers/node-flags.js';
 import { explain } from '../../handlers/explain.js';
-import { type Abort, type AttemptFailure, type Ended, failureOf } from '../../workers/actions/attempt.js';
+import { type AttemptFailure, failureOf } from '../../workers/actions/attempt.js';
 import type { AttemptOrder } from '../../workers/actions/context.js';
 import { FrameParser, MAX_FRAME_BYTES, frameOf } from '../../workers/actions/frames.js';
 import { NodeLinks } from '../../workers/actions/links.js';
 import {
+  LATEST_FD,
   MESSAGES_FD,
   OPERATIONS_FD,
   type AttemptOperation,
   type FromChild,
   type ToChild,
 } from '../../workers/actions/protocol.js';
+import { graceOf, outcomeOf, timeoutOf, type Attempt, type Execution, type Outcome } from './attempt.js';
 import { type BridgePorts, ServiceBridge } from './service-bridge.js';
 
 const PING_INTERVAL_MS = 500;
 /** After more than this many missed pings, the process counts as busy: it computes or blocks. */
 const BUSY_PINGS = 2;
 /**
- * After more than this many missed pings, a process without attempts is killed: its work has timed out, or
- * has outlived its attempt.
+ * After more than this many missed pings, a process without attempts is killed, because it is blocked by work that has
+ * outlived its attempt.
  */
 const STUCK_PINGS = 10;
 const LOAD_PINGS = 30_000 / PING_INTERVAL_MS;
@@ -34,17 +37,15 @@ const STOP_TIMEOUT_MS = 2000;
 
 export interface ProcessOwner extends BridgePorts {
   readonly engine: EngineDescription;
-  readonly code: LoadedCode;
   readonly timers: Timers;
   hostOf(service: number): ClientHost;
   loaded(): void;
-  /** Called if the process cannot load the code of this node. It has not begun these attempts. */
-  unusable(reason: string, attempts: readonly RunningAttempt[]): void;
-}
-
-export interface RunningAttempt {
-  readonly order: AttemptOrder;
-  readonly ended: Ended;
+  /** Called if the process cannot load the code of this node. */
+  unusable(reason: string): void;
+  timedOut(attempt: Attempt): void;
+  ended(attempt: Attempt, outcome: Outcome): void;
+  /** Called when the process may be able to take an attempt that it could not take before. */
+  changed(): void;
 }
 
 /** One child process that runs attempts. A crash or a hang there affects only those attempts. */
@@ -53,11 +54,18 @@ export class ActionProcess {
   /** False while the child loads the engine's code. */
   isReady = false;
   private readonly child: ChildProcess;
-  private readonly running = new Map<number, RunningAttempt>();
+  private readonly running = new Map<number, Attempt>();
   private readonly services: ServiceBridge;
   private readonly links: NodeLinks;
   private readonly pinger: Timer;
   private lastAttempt = 0;
+  /** The attempt that has not yet returned to the event loop since its start. */
+  private starting: number | undefined;
+  /** The attempt whose callback has begun last, or 0 if that callback belongs to none. */
+  private latest = 0;
+  /** For how long each attempt has blocked the process since its last answer to a ping. */
+  private readonly blockedMs = new Map<number, number>();
+  private isRetiring = false;
   private hasAborted = false;
   private unansweredPings = 0;
   private idlePings = 0;
@@ -65,8 +73,11 @@ export class ActionProcess {
   private stopped: (() => void) | undefined;
 
   /** @throws Error if the system refuses a process at once */
-  constructor(private readonly owner: ProcessOwner) {
-    this.child = spawnChild('actions', owner.code, ['inherit', 'inherit', 'pipe', 'pipe']);
+  constructor(
+    private readonly owner: ProcessOwner,
+    code: LoadedCode,
+  ) {
+    this.child = spawnChild('actions', code, ['inherit', 'inherit', 'pipe', 'pipe', 'pipe'], heapFlags());
     this.services = new ServiceBridge(
       owner,
       (message) => this.send(message),
@@ -79,39 +90,64 @@ export class ActionProcess {
     this.pinger = owner.timers.timer(() => this.ping());
     this.child.on('error', ({ message }) => this.end(`its process cannot start: ${message}`));
     // Not `close`: a process that an action has started may hold the descriptors.
-    this.child.on('exit', (code, signal) =>
-      setImmediate(() => this.end(`its process has ended with ${signal ?? `exit code ${code}`}`)),
+    this.child.on('exit', (status, signal) =>
+      setImmediate(() => this.end(`its process has ended with ${signal ?? `exit code ${status}`}`)),
     );
     this.read<FromChild>(MESSAGES_FD, (message) => this.receive(message));
     this.read<AttemptOperation>(OPERATIONS_FD, (operation) =>
       this.services.perform(operation, (outcome) => this.stream(OPERATIONS_FD)!.write(frameOf(outcome))),
     );
+    this.stream(LATEST_FD)
+      ?.unref()
+      .on('error', () => undefined)
+      .on(
+        'data',
+        (words: Buffer) => (this.latest = words.length < 4 ? 0 : words.readInt32LE(words.length - 4)),
+      );
     this.send({ kind: 'begin', engine: owner.engine, dependent: this.services.packDependent() });
     this.ping();
   }
 
-  get acceptsAttempts(): boolean {
-    return !this.hasEnded && this.stopping === undefined;
+  /** Whether the process responds, and may run further attempts. */
+  get isOpen(): boolean {
+    const isClosing = this.hasEnded || this.isRetiring || this.stopping !== undefined;
+    return this.isReady && !isClosing && !this.isIsolating && this.unansweredPings <= BUSY_PINGS;
   }
 
-  get isBusy(): boolean {
-    return this.isReady && this.unansweredPings > BUSY_PINGS;
+  /** Whether the process runs an attempt that must not share it. Such an attempt is the only one. */
+  get isIsolating(): boolean {
+    return this.running.size === 1 && this.running.get(this.lastAttempt)?.isIsolated === true;
   }
 
-  get load(): number {
-    return this.running.size;
+  get isStarting(): boolean {
+    return this.starting !== undefined;
   }
 
-  start(order: AttemptOrder, ended: Ended): Abort {
-    const attempt = ++this.lastAttempt;
-    this.running.set(attempt, { order, ended });
+  get isEmpty(): boolean {
+    return this.running.size === 0;
+  }
+
+  start(attempt: Attempt, order: AttemptOrder): Execution {
+    const number = ++this.lastAttempt;
+    this.running.set(number, attempt);
     this.idlePings = 0;
-    if (this.isReady) this.begin(attempt, order);
-    return (reason) => {
-      if (!this.running.delete(attempt)) return;
-      this.hasAborted = true;
-      this.send({ kind: 'abort', attempt, reason });
-      this.services.end(attempt, undefined);
+    if (!order.isShort) this.starting = number;
+    try {
+      this.send({ kind: 'start', attempt: number, order, ...this.services.begin(number) });
+    } catch (error) {
+      // The pool expects no outcome during the start.
+      queueMicrotask(() => this.finish(number, failureOf(error)));
+    }
+    return {
+      abort: (reason) => {
+        this.hasAborted = true;
+        this.send({ kind: 'abort', attempt: number, reason });
+        this.services.end(number, undefined);
+      },
+      evict: () => {
+        this.isRetiring = true;
+        this.retire();
+      },
     };
   }
 
@@ -127,25 +163,30 @@ export class ActionProcess {
         this.stopped = () => resolve(clearTimeout(timer));
         this.send({ kind: 'stop' });
       }));
-    this.end(reason, keepsPrograms);
+    this.end(reason, () => ({ kind: 'interrupted', error: reason }), keepsPrograms);
   }
 
-  private begin(attempt: number, order: AttemptOrder): void {
-    try {
-      this.send({ kind: 'start', attempt, order, ...this.services.begin(attempt) });
-    } catch (error) {
-      // The runner expects no result during the start.
-      queueMicrotask(() => this.finish(attempt, failureOf(error)));
-    }
+  /** Ends a retiring process as soon as that harms no attempt that is worth waiting for. */
+  private retire(): void {
+    if (this.isRetiring && [...this.running.values()].every(({ isExpendable }) => isExpendable))
+      void this.stop('its process was ended');
   }
 
-  private finish(attempt: number, failure: AttemptFailure | undefined): void {
-    const { ended } = this.running.get(attempt) ?? {};
-    this.running.delete(attempt);
-    ended?.(this.services.end(attempt, failure));
+  private finish(number: number, failure: AttemptFailure | undefined): void {
+    const attempt = this.running.get(number);
+    if (attempt === undefined) return;
+    this.running.delete(number);
+    this.owner.ended(attempt, outcomeOf(this.services.end(number, failure)));
+    this.started(number);
   }
 
-  private end(error: string, keepsPrograms = false): void {
+  private started(number: number): void {
+    if (this.starting === number) this.starting = undefined;
+    this.owner.changed();
+  }
+
+  /** @param blame returns the outcome of each attempt. By default, an attempt has failed only if it ran alone. */
+  private end(error: string, blame?: (attempt: Attempt) => Outcome, keepsPrograms = false): void {
     if (this.hasEnded) return;
     this.hasEnded = true;
     if (keepsPrograms) this.child.kill('SIGKILL');
@@ -155,14 +196,12 @@ export class ActionProcess {
     this.links.close();
     this.services.close();
     this.stopped?.();
-    if (!this.isReady) return this.owner.unusable(error, this.takeRunning());
-    for (const { ended } of this.takeRunning()) ended({ error, terminal: false });
-  }
-
-  private takeRunning(): RunningAttempt[] {
-    const all = [...this.running.values()];
+    if (!this.isReady) this.owner.unusable(error);
+    const attempts = [...this.running.values()];
     this.running.clear();
-    return all;
+    const crash: Outcome = { kind: attempts.length > 1 ? 'interrupted' : 'failed', error, isolate: true };
+    for (const attempt of attempts) this.owner.ended(attempt, blame?.(attempt) ?? crash);
+    this.owner.changed();
   }
 
   /** Returns undefined if the system had no file descriptors left. The child's `error` event then follows. */
@@ -188,7 +227,16 @@ export class ActionProcess {
     switch (message.kind) {
       case 'pong':
         this.unansweredPings = 0;
-        return this.isReady ? undefined : this.loaded();
+        this.blockedMs.clear();
+        if (!this.isReady) this.owner.loaded();
+        this.isReady = true;
+        return this.owner.changed();
+      case 'started':
+        return this.started(message.attempt);
+      case 'timedOut':
+        return void (
+          this.running.has(message.attempt) && this.owner.timedOut(this.running.get(message.attempt)!)
+        );
       case 'ended':
         return this.finish(message.attempt, message.failure);
       case 'stopped':
@@ -202,12 +250,6 @@ export class ActionProcess {
     }
   }
 
-  private loaded(): void {
-    this.isReady = true;
-    this.owner.loaded();
-    for (const [attempt, { order }] of this.running) this.begin(attempt, order);
-  }
-
   private send(message: ToChild): void {
     const stream = this.stream(MESSAGES_FD);
     if (this.hasEnded || stream === undefined) return;
@@ -218,10 +260,28 @@ export class ActionProcess {
   private ping(): void {
     this.pinger.start(PING_INTERVAL_MS);
     if (this.unansweredPings++ === 0) this.send({ kind: 'ping' });
+    else this.blocked();
+    this.retire();
     if (this.running.size > 0) return;
     if (this.unansweredPings > (this.isReady ? STUCK_PINGS : LOAD_PINGS))
       this.end('its process does not answer');
     // An action that has succeeded may have left a program running on purpose.
     else if (++this.idlePings > IDLE_PINGS) void this.stop('it is not needed', !this.hasAborted);
+  }
+
+  /** Kills the process once a single attempt has blocked it for its timeout and its grace period. No signal reaches it. */
+  private blocked(): void {
+    const { latest, running } = this;
+    const blockedMs = (this.blockedMs.get(latest) ?? 0) + PING_INTERVAL_MS;
+    this.blockedMs.set(latest, blockedMs);
+    const culprit = running.get(latest);
+    const suspects = culprit === undefined ? [...running.values()] : [culprit];
+    if (suspects.length === 0 || suspects.some(({ action }) => blockedMs <= action.timeout + graceOf(action)))
+      return;
+    if (culprit === undefined) return this.end('its process does not answer');
+    const error = `the action ${culprit.action.name} has blocked its process`;
+    this.end(error, (attempt) =>
+      attempt === culprit ? { ...timeoutOf(culprit.action), isolate: true } : { kind: 'interrupted', error },
+    );
   }
 }

@@ -1,136 +1,177 @@
 import type { Cluster } from '@coterie/contract';
 import type { Keyspace } from '../../storage/keyspace.js';
+import type { Peers } from '../peers.js';
 import type { Batch } from '../tables/batch.js';
-import { firstTimerOf, type AgreedTimer } from '../../storage/timer-queue.js';
-import { dueOn, recordFailure } from '../work/failures.js';
+import { firstTimerOf, timerWith, type AgreedTimer } from '../../storage/timer-queue.js';
+import { dueOn, recordLoss, recordUnfinished } from '../work/failures.js';
 import type { Action } from '../../definition/action.js';
 import {
   actionId,
   cancelTimer,
   failureOf,
+  interruptionsOf,
   leasesOf,
   moveTimer,
   setActionId,
   setLeases,
   type Lease,
 } from '../../storage/action-rows.js';
-import type { ActionRunner, Attempt } from './action-runner.js';
+import type { ActionRunner } from './action-runner.js';
+import type { Attempt } from './attempt.js';
 
-/** How much longer than the action's timeout a lease lasts, so that the result can reach the other members. */
+/** A node renews a lease this long before it expires, so that the renewal can reach the other members. */
 const LEASE_MARGIN_MS = 10_000;
+/** For each member, a node waits this long before it takes more than its share. It exceeds the stagger of `Alarm`. */
+const SHARE_WAIT_MS = 150;
+const ROOM_POLL_MS = 1000;
 
 /** What a batch does with actions. This node acts on it only when the record is committed. */
 export interface ActionPlan {
   readonly leased: Attempt[];
-  /** The attempts whose results are in the record. */
+  /** The attempts whose outcomes are in the record. */
   readonly reported: Attempt[];
+  /** The attempts that a command has asked to abort. */
+  readonly cancelled: Attempt[];
   /** The attempts in `leased` that follow an attempt whose node was lost. */
   readonly suspects: Attempt[];
 }
 
+export function emptyPlan(): ActionPlan {
+  return { leased: [], reported: [], cancelled: [], suspects: [] };
+}
+
 /**
- * Takes leases on the actions that are due, records their results, and takes over from nodes that are gone. It changes
- * only its batch.
+ * Takes and renews leases on the jobs that are due, records their outcomes, and takes over from nodes that are gone.
+ * Each lease occupies one of the `concurrency` slots of its action. The scheduler writes only to its batch.
  */
 export class ActionScheduler {
+  /** For each action with a free slot, the time since which this node has seen one. */
+  private readonly vacancies = new Map<Action, number>();
+
   constructor(
     private readonly actions: ReadonlyMap<string, Action>,
     private readonly runner: ActionRunner,
     private readonly cluster: Cluster,
+    private readonly peers: Peers,
   ) {}
 
-  due(keyspace: Keyspace): number {
-    if (this.runner.finished.size > 0) return 0;
-    let due = Infinity;
-    for (const { name, concurrency } of this.actions.values()) {
-      const leases = leasesOf(keyspace, name);
-      for (const lease of leases) due = Math.min(due, this.endOf(lease));
-      if (leases.length < concurrency && this.runner.accepts)
-        due = Math.min(due, this.next(keyspace, name)?.due ?? Infinity);
+  due(keyspace: Keyspace, now: number): number {
+    let due = this.runner.finished.size > 0 ? 0 : Infinity;
+    for (const action of this.actions.values()) {
+      const leases = leasesOf(keyspace, action.name);
+      for (const lease of leases) due = Math.min(due, this.nextChangeOf(lease));
+      if (leases.length >= action.concurrency) this.vacancies.delete(action);
+      else if (!this.vacancies.has(action)) this.vacancies.set(action, now);
+      due = Math.min(due, this.next(keyspace, action, leases, now)?.startsAt ?? Infinity);
     }
     return due;
   }
 
   run(batch: Batch): ActionPlan {
-    const plan: ActionPlan = { leased: [], reported: [], suspects: [] };
+    const plan = emptyPlan();
     for (const action of this.actions.values()) {
       const before = leasesOf(batch.writes, action.name);
-      const kept = this.release(batch, this.report(batch, action, before, plan));
-      const leases = kept.concat(this.lease(batch, action, kept, plan));
-      if (kept.length < before.length || leases.length > kept.length)
+      const leases = this.report(batch, action, before, plan).flatMap((lease) =>
+        this.nextChangeOf(lease) <= batch.now && batch.hasRoom ? this.change(batch, lease, plan) : [lease],
+      );
+      this.lease(batch, action, leases, plan);
+      if (leases.length !== before.length || leases.some((lease, at) => lease !== before[at]))
         setLeases(batch.writes, action.name, leases);
     }
     return plan;
   }
 
-  /** The action's first timer, with the time at which it is due on this node. */
-  private next(keyspace: Keyspace, name: string): AgreedTimer | undefined {
-    const timer = firstTimerOf(keyspace, name);
-    return timer && { ...timer, due: dueOn(this.cluster.nodeId, keyspace, timer) };
+  /** Returns the first job of the action, with the time at which this node may take it, if a slot is free. */
+  private next(
+    keyspace: Keyspace,
+    action: Action,
+    leases: readonly Lease[],
+    now: number,
+  ): (AgreedTimer & { readonly startsAt: number }) | undefined {
+    const { runner } = this;
+    const { nodeId } = this.cluster;
+    const timer = leases.length < action.concurrency && runner.accepts && firstTimerOf(keyspace, action.name);
+    if (!timer) return undefined;
+    // Under a backlog the first job changes all the time, and the alarm of an idle node must not restart each time.
+    const due = Math.max(dueOn(nodeId, keyspace, timer), Math.min(now, this.vacancies.get(action) ?? now));
+    if (!runner.hasRoom) return { ...timer, startsAt: Math.max(due, now + ROOM_POLL_MS) };
+    const isWorthSharing = runner.isLoadedBy(action) || interruptionsOf(keyspace, timer.id).isolated;
+    if (!isWorthSharing) return { ...timer, startsAt: due };
+    const nodes = Math.max(
+      1,
+      this.peers.codes.filter(({ names }) => names?.includes?.(action.name) ?? true).length,
+    );
+    const hasShare = leases.filter(([, node]) => node === nodeId).length >= action.concurrency / nodes;
+    return { ...timer, startsAt: hasShare ? due + nodes * SHARE_WAIT_MS : due };
   }
 
-  /** When a lease ends. Returns 0 if its node has left, or has restarted since. */
-  private endOf([timer, node, attempt, expires]: Lease): number {
+  private attemptOf([timer, node, number]: Lease): Attempt | undefined {
+    return node === this.cluster.nodeId ? this.runner.attemptOf(Math.abs(timer), number) : undefined;
+  }
+
+  /** Returns when this node has to renew, change or end a lease. */
+  private nextChangeOf(lease: Lease): number {
+    const [timer, node, , expires, mark] = lease;
     const { nodeId, view } = this.cluster;
-    return (node === nodeId ? this.runner.holds(timer, attempt) : view.members.includes(node)) ? expires : 0;
+    if (node !== nodeId) return view.members.includes(node) ? expires : 0;
+    const attempt = this.attemptOf(lease);
+    if (attempt === undefined || (attempt.isAbandoned && timer > 0)) return 0;
+    if (mark === undefined && timer > 0 && !this.runner.accepts) return 0;
+    return mark === 'cancelled' && attempt.aborted === undefined ? 0 : expires - LEASE_MARGIN_MS;
   }
 
-  /** Records the results of finished attempts. Returns the leases that remain. */
+  /** Makes the change that {@link nextChangeOf} has announced. Returns the new lease, or none if it has ended. */
+  private change(batch: Batch, lease: Lease, { cancelled }: ActionPlan): Lease[] {
+    const [timer, node, number, , mark = this.runner.accepts ? undefined : 'stopping'] = lease;
+    const attempt = this.attemptOf(lease);
+    if (attempt === undefined) return (recordLoss(batch, lease), []);
+    const expires = batch.now + Math.max(attempt.action.timeout, LEASE_MARGIN_MS) + LEASE_MARGIN_MS;
+    if (attempt.isAbandoned) {
+      if (timer > 0) recordUnfinished(batch, node, attempt, attempt.aborted!);
+      return [[-attempt.timer, node, number, expires]];
+    }
+    if (timerWith(batch.writes, timer) !== undefined) moveTimer(batch.writes, timer, expires);
+    if (mark === 'cancelled') cancelled.push(attempt);
+    return [mark === undefined ? [timer, node, number, expires] : [timer, node, number, expires, mark]];
+  }
+
+  /** Records the outcomes of finished attempts. Returns the leases that remain. */
   private report(batch: Batch, action: Action, leases: Lease[], { reported }: ActionPlan): Lease[] {
+    const { writes, now } = batch;
     for (const attempt of this.runner.finished) {
       if (attempt.action !== action || !batch.hasRoom) continue;
-      const { timer, number, id, error, terminal } = attempt;
-      const lease = leases.find(
-        (each) => each[0] === timer && each[1] === this.cluster.nodeId && each[2] === number,
-      );
+      const { timer, id, due } = attempt;
+      const outcome = attempt.outcome!;
+      const lease = leases.find((each) => Math.abs(each[0]) === timer && this.attemptOf(each) === attempt);
       leases = leases.filter((each) => each !== lease);
       reported.push(attempt);
-      if (actionId(batch.writes, timer) !== id) continue;
-      // A success counts even if another node has taken over.
-      if (error === undefined) cancelTimer(batch.writes, timer);
-      else if (lease !== undefined) recordFailure(batch, { timer, number, node: lease[1], error, terminal });
+      if (actionId(writes, timer) !== id) continue;
+      // A success counts even if the attempt was abandoned, or another node has taken over.
+      if (outcome.kind === 'completed') cancelTimer(writes, timer);
+      else if (lease?.[0] !== timer) continue;
+      else if ('error' in outcome) recordUnfinished(batch, lease[1], attempt, outcome);
+      else if (timerWith(writes, timer) !== undefined) moveTimer(writes, timer, Math.min(due, now));
     }
     return leases;
   }
 
-  /** Records a failure for each lease that has ended. Returns the leases that remain. */
-  private release(batch: Batch, leases: readonly Lease[]): Lease[] {
-    return leases.filter((lease) => {
-      if (this.endOf(lease) > batch.now || !batch.hasRoom) return true;
-      const [timer, node, number] = lease;
-      recordFailure(batch, {
-        timer,
-        number,
-        node,
-        error: `node ${node} has not reported its result`,
-        lost: true,
-      });
-      return false;
-    });
-  }
-
-  /** Returns the new leases. */
-  private lease(
-    batch: Batch,
-    action: Action,
-    held: readonly Lease[],
-    { leased, suspects }: ActionPlan,
-  ): Lease[] {
+  /** Adds new leases to the list. */
+  private lease(batch: Batch, action: Action, leases: Lease[], { leased, suspects }: ActionPlan): void {
     const { writes, now } = batch;
-    const leases: Lease[] = [];
-    while (held.length + leases.length < action.concurrency && batch.hasRoom && this.runner.accepts) {
-      const { id: timer = 0, due = Infinity, line = '' } = this.next(writes, action.name) ?? {};
-      if (due > now || held.some(([other]) => other === timer)) break;
+    while (batch.hasRoom) {
+      const next = this.next(writes, action, leases, now);
+      if (next === undefined || next.startsAt > now || leases.some(([other]) => other === next.id)) return;
+      const { id: timer, due, line } = next;
       // Another version of the code may have set the timer for a command of this name, which has no id.
       const id = actionId(writes, timer) ?? setActionId(writes, timer, batch.runtime.environment.randomId());
       const failure = failureOf(writes, timer);
+      const { count, isolated = false, lost } = interruptionsOf(writes, timer);
       const number = (failure?.attempts ?? 0) + 1;
       const expires = now + action.timeout + LEASE_MARGIN_MS;
       moveTimer(writes, timer, expires);
       leases.push([timer, this.cluster.nodeId, number, expires]);
-      leased.push({ action, timer, number, id, line });
-      if (failure?.lost === true) suspects.push(leased.at(-1)!);
+      leased.push({ action, timer, id, line, due, number, run: number + count, isIsolated: isolated });
+      if (failure?.lost === true || lost) suspects.push(leased.at(-1)!);
     }
-    return leases;
   }
 }

@@ -12,6 +12,7 @@ import {
   type Invocation,
   type HandlerEnvironment,
 } from '../../handlers/invocation.js';
+import { injectedForHandlers } from '../../handlers/side-effects.js';
 import { Prefix } from '../../storage/keyspace.js';
 import { PagedStore } from '../../storage/paged-store.js';
 import { WriteSet } from '../../storage/write-set.js';
@@ -355,7 +356,7 @@ export class Machine {
     };
     const now = (): number => this.now;
     this.context = Object.freeze({
-      ...this.environment.injected(version),
+      ...injectedForHandlers(version, this.environment),
       state,
       settings: Object.freeze({ ...version.spec.settings, ...this.settings }),
       get now() {

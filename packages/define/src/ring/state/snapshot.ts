@@ -1,4 +1,5 @@
 import { types } from 'node:util';
+import { inProgramRealm } from '../../wire/prototype.js';
 import { readLeaf, writeLeaf } from '../../wire/values.js';
 
 /*
@@ -103,7 +104,7 @@ export function* unflatten(text: string): Generator<undefined, object> {
       for (const key of Object.keys(each)) (each as Fields)[key] = valueAt((each as Fields)[key] as number);
     if (++at % VALUES_PER_LINE === 0) yield;
   }
-  return values[0] as object;
+  return inProgramRealm(values[0] as object);
 }
 
 function allocate([tag, part]: unknown[], flats: readonly unknown[]): unknown {

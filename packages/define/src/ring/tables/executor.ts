@@ -1,6 +1,7 @@
 import type { Client, Counter, NodeId, Timer } from '@coterie/contract';
-import type { ActionRunner, Attempt } from '../actions/action-runner.js';
-import { ActionScheduler, type ActionPlan } from '../actions/action-scheduler.js';
+import type { ActionRunner } from '../actions/action-runner.js';
+import type { Attempt } from '../actions/attempt.js';
+import { ActionScheduler, emptyPlan, type ActionPlan } from '../actions/action-scheduler.js';
 import type { CallStatistics } from '../call-statistics.js';
 import type { StepSender } from '../form.js';
 import type { Trials } from '../isolation/trials.js';
@@ -73,7 +74,7 @@ export class Executor {
     private readonly dependencies: ExecutorDependencies,
   ) {
     this.calls = new CallQueue(ports.Refusals);
-    this.actions = new ActionScheduler(runtime.version.actions, dependencies.runner, ports.Cluster);
+    this.actions = new ActionScheduler(runtime.version.actions, dependencies.runner, ports.Cluster, peers);
     this.scheduled = new Scheduled(
       runtime.version,
       peers,
@@ -91,7 +92,11 @@ export class Executor {
     const { started, callers, store, catalog } = this.machine();
     if (!started) return this.runtime.version.cron.size > 0 ? 0 : Infinity;
     if (callers.gone.length > 0 || isShifting(store)) return 0;
-    return Math.min(this.scheduled.due(store), this.actions.due(store), this.schemaChanges.due(catalog));
+    return Math.min(
+      this.scheduled.due(store),
+      this.actions.due(store, this.sender.now()),
+      this.schemaChanges.due(catalog),
+    );
   }
 
   /** Called when the ring has changed: all members ignore the steps in flight. */
@@ -153,12 +158,12 @@ export class Executor {
 
   private committed(): ((safe: boolean) => void) | undefined {
     if (this.pending === undefined) return undefined;
-    const { errors, outcomes, leased, reported, suspects } = this.pending;
+    const { errors, outcomes, reported, suspects } = this.pending;
     const { runner, statistics } = this.dependencies;
     for (const error of errors) this.runtime.environment.threw(...error);
     for (const attempt of suspects) this.suspects.add(attempt);
     for (const attempt of reported) this.suspects.delete(attempt);
-    const start = runner.committed(leased, reported);
+    const start = runner.committed(this.pending);
     const { records } = this;
     return (safe) => {
       if (records === this.records) this.gathered();
@@ -175,7 +180,7 @@ export class Executor {
     let batch = newBatch();
     let runs = 0;
     let taken: Taken[] = [];
-    let plan: ActionPlan = { leased: [], reported: [], suspects: [] };
+    let plan = emptyPlan();
     const finished = runtime.limited(() => {
       if (runs++ > 0) batch = newBatch();
       schemaChanges.declare(batch);

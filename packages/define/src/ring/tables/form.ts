@@ -21,6 +21,7 @@ import { reply } from '../replies.js';
 import { Prefix } from '../../storage/keyspace.js';
 import type { Version } from '../../definition/version.js';
 import { TABLES_VERSION, type CallBatch, type Step } from '../../wire/index.js';
+import { Backlog } from '../work/backlog.js';
 import { WorkReport } from '../work/work-report.js';
 import { allSchemas } from '../../definition/catalog.js';
 import { Executor } from './executor.js';
@@ -39,6 +40,7 @@ export class TablesForm implements Form {
   readonly reads: NodeReads;
   readonly feed: Feed;
   readonly inspections: Inspections;
+  readonly backlog: Backlog;
   private readonly repairs: Repairs;
   private readonly gauges: SizeGauges;
   private readonly schemaReport: SchemaReport;
@@ -70,14 +72,22 @@ export class TablesForm implements Form {
     // Actions end outside of any handler, and perhaps after the engine.
     const report = ports.Timers.timer(() => sender.requestToken());
     this.runner = new ActionRunner(ports, {
-      pool: new ActionPool(engine, version, code, ports, loopback, () => environment.injected(version)),
+      pool: (listener) =>
+        new ActionPool(engine, version, code, ports, loopback, () => environment.injected(version), listener),
       statistics,
+      maxAttempts: version.maxAttempts,
       settings: this.runtime.settings,
+      keyspace: () => replica.tables.store,
+      now: () => sender.now(),
       report: () => void (report.running || report.start(0)),
     });
     this.gauges = new SizeGauges(engine.name, ports, replica, this.runtime.schemas);
     this.schemaReport = new SchemaReport(engine.name, ports, replica, this.runtime.schemas);
     this.work = new WorkReport(engine.name, ports, () => replica.tables.store, replica.peers);
+    this.backlog = new Backlog(engine.name, [...version.actions.keys()], ports, {
+      store: () => replica.tables.store,
+      now: () => sender.now(),
+    });
     this.trials = new Trials(this.runtime, code, suspectHandlers, ports, {
       keyspace: () => replica.tables.store,
       now: () => sender.now(),
@@ -144,6 +154,7 @@ export class TablesForm implements Form {
     this.gauges.changed();
     this.schemaReport.changed();
     this.work.changed();
+    this.backlog.changed();
   }
 
   stop(): void {
@@ -154,6 +165,7 @@ export class TablesForm implements Form {
     this.loopback.close();
     this.schemaReport.stop();
     this.work.stop();
+    this.backlog.stop();
     this.trials.stop();
     this.suspectHandlers.stop();
   }

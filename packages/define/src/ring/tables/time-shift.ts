@@ -45,11 +45,12 @@ function retryBackfills(batch: Batch): void {
 }
 
 function moveLeases({ writes }: Batch, [key, text]: Pair, { byMs }: ShiftProgress): void {
-  const leases = (JSON.parse(text) as Lease[]).map(([timer, node, attempt, expires]): Lease => [
+  const leases = (JSON.parse(text) as Lease[]).map(([timer, node, attempt, expires, ...rest]): Lease => [
     timer,
     node,
     attempt,
     expires + byMs,
+    ...rest,
   ]);
   writes.put(key, JSON.stringify(leases));
 }

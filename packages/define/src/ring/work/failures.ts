@@ -1,5 +1,14 @@
 import type { NodeId } from '@coterie/contract';
-import { failureOf, moveTimer, setFailure } from '../../storage/action-rows.js';
+import { DEFAULT_BACKOFF } from '../../definition/action.js';
+import type { Attempt, Unfinished } from '../actions/attempt.js';
+import {
+  failureOf,
+  interruptionsOf,
+  moveTimer,
+  setFailure,
+  setInterruptions,
+  type Lease,
+} from '../../storage/action-rows.js';
 import { Prefix, type Keyspace } from '../../storage/keyspace.js';
 import type { Batch } from '../tables/batch.js';
 import { timerWith, type AgreedTimer } from '../../storage/timer-queue.js';
@@ -8,8 +17,6 @@ import { timerWith, type AgreedTimer } from '../../storage/timer-queue.js';
  * Timers, cron jobs and actions fail alike: the timer stays, set for the next attempt, and a second row has the error.
  */
 
-const FIRST_BACKOFF_MS = 1000;
-const MAX_BACKOFF_MS = 600_000;
 /** How long the node on which an attempt has failed leaves the retry to the others: its code may be the cause. */
 const YIELD_MS = 500;
 const SHORT_ERROR_CHARS = 40;
@@ -35,9 +42,46 @@ export function recordFailure(batch: Batch, attempt: FailedAttempt): void {
   if (name === undefined) return;
   // The jitter keeps work that has failed together from being retried together.
   const jitter = 1 - ((Math.imul(timer + number, 0x9e3779b1) >>> 0) / 2 ** 32) * 0.25;
-  const backoffMs = Math.ceil(jitter * Math.min(MAX_BACKOFF_MS, FIRST_BACKOFF_MS * 2 ** (number - 1)));
+  const { first, max } = batch.runtime.version.actions.get(name)?.backoff ?? DEFAULT_BACKOFF;
+  const backoffMs = Math.ceil(jitter * Math.min(max, first * 2 ** (number - 1)));
   const isLast = terminal === true || number >= (batch.runtime.version.maxAttempts.get(name) ?? Infinity);
   keep(batch, name, attempt, isLast ? NEVER : batch.now + backoffMs);
+}
+
+/** Records an attempt that has not completed its job. An interrupted job returns to its place in the queue. */
+export function recordUnfinished(batch: Batch, node: NodeId, attempt: Attempt, outcome: Unfinished): void {
+  const { writes, now } = batch;
+  const { timer, number, due, action, isIsolated } = attempt;
+  if (timerWith(writes, timer) === undefined) return;
+  const { kind, error, terminal, isolate } = outcome;
+  const isExcused = kind === 'interrupted' && mayRunAgain(batch, action.name);
+  const count = interruptionsOf(writes, timer).count + Number(isExcused);
+  setInterruptions(writes, timer, { count, isolated: isolate ?? (isExcused && isIsolated) });
+  if (isExcused) moveTimer(writes, timer, Math.min(due, now));
+  else recordFailure(batch, { timer, number, node, error, terminal });
+}
+
+/**
+ * Records an attempt whose node has left without a report. That counts as a failure only from the second time in a
+ * row, because the job may then be what ends its nodes. A node that was stopping is not lost.
+ */
+export function recordLoss(batch: Batch, [timer, node, number, , mark]: Lease): void {
+  const { writes, now } = batch;
+  const name = timerWith(writes, timer)?.command;
+  if (name === undefined) return;
+  const before = interruptionsOf(writes, timer);
+  const error = `node ${node} has not reported its result`;
+  const lost = mark !== 'stopping';
+  if ((lost && before.lost) || !mayRunAgain(batch, name))
+    return recordFailure(batch, { timer, number, node, error, lost: true });
+  setInterruptions(writes, timer, { ...before, count: before.count + 1, lost });
+  // A node that was cut off needs a moment to notice it, and to abort the attempt.
+  moveTimer(writes, timer, now + DEFAULT_BACKOFF.first);
+}
+
+/** Programs use `maxAttempts: 1` for work that must not start twice, whatever has ended its attempt. */
+function mayRunAgain({ runtime }: Batch, name: string): boolean {
+  return runtime.version.maxAttempts.get(name) !== 1;
 }
 
 /** Like {@link recordFailure}, for a temporary cause such as a full engine. It does not count as an attempt. */
@@ -48,7 +92,7 @@ export function recordObstacle(
   error: string,
 ): void {
   const number = failureOf(batch.writes, id)?.attempts ?? 0;
-  keep(batch, command, { timer: id, number, node, error }, batch.now + FIRST_BACKOFF_MS);
+  keep(batch, command, { timer: id, number, node, error }, batch.now + DEFAULT_BACKOFF.first);
 }
 
 /** When this node may run the timer. */

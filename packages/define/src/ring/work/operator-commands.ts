@@ -1,4 +1,11 @@
-import { cancelTimer, dropAction, retryAction, type ActionFailure } from '../../storage/action-rows.js';
+import {
+  abortAttempt,
+  actionId,
+  cancelTimer,
+  dropAction,
+  retryAction,
+  type ActionFailure,
+} from '../../storage/action-rows.js';
 import { invalid } from '../../handlers/invocation.js';
 import { decodeKey, encodePart } from '../../storage/keys.js';
 import { Prefix, prefixEnd, successor } from '../../storage/keyspace.js';
@@ -36,10 +43,16 @@ export function operate(
       dropAction(writes, timer) || (name !== undefined && isStranded(name) && cancelTimer(writes, timer))
     );
   };
-  if (Number.isSafeInteger(which)) return success(writeValue(act(which as number)));
+  if (typeof which === 'number' && Number.isSafeInteger(which)) {
+    const isAborted = command === DROP_ACTION && abortAttempt(writes, which);
+    const isJob = command === DROP_ACTION && actionId(writes, which) !== undefined;
+    return success(writeValue((isJob && cancelTimer(writes, which)) || act(which) || isAborted));
+  }
   if (!isSelection(which)) return invalid(`${command} takes the number of a timer, or a selection`);
-  const { name } = which;
-  const dropsQueue = command === DROP_ACTION && name !== undefined && isStranded(name);
+  const { name, pending } = which;
+  if (pending && name !== undefined && isStranded(name) && firstTimerOf(writes, name) === undefined)
+    return invalid(`the engine has no action or command named ${name}`);
+  const dropsQueue = command === DROP_ACTION && name !== undefined && (pending || isStranded(name));
   return success(
     writeValue(dropsQueue ? dropQueue(transaction, name) : eachFailing(transaction, which, act)),
   );
@@ -47,8 +60,13 @@ export function operate(
 
 function isSelection(which: unknown): which is WorkSelection {
   if (typeof which !== 'object' || which === null) return false;
-  const { name = '', from = 0, ...unknown } = which as WorkSelection;
-  return typeof name === 'string' && Number.isSafeInteger(from) && Object.keys(unknown).length === 0;
+  const { name = '', from = 0, pending = false, ...unknown } = which as WorkSelection;
+  return (
+    typeof name === 'string' &&
+    typeof pending === 'boolean' &&
+    Number.isSafeInteger(from) &&
+    Object.keys(unknown).length === 0
+  );
 }
 
 function eachFailing(
@@ -73,6 +91,7 @@ function dropQueue({ writes }: Transaction, name: string): WorkSlice {
     const timer = firstTimerOf(writes, name);
     if (timer === undefined) return { count, next: undefined };
     if (count === SLICE_ROWS) return { count, next: 0 };
+    abortAttempt(writes, timer.id);
     cancelTimer(writes, timer.id);
   }
 }

@@ -12,10 +12,12 @@ import { explain } from '../../handlers/explain.js';
 import { describe } from '../../handlers/invocation.js';
 import type { ActionFunction } from '../../definition/action.js';
 import { runHere, type Abort } from './attempt.js';
+import { AttemptClocks } from './attempt-clocks.js';
 import { ActionContexts } from './context.js';
 import { FrameParser, frameOf } from './frames.js';
 import { ChildLinks } from './links.js';
 import {
+  LATEST_FD,
   MESSAGES_FD,
   OPERATIONS_FD,
   type AttemptOperation,
@@ -77,7 +79,7 @@ function uncaught(error: unknown): void {
   (codeOrigin.getStore()?.claimant ?? late)(error);
 }
 
-function serve({ actions, spec }: Version): void {
+function serve({ actions, spec }: Version, clocks: AttemptClocks): void {
   const user = (): User => users.getStore() ?? userOf(undefined);
   const objects = new RemoteObjects({ send, block, user, strayError: late });
   const links = new ChildLinks(send);
@@ -125,15 +127,19 @@ function serve({ actions, spec }: Version): void {
         const { attempt, order } = message;
         const ended: Parameters<typeof runHere>[3] = (failure) => {
           running.delete(attempt);
+          clocks.stop(attempt);
           send({ kind: 'ended', attempt, failure });
         };
-        return void running.set(attempt, runHere(contexts, actionOf(message), order, ended, late));
+        const timedOut = (): void => send({ kind: 'timedOut', attempt });
+        const begin = (): Abort => runHere(contexts, actionOf(message), order, ended, late);
+        running.set(attempt, clocks.start(attempt, order.timeout, timedOut, begin));
+        if (!order.isShort) setImmediate(send, { kind: 'started', attempt });
+        return;
       }
       case 'stop':
         return void services.stop().finally(() => send({ kind: 'stopped' }));
       case 'abort':
-        running.get(message.attempt)?.(message.reason);
-        return void running.delete(message.attempt);
+        return running.get(message.attempt)?.(message.reason);
       case 'ping':
         return send({ kind: 'pong' });
       default:
@@ -147,7 +153,8 @@ function serve({ actions, spec }: Version): void {
 }
 
 export async function main(source: EngineSource): Promise<void> {
-  endWithParent();
+  const clocks = new AttemptClocks();
+  endWithParent({ word: clocks.latest, fd: LATEST_FD });
   // `process.exit` in one action would also end the attempts that run beside it.
   refuseExit();
   socket = new Socket({ fd: MESSAGES_FD });
@@ -159,7 +166,7 @@ export async function main(source: EngineSource): Promise<void> {
   const found = await importVersion(source).catch(
     (error: unknown) => `importing its module failed: ${explain(error)}`,
   );
-  if (typeof found === 'object') serve(found);
+  if (typeof found === 'object') serve(found, clocks);
   else
     socket.end(
       frameOf({

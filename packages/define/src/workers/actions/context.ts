@@ -13,6 +13,8 @@ export interface AttemptOrder {
   readonly line: string;
   readonly timeout: number;
   readonly settings: SettingValues;
+  /** Whether the action's attempts have been so short that its process need not confirm the start of this one. */
+  readonly isShort: boolean;
 }
 
 /** Calls the functions of actions with their contexts, in whichever process. */
@@ -26,12 +28,13 @@ export class ActionContexts {
   ) {}
 
   async run(run: ActionFunction, order: AttemptOrder, signal: AbortSignal): Promise<void> {
-    const { id, number: attempt, line, timeout, settings } = order;
+    const { id, number: attempt, line, settings } = order;
     const use = (engine: EngineDescription): EngineClient => {
       // An action may make a new description for each attempt.
       const key = JSON.stringify([engine.service, engine.commands, engine.queries, engine.events]);
       if (!this.clients.has(key)) this.clients.set(key, clientOn(engine, this.hostOf(engine.service)));
-      return unclosable(this.clients.get(key)!.withOptions({ signal, timeout }));
+      // The signal ends a call. A timeout of the call would also count the time for which another job blocks.
+      return unclosable(this.clients.get(key)!.withOptions({ signal, timeout: Infinity }));
     };
     const call = (name: string, ...args: unknown[]): Promise<unknown> => use(this.engine).call(name, ...args);
     const [, ...args] = readValue(line) as never[];

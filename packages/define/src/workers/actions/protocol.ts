@@ -11,6 +11,9 @@ export const MESSAGES_FD = 3;
 /** Carries each `Operation` of the child on an injected object, and its `Outcome`, for which the child blocks. */
 export const OPERATIONS_FD = 4;
 
+/** Carries the number of the attempt whose callback has begun last, from a thread of the child. */
+export const LATEST_FD = 5;
+
 export interface AttemptOperation extends Operation {
   readonly attempt: number | undefined;
 }
@@ -60,6 +63,9 @@ export type FromChild =
   | { readonly kind: 'pong' }
   /** The child has run no attempt, and exits. */
   | { readonly kind: 'unusable'; readonly reason: string }
+  /** The attempt has returned to the event loop for the first time. */
+  | { readonly kind: 'started'; readonly attempt: number }
+  | { readonly kind: 'timedOut'; readonly attempt: number }
   | { readonly kind: 'ended'; readonly attempt: number; readonly failure: AttemptFailure | undefined }
   | { readonly kind: 'strayError'; readonly error: string }
   /** Any uncaught error of a process that has services, one of which may have raised it. */

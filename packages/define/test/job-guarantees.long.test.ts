@@ -1,0 +1,282 @@
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { defineEngine, type ActionContext, type ActionOptions } from '@coterie/sdk/define';
+import type { ClusterOptions, FakeAction, SimulatedCluster } from '@coterie/testkit';
+import { explain } from '../dist/handlers/explain.js';
+import { restart, started } from './defined-engines.js';
+
+const TIMEOUT_MS = 2000;
+/** With this timeout, a job waits this long for an attempt that ignores its signal. */
+const GRACE_MS = 10_000;
+/** After the grace period, the first attempt may keep a slot that is needed for this long. */
+const PATIENCE_MS = 60_000;
+/** More than the ring needs to pass on a change. */
+const MARGIN_MS = 1500;
+
+function queueOf(options: ActionOptions, maxAttempts?: number) {
+  return defineEngine({
+    name: 'queue',
+    durable: true,
+    tables: {},
+    internal: { note: (): void => undefined },
+    actions: { work: (_, _name: string) => undefined },
+    actionOptions: { work: { timeout: TIMEOUT_MS, ...options } },
+    maxAttempts: maxAttempts === undefined ? {} : { work: maxAttempts },
+    commands: {
+      add: ({ after }, ...names: string[]) => names.map((name) => after(0, 'work', name)),
+      later: ({ after }) => [after(1e9, 'note'), after(1e9, 'work', 'later')],
+      cancel: ({ cancel }, timer: number, options?: object) => cancel(timer, options!),
+      cancelAll: ({ cancel }, timers: number[]) => timers.map(cancel),
+    },
+  });
+}
+
+const hang = (): Promise<never> => new Promise(() => undefined);
+
+describe('a job', function () {
+  this.timeout(300_000);
+  let c: SimulatedCluster;
+  let queue: ReturnType<typeof queueOf>;
+  const runs = (): string[] => c.actions.runs.map(({ args, attempt }) => `${String(args[0])} ${attempt}`);
+  const value = (key: string): unknown => c.nodes[0]!.executive.database.get(key)?.value;
+  const failing = (): number => Number(value('stats.queue.data.failing_actions'));
+
+  /** Starts a cluster, and waits until the first of the jobs has begun. Returns their numbers. */
+  async function begin(
+    work: FakeAction,
+    options: ActionOptions & { maxAttempts?: number; cluster?: Partial<ClusterOptions> } = {},
+    names: readonly string[] = ['a'],
+  ): Promise<number[]> {
+    const { maxAttempts, cluster, ...actionOptions } = options;
+    c = await started([(queue = queueOf(actionOptions, maxAttempts))], cluster);
+    c.actions.fake(queue, { work });
+    const timers = await c.use(queue).add(...names);
+    assert.ok(await c.runUntil(() => c.actions.runs.length > 0));
+    return timers;
+  }
+
+  describe('that outlasts its timeout', () => {
+    it('is not retried during the grace period, and its success counts', async () => {
+      const gate = new EventTarget();
+      await begin(() => once(gate, 'open'));
+      await c.run(TIMEOUT_MS + GRACE_MS - MARGIN_MS);
+      gate.dispatchEvent(new Event('open'));
+      await c.run(30_000);
+      assert.deepEqual([runs(), failing()], [['a 1'], 0]);
+    });
+
+    it('is retried in a free slot after the grace period, and a later success ends the retries', async () => {
+      const gate = new EventTarget();
+      await begin(({ attempt }) => (attempt === 1 ? once(gate, 'open') : assert.fail('refused')));
+      await c.run(TIMEOUT_MS + GRACE_MS + 1000 + MARGIN_MS / 2);
+      assert.deepEqual([runs(), failing()], [['a 1', 'a 2'], 1]);
+      gate.dispatchEvent(new Event('open'));
+      await c.run(30_000);
+      assert.deepEqual([runs(), failing()], [['a 1', 'a 2'], 0]);
+    });
+
+    const reactions: Record<string, (signal: AbortSignal, gate: EventTarget) => Promise<unknown>> = {
+      'listens to': (signal) => once(signal, 'abort'),
+      checks: (signal, gate) => once(gate, 'open').then(() => signal.aborted),
+    };
+    for (const [how, react] of Object.entries(reactions))
+      it(`is retried if it ${how} its signal and then returns, because it may have given up`, async () => {
+        const gate = new EventTarget();
+        await begin(({ attempt, signal }) => attempt === 1 && react(signal, gate));
+        await c.run(TIMEOUT_MS + MARGIN_MS);
+        gate.dispatchEvent(new Event('open'));
+        await c.run(5000);
+        assert.deepEqual(runs(), ['a 1', 'a 2']);
+      });
+
+    it('keeps a slot that another job needs until its time is up, and no longer', async () => {
+      await begin((_, name) => name === 'a' && hang(), { concurrency: 1, maxAttempts: 1 }, ['a', 'b']);
+      await c.run(TIMEOUT_MS + GRACE_MS + PATIENCE_MS - MARGIN_MS);
+      assert.deepEqual(runs(), ['a 1']);
+      await c.run(2 * MARGIN_MS);
+      assert.deepEqual(runs(), ['a 1', 'b 1']);
+    });
+
+    it('gets twice as long in its next attempt, so that a slow job finishes in the end', async () => {
+      await begin(hang, { concurrency: 1 });
+      await c.run(2 * (TIMEOUT_MS + GRACE_MS) + 3 * PATIENCE_MS - MARGIN_MS);
+      assert.deepEqual(runs(), ['a 1', 'a 2']);
+      await c.run(3 * MARGIN_MS);
+      assert.deepEqual(runs(), ['a 1', 'a 2', 'a 3']);
+    });
+
+    it('is left alone for as long as no job needs its slot', async () => {
+      const gate = new EventTarget();
+      await begin(() => once(gate, 'open'), { concurrency: 1, maxAttempts: 1 });
+      await c.run(3 * PATIENCE_MS);
+      assert.equal(failing(), 1);
+      gate.dispatchEvent(new Event('open'));
+      await c.run(MARGIN_MS);
+      assert.deepEqual([runs(), failing()], [['a 1'], 0]);
+    });
+  });
+
+  describe('whose node goes away', () => {
+    const options = { timeout: 600_000, maxAttempts: 2 };
+    const untilAborted = ({ signal }: ActionContext): Promise<unknown> => once(signal, 'abort');
+    const holder = (): number => c.actions.runs.at(-1)!.node;
+
+    it('is not charged for any number of orderly stops', async () => {
+      await begin(untilAborted, options);
+      for (let stops = 0; stops < 3; stops++) await restart(c, holder());
+      assert.deepEqual([runs(), failing()], [['a 1', 'a 2', 'a 3', 'a 4'], 0]);
+    });
+
+    it('may finish when all nodes stop at once, and is not charged for that', async () => {
+      const gate = new EventTarget();
+      const work: FakeAction = (context, name) =>
+        name === 'short' ? once(gate, 'open') : untilAborted(context);
+      await begin(work, options, ['long', 'short']);
+      for (let stops = 0; stops < 3; stops++) {
+        for (const id of c.ids) c.leave(id);
+        await c.run(3000);
+        gate.dispatchEvent(new Event('open'));
+        assert.ok(await c.runUntil(() => c.ids.every((id) => c.alive(id) === undefined)));
+        c.start();
+        await c.run(15_000);
+      }
+      assert.deepEqual([runs(), failing()], [['long 1', 'short 1', 'long 2', 'long 3', 'long 4'], 0]);
+    });
+
+    it('does not hold up the stop of another node', async () => {
+      await begin(untilAborted, options);
+      const other = c.ids.find((id) => id !== holder())!;
+      c.leave(other);
+      await c.run(MARGIN_MS);
+      assert.deepEqual([c.alive(other), runs()], [undefined, ['a 1']]);
+    });
+
+    it('is charged from the second loss of a node in a row, and so reaches maxAttempts', async () => {
+      await begin(hang, options);
+      const failures: number[] = [];
+      for (let losses = 0; losses < 3; losses++) {
+        c.restart(holder());
+        await c.run(10_000);
+        failures.push(failing());
+      }
+      assert.deepEqual(
+        [runs(), failures],
+        [
+          ['a 1', 'a 2', 'a 3'],
+          [0, 1, 1],
+        ],
+      );
+    });
+
+    for (const how of ['leave', 'crash'] as const)
+      it(`never starts again with maxAttempts: 1 after a ${how}`, async () => {
+        await begin(untilAborted, { ...options, maxAttempts: 1 });
+        c[how](holder());
+        await c.run(30_000);
+        assert.deepEqual([runs(), failing()], [['a 1'], 1]);
+      });
+
+    for (const timeout of [undefined, 20_000])
+      it(`gets its signal after system.action_stop_timeout (${timeout ?? 'default'}), and time to clean up`, async () => {
+        let signal!: AbortSignal;
+        const config = timeout === undefined ? {} : { system: { action_stop_timeout: timeout } };
+        await begin((context) => ((signal ??= context.signal), hang()), { ...options, cluster: { config } });
+        const node = holder();
+        c.leave(node);
+        await c.run((timeout ?? 4000) - 100);
+        assert.equal(signal.aborted, false);
+        await c.run(Math.max(3000, (timeout ?? 0) / 4));
+        assert.deepEqual([signal.aborted, c.alive(node) !== undefined, runs()], [true, true, ['a 1']]);
+        await c.run(MARGIN_MS);
+        assert.deepEqual([c.alive(node), runs()], [undefined, ['a 1', 'a 2']]);
+      });
+  });
+
+  it('is aborted by cancel with "abort", and not by a plain cancel', async () => {
+    const signals: AbortSignal[] = [];
+    const work: FakeAction = ({ signal }) => (signals.push(signal), once(signal, 'abort'));
+    const [a, b, other] = await begin(work, { timeout: 600_000 }, ['a', 'b', 'c']);
+    const client = c.use(queue, 3);
+    await assert.rejects(client.cancel(`${other}` as never, { abort: true }), /must be the number/);
+    await assert.rejects(client.cancel(other!, { abrot: true }), /must be \{ abort: true \}/);
+    assert.deepEqual(
+      [await client.cancel(a!, { abort: true }), await client.cancelAll([b!])],
+      [true, [true]],
+    );
+    await c.run(30_000);
+    assert.deepEqual(
+      signals.map(({ aborted }) => aborted),
+      [true, false, false],
+    );
+    assert.deepEqual([await client.cancel(a!, { abort: true }), failing()], [false, 0]);
+  });
+
+  it('can be dropped while it waits, unlike the timer of a command', async () => {
+    await begin(() => undefined);
+    const client = c.use(queue);
+    const timers = await client.later();
+    await assert.rejects(
+      client.call('$drop', { name: 'wrok', pending: true }),
+      /no action or command named wrok/,
+    );
+    assert.deepEqual(await Promise.all(timers.map((timer) => client.call('$drop', timer))), [false, true]);
+  });
+
+  it('is retried after the delays of its backoff', async () => {
+    await begin(() => assert.fail('refused'), { backoff: { first: 10_000, max: 30_000 } });
+    await c.run(95_000);
+    [10_000, 20_000, 30_000, 30_000].forEach((ms, at) => {
+      const pause = c.actions.runs[at + 1]!.at - c.actions.runs[at]!.at;
+      assert.ok(pause >= 0.75 * ms && pause <= ms + MARGIN_MS, `${pause} for ${ms}`);
+    });
+    for (const backoff of [5000, { first: 0 }, { first: 9, max: 8 }, { longest: 9 }, { max: NaN }])
+      assert.throws(
+        () => queueOf({ backoff } as ActionOptions),
+        /the backoff of work/,
+        JSON.stringify(backoff),
+      );
+  });
+
+  it('shows in the backlog while it is due, with a warning only while the wait keeps growing', async () => {
+    const gate = new EventTarget();
+    const names = Array.from({ length: 21 }, () => '.'.repeat(9000));
+    let isOpen = false;
+    await begin(() => isOpen || once(gate, 'open'), { timeout: 600_000, concurrency: 1 }, names);
+    await c.use(queue).later();
+    await c.run(20_000);
+    assert.deepEqual(
+      [Number(value('stats.queue.backlog.work.due')), value('runtime.problem.queue.backlog')],
+      [20, undefined],
+    );
+    await c.run(15_000);
+    assert.ok(Number(value('stats.queue.backlog.work.oldest_ms')) > 30_000);
+    assert.match(
+      String(value('runtime.problem.queue.backlog')),
+      /action work of the engine queue wait longer/,
+    );
+    isOpen = gate.dispatchEvent(new Event('open'));
+    await c.run(5000);
+    assert.deepEqual(
+      [Number(value('stats.queue.backlog.work.due')), value('runtime.problem.queue.backlog')],
+      [0, undefined],
+    );
+  });
+});
+
+describe('the stored error of a job', () => {
+  const cycle = new Error('again');
+  cycle.cause = cycle;
+  const refused = new AggregateError([new Error('refused ::1'), new Error('refused 127.0.0.1')]);
+  const cases: [string, unknown, string][] = [
+    [
+      'nested causes',
+      new TypeError('fetch failed', { cause: refused }),
+      'fetch failed: refused ::1; refused 127.0.0.1',
+    ],
+    ['a plain object', { status: 503 }, '{ status: 503 }'],
+    ['an error without a message', new RangeError(), 'RangeError'],
+    ['a cycle of causes', cycle, 'again'],
+    ['a string', 'no', 'no'],
+  ];
+  for (const [what, error, text] of cases) it(`describes ${what}`, () => assert.equal(explain(error), text));
+});
