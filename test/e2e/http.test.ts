@@ -154,6 +154,41 @@ describeWith(
       await assert.rejects(post(3, 'stock', ''));
     });
 
+    it('warns in the status about an expired certificate, until it is replaced', async () => {
+      const status = (): Promise<string> =>
+        run(process.execPath, [CLI, 'status', '--run-dir', cluster.node(3).runDir]).then(
+          ({ stdout }) => stdout,
+          ({ stdout }: { stdout: string }) => stdout,
+        );
+      const issue = (days: string): Promise<unknown> =>
+        run('openssl', [
+          'x509',
+          '-new',
+          '-key',
+          file('key'),
+          '-subj',
+          '/CN=test',
+          '-days',
+          days,
+          '-out',
+          file('cert'),
+        ]);
+      const warns = async (): Promise<boolean> => /TLS certificate of the HTTP API/.test(await status());
+      await issue('-1');
+      await until(warns, 'the warning', PATIENCE_MS);
+      assert.match(await status(), /HTTP API expired on/);
+      await issue('30');
+      await until(async () => !(await warns()), 'the end of the warning', PATIENCE_MS);
+    });
+
+    it('accepts commas between grants, and warns about a grant that matches nothing', async () => {
+      writeFileSync(file('tokens'), `${TOKEN}\n${TOKEN}-3 operator=billing shop.stock, shop.ordr\n`);
+      await logged(1, /COTERIE_W_HTTP_GRANT.*billing names shop\.ordr/);
+      assert.equal((await post(1, 'stock', '', `${TOKEN}-3`)).status, 200);
+      assert.equal((await post(1, 'latest', '', `${TOKEN}-3`)).status, 403);
+      assert.doesNotMatch(cluster.node(1).log(), /HTTP_GRANT.*shop\.stock/);
+    });
+
     it('names a missing token file, starts when it is there, and follows its changes', async () => {
       await logged(2, /COTERIE_W_HTTP_START.*token_file: ENOENT/);
       writeFileSync(file('later'), TOKEN);

@@ -33,6 +33,12 @@ export const errors = declareErrors({
       'A file that the section http names has become unusable. What it no longer lists validly is revoked. A certificate stays in use until a valid one replaces it.',
     remedy: 'Correct what the message names. The daemon reads the files again by itself.',
   },
+  COTERIE_W_HTTP_GRANT: {
+    meaning:
+      'A token is restricted to a name that no request can match, so the calls that the name was meant to allow get 403. The other names of the token work.',
+    remedy:
+      'Correct the name to ENGINE.METHOD or ENGINE.events.EVENT, as openapi.json lists them. There are no wildcards.',
+  },
   COTERIE_W_HTTP_CLEARTEXT: {
     meaning: 'Other machines can reach the HTTP port, and tokens and data travel without encryption.',
     remedy: 'Set tls_cert_file and tls_key_file in the section http, unless the network or a proxy encrypts.',

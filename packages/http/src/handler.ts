@@ -1,9 +1,11 @@
 import type { IncomingMessage, OutgoingHttpHeader, ServerResponse } from 'node:http';
 import type { Problem, Refusals } from '@coterie/sdk';
 import type { DaemonOptions } from '@coterie/sdk/client';
+import type { EngineDescription } from '@coterie/sdk/define';
 import { invalidArgument } from '@coterie/sdk/portable';
 import type { Authenticate } from './access/authenticator.js';
 import { Tokens, type TokenLists } from './access/tokens.js';
+import { warnOfUnmatchedGrants } from './access/unmatched-grants.js';
 import { Gateway } from './gateway.js';
 import { budgetOf, limitsOf } from './limits.js';
 import { batched, warnings } from './refusals.js';
@@ -86,6 +88,10 @@ export function httpHandler(
     limits: limitsOf(budgetOf(options.memory)),
     refusals: batched(refusals),
   });
+  // An engine that is given only by its name may not be running yet.
+  const describe = (engine: EngineAddress) =>
+    Promise.resolve('commands' in engine ? (engine as EngineDescription) : undefined);
+  void warnOfUnmatchedGrants(tokens, options.engines, describe, (text) => process.emitWarning(text));
   const fastify: HttpHandler['fastify'] = ({ raw: request }, reply, done) => {
     if (!gateway.owns(request)) return done();
     for (const [name, value] of Object.entries(reply.getHeaders()))

@@ -37,7 +37,7 @@ import { Reception } from './reception.js';
 import { settingsOf } from './settings.js';
 import { Signals } from './signals.js';
 import { KnetStatistics } from './statistics.js';
-import { statusOf } from './status.js';
+import { statusOf, sharesAddress } from './status.js';
 import { Traffic } from './traffic.js';
 
 /** If a timer is this late, this process was paused, and missing answers are not the fault of the links. */
@@ -437,10 +437,14 @@ export class Knet implements Transport {
   }
 
   private reportOtherKeys(): void {
-    for (const { up, lastUnopened, nodeId } of this.peers.paths()) {
+    for (const path of this.peers.paths()) {
+      const { up, lastUnopened, nodeId } = path;
       if (up || lastUnopened < this.lastCheck) continue;
+      const sender = sharesAddress(path)
+        ? `node ${nodeId}, or from another node at its address`
+        : `node ${nodeId}`;
       this.complaints.warn(
-        `Decryption failed for packets from node ${nodeId}: its key, crypto_cipher or crypto_hash differs`,
+        `Decryption failed for packets from ${sender}: its key, crypto_cipher or crypto_hash differs`,
         `key of ${nodeId}`,
       );
     }

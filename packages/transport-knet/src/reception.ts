@@ -16,6 +16,7 @@ import {
 } from './packet.js';
 import type { Path } from './path.js';
 import type { Peers } from './peers.js';
+import { sharesAddress } from './status.js';
 import type { Signals } from './signals.js';
 
 /** Dispatches the packets that arrive over the links. */
@@ -100,5 +101,19 @@ export class Reception {
     this.drops.add(reason);
     const path: Path | undefined = this.peers.get(address)?.paths.get(link.number);
     if (path) path.lastUnopened = now;
+    else if (address === 0 && link.totem.blockUnlistedIps) this.suspectSharedAddress(link, now);
+  }
+
+  /**
+   * The packet has come from an address that several nodes share, as on a developer's machine. Its sender is among those
+   * that do not answer. While earlier suspects explain such packets, a node that stops later is not added to them.
+   */
+  private suspectSharedAddress(link: Link, now: number): void {
+    const silent = this.peers.paths().filter((path) => path.link === link && !path.up && sharesAddress(path));
+    const known = silent.filter(
+      ({ lastUnopened, pings }) =>
+        lastUnopened > Math.max(pings.lastPong ?? -Infinity, now - 2 * link.settings.pingTimeout),
+    );
+    for (const path of known.length > 0 ? known : silent) path.lastUnopened = now;
   }
 }

@@ -54,12 +54,21 @@ interface Down {
   readonly reason: string;
 }
 
-function whyDown({ target, pings, lastUnopened, link }: Path, now: number): Down {
+/** Whether another member has the same address on the link, so that the source of a packet does not tell them apart. */
+export function sharesAddress({ link, end }: Path): boolean {
+  return link.members.filter(({ address }) => address === end?.address).length > 1;
+}
+
+function whyDown(path: Path, now: number): Down {
+  const { target, pings, lastUnopened, link } = path;
   if (!link.isOpen) return { code: 'closed', reason: 'the local socket is not bound' };
   if (target < 0) return { code: 'unresolved', reason: 'its name does not resolve to an address' };
   const { lastPong } = pings;
   if (lastUnopened > (lastPong ?? -Infinity)) {
-    return { code: 'keyMismatch', reason: 'decryption failed: its key, cipher or hash differs' };
+    const whose = sharesAddress(path)
+      ? 'the key, cipher or hash of a node at its address'
+      : 'its key, cipher or hash';
+    return { code: 'keyMismatch', reason: `decryption failed: ${whose} differs` };
   }
   if (lastPong === undefined) return { code: 'noResponse', reason: 'no response yet' };
   const seconds = Math.max(1, Math.round((now - lastPong) / 1000));

@@ -77,11 +77,16 @@ function closed({ link, address, reason = 'no reason given' }: LinkStatus, { lin
 function otherKeys(others: readonly number[], { nodes, node, embedded }: Snapshot): Finding {
   const rest = nodes.filter(({ nodeId }) => nodeId !== node && !others.includes(nodeId));
   const thisNodeDiffers = rest.length === 0 && others.length > 1;
+  // A node that is merely stopped cannot be told from the sender of the packets if both have one address.
+  const addresses = new Set(
+    nodes.filter(({ nodeId }) => others.includes(nodeId)).map(({ address }) => address),
+  );
+  const some = addresses.size < others.length ? 'at least one of ' : '';
   return {
     severity: 'error',
     what: thisNodeDiffers
-      ? `The key of this node differs from that of ${namedNodes(others)}: they cannot decrypt each other's packets.`
-      : `The key of ${namedNodes(others)} differs from that of this node: they cannot decrypt each other's packets.`,
+      ? `The key of this node differs from that of ${some}${namedNodes(others)}: they cannot decrypt each other's packets.`
+      : `The key of ${some}${namedNodes(others)} differs from that of this node: they cannot decrypt each other's packets.`,
     // After an interrupted rotation, it is the majority that has not read its key files yet.
     hint: embedded
       ? 'Give all replicas the same key. To rotate it, first give all of them the new one as secondaryKey.'

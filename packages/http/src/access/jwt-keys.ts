@@ -5,7 +5,7 @@
 import { X509Certificate, createPublicKey, createSecretKey, type KeyObject } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { attempt } from '@coterie/sdk';
-import { decodeText } from '../decode-text.js';
+import { decodeText, hasPassphrase, tidyPem } from '../decode-text.js';
 
 const MIN_SECRET_BYTES = 32;
 const PEM_BLOCK = /-----BEGIN ([A-Z\d ]+)-----[^-]*-----END \1-----/g;
@@ -111,7 +111,7 @@ function urlOf(text: string): URL | undefined {
 function keysInText(text: string): VerificationKey[] | undefined {
   if (/^[{[]/.test(text)) return keysInJson(JSON.parse(text.replaceAll(/\\(?=")/g, '')));
   if (!text.includes('-----')) return undefined;
-  const blocks = Array.from(text.replaceAll(/(\\r)?\\n/g, '\n').matchAll(PEM_BLOCK)).filter(
+  const blocks = Array.from(tidyPem(text.replaceAll(/(\\r)?\\n/g, '\n')).matchAll(PEM_BLOCK)).filter(
     ([, label]) => !label!.includes('PARAMETERS'),
   );
   // A percent-encoded PEM has its turn in the next reading.
@@ -121,6 +121,8 @@ function keysInText(text: string): VerificationKey[] | undefined {
     attempt(() => decodeURIComponent(text)) !== undefined
   )
     return undefined;
+  if (hasPassphrase(text) && blocks.every(([, label]) => label!.includes('PRIVATE')))
+    throw new Error('it is a private key with a passphrase: give the public key');
   if (blocks.length === 0) throw new Error('it has no whole key or certificate in PEM');
   const certificates = blocks
     .filter(([, label]) => label === 'CERTIFICATE')

@@ -51,6 +51,10 @@ export class Tokens {
     return this.principals.size;
   }
 
+  get all(): Principal[] {
+    return [...this.principals.values()];
+  }
+
   find(token: string): Principal | undefined {
     return this.principals.get(digestOf(token));
   }

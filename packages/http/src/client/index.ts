@@ -3,6 +3,8 @@ import { EventInbox, type Inbox, ResultInbox } from './inbox.js';
 import { Nodes, type RemoteOptions } from './nodes.js';
 import {
   argumentOutOfRange,
+  checkArgument,
+  checkOptions,
   fromTypedJson,
   invalidArgument,
   onAbort,
@@ -41,6 +43,7 @@ const MAX_LISTEN_WAIT_MS = 2000;
 export function remote<D extends EngineDescription = EngineDescription>(
   options: RemoteOptions,
 ): EngineClient<D> {
+  checkArgument('engine', checkArgument('options', options, 'object').engine, 'string');
   const nodes = new Nodes(options);
   const closing = new AbortController();
   const calls = new RemoteCalls(nodes, closing.signal);
@@ -92,16 +95,20 @@ export function remote<D extends EngineDescription = EngineDescription>(
           { ...own, timeout },
           newListeners.size > 0 ? Promise.all(newListeners) : undefined,
         ),
-      withOptions: (more) => clientWith({ ...own, ...checked(more) }) as ClientBase,
+      withOptions: (more) => clientWith({ ...own, ...checked(checkOptions(more)) }) as ClientBase,
       events: (event) => subscribe({ event }, own),
       on(event, listener, onError = warn) {
+        checkArgument('listener', listener, 'function');
         const inbox = subscribe({ event }, own);
         (async () => {
           for await (const payload of inbox) queueMicrotask(() => listener(payload));
         })().catch((error: Error) => queueMicrotask(() => onError(error)));
         return () => void inbox.return();
       },
-      onResync: (listener) => (resyncs.add(listener), () => void resyncs.delete(listener)),
+      onResync: (listener) => (
+        resyncs.add(checkArgument('listener', listener, 'function')),
+        () => void resyncs.delete(listener)
+      ),
       close,
       [Symbol.asyncDispose]: close,
     };

@@ -1,10 +1,9 @@
-import { X509Certificate, createPrivateKey } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
-import { createSecureContext } from 'node:tls';
 import type { Authenticate, Credentials } from '../access/authenticator.js';
 import { jwt } from '../access/jwt.js';
 import { Tokens } from '../access/tokens.js';
 import { decodeText } from '../decode-text.js';
+import { checkedPair, type TlsPair } from './certificate.js';
 import type { Section } from './settings.js';
 import { tokensIn } from './token-file.js';
 
@@ -32,7 +31,7 @@ export interface Files {
  */
 export interface Secrets extends Credentials {
   /** Undefined if there is no certificate, or it is unusable. */
-  readonly tls: { readonly cert: string; readonly key: string } | undefined;
+  readonly tls: TlsPair | undefined;
   readonly faults: readonly string[];
 }
 
@@ -80,13 +79,4 @@ export function secretsOf(section: Section, { texts, faults: unread }: Files): S
   if (faults.length === 0 && seen.size === 0 && authenticate === undefined)
     faults.push('there is no token: set token_file, read_token_file or jwt_key_file, and fill the file');
   return { tokens: new Tokens({ full, read }), authenticate, tls, faults };
-}
-
-/** Node.js takes an empty certificate, and then fails every handshake. */
-function checkedPair(cert: string, key: string): Secrets['tls'] {
-  if (!cert.includes('BEGIN CERTIFICATE')) throw new Error('it has no certificate in PEM');
-  if (!key.includes('PRIVATE KEY') || !new X509Certificate(cert).checkPrivateKey(createPrivateKey(key)))
-    throw new Error('tls_key_file does not have its private key');
-  createSecureContext({ cert, key });
-  return { cert, key };
 }

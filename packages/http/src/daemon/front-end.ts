@@ -86,7 +86,7 @@ export class HttpFrontEnd implements FrontEnd {
       else if (note.kind === 'warning') this.log.warn(note.text);
       else if (note.kind === 'refused') this.refusals?.report(note.limit, note.count);
       else if ('problem' in note && this.thread === thread)
-        reportProblem(this.database, 'http', 'keys', note.problem);
+        reportProblem(this.database, 'http', note.about, note.problem);
     });
   }
 
@@ -114,7 +114,7 @@ export class HttpFrontEnd implements FrontEnd {
     const { thread } = this;
     this.retry.stop();
     this.thread = undefined;
-    reportProblem(this.database, 'http', 'keys', undefined);
+    for (const about of ['keys', 'certificate']) reportProblem(this.database, 'http', about, undefined);
     if (thread === undefined || thread.threadId === -1) return;
     const late = setTimeout(() => void thread.terminate(), STOP_TIMEOUT_MS);
     await new Promise((resolve) => thread.once('exit', resolve).postMessage('stop'));

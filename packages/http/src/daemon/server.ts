@@ -6,9 +6,15 @@ import type { Socket } from 'node:net';
 import { getPriority, setPriority } from 'node:os';
 import { isDeepStrictEqual } from 'node:util';
 import { parentPort, workerData } from 'node:worker_threads';
+import type { Problem } from '@coterie/sdk';
+import { describeEngine } from '@coterie/sdk/define';
+import type { Tokens } from '../access/tokens.js';
+import { warnOfUnmatchedGrants } from '../access/unmatched-grants.js';
 import { Gateway } from '../gateway.js';
 import { PEER_TIMEOUT_MS, budgetOf, limitsOf } from '../limits.js';
 import { HEADER_SIZE, REQUEST_TIME, batched, connectionLimit } from '../refusals.js';
+import type { EngineAddress } from '../served-engine.js';
+import { expiryProblem } from './certificate.js';
 import { readFiles, secretsOf } from './credentials.js';
 import type { ServerData, ServerNote } from './settings.js';
 
@@ -19,6 +25,7 @@ const HEADERS_TIMEOUT_MS = 10_000;
 /** Above the minute after which load balancers close an idle connection. */
 const KEEP_ALIVE_MS = 65_000;
 const REREAD_MS = 5000;
+const DESCRIBE_WAIT_MS = 60_000;
 const MAX_LOGGED_FAULTS = 10;
 
 const { section, engines, path } = workerData as ServerData;
@@ -38,7 +45,7 @@ const gateway = new Gateway(
   { engines, origins },
   secrets,
   { path },
-  { limits, refusals, warn, report: (problem) => tell({ kind: 'problem', problem }) },
+  { limits, refusals, warn, report: (problem) => tell({ kind: 'problem', about: 'keys', problem }) },
 );
 const timeouts = {
   headersTimeout: HEADERS_TIMEOUT_MS,
@@ -64,7 +71,12 @@ server.listen(
 await once(server, 'listening');
 tell({ kind: 'listening' });
 
-setInterval(() => void reread(), REREAD_MS);
+/** An invalid file leaves the working certificate in use. */
+let tlsInUse = secrets.tls;
+let expiry: Problem | undefined;
+checkExpiry();
+checkGrants(secrets.tokens);
+setInterval(() => void reread().then(checkExpiry), REREAD_MS);
 
 await once(parentPort!, 'message');
 server.close();
@@ -84,8 +96,21 @@ async function reread(): Promise<void> {
   files = next;
   const { tls, faults, ...credentials } = secretsOf(section, next);
   for (const fault of faults.slice(0, MAX_LOGGED_FAULTS)) warn(`COTERIE_W_HTTP_CREDENTIALS: ${fault}`);
-  if (server instanceof TlsServer && tls !== undefined) server.setSecureContext(tls);
+  if (server instanceof TlsServer && tls !== undefined) server.setSecureContext((tlsInUse = tls));
+  checkGrants(credentials.tokens);
   await gateway.reauthenticate(credentials);
+}
+
+function checkExpiry(): void {
+  const problem = tlsInUse && expiryProblem(tlsInUse, Date.now());
+  if (problem?.what !== expiry?.what) tell({ kind: 'problem', about: 'certificate', problem });
+  expiry = problem;
+}
+
+function checkGrants(tokens: Tokens): void {
+  // An engine answers only after its node has joined a ring.
+  const describe = (engine: EngineAddress) => describeEngine(engine, { path, wait: DESCRIBE_WAIT_MS });
+  void warnOfUnmatchedGrants(tokens, engines, describe, warn);
 }
 
 /** The daemon needs descriptors for its store and its other clients. */

@@ -31,4 +31,8 @@ export type ServerNote =
   | { readonly kind: 'listening' }
   | { readonly kind: 'warning'; readonly text: string }
   | { readonly kind: 'refused'; readonly limit: Limit; readonly count: number | undefined }
-  | { readonly kind: 'problem'; readonly problem: Problem | undefined };
+  | {
+      readonly kind: 'problem';
+      readonly about: 'keys' | 'certificate';
+      readonly problem: Problem | undefined;
+    };

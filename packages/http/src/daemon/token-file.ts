@@ -1,9 +1,10 @@
 import { faultOf, type TokenEntry } from '../access/tokens.js';
 
 const OPERATOR = 'operator=';
+const COMMA_BEFORE_GRANT = /,(?=[a-z][a-z0-9-]+\.|$)/;
 
 /**
- * Reads lines of the form `TOKEN [operator=WHO] [NAME...] [# comment]`.
+ * Reads lines of the form `TOKEN [operator=WHO] [NAME...] [# comment]`. Blanks or commas separate the names.
  * @param seen the tokens of the lines so far. A later line cannot widen their rights.
  * @param skipped gets each line that is left out, without its text, which may be a secret
  */
@@ -27,6 +28,14 @@ export function tokensIn(text: string, seen: Set<string>, skipped: (fault: strin
 function entryOf(token: string, words: readonly string[]): TokenEntry {
   const [first, ...only] = words;
   if (first === undefined) return token;
-  if (!first.startsWith(OPERATOR)) return { token, only: words };
-  return { token, operator: first.slice(OPERATOR.length), ...(only.length > 0 && { only }) };
+  if (!first.startsWith(OPERATOR)) return { token, only: namesIn(words) };
+  // An operator's name may contain commas, as in `cn=ada,ou=ops`. A comma ends it only before a grant or a blank.
+  const [operator = '', ...attached] = first.slice(OPERATOR.length).split(COMMA_BEFORE_GRANT);
+  const names = [...attached, ...only].filter((word) => word !== '');
+  return { token, operator, ...(names.length > 0 && { only: namesIn(names) }) };
+}
+
+/** If there are only commas, they are returned as a name, which makes the line invalid. */
+function namesIn(words: readonly string[]): readonly string[] {
+  return words.join(',').match(/[^,]+/g) ?? words;
 }

@@ -1,0 +1,77 @@
+import assert from 'node:assert/strict';
+import type { EngineDescription } from '@coterie/sdk/define';
+import { Tokens } from '../dist/access/tokens.js';
+import { warnOfUnmatchedGrants } from '../dist/access/unmatched-grants.js';
+import { tokensIn } from '../dist/daemon/token-file.js';
+
+const TOKEN = 'made-up-token-0123456789abcdef';
+
+describe('A token file', () => {
+  const read = (words: string) => {
+    const faults: string[] = [];
+    const text = `# The billing service may call two methods.\n${TOKEN} ${words}\n`;
+    const principal = new Tokens({ full: tokensIn(text, new Set(), (fault) => faults.push(fault)) }).find(
+      TOKEN,
+    );
+    return { principal, faults };
+  };
+
+  for (const words of ['kv.set kv.size', 'kv.set, kv.size', 'kv.set,kv.size', 'kv.set , kv.size,'])
+    for (const operator of ['', 'operator=ada ', 'operator=ada, ', 'operator=ada,'])
+      it(`restricts a token to the names in "${operator}${words}"`, () => {
+        const { principal, faults } = read(operator + words);
+        assert.deepEqual([principal?.only, faults], [new Set(['kv.set', 'kv.size']), []]);
+        if (operator !== '') assert.equal(principal?.operator, 'ada');
+      });
+
+  it('does not give a full token for a single name that follows the operator after a comma', () => {
+    assert.deepEqual(read('operator=ada,kv.set').principal?.only, new Set(['kv.set']));
+  });
+
+  it("keeps other commas in an operator's name", () => {
+    assert.deepEqual(read('operator=cn=ada,ou=ops').principal, { access: 'full', operator: 'cn=ada,ou=ops' });
+  });
+
+  it('skips and reports a line that has commas in place of names', () => {
+    for (const words of [',', 'operator=ada ,']) {
+      const { principal, faults } = read(words);
+      assert.equal(principal, undefined);
+      assert.match(faults.join(), /^line 2: the names of a token/);
+    }
+  });
+});
+
+describe('The check of grants', () => {
+  const kv = { name: 'kv', commands: ['set'], queries: ['size'], events: ['changed'] };
+  async function warnings(access: 'full' | 'read', only: string[], isRunning = true): Promise<string[]> {
+    const said: string[] = [];
+    await warnOfUnmatchedGrants(
+      new Tokens({ [access]: { token: TOKEN, operator: 'ada', only } }),
+      [{ name: 'kv', service: 1000 }],
+      () =>
+        isRunning ? Promise.resolve(kv as unknown as EngineDescription) : Promise.reject(new Error('absent')),
+      (text) => said.push(text),
+    );
+    return said;
+  }
+
+  const unmatched = [
+    ['full', 'kv.sett', /kv\.sett, but kv has no such command/],
+    ['full', 'kv.*', /kv\.\*, but kv has no such command/],
+    ['full', 'kv.changed', /kv\.changed, but kv has no such command/],
+    ['full', 'shop.order', /the engine shop, which is not served/],
+    ['read', 'kv.set', /the command kv\.set, but is read-only/],
+  ] as const;
+  for (const [access, grant, message] of unmatched)
+    it(`warns about ${grant} in a ${access} token`, async () => {
+      const said = await warnings(access, [grant, 'kv.size']);
+      assert.equal(said.length, 1);
+      assert.match(said[0]!, /^COTERIE_W_HTTP_GRANT: the token of ada names /);
+      assert.match(said[0]!, message);
+    });
+
+  it('is silent about names that match, and about an engine that does not answer', async () => {
+    assert.deepEqual(await warnings('full', ['kv.set', 'kv.size', 'kv.events.changed']), []);
+    assert.deepEqual(await warnings('full', ['kv.sett'], false), []);
+  });
+});
