@@ -8,6 +8,7 @@ import { lazyBuiltins } from './builtins.mjs';
 import { libraries } from './libraries.mjs';
 import { oclif } from './oclif.mjs';
 import { root } from './ready.mjs';
+import { captureTimers, TIMER_NAMES } from './real-timers.mjs';
 import { relocate } from './relocate.mjs';
 
 /** The entry points that a package's code or its `bin` names by their paths. The others are in its package.json. */
@@ -100,6 +101,8 @@ async function bundle(name, dist, paths) {
     input: Object.fromEntries(entries.map((path) => [path.slice(0, -'.js'.length), join(dist, path)])),
     platform: 'node',
     tsconfig: false,
+    // The client for web pages uses the timers of its page.
+    transform: { define: paths.includes(APART[name]) ? {} : TIMER_NAMES },
     preserveEntrySignatures: 'strict',
     plugins: [
       { name: 'source-maps', load: withSourceMap },
@@ -108,6 +111,7 @@ async function bundle(name, dist, paths) {
       { name: 'name-helper', renderChunk: inlineNameHelper },
       relocate(dist, BY_PATH[name] ?? []),
       !EAGER.test(name) && lazyBuiltins,
+      captureTimers,
     ],
     output: {
       dir: join(dist, 'bundle'),

@@ -32,7 +32,7 @@ function modulesOf(url: string): string[] {
 }
 
 /** Returns the source of a definition's functions. Only they count: in the program's thread, it may be part of a bundle. */
-function handlersOf(definition: Definition): string[] {
+export function handlersOf(definition: Definition): string[] {
   const versions = (definition as { [VERSIONS]?: readonly { readonly spec: object }[] })[VERSIONS] ?? [];
   return versions
     .flatMap(({ spec }) => Object.values(spec) as unknown[])

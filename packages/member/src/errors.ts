@@ -21,8 +21,8 @@ export const errors = declareErrors({
   },
   COTERIE_W_MEMBER_CODE: {
     meaning:
-      'A second join of one process, as after a hot reload, shares the member of the first. So the changed code of its engines does not run.',
-    remedy: 'Close the earlier member before the next join, or restart the process.',
+      'The code of an engine has changed since the member started, for example by a hot reload, and the member still runs the earlier code. A second join in the same process shares that member.',
+    remedy: 'Restart the process, or close the member and join again.',
   },
   COTERIE_W_MEMBER_KEY: {
     meaning:

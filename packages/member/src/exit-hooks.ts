@@ -2,10 +2,13 @@ import { constants } from 'node:os';
 
 /** Milliseconds that `process.exit` waits for the goodbye to leave. */
 const EXIT_TIMEOUT_MS = 500;
-/** The same for a signal, beyond the time for a hand-over. Kubernetes kills after 30 s. */
+/** The same for a signal, beyond the time for jobs and for a hand-over. Kubernetes kills after 30 s. */
 const SIGNAL_MARGIN_MS = 5000;
 /** The default of `quorum.handover_timeout`. */
 const HANDOVER_TIMEOUT_MS = 20_000;
+/** The default of `system.action_stop_timeout`, and the factor that adds the time in which jobs clean up. */
+const ACTION_STOP_MS = 4000;
+const CLEANUP_FACTOR = 1.25;
 const LOG_INTERVAL_MS = 100;
 
 export interface Leavable {
@@ -18,6 +21,8 @@ export interface Leavable {
   readonly running: Int32Array;
   /** `quorum.handover_timeout` in milliseconds, if it is set. */
   readonly handover?: number | undefined;
+  /** `system.action_stop_timeout` in milliseconds, if it is set. */
+  readonly actionStop?: number | undefined;
 }
 
 const members = new Set<Leavable>();
@@ -85,7 +90,9 @@ function signalled(signal: NodeJS.Signals): void {
   const logs = Array.from(members, (member) => member.pollLog());
   for (const member of members) member.leave(`the program received ${signal}`);
   awaitGoodbyes(
-    SIGNAL_MARGIN_MS + Math.max(HANDOVER_TIMEOUT_MS, ...Array.from(members, ({ handover }) => handover ?? 0)),
+    SIGNAL_MARGIN_MS +
+      CLEANUP_FACTOR * Math.max(ACTION_STOP_MS, ...Array.from(members, ({ actionStop }) => actionStop ?? 0)) +
+      Math.max(HANDOVER_TIMEOUT_MS, ...Array.from(members, ({ handover }) => handover ?? 0)),
     logs,
   );
   process.kill(process.pid, signal);

@@ -6,6 +6,7 @@ import { configurationOf, type MemberConfiguration } from './configuration.js';
 import { ended } from './ended.js';
 import { LOCALHOST, freePorts } from './free-ports.js';
 import { lacks, localEnginesOf, needsOwnModule } from './local-engines.js';
+import { withEnginesOfPlugins } from './local-services.js';
 import { attention } from './log.js';
 import { Member, type NodeHandle } from './member.js';
 import { optionWarnings } from './option-warnings.js';
@@ -13,6 +14,7 @@ import type { Host } from './nodelist.js';
 import type { DiscoverOptions, JoinOptions } from './options.js';
 import { refuseBundle } from './refuse-bundle.js';
 import { startInWorker } from './node-in-worker.js';
+import { staleCodeCheck } from './stale-code.js';
 import { mayRunInTestThread, testThreadWarning } from './test-runner.js';
 import type { ThreadData } from './thread.js';
 
@@ -28,9 +30,12 @@ export function join(options: JoinOptions | DiscoverOptions): Promise<Member> {
 }
 
 async function joinWith(
-  options: JoinOptions | DiscoverOptions,
+  given: JoinOptions | DiscoverOptions,
   setup: Pick<MemberConfiguration, 'isTest' | 'staying'>,
 ): Promise<Member> {
+  const options = Array.isArray(given.engines)
+    ? { ...given, engines: withEnginesOfPlugins(given.engines) }
+    : given;
   const { signal, log = attention } = options;
   signal?.throwIfAborted();
   if (process.platform === 'win32')
@@ -67,6 +72,7 @@ async function startMember(
   // A program with a thread for its member does not load the executive a second time.
   const start = thread === 'worker' ? startInWorker : await importStartInProgram();
   signal?.throwIfAborted();
+  const checkCode = staleCodeCheck(configuration, options.engines ?? [], log);
   return new Promise((resolve, reject) => {
     const node = start(configuration, log, () => {
       signal?.removeEventListener('abort', abort);
@@ -74,7 +80,7 @@ async function startMember(
     });
     const { staying } = configuration;
     if (staying !== undefined) countLeave(node, staying);
-    const member = new Member(node, (name) => lacks(options, name));
+    const member = new Member(node, (name) => lacks(options, name), checkCode);
     const abort = (): void => {
       node.leave('the join was aborted');
       reject(signal?.reason as Error);

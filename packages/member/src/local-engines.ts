@@ -10,7 +10,10 @@ import { refused } from './refused.js';
 const WITHOUT_TOOLS =
   "The member's thread imports modules without your bundler or test runner. If this one needs such a tool, compile it separately " +
   `and list its URL in "engines", or list the definition and set thread: 'program'. ` +
-  'See docs/reference/member-reference.md#frameworks-and-test-runners.';
+  'See docs/building/frameworks.md.';
+const OWN_ENTRY =
+  'If your sources do that already, a bundler has merged that module into the program: make the module an entry point ' +
+  'of the server build. For Vite, add the plugin in docs/building/frameworks.md#vite-and-sveltekit.';
 
 /** Where the thread of a member finds definitions: functions cannot go to another thread. */
 interface EngineModule {
@@ -65,7 +68,7 @@ export async function definitionsOf(engines: readonly LocalEngine[]): Promise<re
 
 export function needsOwnModule(what: string, kind = 'engine'): Error {
   return refused(
-    `the thread of the member has to import ${what}, and would run the program again: export the ${kind} from a module of its own, or set thread: 'program'. With a bundler, see docs/reference/member-reference.md#bundlers-and-bun`,
+    `the thread of the member has to import ${what}, and would run the program again: export the ${kind} from a module of its own, or set thread: 'program'. ${OWN_ENTRY}`,
   );
 }
 
@@ -95,7 +98,7 @@ async function read({ url, only }: EngineModule): Promise<readonly Definition[]>
   throw refused(
     only === undefined
       ? `${url} exports no engine from defineEngine, and no services from definePlugin`
-      : `${url} defines the engine ${only.name}, but does not export it: export it, or list the URL of a module that does.\n${WITHOUT_TOOLS}`,
+      : `${url} defines the engine ${only.name}, but does not export it: export it, or list the URL of a module that does. ${OWN_ENTRY}\n${WITHOUT_TOOLS}`,
   );
 }
 
@@ -103,7 +106,7 @@ function select(plugins: readonly Plugin[], description: string, url: string): P
   const [found, another] = plugins.filter((each) => describePlugin(each) === description);
   if (found === undefined)
     throw refused(
-      `${url} defines ${description}, but does not export it: export it, or list the URL of a module that does.\n${WITHOUT_TOOLS}`,
+      `${url} defines ${description}, but does not export it: export it, or list the URL of a module that does. ${OWN_ENTRY}\n${WITHOUT_TOOLS}`,
     );
   if (another !== undefined)
     throw refused(

@@ -1,11 +1,12 @@
 import { sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { withEngineSettings } from '@coterie/config';
 import type { ListedPackage, SectionSchema } from '@coterie/core';
 import type { Plugin } from '@coterie/sdk';
 import { isEngineDefinition } from '@coterie/sdk/define';
 import { attempt } from '@coterie/sdk/internal';
 import type { Definition } from './local-engines.js';
-import { isServicePlugin, namesOf } from './local-services.js';
+import { enginesOf, isServicePlugin, namesOf } from './local-services.js';
 
 /** What a package would say about a local definition. */
 export interface LocalPackage {
@@ -22,8 +23,14 @@ export function localPackagesOf(
   definitions: readonly Definition[],
   listed: readonly ListedPackage[],
 ): LocalPackage[] {
+  const plugins = [...new Set(definitions.filter(isServicePlugin))].filter(
+    ({ local }) => !listed.some(({ directory }) => pathOf(local?.module)?.startsWith(directory + sep)),
+  );
   const engines = definitions
     .filter(isEngineDefinition)
+    .filter(
+      (engine) => !definitions.some((each) => isServicePlugin(each) && enginesOf(each)!.includes(engine)),
+    )
     .map(({ name, manifest, schema, plugin, module }) => ({
       packageName: `engine ${name}`,
       manifest,
@@ -31,18 +38,25 @@ export function localPackagesOf(
       plugin,
       file: pathOf(module),
     }));
-  const plugins = [...new Set(definitions.filter(isServicePlugin))].filter(
-    ({ local }) => !listed.some(({ directory }) => pathOf(local?.module)?.startsWith(directory + sep)),
-  );
   const names = namesOf(plugins);
-  const services = plugins.map((plugin, index) => ({
-    packageName: `plugin ${names[index]}`,
-    manifest: { manifest: 1, kind: 'service', name: names[index] },
-    schema: plugin.local?.schema as SectionSchema | undefined,
+  return [...engines, ...plugins.map((plugin, index) => packageOf(plugin, names[index]!))];
+}
+
+function packageOf(plugin: Plugin, name: string): LocalPackage {
+  const engines = enginesOf(plugin) ?? [];
+  const services = engines.map((engine) => ({ name: engine.name, ...engine.manifest.service }));
+  const written = plugin.local?.schema as SectionSchema | undefined;
+  return {
+    packageName: `plugin ${name}`,
+    manifest: {
+      manifest: 1,
+      name,
+      ...(engines.length > 0 ? { kind: 'engine', services } : { kind: 'service' }),
+    },
+    schema: engines.length > 0 ? withEngineSettings({ name, services: [] }, written, engines) : written,
     plugin,
     file: pathOf(plugin.local?.module),
-  }));
-  return [...engines, ...services];
+  };
 }
 
 function pathOf(url: string | undefined): string | undefined {

@@ -14,10 +14,11 @@ export async function chooseMember(options: MemberConfiguration, log: Log): Prom
   const { candidates } = options;
   if (candidates.length > 1)
     for (const node of candidates) {
-      const { folder, election } = await openRunFolder(options, node, log);
+      const opened = await openRunFolder(options, node, log);
+      const { election } = opened;
       // Without an election, nothing tells which node is free, so the executive asks for the option `node`.
-      if (election === undefined) return { node: undefined, folder, election };
-      if (election.role === 'primary') return { node, folder, election };
+      if (election === undefined) return { node: undefined, ...opened };
+      if (election.role === 'primary') return { node, ...opened };
       election.release();
     }
   return { node: candidates[0], ...(await openRunFolder(options, candidates[0], log)) };

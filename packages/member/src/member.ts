@@ -50,10 +50,12 @@ export class Member implements AsyncDisposable {
   /**
    * Use `join` instead.
    * @param lacks returns true for the name of an engine that the member certainly does not have
+   * @param checkCode is called with each definition when the program first uses it
    */
   constructor(
     private readonly node: NodeHandle,
     private readonly lacks: (engine: string) => boolean = () => false,
+    private readonly checkCode?: (engine: EngineDescription) => void,
   ) {
     this.closed = node.left.then((reason) => {
       this.end =
@@ -92,6 +94,7 @@ export class Member implements AsyncDisposable {
   use<D extends EngineDescription>(engine: D): EngineClient<D> {
     if (!this.clients.has(engine)) {
       this.mustRun(engine);
+      this.checkCode?.(engine);
       const inner: EngineClient = use<EngineDescription>(engine, { open: this.open });
       const close = (): Promise<void> => {
         if (this.clients.get(engine) === client) this.clients.delete(engine);

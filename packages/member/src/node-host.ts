@@ -18,7 +18,7 @@ import { WaitWarning } from './wait-warning.js';
 import { PortStream } from './port-stream.js';
 import { Relays } from './relay.js';
 import { awaitVacancy, chooseMember, type Choice } from './member-choice.js';
-import { runsOtherCodeHere } from './run-folder.js';
+import { refuseOtherCluster, runsOtherCodeHere } from './origin.js';
 import type { Secondary } from './primary-election.js';
 import { SERVICE } from './wire.js';
 
@@ -136,7 +136,7 @@ export class NodeHost {
     const done = new AbortController();
     const vacancy = awaitVacancy(this.options, shared, this.log, done.signal);
     void vacancy.then((choice) => choice && secondary.release());
-    await this.usePrimary(secondary, shared.folder!).finally(() => done.abort());
+    await this.usePrimary(secondary, shared.folder!, shared.port!).finally(() => done.abort());
     return vacancy;
   }
 
@@ -229,7 +229,7 @@ export class NodeHost {
   }
 
   /** Uses the node of another process until that has gone. */
-  private async usePrimary(secondary: Secondary, folder: string): Promise<void> {
+  private async usePrimary(secondary: Secondary, folder: string, port: number): Promise<void> {
     const gone = new AbortController();
     const { signal } = gone;
     void secondary.primaryGone.then(() => gone.abort());
@@ -244,6 +244,13 @@ export class NodeHost {
         waitWarning.waits(`the process that runs this member: ${(error as Error).message}`);
       });
       if (probe !== undefined) {
+        try {
+          // Only now is it certain that the origin describes the process that runs the node.
+          if (!signal.aborted) refuseOtherCluster(folder, this.options, port);
+        } catch (error) {
+          await probe.close();
+          throw error;
+        }
         this.serve = (stream, leases) => relays.add(stream, leases);
         this.log('info', `shares member ${probe.nodeId} with the process that runs it at ${folder}`);
         if (runsOtherCodeHere(folder, this.options)) this.log('warn', OTHER_CODE_WARNING);

@@ -58,7 +58,14 @@ export function startInWorker(options: MemberConfiguration, log: Log, joined: ()
       }
     };
   };
-  leaveOnExit({ leave, left, pollLog, running: flag, handover: options.handover });
+  leaveOnExit({
+    leave,
+    left,
+    pollLog,
+    running: flag,
+    handover: options.handover,
+    actionStop: Number(options.sections['system']?.['action_stop_timeout']) || undefined,
+  });
   return {
     get nodeId() {
       return nodeId;

@@ -1,5 +1,5 @@
 import { workerData } from 'node:worker_threads';
-import { planReload, type Configuration } from '@coterie/config';
+import { planReload, withSchemas, type Configuration } from '@coterie/config';
 import {
   Executive,
   loadPlugins,
@@ -96,8 +96,12 @@ export class MemberNode {
     carryOver?: ExecutivePorts['carryOver'],
   ): Promise<MemberNode> {
     const plan = await planOf(options);
-    const { configuration, read } = await configure(options, node, plan, log);
-    const { plugins, problems, warnings } = await loadPlugins(
+    const {
+      plugins,
+      problems,
+      warnings,
+      schemas = new Map(),
+    } = await loadPlugins(
       plan.order,
       {
         importModule: plan.importModule,
@@ -110,6 +114,7 @@ export class MemberNode {
     const lacksSdk = plan.problems.filter(({ code }) => code === 'COTERIE_W_SDK_MISSING');
     if (problems.length > 0)
       throw refused([...problems, ...lacksSdk, ...plan.warnings].map(({ message }) => message).join('\n'));
+    const { configuration, read } = await configure(options, node, withSchemas(plan, schemas), log);
     const recentLog = new RecentLines(systemClock);
     const programLog = new ProgramLog(log, timers);
     const logs = logsTo((level, line, origin) => {

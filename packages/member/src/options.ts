@@ -53,7 +53,7 @@ export interface JoinOptions {
   /** The port of the members' transport. Default 5405. */
   readonly port?: number;
   /**
-   * Further engines and services: definitions from `defineEngine`, plugins of services and hooks from `definePlugin`,
+   * Further engines and services: definitions from `defineEngine`, plugins from `definePlugin` with services, hooks and such engines,
    * URLs of modules that export these, or names of packages with plugins of any kind. The member's thread imports the
    * module of a definition, so that module must not be the program itself.
    */

@@ -10,6 +10,7 @@ export const READY_CODE = 'ready';
 export class QuorumWatch {
   private readonly timer: Timer;
   private warned = false;
+  private hasLostQuorum = false;
 
   constructor(
     private readonly cluster: Cluster,
@@ -32,14 +33,19 @@ export class QuorumWatch {
     this.cluster.onQuorum((quorate) => {
       if (!quorate) {
         if (this.timer.running) return;
+        // The warning follows when quorum returns or the wait lasts, so that stopping the whole cluster stays quiet.
         this.log.info('has lost quorum');
+        this.hasLostQuorum = true;
         this.timer.start(LASTING_WAIT_MS);
         return;
       }
       this.timer.stop();
+      const members = this.cluster.view.members.join(', ');
       // This line is a warning too, so that whoever saw the wait also sees its end.
-      if (this.warned) this.log.warn(`has quorum now, with members ${this.cluster.view.members.join(', ')}`);
-      this.warned = false;
+      if (this.warned) this.log.warn(`has quorum now, with members ${members}`);
+      else if (this.hasLostQuorum)
+        this.log.warn(`had lost quorum, and with it any locks. It has quorum now, with members ${members}`);
+      this.warned = this.hasLostQuorum = false;
     });
   }
 

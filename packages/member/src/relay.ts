@@ -26,7 +26,9 @@ export class Relays {
     stream.once('close', hangUp);
     socket.write(hello);
     const welcome = await firstChunk(socket);
-    if (welcome === undefined) {
+    // Once the primary has gone, the socket in its folder may belong to another cluster.
+    if (welcome === undefined || this.isHangingUp) {
+      socket.destroy();
       stream.off('close', hangUp).unshift(hello);
       return false;
     }

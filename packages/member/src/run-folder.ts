@@ -1,28 +1,33 @@
-import { createHash } from 'node:crypto';
-import { lstatSync, readFileSync, readlinkSync, writeFileSync } from 'node:fs';
+import { lstatSync, readlinkSync, rmdirSync } from 'node:fs';
 import { hostname } from 'node:os';
-import { join, resolve } from 'node:path';
+import { basename, dirname, join, resolve } from 'node:path';
+import { CoterieError } from '@coterie/sdk';
 import { membersRunDir } from '@coterie/sdk/client';
 import { makeFolderSync, attempt } from '@coterie/sdk/internal';
 import type { MemberConfiguration } from './configuration.js';
-import { engineDigest } from './engine-digest.js';
 import type { Log } from './log.js';
+import { digestOf, writeOrigin } from './origin.js';
+import { ownPortOf, portOfNodeIn } from './own-port.js';
 import { refused } from './refused.js';
 import { electPrimary, type Secondary, type Primary } from './primary-election.js';
 
 /** The longest path of a run folder that leaves room for the names of its sockets, also on macOS. */
 const MAX_PATH_BYTES = 85;
-const ORIGIN = 'origin.json';
 
 /** A member's run folder. Without one both fields are undefined, and no other process can share the node. */
 export interface RunFolder {
   readonly folder?: string | undefined;
   readonly election?: Primary | Secondary | undefined;
+  /** The port that this process would bind. */
+  readonly port?: number;
 }
+
+type Elected = { readonly folder: string; readonly election: Primary | Secondary };
 
 /**
  * Opens the run folder of a member. All processes that would bind the same UDP port as this member get the same one.
- * @throws CoterieError COTERIE_E_MEMBER_OPTIONS if the folder that the options name cannot be used
+ * @throws CoterieError COTERIE_E_MEMBER_OPTIONS if the folder that the options name cannot be used, or if it is unknown
+ * whether the node in the default folder has this member's port
  */
 export async function openRunFolder(
   options: MemberConfiguration,
@@ -31,6 +36,7 @@ export async function openRunFolder(
 ): Promise<RunFolder> {
   const { runDir } = options;
   if (runDir === false) return {};
+  const port = await ownPortOf(options, node);
   try {
     const folder =
       runDir === undefined
@@ -38,10 +44,12 @@ export async function openRunFolder(
         : resolve(folderOf(options, runDir, node));
     if (Buffer.byteLength(folder) > MAX_PATH_BYTES)
       throw new Error(`${folder} is over ${MAX_PATH_BYTES} bytes long`);
-    const election = await electPrimary(folder);
-    if (election.role === 'primary') attempt(() => writeOrigin(folder, options));
-    return { folder, election };
+    const lacksPort = runDir === undefined && node === undefined;
+    const elected = await (lacksPort ? electByPort(folder, options, port) : electIn(folder));
+    if (elected.election.role === 'primary') attempt(() => writeOrigin(elected.folder, options, port));
+    return { ...elected, port };
   } catch (error) {
+    if (error instanceof CoterieError) throw error;
     const { message } = error as Error;
     if (runDir !== undefined) throw refused(`runDir cannot be used: ${message}`);
     // Many containers have no folder that can be written to.
@@ -50,27 +58,35 @@ export async function openRunFolder(
   }
 }
 
-/** Lets the command `coterie` tell the members of different clusters and projects apart. */
-function writeOrigin(folder: string, options: MemberConfiguration): void {
-  const { cluster, port, nodes, discover, programFolders } = options;
-  const places = nodes.map((node) => `${node.ring0_addr} ${node['ring0_port'] ?? port}`).sort();
-  const clusterId = digestOf([cluster, discover === undefined ? places : [discover.name, port]]);
-  const origin = {
-    cluster,
-    clusterId,
-    folders: programFolders,
-    pid: process.pid,
-    code: engineDigest(options),
-  };
-  writeFileSync(join(folder, ORIGIN), JSON.stringify(origin));
+/**
+ * The name of the usual folder ignores the port of a host's only entry, and earlier releases look nowhere else. So the
+ * first cluster of a host runs there, and each further one in a folder for its port. A process holds the lock of that
+ * second folder while it decides, so that two processes with one port never decide differently.
+ */
+async function electByPort(usual: string, options: MemberConfiguration, port: number): Promise<Elected> {
+  const own = await electIn(join(dirname(usual), digestOf([basename(usual), port])));
+  if (own.election.role === 'secondary') return own;
+  let first: Elected | undefined;
+  try {
+    first = await electIn(usual);
+    const { election } = first;
+    if (election.role === 'secondary' && ((await portOfNodeIn(usual, election, options)) ?? port) !== port) {
+      election.release();
+      return own;
+    }
+  } catch (error) {
+    first?.election.release();
+    own.election.release();
+    throw error;
+  }
+  own.election.release();
+  // This fails if another process uses the folder by now.
+  attempt(() => rmdirSync(own.folder));
+  return first;
 }
 
-/** Whether an earlier `join` of this process runs the node of a run folder, with other code, as after a hot reload. */
-export function runsOtherCodeHere(folder: string, options: MemberConfiguration): boolean {
-  const origin = attempt(
-    () => JSON.parse(readFileSync(join(folder, ORIGIN), 'utf8')) as { pid?: number; code?: string },
-  );
-  return origin?.pid === process.pid && origin.code !== engineDigest(options);
+async function electIn(folder: string): Promise<Elected> {
+  return { folder, election: await electPrimary(folder) };
 }
 
 /** Members that share their options need folders of their own. */
@@ -97,8 +113,4 @@ function nameOf({ cluster, port, nodes }: MemberConfiguration, node: string | un
   const network = attempt(() => readlinkSync('/proc/self/ns/net')) ?? '';
   const identity = [cluster, node, own?.ring0_addr, `${own?.['ring0_port'] ?? port}`, hostname(), network];
   return digestOf(identity);
-}
-
-function digestOf(value: unknown): string {
-  return createHash('sha256').update(JSON.stringify(value)).digest('hex').slice(0, 12);
 }

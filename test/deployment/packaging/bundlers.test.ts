@@ -15,10 +15,10 @@ import {
 } from '@coterie/test-support';
 import { KEY, PATIENCE } from '@coterie/test-support/members/member-program';
 import { text } from '@coterie/test-support/sources';
-import { describeFrameworks, NEXT_PACKAGES, NO_UPDATE_CHECK } from './frameworks.js';
+import { describeFrameworks } from './frameworks.js';
 import { releaseTarball } from './release-tarball.js';
 
-const PAGE = 'docs/reference/member-reference.md';
+const PAGE = 'docs/building/frameworks.md';
 
 /** An action runs in a further process, which imports the module once more. */
 const WITH_ACTION = `
@@ -65,7 +65,6 @@ describeWith([program('setpriv')], 'The recipes for bundlers, with the tarball o
       KEY,
       TOKEN: KEY,
       COTERIE_RUN_DIR: join(folder, 'run'),
-      NEXT_TELEMETRY_DISABLED: '1',
     };
     replicas = ports.map((port) =>
       launch([process.execPath, ...command], { cwd: folder, log, env: { ...env, PORT: `${port}` } }),
@@ -110,7 +109,7 @@ describeWith([program('setpriv')], 'The recipes for bundlers, with the tarball o
       stock.replace(/\n {2}internal: \{[^]*?\n {2}commands: \{/, WITH_ACTION).replace(/after\(600_000.*/, ''),
     );
     write('src/main.ts', listing('docs/building/member.md', 'src/main.ts'));
-    await type(/^npx esbuild .*/m.exec(text(PAGE))![0]);
+    await type(/^npx esbuild src\/main.*/m.exec(text(PAGE))![0]);
     rmSync(join(folder, 'src'), { recursive: true });
     const post = await start('dist/main.js');
     await post(0, '/api/stock/start');
@@ -121,19 +120,5 @@ describeWith([program('setpriv')], 'The recipes for bundlers, with the tarball o
     );
   });
 
-  describeFrameworks(
-    () => folder,
-    install,
-    (variant) => {
-      variant('runs an engine in two servers of Next.js', async () => {
-        await install(NEXT_PACKAGES);
-        for (const file of ['tally.mjs', 'instrumentation.js', 'app/add/route.js'])
-          write(file, listing(PAGE, file));
-        write('next.config.mjs', listing(PAGE, 'next.config.mjs').replace('{', `{ ${NO_UPDATE_CHECK},`));
-        await type('npx next build');
-        const post = await start('node_modules/next/dist/bin/next', 'start', '--hostname', '127.0.0.1');
-        assert.deepEqual([await post(0, '/add'), await post(1, '/add')], [1, 2]);
-      });
-    },
-  );
+  describeFrameworks(() => folder, install);
 });

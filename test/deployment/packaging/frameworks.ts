@@ -1,17 +1,20 @@
-/* The manual's table of frameworks. These tests add theirs to the installation of bundlers.test.ts. */
+/*
+ * A plain `join` in frameworks and test runners. These tests add their packages to the installation of bundlers.test.ts.
+ * The folder frameworks-page tests the setups that the manual recommends.
+ */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { attempt } from '@coterie/sdk';
-import { freeTcpPort, freeUdpPort, oneOf, ROOT, until, type Variant } from '@coterie/test-support';
+import { freeTcpPort, freeUdpPort, oneOf, ROOT, until } from '@coterie/test-support';
 import { endingWithParent } from '@coterie/test-support/launch';
 import { KEY, MemberProgram } from '@coterie/test-support/members/member-program';
 
-export const NEXT_PACKAGES = 'next@16 react@19 react-dom@19';
+const NEXT_PACKAGES = 'next@16 react@19 react-dom@19';
 const NEXT_WITH_TYPES = `${NEXT_PACKAGES} typescript@5 @types/react@19`;
 /** A setting of Next.js. */
-export const NO_UPDATE_CHECK = 'experimental: { agentUpgrade: false }';
+const NO_UPDATE_CHECK = 'experimental: { agentUpgrade: false }';
 
 const TIMEOUT_MS = 240_000;
 
@@ -97,12 +100,10 @@ const NEXT = {
 /**
  * @param installation returns a folder that has Coterie and the types of Node.js
  * @param install adds packages to it
- * @param defineMore adds further tests to the rotation
  */
 export function describeFrameworks(
   installation: () => string,
   install: (packages: string) => Promise<unknown>,
-  defineMore: (variant: Variant) => void,
 ): void {
   describe('A member in a framework', () => {
     const programs: MemberProgram[] = [];
@@ -163,8 +164,6 @@ export function describeFrameworks(
     });
 
     oneOf('frameworks', (variant) => {
-      defineMore(variant);
-
       variant('runs under Vitest', async () => {
         await install('vitest@5');
         write({ 'src/jobs.test.ts': `import { test } from 'vitest';${TEST}` });
