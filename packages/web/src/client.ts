@@ -46,13 +46,16 @@ function deferred(promise: Promise<Client>): Client {
   return { ...Object.fromEntries(methods), withOptions } as Client;
 }
 
-function connect(node: DaemonOptions): Client {
+function connect(node: DaemonOptions & { readonly ready?: Promise<void> }): Client {
   const client = use(web as Web, node, { timeout: TIMEOUT_MS, callSites: false }).withOptions({
     inline: true,
     independent: true,
   });
   // The first command and the first query set up connections, for which no request should wait. No row has this id.
-  void Promise.allSettled([client.remove('hits', ''), client.session('')]);
+  // A member that is not ready yet would close these connections, with a warning, when it receives the state.
+  Promise.resolve(node.ready)
+    .then(() => Promise.all([client.remove('hits', ''), client.session('')]))
+    .catch(() => undefined);
   return client;
 }
 

@@ -1,13 +1,13 @@
 /* A Socket.IO server's membership in its process group, across the loss of its connection to the node. */
-import { randomBytes, randomInt } from 'node:crypto';
+import { randomInt } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { decode, encode } from './codec.js';
+import { Sequences, type Envelope } from './sequences.js';
 
 const REJOIN_MS = 200;
 const POLL_MS = 10;
 /** A node that has restarted is alone on its ring at first. Messages wait up to this long for the other nodes. */
 const MERGE_TIMEOUT_MS = 10_000;
-const INTRODUCTION_TIMEOUT_MS = 1000;
 /** Well below the 64 MiB that a connection queues. */
 const MAX_UNCONFIRMED_BYTES = 32 * 2 ** 20;
 const CONNECTION_ERRORS: readonly unknown[] = ['COTERIE_E_CLIENT_LOST', 'COTERIE_E_CLIENT_CLOSED'];
@@ -34,47 +34,46 @@ export interface Groups {
   ): Promise<{ send(data: Uint8Array): Promise<void> | undefined; readonly closed: Promise<unknown> }>;
 }
 
-/** The fields that a link adds to each message. Messages of 0.1.7 lack them. */
-interface Envelope {
-  /** The sending link's random id. With `sequence`, it lets receivers drop a message that was sent twice. */
-  readonly origin: string;
-  readonly sequence: number;
-  /** The time since the link's previous broadcast. A receiver that has never heard this link has missed that one. */
-  readonly idleMs?: number;
+export interface LinkOptions {
+  /** Whether a failed first join is repeated like the later ones. Otherwise it rejects `starting`. */
+  readonly retriesFirstJoin: boolean;
+  /** Returns whether a message acts on clients, which then must not miss it. */
+  isOperation(message: object): boolean;
 }
 
 export interface LinkEvents {
   message(message: unknown, from: Process): void;
+  /** The group has delivered a message of this link. */
+  confirmed(message: unknown): void;
   left(process: Process): void;
   joined(): void;
-  /** The clients that were connected at this time, by `Date.now`, may have missed a broadcast. */
+  /** The clients that were connected at this time, by `Date.now`, may have missed an operation. */
   missed(time: number): void;
   ended(): void;
 }
 
 export class GroupLink {
-  /** Resolves when the link has joined its group, and has heard the other processes. Undefined afterwards. */
+  /** Resolves when the link has joined its group. Undefined afterwards. */
   starting: Promise<void> | undefined;
-  private readonly origin = randomBytes(9).toString('base64url');
+  /** The pids of the processes that are known to run a later release than 0.1.8. */
+  readonly upToDate = new Set<number>();
+  private readonly sequences = new Sequences((time) => this.events.missed(time));
   /** The messages that the group has not delivered back yet, by their sequence numbers. */
   private readonly unconfirmed = new Map<number, Buffer>();
   private unconfirmedBytes = 0;
-  private sequence = 0;
-  private broadcastAt: number | undefined;
-  /** The last sequence number of each origin. */
-  private readonly delivered = new Map<string, number>();
+  /** The messages up to this sequence number are no longer in `unconfirmed`. */
+  private forgotten = 0;
+  private pid = 0;
   private members: readonly Process[] = [];
-  private readonly unheard = new Set<number>();
   /** Undefined while messages wait. */
   private group: Awaited<ReturnType<Groups['join']>> | undefined;
-  private startedAt = Infinity;
   private isOverflowing = false;
   private hasEnded = false;
 
-  /** @param groups if it is a promise, a failed first join is repeated like the later ones */
   constructor(
     groups: Groups | PromiseLike<Groups>,
     private readonly name: string,
+    private readonly options: LinkOptions,
     private readonly events: LinkEvents,
   ) {
     this.starting = this.start(groups);
@@ -84,14 +83,17 @@ export class GroupLink {
     );
   }
 
+  /** The other processes in the group. Undefined while the link waits for its node, and so cannot know them. */
+  get others(): readonly Process[] | undefined {
+    return this.hasEnded ? [] : this.group && this.members.filter(({ pid }) => pid !== this.pid);
+  }
+
   /** @throws TypeError if the message is not JSON */
-  send(message: object, isBroadcast: boolean): void {
+  send(message: object): void {
     if (this.hasEnded) return;
-    const now = performance.now();
-    const idleMs = this.broadcastAt && Math.floor(now - this.broadcastAt);
-    const data = encode({ ...message, origin: this.origin, sequence: ++this.sequence, idleMs });
-    if (isBroadcast) this.broadcastAt = now;
-    this.unconfirmed.set(this.sequence, data);
+    const data = encode({ ...message, ...this.sequences.next() });
+    this.sequences.commit(this.options.isOperation(message));
+    this.unconfirmed.set(this.sequences.sent, data);
     this.unconfirmedBytes += data.length;
     if (this.group !== undefined) void this.transmit(data);
     if (this.unconfirmedBytes <= MAX_UNCONFIRMED_BYTES) return;
@@ -103,14 +105,10 @@ export class GroupLink {
 
   private async start(given: Groups | PromiseLike<Groups>): Promise<void> {
     const groups = await given;
-    this.resume(await (groups === given ? this.join(groups) : this.joinPatiently(groups)));
-    this.startedAt = Date.now();
+    this.resume(await (this.options.retriesFirstJoin ? this.joinPatiently(groups) : this.join(groups)));
     this.stayJoined(groups)
       .catch(() => undefined)
       .finally(() => this.end());
-    if (groups === given) return;
-    for (const { pid } of this.members) this.unheard.add(pid);
-    await until(() => this.members.every(({ pid }) => !this.unheard.has(pid)), INTRODUCTION_TIMEOUT_MS);
   }
 
   /** A membership ends with its connection, as when a daemon restarts, or another process takes the member over. */
@@ -142,13 +140,15 @@ export class GroupLink {
   private join(groups: Groups): ReturnType<Groups['join']> {
     this.members = [];
     return groups.join(this.name, {
-      pid: randomInt(1, 2 ** 31),
+      pid: (this.pid = randomInt(1, 2 ** 31)),
       onDeliver: (data, from) => guarded(`a message of node ${from.nodeId}`, () => this.receive(data, from)),
       onConfiguration: ({ members = [], joined, left }) =>
         guarded('a change of the group', () => {
           this.members = members;
           for (const process of left) this.events.left(process);
-          if (joined.length > 0) this.events.joined();
+          if (joined.length === 0) return;
+          this.sequences.metAt = Date.now();
+          this.events.joined();
         }),
     });
   }
@@ -169,25 +169,21 @@ export class GroupLink {
   }
 
   private receive(data: Uint8Array, from: Process): void {
-    const message = decode(data) as Partial<Envelope>;
-    const { origin, sequence = 0, idleMs } = message;
-    this.unheard.delete(from.pid);
-    if (origin === this.origin) return this.forget((each) => each <= sequence);
-    if (origin !== undefined) {
-      const last = this.delivered.get(origin);
-      if (last !== undefined && sequence <= last) return;
-      this.delivered.set(origin, sequence);
-      if (last === undefined && idleMs !== undefined)
-        this.events.missed(Math.min(this.startedAt, Date.now() - idleMs));
-    }
-    this.events.message(message, from);
+    const message = decode(data) as Envelope;
+    const { origin, sequence, follows } = message;
+    if (follows !== undefined) this.upToDate.add(from.pid);
+    const isNew = origin === undefined || this.sequences.accept(message, this.options.isOperation(message));
+    if (origin === this.sequences.origin) {
+      this.forget(() => this.forgotten < sequence);
+      this.events.confirmed(message);
+    } else if (isNew) this.events.message(message, from);
   }
 
-  private forget(isDropped: (sequence: number) => boolean): void {
-    for (const [sequence, { length }] of this.unconfirmed) {
-      if (!isDropped(sequence)) return;
-      this.unconfirmed.delete(sequence);
-      this.unconfirmedBytes -= length;
+  /** Drops the oldest messages. It counts instead of iterating, because a Map's iterator rescans deleted entries. */
+  private forget(dropsMore: () => boolean): void {
+    while (this.unconfirmed.size > 0 && dropsMore()) {
+      this.unconfirmedBytes -= this.unconfirmed.get(++this.forgotten)!.length;
+      this.unconfirmed.delete(this.forgotten);
     }
   }
 
@@ -202,7 +198,7 @@ export class GroupLink {
   }
 }
 
-async function until(condition: () => boolean, timeoutMs: number): Promise<void> {
+export async function until(condition: () => boolean, timeoutMs: number): Promise<void> {
   const deadline = performance.now() + timeoutMs;
   while (!condition() && performance.now() < deadline) await sleep(POLL_MS, undefined, { ref: false });
 }

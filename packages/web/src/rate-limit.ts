@@ -63,6 +63,11 @@ export class RateLimitStore implements Store {
     this.limit = numberOf(limit) > 0 ? numberOf(limit) : undefined;
     if (!(this.windowMs >= 0 && this.windowMs <= Number.MAX_SAFE_INTEGER))
       throw (this.invalid = invalidArgument(`windowMs is a number of milliseconds, and not "${windowMs}"`));
+    // The library admits every request if the limit is not a number. The value NaN stays allowed, because programs
+    // turn the limit off with `Number(process.env.LIMIT)` and an unset variable.
+    const isPlain = typeof limit === 'string' || (typeof limit === 'object' && !('then' in Object(limit)));
+    if (isPlain && Number.isNaN(Number(limit)))
+      throw (this.invalid = invalidArgument(`limit is a number or a function, and not "${String(limit)}"`));
   }
 
   async increment(key: string): Promise<ClientRateLimitInfo> {

@@ -156,6 +156,61 @@ describe('The web adapters', function () {
     await assert.rejects(createAdapter({} as CpgClient), /CpgClient.connect/);
   });
 
+  it('refuse a limit that is not a number, and accept the limits that the library understands', () => {
+    const init = (limit: unknown): void =>
+      new RateLimitStore(one).init({ windowMs: 1000, limit: limit as never });
+    for (const limit of ['ten', '10/min', {}])
+      assert.throws(() => init(limit), /limit is a number or a function/);
+    for (const limit of [10, '10', ' 10 ', '', 0, NaN, Infinity, 'Infinity', undefined, null, () => 10])
+      init(limit);
+  });
+
+  it('open no connection before their member is ready, unless a call needs one', async () => {
+    let becomeReady!: () => void;
+    const ready = new Promise<void>((resolve) => (becomeReady = resolve));
+    const [idle, busy] = [mock.fn(one.open), mock.fn(one.open)];
+    new SessionStore({ open: idle, ready } as never);
+    assert.equal(await new SessionStore({ open: busy, ready } as never).get('id'), null);
+    assert.equal(idle.mock.callCount(), 0);
+    becomeReady();
+    await until(() => idle.mock.callCount() > 0, 'a connection');
+  });
+
+  it('add no argument to an event with connectionStateRecovery', async () => {
+    const http = createServer().listen(0, '127.0.0.1');
+    await once(http, 'listening');
+    const sender = new Server(createServer(), { adapter: createAdapter(one), connectionStateRecovery: {} });
+    const receiver = new Server(http, { adapter: createAdapter(two), connectionStateRecovery: {} });
+    const client = connect(`http://127.0.0.1:${(http.address() as AddressInfo).port}`);
+    const heard: unknown[][] = [];
+    client.on('note', (...args: unknown[]) => heard.push(args));
+    try {
+      await until(async () => (await sender.fetchSockets()).length === 1, 'the client');
+      sender.emit('note', 'text');
+      await until(() => heard.length === 1, 'the broadcast');
+      assert.deepEqual(heard, [['text']]);
+    } finally {
+      client.close();
+      await Promise.all([sender.close(), receiver.close()]);
+    }
+  });
+
+  it('fail a request to all servers in time while joining the group keeps failing', async () => {
+    let code = 'COTERIE_E_CLIENT_LOST';
+    const groups = { join: () => Promise.reject(Object.assign(new Error('no node'), { code })) };
+    const io = new Server(createServer(), { adapter: createAdapter(Promise.resolve(groups)) });
+    try {
+      await Promise.all([
+        assert.rejects(io.timeout(100).fetchSockets(), /not in its process group/),
+        assert.rejects(io.serverSideEmitWithAck('note'), /not in its process group/),
+        assert.rejects(io.timeout(100).emitWithAck('note'), /timed out/),
+      ]);
+    } finally {
+      code = 'COTERIE_E_CLIENT_CLOSED';
+      await io.close();
+    }
+  });
+
   it('take the string "false" of an environment variable as false', async () => {
     const ttlWith = async (disableTTL: string): Promise<number> => {
       const store = new SessionStore(one, { prefix: disableTTL, ttl: 60, disableTTL: disableTTL as never });
@@ -173,7 +228,7 @@ describe('The web adapters', function () {
       await assert.rejects(use(web).call('session', 'a'), /call member\.use\(engine\)/);
       await assert.rejects(
         CpgClient.connect(Promise.resolve(one) as never),
-        /the result of "await join\(\)"/,
+        /got a promise \(is an "await" missing\?\)/,
       );
       await assert.rejects(use(web, { runDir }).call('session', 'a'), /start coteried/);
     } finally {
