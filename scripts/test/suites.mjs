@@ -77,7 +77,7 @@ export const TESTS_OF_PACKAGE = {
   contract: [...DURABILITY, ...PLUGINS, 'packages/engine-sam/test/processes/'],
   core: [...PLUGINS, ...RING],
   'create-coterie': ['test/e2e/author/generated', 'test/e2e/tutorial', 'test/deployment/packaging/'],
-  define: [...PLUGINS, ...DURABILITY],
+  define: ['test/e2e/jobs/', ...PLUGINS, ...DURABILITY],
   'engine-admin': ['packages/cli/test/processes/config-apply', 'test/faults/cluster-life'],
   'engine-cfg': ['test/faults/transport-reload', 'test/interop/'],
   'engine-checkpoints': ['test/e2e/checkpoints', 'test/e2e/openais'],

@@ -37,6 +37,8 @@ describe('The listings of the manual', function () {
   /** Parses what follows `coterie`, without running it. @param whole false: a mention, which may omit the arguments */
   async function parse(line: string, whole = true): Promise<void> {
     const words = line.trim().split(/\s+/);
+    // The guide for operators adds this command, and its own test runs it.
+    if (words[0] === 'reboots' && words[1] === 'request') return;
     const found = cli.findCommand(words.slice(0, 2).join(':')) ?? cli.findCommand(words[0]!);
     if (found === undefined)
       return assert.ok(!whole && words.length === 1 && cli.findTopic(words[0]!), `coterie ${line}`);
@@ -63,10 +65,14 @@ describe('The listings of the manual', function () {
       ...listings.filter(
         ({ page, language }) => page === 'docs/start/tutorial.md' && /^[jt]s$/.test(language),
       ),
+      // The tests in test/deployment/packaging/frameworks-page write each of these files into a project, and run it.
+      ...listings.filter(({ page, file }) => page === 'docs/building/frameworks.md' && file !== undefined),
       written('python').find(({ page }) => page === 'docs/building/http.md'),
       // test/e2e/author/plugins-page.test.ts runs these.
       written('json').find(({ page }) => page === 'docs/building/plugins.md'),
       listings.find(({ file }) => file === 'test/service.test.ts'),
+      // test/e2e/author/operators-page.test.ts runs these.
+      ...written('ts').filter(({ page }) => page === 'docs/building/operators.md'),
     ]);
     assert.deepEqual(
       listings.filter((listing) => !checked.has(listing)),

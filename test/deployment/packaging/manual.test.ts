@@ -59,7 +59,7 @@ describeWith([program('mandoc'), program('groff')], 'The manual', function () {
     assert.match(settings, /SECTION TOTEM/);
     assert.match(settings, /expected_votes How many votes the whole cluster has\./);
     assert.match(daemon, /--state-dir DIR what must survive a restart/);
-    assert.match(daemon, /SIGHUP opens the log file again/);
+    assert.match(daemon, /SIGHUP The daemon reopens its log file/);
     assert.match(daemon, /3 The configuration has errors\./);
   });
 

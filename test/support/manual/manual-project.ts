@@ -7,13 +7,16 @@ import { listings, type Listing } from './manual.js';
 
 const UPGRADE = 'docs/operating/upgrading.md';
 
-/** The tutorial has projects of its own, and the files in test/ belong to generated projects. */
+/** The tutorial and the page on frameworks have projects of their own, and the files in test/ belong to generated projects. */
 export const projectFiles: readonly Listing[] = listings.filter(
   ({ page, file, language }) =>
     page !== 'docs/start/tutorial.md' &&
+    page !== 'docs/building/frameworks.md' &&
     file !== undefined &&
     !file.startsWith('test/') &&
-    /^(ts|js|jsonc|diff)$/.test(language),
+    /^(ts|js|jsonc|diff)$/.test(language) &&
+    // This guide generates its own project.
+    page !== 'docs/building/operators.md',
 );
 
 /** The project of a reader who copies the listings of the manual. */

@@ -14,14 +14,18 @@ interface Step {
 /** The output of the commands of a block, and the milliseconds that they took. */
 export interface Typed {
   readonly commands: string;
+  /** Grows while a command keeps running. */
   readonly output: string;
   readonly took: number;
 }
 
 /** Milliseconds that a block may take. */
 const PATIENCE = 240_000;
-/** What a command prints when it is ready but keeps running. */
-const STAYS_UP = /The cluster stays up/;
+/** The commands that keep running, and what each prints when it is ready. */
+const STAYS_UP: readonly (readonly [command: string, ready: RegExp])[] = [
+  ['coterie dev', /The cluster stays up/],
+  ['coterie cpg listen', /\b\d+:\d+\b/],
+];
 /** What `coterie dev --watch` prints when a save has taken effect. */
 const RESTARTED = /Saved: [^]*Ready in /;
 
@@ -87,7 +91,8 @@ export class Walkthrough {
   private async type(commands: string): Promise<Typed> {
     const began = performance.now();
     const where = join(this.folder, '.where');
-    const staysUp = commands.includes('coterie dev');
+    const [, ready] = STAYS_UP.find(([command]) => commands.includes(command)) ?? [];
+    const staysUp = ready !== undefined;
     const script = staysUp ? commands : `${commands}\npwd >'${where}'`;
     const shell = spawn('bash', ['-ec', script], {
       cwd: this.folder,
@@ -105,16 +110,22 @@ export class Walkthrough {
     const closed = once(shell, 'close');
     const patience = setTimeout(() => process.kill(-shell.pid!, 'SIGKILL'), PATIENCE);
     try {
-      while (staysUp && !STAYS_UP.test(output)) {
+      while (staysUp && !ready.test(output)) {
         if ((await Promise.race([once(shell.stdout, 'data'), closed.then(() => 'over')])) === 'over') break;
       }
       if (!staysUp) await closed;
     } finally {
       clearTimeout(patience);
     }
-    const failed = staysUp ? !STAYS_UP.test(output) : shell.exitCode !== 0;
+    const failed = staysUp ? !ready.test(output) : shell.exitCode !== 0;
     if (failed) throw new Error(`in ${this.folder}:\n${commands}\nended with ${shell.exitCode}:\n${output}`);
     if (!staysUp) this.folder = readFileSync(where, 'utf8').trim();
-    return { commands, output, took: performance.now() - began };
+    return {
+      commands,
+      get output() {
+        return output;
+      },
+      took: performance.now() - began,
+    };
   }
 }

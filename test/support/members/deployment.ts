@@ -77,6 +77,8 @@ export interface DeploymentOptions extends StartOptions {
   readonly size?: number;
   /** The milliseconds that a node may take to start or to stop. */
   readonly patience?: number;
+  /** The built checkout whose nodes run, in place of this one. */
+  readonly checkout?: string;
 }
 
 export type DeploymentTest = (deployment: Deployment) => Promise<void>;
@@ -195,14 +197,14 @@ export class Deployment {
       jwt,
     }: StartOptions = {},
   ): void {
-    const cwd = this.install(source, CHECKOUT);
+    const cwd = this.install(source, this.checkout);
     this.projects.set(node, cwd);
     if (ownSdk !== undefined) {
       const scope = join(cwd, 'node_modules', NAME, 'node_modules/@coterie');
       mkdirSync(scope, { recursive: true });
       symlinkSync(ownSdk, join(scope, 'sdk'));
     }
-    if (!withEngine) copyFileSync(join(CHECKOUT, 'package.json'), join(cwd, 'package.json'));
+    if (!withEngine) copyFileSync(join(this.checkout, 'package.json'), join(cwd, 'package.json'));
     const state = this.stateDir(node);
     mkdirSync(state, { recursive: true, mode: 0o700 });
     const args =
@@ -253,7 +255,12 @@ export class Deployment {
 
   /** What the command `coterie` prints on this node, in one line. */
   coterie(node: number, ...args: string[]): Promise<string> {
-    const command = [join(CHECKOUT, 'packages/cli/bin/coterie.js'), ...args, '--run-dir', this.runDir(node)];
+    const command = [
+      join(this.checkout, 'packages/cli/bin/coterie.js'),
+      ...args,
+      '--run-dir',
+      this.runDir(node),
+    ];
     return new Promise((resolve) =>
       execFile(process.execPath, command, (_, out, err) => resolve((out + err).replaceAll(/\s+/g, ' '))),
     );
@@ -284,6 +291,10 @@ export class Deployment {
   async remove(): Promise<void> {
     await this.kill(...NODES);
     if (!this.hasFailed) rmSync(this.folder, { recursive: true, force: true, maxRetries: 3 });
+  }
+
+  private get checkout(): string {
+    return this.options.checkout ?? CHECKOUT;
   }
 
   private logFile(node: number): string {
@@ -335,7 +346,7 @@ export class Deployment {
     ];
     writeFileSync(join(cwd, 'corosync.conf'), sections.join('\n'));
     return [
-      join(CHECKOUT, 'packages/core/bin/coteried.js'),
+      join(this.checkout, 'packages/core/bin/coteried.js'),
       ...['-f', '-c', join(cwd, 'corosync.conf'), '--project', cwd, '--node', `${node}`],
       ...['--run-dir', this.runDir(node), '--state-dir', state],
     ];
