@@ -1,8 +1,10 @@
 /*
- * What three members spend at rest and for one durable write over HTTP, beside the last release and etcd. Each
- * product runs alone, in namespaces whose packets and new threads are all its own and its client's.
+ * Measures what three members use at rest and for one durable write over HTTP, and compares that with the last release
+ * and etcd. Writes arrive evenly spaced at `--rate`, and at random times at each of `--random-rates`. Each product runs
+ * alone in its own namespaces, so that all packets and new threads belong to the product or to its client.
  *
- * usage: npm run bench -- cost [--seconds 10 --rate 20 --warm-up 6000 --only Coterie --folder /var/tmp]
+ * usage: npm run bench -- cost [--seconds 10 --rate 20 --random-rates 30,150,300,1000 --warm-up 6000 --only Coterie
+ *   --folder /var/tmp]
  */
 import { execFileSync } from 'node:child_process';
 import { readFileSync, rmSync } from 'node:fs';
@@ -11,8 +13,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { temporaryFolder } from '@coterie/test-support';
 import { releasedProject, RELEASES } from '@coterie/test-support/projects/released';
+import { atRandomTimes } from './arrivals.js';
 import { Cluster } from './durable/cluster.js';
 import { copyMember, httpProducts } from './http/products.js';
+import { percentiles } from './report.js';
 
 const WARM_UP_WRITERS = 3;
 const SETTLE_MS = 3000;
@@ -25,6 +29,7 @@ const { values } = parseArgs({
   options: {
     seconds: { type: 'string', default: '10' },
     rate: { type: 'string', default: '20' },
+    'random-rates': { type: 'string', default: '30,150,300,1000' },
     'warm-up': { type: 'string', default: '6000' },
     only: { type: 'string', default: '' },
     folder: { type: 'string', default: '/var/tmp' },
@@ -44,20 +49,24 @@ function counters(cluster: Cluster): Record<string, number> {
   };
 }
 
-/** The increase of each counter during `work`, divided by `units`. */
+/**
+ * Returns the increase of each counter during `work`, divided by `units`.
+ * @param work returns the duration of each write in milliseconds
+ */
 async function spent(
   cluster: Cluster,
   units: number,
-  work: () => Promise<unknown>,
+  work: () => Promise<readonly number[]>,
 ): Promise<Record<string, number>> {
   const before = counters(cluster);
-  await work();
-  return Object.fromEntries(
-    Object.entries(counters(cluster)).map(([name, count]) => [
-      name,
-      Number(((count - before[name]!) / units).toPrecision(3)),
-    ]),
-  );
+  const durations = await work();
+  const figures = Object.entries(counters(cluster)).map(([name, count]): [string, number] => [
+    name,
+    (count - before[name]!) / units,
+  ]);
+  const { p50, p99 } = percentiles(durations);
+  if (durations.length > 0) figures.push(['p50, ms', p50], ['p99, ms', p99]);
+  return Object.fromEntries(figures.map(([name, figure]) => [name, Number(figure.toPrecision(3))]));
 }
 
 function write(cluster: Cluster, node: number): Promise<unknown> {
@@ -67,12 +76,16 @@ function write(cluster: Cluster, node: number): Promise<unknown> {
   );
 }
 
-async function paced(cluster: Cluster): Promise<void> {
+async function paced(cluster: Cluster): Promise<number[]> {
+  const durations: number[] = [];
   const start = performance.now();
   for (let done = 1; done <= seconds * rate; done++) {
+    const sent = performance.now();
     await write(cluster, NODE);
+    durations.push(performance.now() - sent);
     await sleep(Math.max(0, start + (1000 * done) / rate - performance.now()));
   }
+  return durations;
 }
 
 const release = RELEASES.at(-1)!;
@@ -99,8 +112,14 @@ for (const [name, product] of Object.entries(products).filter(([each]) => each.i
   );
   await sleep(SETTLE_MS);
   table[`${name}: a write, at ${rate} a second`] = await spent(cluster, seconds * rate, () => paced(cluster));
+  for (const perSecond of values['random-rates'].split(',').map(Number))
+    table[`${name}: a write, at ${perSecond} a second at random times`] = await spent(
+      cluster,
+      seconds * perSecond,
+      () => atRandomTimes(perSecond, 1000 * seconds, () => write(cluster, NODE)),
+    );
   await sleep(BEFORE_REST_MS);
-  table[`${name}: a second at rest`] = await spent(cluster, seconds, () => sleep(1000 * seconds));
+  table[`${name}: a second at rest`] = await spent(cluster, seconds, () => sleep(1000 * seconds, []));
 }
 rmSync(released, { recursive: true });
 console.log(`${cpus().length} x ${cpus()[0]!.model}, Node ${process.version}; sums of three nodes`);

@@ -2,7 +2,8 @@
  * Warm writes of a member's program on three members with default settings, beside other built checkouts. All clusters
  * run at once, and take turns.
  *
- * usage: npm run bench -- write [--before CHECKOUT... --seconds 2 --rounds 3 --warm-up 15 --callers 64 --folder /var/tmp]
+ * usage: npm run bench -- write [--before CHECKOUT... --seconds 2 --rounds 3 --warm-up 15 --callers 64 --rates 150,300
+ *   --node 1 --folder /var/tmp]
  */
 import { fork, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
@@ -10,6 +11,7 @@ import { readFileSync, rmSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { freeUdpPorts, killAll, ROOT, temporaryFolder } from '@coterie/test-support';
+import { processorTime } from './processor-time.js';
 import { median, percentiles, printTable } from './report.js';
 import type { Order } from './write/member.js';
 
@@ -20,6 +22,8 @@ const { values } = parseArgs({
     rounds: { type: 'string', default: '3' },
     'warm-up': { type: 'string', default: '15' },
     callers: { type: 'string', default: '64' },
+    rates: { type: 'string', default: '150,300' },
+    node: { type: 'string', default: '1' },
     folder: { type: 'string', default: '/var/tmp' },
   },
 });
@@ -39,9 +43,10 @@ async function startCluster(checkout: string, name: string): Promise<ChildProces
   return children;
 }
 
-async function write([writer]: readonly ChildProcess[], order: Order): Promise<number[]> {
-  writer!.send(order);
-  return ((await once(writer!, 'message')) as [number[]])[0];
+async function write(cluster: readonly ChildProcess[], order: Order): Promise<number[]> {
+  const writer = cluster[Number(values.node) - 1]!;
+  writer.send(order);
+  return ((await once(writer, 'message')) as [number[]])[0];
 }
 
 function residentMib({ pid }: ChildProcess): number {
@@ -64,6 +69,17 @@ try {
   for (const cluster of clusters.values())
     for (const isDurable of [false, true])
       await write(cluster, { isDurable, callers: 1, ms: 500 * Number(values['warm-up']) });
+  for (const rate of values.rates.split(',').map(Number))
+    for (const isDurable of [false, true])
+      for (let round = 0; round < Number(values.rounds); round++)
+        for (const [column, cluster] of clusters) {
+          const before = processorTime(cluster);
+          const { p50, p99 } = percentiles(await write(cluster, { isDurable, rate, ms }));
+          const row = `${isDurable ? 'durable' : 'in memory'}, ${rate} per second at random times`;
+          note(`${row}: cores used`, column, (processorTime(cluster) - before) / ms);
+          note(`${row}: p50, ms`, column, p50);
+          note(`${row}: p99, ms`, column, p99);
+        }
   for (const count of new Set([1, callers]))
     for (const isDurable of [false, true])
       for (let round = 0; round < Number(values.rounds); round++)

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { killAll, launch, temporaryFolder } from '@coterie/test-support';
 import { NODES } from '../locks/service.js';
+import { processorTime } from '../processor-time.js';
 
 const TIMEOUT_MS = 120_000;
 
@@ -39,10 +40,7 @@ export class Cluster {
 
   /** Milliseconds that the three nodes have computed. */
   get processorTime(): number {
-    const ticks = this.children.flatMap(({ pid }) =>
-      readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1]!.split(' ').slice(11, 13),
-    );
-    return ticks.reduce((sum, each) => sum + 10 * Number(each), 0);
+    return processorTime(this.children);
   }
 
   /** How often the present threads of the three nodes have gone to sleep. */
