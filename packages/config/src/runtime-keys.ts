@@ -52,6 +52,7 @@ export function totemSettings(
 ): TotemSettings {
   const { window_size: windowSize, max_messages: maxMessages } = timing;
   const tokenMax = read('totem.token_max');
+  const linger = read('totem.token_linger');
   const spare = Math.min(windowSize - maxMessages, Math.trunc(BURST / netmtu));
   return {
     nodeId,
@@ -68,6 +69,7 @@ export function totemSettings(
     merge: timing.merge,
     failRecvConst: timing.fail_recv_const,
     seqnoUnchangedConst: timing.seqno_unchanged_const,
+    tokenLinger: linger?.type === ValueType.uint16 ? linger.value : undefined,
     heartbeatFailuresAllowed: timing.heartbeat_failures_allowed,
     maxNetworkDelay: timing.max_network_delay,
     windowSize,

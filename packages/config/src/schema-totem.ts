@@ -101,6 +101,10 @@ const counts: Record<string, SectionSchema> = {
     'uint16',
     'While nodes are paused repeatedly, they lengthen `token` together up to this many milliseconds, and `consensus` in proportion. It takes effect with the next ring, if all its nodes have it and none has `failure_timeout`. Default 0: the timeouts are fixed. Programs that join without timeouts of their own have 6400. corosync ignores it.',
   ),
+  token_linger: whole(
+    'uint16',
+    "While messages are less than this many milliseconds apart, the idle token keeps circulating, for up to 8 times `seqno_unchanged_const` rotations. That lowers the latency of the next message, and costs CPU time on every node. The value of the ring's representative applies, so set it on all nodes. Default 10; members use 1, unless they set `seqno_unchanged_const`. corosync ignores it.",
+  ),
   quarantine: toggle(
     ['yes', 'no'],
     'no',

@@ -29,6 +29,8 @@ export interface TotemSettings {
   readonly merge: number;
   readonly failRecvConst: number;
   readonly seqnoUnchangedConst: number;
+  /** The token keeps circulating between messages that are closer together than this. The default is 10. */
+  readonly tokenLinger?: number | undefined;
   readonly heartbeatFailuresAllowed: number;
   readonly maxNetworkDelay: number;
   readonly windowSize: number;

@@ -6,7 +6,7 @@ import type { Section } from '@coterie/config';
  */
 const shown: Readonly<Record<string, string>> = {
   totem:
-    'version cluster_name transport token token_retransmit token_warning token_coefficient token_max failure_timeout quarantine goodbye_delay hold join send_join consensus merge downcheck fail_recv_const seqno_unchanged_const heartbeat_failures_allowed max_network_delay window_size max_messages miss_count_const cancel_token_hold_on_retransmit netmtu link_mode knet_mtu knet_pmtud_interval knet_compression_model knet_compression_threshold knet_compression_level ip_version ip_dscp secauth crypto_model crypto_cipher crypto_hash config_version block_unlisted_ips',
+    'version cluster_name transport token token_retransmit token_warning token_coefficient token_max token_linger failure_timeout quarantine goodbye_delay hold join send_join consensus merge downcheck fail_recv_const seqno_unchanged_const heartbeat_failures_allowed max_network_delay window_size max_messages miss_count_const cancel_token_hold_on_retransmit netmtu link_mode knet_mtu knet_pmtud_interval knet_compression_model knet_compression_threshold knet_compression_level ip_version ip_dscp secauth crypto_model crypto_cipher crypto_hash config_version block_unlisted_ips',
   interface:
     'linknumber ringnumber bindnetaddr broadcast mcastaddr mcastport ttl knet_link_priority knet_ping_interval knet_ping_timeout knet_ping_precision knet_pong_count knet_transport',
   nodelist: '',

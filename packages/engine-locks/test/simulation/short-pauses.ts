@@ -2,15 +2,11 @@
  * A member holds a lock on a ring with slow links, and its process is paused briefly. The same plan runs on the testkit of
  * any built checkout, so that releases can be compared.
  */
-import { createRequire } from 'node:module';
-import { join } from 'node:path';
-import { pathToFileURL } from 'node:url';
 import type { NodeId } from '@coterie/sdk';
 import * as testkit from '@coterie/testkit';
 import { Program } from '../program.js';
+import { membersIn } from './members-in.js';
 
-/** The default timeouts of members. */
-const TOTEM = { token: 400, token_coefficient: 0, token_max: 6400, quarantine: 'yes' };
 const PAUSES = 4;
 
 export interface Plan {
@@ -30,10 +26,8 @@ export interface Outcome {
 
 /** Returns a function that runs a plan with the code of this checkout. */
 export async function simulatorIn(checkout: string): Promise<(plan: Plan) => Promise<Outcome>> {
-  const entry = createRequire(join(checkout, 'package.json')).resolve('@coterie/testkit');
-  const { cluster, pluginIn } = (await import(pathToFileURL(entry).href)) as typeof testkit;
-  const plugins = [await pluginIn(pathToFileURL(join(checkout, 'packages/engine-locks/')))];
-  return (plan) => run(cluster({ nodes: 3, seed: plan.seed, plugins, config: { totem: TOTEM } }), plan);
+  const members = await membersIn(checkout);
+  return (plan) => run(members(3, plan.seed), plan);
 }
 
 async function run(world: testkit.SimulatedCluster, plan: Plan): Promise<Outcome> {

@@ -2,9 +2,9 @@ import { encodeHoldCancel, HOLD_CANCEL_SIZE } from '../wire/hold-cancel.js';
 import type { OrfToken } from '../wire/orf-token.js';
 import type { RingContext } from './context.js';
 
-/** While messages follow each other within this interval, the token keeps circulating. */
+/** The default of `token_linger`. While messages follow each other within this interval, the token keeps circulating. */
 const LINGER_MS = 10;
-/** It circulates for at most this many times `seqno_unchanged_const` rotations. */
+/** A lingering token circulates for at most this many times `seqno_unchanged_const` rotations. */
 const LINGER_FACTOR = 8;
 /**
  * A value of `retrans_flg`, which otherwise only recovery uses. It means that no member since the representative needs
@@ -31,16 +31,21 @@ export function decideHold(r: RingContext): void {
 }
 
 /**
- * A fast ring completes its idle rotations in 3 ms. Waking it from a hold takes several times as long as a rotation.
+ * Returns whether the token keeps circulating although the ring is idle. A fast ring completes its idle rotations in
+ * 3 ms, and waking it from a hold takes several times as long as a rotation.
  */
-function lingers({ isRepresentative, membership, settings, token }: RingContext): boolean {
+function lingers(r: RingContext): boolean {
   return (
-    isRepresentative &&
-    membership.newMembers.length > 1 &&
-    token.messageGap < LINGER_MS &&
-    token.lastAt - token.messageAt < LINGER_MS &&
-    token.seqUnchanged <= LINGER_FACTOR * settings.seqnoUnchangedConst
+    r.isRepresentative &&
+    r.membership.newMembers.length > 1 &&
+    expectsMessage(r) &&
+    r.token.seqUnchanged <= LINGER_FACTOR * r.settings.seqnoUnchangedConst
   );
+}
+
+/** Returns whether the last two messages were close together and recent, so that another is likely to follow. */
+function expectsMessage({ token, settings }: RingContext): boolean {
+  return Math.max(token.messageGap, token.lastAt - token.messageAt) < (settings.tokenLinger ?? LINGER_MS);
 }
 
 /**
@@ -57,11 +62,11 @@ export function decideEarlyHold(r: RingContext, token: OrfToken): void {
   token.retransFlag = marked ? IDLE_MARK : 0;
 }
 
-function mayHoldEarly({ token, resend, settings }: RingContext): boolean {
+function mayHoldEarly(r: RingContext): boolean {
   return (
-    (token.messageGap >= LINGER_MS || token.lastAt - token.messageAt >= LINGER_MS) &&
-    resend.shortest < SLOW_ROTATION_MS &&
-    settings.seqnoUnchangedConst <= DEFAULT_IDLE_ROTATIONS
+    !expectsMessage(r) &&
+    r.resend.shortest < SLOW_ROTATION_MS &&
+    r.settings.seqnoUnchangedConst <= DEFAULT_IDLE_ROTATIONS
   );
 }
 
