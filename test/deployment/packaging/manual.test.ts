@@ -47,7 +47,7 @@ describeWith([program('mandoc'), program('groff')], 'The manual', function () {
       '--nodes=<value>',
       'Number of nodes',
       'coterie db set cluster.app.limit 250 --type u8',
-      'the node is not quorate (status, quorum status, quorum nodes, quorum explain); force or clock --reset was refused',
+      'For status, quorum status, quorum nodes and quorum explain: the node is not quorate.',
     ])
       assert.ok(text.includes(expected), expected);
   });
