@@ -1,6 +1,7 @@
-# Three replicas, from the tarballs that README.md packs. Their names are enough: a container that starts again is found under its new address.
+# Runs three replicas. First pack the tarballs as README.md describes, and then run:
 #   SHOP_KEY=$(openssl rand -hex 32) SHOP_TOKEN=a-token-for-this-trial docker compose up --build
-# The page is at localhost:8081.
+# The web page is at localhost:8081. The replicas find each other by host name, so a container may restart with a new
+# address.
 x-shop: &shop
   build: { context: ., dockerfile: Containerfile }
   environment:
@@ -9,7 +10,7 @@ x-shop: &shop
     SHOP_SECONDARY_KEY: ${SHOP_SECONDARY_KEY:-}
     SHOP_TOKEN: ${SHOP_TOKEN:?choose one of at least 16 characters}
   restart: unless-stopped
-  # A replica that stops may wait 20 s for a peer that is loading the orders.
+  # A stopping replica may wait up to 20 s for another replica that is still loading the orders.
   stop_grace_period: 30s
   healthcheck:
     test: [CMD, node, -e, "fetch('http://localhost:8080/readyz').then(({ ok }) => process.exit(ok ? 0 : 1))"]

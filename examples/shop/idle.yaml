@@ -1,4 +1,5 @@
-# A patch for a restore: the pods of the voters run without the shop, so their volumes stay empty. README.md uses it.
+# README.md applies this patch during a restore. It runs the voters' pods without the shop, so that their volumes stay
+# empty until the backup is restored.
 spec:
   replicas: 3
   template:

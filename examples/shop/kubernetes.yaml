@@ -1,17 +1,17 @@
-# README.md makes the image and the secret.
+# README.md explains how to build the image and create the secret.
 apiVersion: v1
 kind: Service
 metadata:
   name: shop
 spec:
   clusterIP: None
-  # Replicas find each other before they are ready.
+  # The replicas must be able to find each other before they are ready.
   publishNotReadyAddresses: true
   selector: { app: shop }
   ports:
     - { name: ring, port: 5405, protocol: UDP }
 ---
-# For customers: only the replicas that are ready.
+# Customers use this service, which routes requests only to replicas that are ready.
 apiVersion: v1
 kind: Service
 metadata:
@@ -36,9 +36,9 @@ metadata:
   name: shop
 spec:
   serviceName: shop
-  # At least as many as SHOP_MEMBERS lists. Further ones serve requests, and do not vote.
+  # Run at least as many replicas as SHOP_MEMBERS lists. Additional replicas serve requests, but do not vote.
   replicas: 3
-  # No replica becomes ready alone.
+  # Start the pods in parallel, because a single replica has no quorum and cannot become ready.
   podManagementPolicy: Parallel
   selector:
     matchLabels: { app: shop }
@@ -52,7 +52,7 @@ spec:
         runAsUser: 1000
         fsGroup: 1000
         seccompProfile: { type: RuntimeDefault }
-      # The loss of one machine or zone must not take two replicas.
+      # Spread the replicas out, so that losing one machine or zone does not take down two of them.
       topologySpreadConstraints:
         - topologyKey: kubernetes.io/hostname
           maxSkew: 1
@@ -68,7 +68,7 @@ spec:
         - name: shop
           image: shop:0.1.0
           resources:
-            # A replica that waits for the CPU delays all others. So it has a request, and no limit.
+            # A replica that has to wait for the CPU delays all the others, so there is a CPU request but no CPU limit.
             requests: { cpu: 250m, memory: 512Mi }
             limits: { memory: 512Mi }
           securityContext:
@@ -93,12 +93,12 @@ spec:
           volumeMounts:
             - { name: data, mountPath: /data }
             - { name: tmp, mountPath: /tmp }
-          # The web server starts when the replica has its name, and has loaded the orders from its disk.
+          # The web server starts only after the replica's host name resolves and the orders are loaded from disk.
           startupProbe: { httpGet: { path: /livez, port: 8080 }, periodSeconds: 2, failureThreshold: 150 }
           livenessProbe: { httpGet: { path: /livez, port: 8080 }, periodSeconds: 10 }
           readinessProbe: { httpGet: { path: /readyz, port: 8080 }, periodSeconds: 2, timeoutSeconds: 2 }
           lifecycle:
-            # The service has to stop sending requests first.
+            # Give the Kubernetes service time to stop routing requests to this pod before the replica shuts down.
             preStop: { exec: { command: [sleep, '5'] } }
   volumeClaimTemplates:
     - metadata: { name: data }

@@ -1,4 +1,5 @@
-// `npm test` checks corosync.conf and the plugins, as node 1. Git ignores the key, so a clone is checked with a throwaway one.
+// `npm test` runs this script, which checks corosync.conf and the plugins as node 1 would. Git ignores the key file, so
+// in a fresh clone the script uses a temporary key instead.
 import { spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';

@@ -7,7 +7,7 @@ export const articles = defineEngine({
   inject: { slugs: Slugs, clusterMap: ClusterMap },
   tables: { titles: table<string>() },
   schemas: { publish: [{ type: 'string' }] },
-  // A change of the cluster map is a side effect, so it belongs in an action.
+  // Changing the cluster map is a side effect, so it must happen in an action and not in a command.
   actions: {
     announce: ({ clusterMap }, slug: string) => clusterMap.set('cluster.articles.latest', value.string(slug)),
   },

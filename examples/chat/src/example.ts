@@ -1,4 +1,7 @@
-/** `node dist/example.js [NAME [ROOM]]` sends what you type to the room, and prints the lines of all members, until Ctrl-D. */
+/**
+ * `node dist/example.js [NAME [ROOM]]` sends each line that you type to the room, and prints the lines of all
+ * participants. Press Ctrl-D to leave.
+ */
 import { createInterface } from 'node:readline';
 import { CpgClient, type Process } from '@coterie/engine-cpg/client';
 import { decode, encode } from './line.js';
@@ -24,7 +27,7 @@ for await (const event of group) {
   }
 }
 
-/** The name in the last line of the process, if it has sent one. */
+/** Returns the name that the process used in its latest line, or its node id and pid if it has not sent a line. */
 function called(process: Process): string {
   return names.get(key(process)) ?? key(process);
 }

@@ -1,10 +1,10 @@
 import type { Infer } from '@coterie/sdk';
 import { json } from '@coterie/sdk/json';
 
-/** Text without control characters, because it is printed on terminals. */
+/** Returns a schema for text. It rejects control characters, because the text is printed on terminals. */
 const words = (longest: number): object => ({ type: 'string', maxLength: longest, pattern: '^\\P{Cc}*$' });
 
-/** A line of a member. It is checked, because any program may join the group. */
+/** One line of the chat. It is validated against a schema, because any program can join the group and send data. */
 export const Line = json<{ readonly name: string; readonly text: string }>({
   type: 'object',
   properties: { name: words(40), text: words(2000) },
@@ -18,7 +18,7 @@ export function encode(line: Line): Uint8Array {
   return bytes;
 }
 
-/** Returns undefined if the bytes are not a line. */
+/** Decodes a message. Returns undefined if the message is not a valid line. */
 export function decode(bytes: Uint8Array): Line | undefined {
   const decoded = Line.decode(new DataView(bytes.buffer, bytes.byteOffset, bytes.length), 0, bytes.length);
   return decoded.ok ? decoded.value : undefined;

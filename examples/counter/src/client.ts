@@ -2,11 +2,14 @@ import { empty, type NodeId } from '@coterie/sdk';
 import { connect, type ConnectOptions, type Connection, type EventOptions } from '@coterie/sdk/client';
 import { Amount, SERVICE, Value } from './messages.js';
 
-/** The counter of the cluster, through the daemon of this node. */
+/** A client for the cluster's counter. It connects to the daemon on this machine. */
 export class Counter implements AsyncDisposable {
   private constructor(private readonly connection: Connection) {}
 
-  /** @throws CoterieError COTERIE_E_CLIENT_* if there is no daemon, or if it does not have this engine */
+  /**
+   * Connects to the daemon.
+   * @throws CoterieError COTERIE_E_CLIENT_* if no daemon is running, or if the daemon does not run this engine
+   */
   static async connect(options: Omit<ConnectOptions, 'service'> = {}): Promise<Counter> {
     return new Counter(await connect({ ...options, service: SERVICE }));
   }
@@ -17,21 +20,22 @@ export class Counter implements AsyncDisposable {
   }
 
   /**
-   * Adds, and resolves with the new sum. If all calls add 1, on any nodes, each of them gets another sum.
-   * @throws ServiceError TRY_AGAIN while the cluster is not quorate, or TIMEOUT if the outcome is unknown
+   * Adds `amount` to the counter and resolves with the new value. If every call adds 1, each call receives a different
+   * value, whichever node it is made on.
+   * @throws ServiceError TRY_AGAIN while the node has no quorum, or TIMEOUT if the outcome is unknown
    */
   async add(amount = 1n): Promise<bigint> {
     const { value } = await this.connection.call(0, Amount, { amount }, Value);
     return value;
   }
 
-  /** The value of the counter, as far as this node knows. */
+  /** Resolves with this node's current copy of the counter. */
   async read(): Promise<bigint> {
     const { value } = await this.connection.call(1, empty, undefined, Value);
     return value;
   }
 
-  /** Yields each change from now on. */
+  /** Yields the new value each time the counter changes from now on. */
   changes(options: EventOptions = {}): AsyncIterableIterator<{ readonly value: bigint }, undefined> {
     return this.connection.events(0, Value, options);
   }

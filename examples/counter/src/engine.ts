@@ -15,13 +15,13 @@ import {
 } from '@coterie/sdk';
 import { Add, Amount, SERVICE, Value } from './messages.js';
 
-/** One counter, the same on every node. */
+/** A counter that has the same value on every node. */
 @ServiceEngine({ name: 'counter', service: SERVICE })
 export class CounterEngine {
-  /** Only deliveries change the value, so all nodes make the same changes. */
+  /** The replicated state. Only delivery handlers change it, so every node makes the same changes. */
   value = 0n;
 
-  /** A node that was away gets the value of the others. */
+  /** A node that joins or rejoins the cluster receives the current value from the other nodes. */
   readonly sync = replicate(Value, {
     snapshot: () => ({ value: this.value }),
     restore: ({ value }) => this.become(value),
@@ -33,17 +33,20 @@ export class CounterEngine {
     @inject(Stability) private readonly stability: Stability,
   ) {}
 
-  /** Handles the request of a program. A node without quorum refuses it, because the sum would be lost when it meets the others. */
+  /**
+   * Handles a local program's request to add to the counter. A node without quorum refuses the request, because the
+   * addition would be lost when the node rejoins the others.
+   */
   @Request(0, Amount, { flowControl: true })
   add({ amount }: Infer<typeof Amount>, client: Client): void {
     const sent = this.cluster.quorate && this.cluster.multicast(0, Add, { client: client.id, amount });
     if (!sent) client.respond(0, CsError.TRY_AGAIN);
   }
 
-  /** All members get this message, in the same order. */
+  /** Applies an addition. Every ring member runs this handler for the same messages in the same order. */
   @Delivery(0, Add)
   added({ client, amount }: Infer<typeof Add>, from: NodeId): void {
-    // The counter has 64 bits, so the largest number is followed by the smallest.
+    // The counter is a signed 64-bit integer, so it wraps around from the largest value to the smallest.
     this.become(BigInt.asIntN(64, this.value + amount));
     if (from === this.cluster.nodeId) this.answer(client);
   }
@@ -58,7 +61,7 @@ export class CounterEngine {
     this.clients.dispatch(0, Value, { value });
   }
 
-  /** A partition can lose the addition until all members have it, so the answer waits for that. */
+  /** Responds once all ring members have received the addition, because until then a partition could lose it. */
   private answer(id: number): void {
     const { value } = this;
     this.stability.reached((stable) => {

@@ -1,4 +1,7 @@
-/** `node dist/example.js AMOUNT` adds to the counter. Without an amount, it prints the counter and then each change. */
+/**
+ * `node dist/example.js AMOUNT` adds AMOUNT to the counter. Without an amount, the program prints the current value and
+ * then each new value.
+ */
 import { Counter } from './client.js';
 
 await using counter = await Counter.connect();

@@ -1,7 +1,7 @@
 import { Postgres } from '@acme/postgres';
 import { defineEngine, table } from '@coterie/sdk/define';
 
-/** Accepts orders also while the database is down, and stores each of them there once. */
+/** Accepts orders even while the database is down, and stores each order in the database exactly once. */
 export const orders = defineEngine({
   name: 'orders',
   durable: true,
@@ -16,7 +16,7 @@ export const orders = defineEngine({
   },
   internal: { stored: ({ unstored }, id: string) => void unstored.delete(id) },
   actions: {
-    // An action runs at least once. The primary key makes a further attempt change nothing.
+    // An action may run more than once. The primary key ensures that a repeated attempt changes nothing.
     async store({ postgres, call }, id: string, item: string, quantity: number) {
       await postgres.transaction(async (client) => {
         const { rowCount } = await client.query(

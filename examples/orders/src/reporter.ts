@@ -3,10 +3,13 @@ import { Postgres } from '@acme/postgres';
 import { type HeldLock, Locks, Logger, Owner, provide, token } from '@coterie/sdk';
 
 const INTERVAL_MS = 1000;
-/** A leader that is cut off may not know yet, so the database checks its fencing token. */
+/**
+ * A leader that has been cut off may not know it yet. This statement therefore compares fencing tokens, and changes
+ * nothing once a newer leader has written the report.
+ */
 const REPORT = 'update report set orders = (select count(*) from orders), fence = $1 where fence <= $1';
 
-/** Updates the report, on one node at a time. */
+/** Updates the report every second. A lock ensures that only one node, the leader, does so at a time. */
 export const reporter = provide(token('@acme/orders/Reporter'), {
   scope: 'plugin',
   inject: { postgres: Postgres, locks: Locks, log: Logger, owner: Owner },

@@ -1,11 +1,14 @@
 import { token } from '@coterie/sdk';
 import type { Pool, PoolClient } from 'pg';
 
-/** It does I/O, so it is for actions and other services, and never for a command. */
+/** Access to PostgreSQL. This service performs I/O, so use it in actions and other services, but never in a command. */
 export interface Postgres {
-  /** The pool of this process. A reload replaces it, so do not keep it. */
+  /** The connection pool of this process. A reload replaces the pool, so do not keep a reference to it. */
   readonly pool: Pool;
-  /** Commits if `work` resolves. It is rolled back if its user ends first, such as an attempt that times out. */
+  /**
+   * Runs `work` in a transaction, and commits if `work` resolves. The transaction is rolled back if `work` rejects, or
+   * if the service's owner ends first, for example because an attempt of an action times out.
+   */
   transaction<T>(work: (client: PoolClient) => Promise<T>): Promise<T>;
 }
 

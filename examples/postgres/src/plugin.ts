@@ -4,7 +4,7 @@ import { Postgres } from './index.js';
 
 const CONNECT_TIMEOUT_MS = 5000;
 
-/** A pool connects on demand, so a node starts also while the database is down. */
+/** Holds the pool. The pool connects on demand, so a node can start even while the database is down. */
 class Connections {
   pool: Pool;
 
@@ -23,7 +23,7 @@ class Connections {
   async transaction<T>(owner: Owner, work: (client: PoolClient) => Promise<T>): Promise<T> {
     const client = await this.pool.connect();
     let isReleased = false;
-    // The server rolls back when the connection is closed.
+    // Closing the connection makes the server roll back the open transaction.
     const release = (closes: boolean): void => {
       if (!isReleased) client.release(closes);
       isReleased = true;
@@ -44,7 +44,7 @@ class Connections {
   private open(): Pool {
     const pool = new Pool({ ...this.config.section, connectionTimeoutMillis: CONNECT_TIMEOUT_MS });
     pool.on('error', ({ message }) => this.log.warn(`an idle connection has failed: ${message}`));
-    // The user of a connection gets its error from the next query.
+    // Ignore errors of a connection here, because the code that uses it receives the error from its next query.
     return pool.on('connect', (client) => client.on('error', () => undefined));
   }
 }

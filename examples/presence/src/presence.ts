@@ -2,7 +2,7 @@ import { defineEngine, event, table } from '@coterie/sdk/define';
 
 export const presence = defineEngine({
   name: 'presence',
-  /** The name of each caller. */
+  /** Maps the id of each caller to the name under which it joined. */
   tables: { names: table<string>() },
   events: { joined: event<string>(), left: event<string>() },
   schemas: { join: [{ type: 'string', maxLength: 100 }] },
@@ -14,7 +14,7 @@ export const presence = defineEngine({
     },
   },
   queries: { list: ({ names }) => [...names.values()].sort() },
-  /** The caller has disconnected, or its node has failed. */
+  /** Runs when a caller has disconnected, or when its node has failed. */
   gone({ names, caller, emit }) {
     const name = names.get(caller);
     if (name === undefined) return;

@@ -34,7 +34,10 @@ export const queue = defineEngine({
       emit('ready', id);
       return id;
     },
-    /** Hides the first job from other workers for `ms`. Each delivery has a new receipt. */
+    /**
+     * Returns the first job and hides it from other workers for `ms` milliseconds. Each time a job is taken, it comes
+     * with a new receipt.
+     */
     take({ counters, ready, taken, after }, ms: number) {
       const [first] = ready;
       if (first === undefined) return undefined;

@@ -30,7 +30,7 @@ export const shop = defineEngine({
     paid({ orders, emit }, number: string) {
       const order = orders.get(number)!;
       if (order.status !== 'reserved' && order.status !== 'expired') return;
-      // The goods of an expired reservation may be sold already.
+      // If the reservation has expired, its goods may already have been sold to someone else.
       order.status = order.status === 'expired' ? 'refund due' : 'paid';
       emit('settled', { ...order, number });
     },
@@ -44,7 +44,7 @@ export const shop = defineEngine({
         signal,
       });
       await response.body?.cancel();
-      // 402: the payment is declined, and the reservation runs out.
+      // Status 402 means that the payment was declined. The action then ends, and the reservation expires later.
       if (response.ok) await call('paid', order);
       else if (response.status !== 402)
         throw new Error(`the payment service has answered ${response.status}`);

@@ -1,4 +1,4 @@
-/** One replica of the shop. README.md lists the environment variables. */
+/** Starts one replica of the shop. README.md lists the environment variables. */
 import { hash, randomUUID } from 'node:crypto';
 import { readFileSync, readdirSync } from 'node:fs';
 import { createServer, type IncomingMessage } from 'node:http';
@@ -25,14 +25,14 @@ const member = await join({
   engines: [shop],
   settings: { shop: { payment_url: SHOP_PAYMENT_URL, reservation_ms: SHOP_RESERVATION_MS } },
 });
-/** A customer is a guest with a secret cookie. A shop with accounts would look up its session here. */
+/** Identifies a customer by a secret cookie. A shop with user accounts would look up the session here. */
 function authenticate({ headers }: IncomingMessage): { id: string } | undefined {
   const [, secret] = /(?:^|; )customer=([\w-]{36})/.exec(headers.cookie ?? '') ?? [];
   return secret === undefined ? undefined : { id: hash('sha256', secret, 'base64url') };
 }
 const api = member.http({ engines: [shop], tokens: { full: SHOP_TOKEN }, authenticate, prefix: '/api' });
 
-// The page, and the typed client that it imports.
+// The static files: the web page, and the modules of the typed client that the page imports.
 const client = new URL('.', import.meta.resolve('@coterie/http/client'));
 const files = new Map([['/', new URL('../index.html', import.meta.url)]]);
 for (const name of readdirSync(client))

@@ -13,7 +13,7 @@ describe('the example shop', function () {
     return { c, client };
   }
 
-  it('sells no more than it has, and charges each order', async () => {
+  it('never sells more than it has in stock, and charges for each order', async () => {
     const { c, client } = await opened();
     c.actions.fake(shop, { charge: ({ call }, order: string) => call('paid', order) });
     const results = await Promise.allSettled(c.ids.map((id) => c.use(shop, id).order('tea', 2)));
@@ -29,7 +29,7 @@ describe('the example shop', function () {
     );
   });
 
-  it('returns the goods of an unpaid order, and notes a payment that comes too late', async () => {
+  it('restocks the goods of an unpaid order, and marks a late payment for a refund', async () => {
     const { c, client } = await opened();
     c.actions.fake(shop, { charge: () => Promise.reject(new Error('down')) });
     const number = await client.order('tea', 2);

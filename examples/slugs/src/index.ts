@@ -1,6 +1,9 @@
 import { token } from '@coterie/sdk';
 
-/** It has no side effects, so a command may use it. A change of its results needs a new token. */
+/**
+ * Turns titles into slugs. The service has no side effects, so a command may use it. If you change the results that it
+ * returns, publish it under a new token.
+ */
 export interface Slugs {
   of(title: string): string;
 }

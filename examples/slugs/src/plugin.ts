@@ -2,7 +2,7 @@ import { definePlugin, provide } from '@coterie/sdk';
 import { Slugs } from './index.js';
 
 const slugs: Slugs = {
-  // Only ASCII, because the nodes may have different versions of Unicode.
+  // Use only ASCII characters, because the nodes may run with different versions of Unicode.
   of: (title) => (title.match(/[A-Za-z0-9]+/g) ?? []).join('-').toLowerCase(),
 };
 

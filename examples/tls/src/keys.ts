@@ -1,22 +1,22 @@
 import { hkdfSync } from 'node:crypto';
 import type { KeyChange, TransportContext } from '@coterie/sdk';
 
-/** A key is pre-shared in TLS 1.3, which limits the cipher suites to those with SHA-256. */
+/** TLS options. Using a pre-shared key with TLS 1.3 limits the choice to cipher suites that use SHA-256. */
 export const TLS = { minVersion: 'TLSv1.3', ciphers: 'TLS_AES_128_GCM_SHA256' } as const;
 
-/** A pre-shared key, and the name by which a client tells the server which one it has. */
+/** A pre-shared key, and the id with which a client tells the server which key it is using. */
 export interface Psk {
   readonly id: string;
   readonly psk: Buffer;
 }
 
-/** The key to connect with, and a second one that is accepted during a change. */
+/** Holds the key for outgoing connections, and a second key that is also accepted during a key rotation. */
 export class Keys implements KeyChange {
   current: Psk | undefined;
   pending = false;
   private other: Psk | undefined;
 
-  /** @param changed is called after a change of the key in use, or of the accepted ones */
+  /** @param changed is called after the key in use or the set of accepted keys has changed */
   constructor(
     { key, secondaryKey, totem }: TransportContext,
     private readonly changed: () => void,
@@ -50,7 +50,10 @@ export class Keys implements KeyChange {
   }
 }
 
-/** Derives a key for TLS, and wipes the cluster's. The salt keeps clusters with different names apart. */
+/**
+ * Derives a TLS key from the cluster key, and then wipes the cluster key from memory. The cluster name is the salt, so
+ * clusters with different names derive different keys.
+ */
 function derive(key: Uint8Array, cluster: string): Psk {
   const bytes = Buffer.from(hkdfSync('sha256', key, cluster, 'transport tls', 40));
   key.fill(0);

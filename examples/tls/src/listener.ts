@@ -8,7 +8,7 @@ const MAX_PACKET = 65_536;
 const HEADER = 4;
 const HEARTBEAT = Uint8Array.of(0);
 
-/** Returns a copy of a packet, after its length. */
+/** Returns a frame that contains the length of the packet, followed by a copy of the packet. */
 export function frameOf(packet: Uint8Array): Buffer {
   const frame = Buffer.allocUnsafe(HEADER + packet.length);
   frame.writeUInt32BE(packet.length);
@@ -16,10 +16,10 @@ export function frameOf(packet: Uint8Array): Buffer {
   return frame;
 }
 
-/** Accepts the connections over which the other nodes send. */
+/** Accepts the connections over which the other nodes send packets to this node. */
 export class Listener {
   readonly server: Server;
-  /** All connections, including those in their handshake. */
+  /** All incoming connections, including connections that have not finished their handshake. */
   private readonly sockets = new Set<Socket>();
   private readonly sessions = new Map<TLSSocket, string | undefined>();
 
@@ -31,7 +31,7 @@ export class Listener {
     const identities = new WeakMap<TLSSocket, string[]>();
     const pskCallback = (socket: TLSSocket, identity: string): Buffer | null => {
       const [, to, keyId] = identities.set(socket, identity.split(' ')).get(socket)!;
-      // An address may have passed to another node, which must not get this one's packets.
+      // This node may have taken over another node's address, so refuse connections that are meant for that node.
       return (Number(to) === own && keys.find(keyId)?.psk) || null;
     };
     this.server = createServer({ ...TLS, pskCallback, handshakeTimeout: 5000 }, (socket) => {
@@ -48,7 +48,7 @@ export class Listener {
     });
   }
 
-  /** Sends the heartbeats, and ends the sessions whose key is no longer accepted. */
+  /** Sends a heartbeat on each connection, and closes connections whose key is no longer accepted. */
   tick(): void {
     for (const [socket, keyId] of this.sessions) {
       if (this.keys.find(keyId) === undefined) socket.destroy();

@@ -2,12 +2,15 @@ import { connect, type TLSSocket } from 'node:tls';
 import type { NodeId, PeerStatus } from '@coterie/sdk';
 import { TLS, type Psk } from './keys.js';
 
-/** The unsent bytes above which packets are dropped. */
+/** Packets are dropped while this many bytes or more are waiting to be sent. */
 const MAX_BACKLOG = 4 * 1024 * 1024;
-/** The ticks without a heartbeat after which a connection is dead: a machine that loses power closes nothing. */
+/**
+ * A connection counts as dead after this many ticks without a heartbeat. The timeout is needed because a machine that
+ * loses power does not close its connections.
+ */
 const MAX_SILENT_TICKS = 20;
 
-/** The connection over which this node sends to another one. Only heartbeats come back. */
+/** The connection over which this node sends packets to one other node. That node sends back only heartbeats. */
 export class Peer {
   private socket: TLSSocket | undefined;
   private key: Psk | undefined;
@@ -22,20 +25,20 @@ export class Peer {
     readonly port: number,
   ) {}
 
-  /** Connects, unless there is a live connection with this key. */
+  /** Opens a new connection, unless the current connection is alive and uses this key. */
   tick(own: NodeId, key: Psk): void {
     if (this.socket?.destroyed === false && this.key === key && ++this.silentTicks < MAX_SILENT_TICKS) return;
     this.socket?.destroy();
     [this.key, this.up, this.silentTicks] = [key, false, 0];
     const pskCallback = () => ({ psk: key.psk, identity: `${own} ${this.nodeId} ${key.id}` });
-    // No authority is trusted, so a server cannot present a certificate in place of the key.
+    // Trust no certificate authority, so that a server cannot authenticate with a certificate instead of the key.
     const socket = connect({ ...TLS, host: this.address, port: this.port, ca: [], pskCallback });
     this.socket = socket.setNoDelay();
     socket.on('error', (error) => (this.error = error));
     socket.on('data', () => ([this.up, this.error, this.silentTicks] = [true, undefined, 0]));
   }
 
-  /** Queues a frame. Returns false if it is dropped. */
+  /** Queues a frame until the next flush. Returns false if the frame was dropped instead. */
   push(frame: Uint8Array): boolean {
     return (
       this.up &&
@@ -56,7 +59,7 @@ export class Peer {
     return { nodeId, address, up: false, reason: error?.code ?? 'no answer', code };
   }
 
-  /** Waits until the other node has read all that was flushed, or for `timeout` milliseconds. */
+  /** Closes the connection. Waits up to `timeout` milliseconds for the other node to read all flushed data. */
   async close(timeout: number): Promise<void> {
     const { socket } = this;
     if (socket === undefined || socket.destroyed) return;

@@ -7,11 +7,11 @@ import { Keys } from './keys.js';
 import { frameOf, Listener } from './listener.js';
 import { Peer } from './peer.js';
 
-/** Milliseconds between two heartbeats, and between two attempts to connect or to listen. */
+/** The interval in milliseconds between heartbeats, and between attempts to connect or to listen. */
 const TICK_MS = 250;
 const LEAVE_TIMEOUT_MS = 1000;
 
-/** Sends to each other node over a TLS connection, which the cluster's key authenticates. */
+/** Sends packets to each of the other nodes over a TLS connection that is authenticated with the cluster key. */
 export class TlsTransport implements Transport {
   readonly keyChange: Keys;
   private readonly own: Member;
@@ -19,7 +19,7 @@ export class TlsTransport implements Transport {
   private readonly peers = new Map<NodeId, Peer>();
   private readonly self = new SelfDelivery((batch) => this.events?.received(batch));
   private readonly counts = { rx_packets: 0, 'rx_dropped.unlisted': 0, tx_packets: 0, tx_dropped: 0 };
-  /** Undefined before `open` and after `close`. */
+  /** The ring's callbacks. This is undefined before `open` and after `close`. */
   private events: TransportEvents | undefined;
   private timer: NodeJS.Timeout | undefined;
   private binding: Promise<unknown> | undefined;
@@ -45,7 +45,7 @@ export class TlsTransport implements Transport {
     this.timer = setInterval(() => this.tick(), TICK_MS);
     this.tick();
     await this.binding;
-    // Other errors mean that this node's address is not there yet.
+    // Any other error means that this machine does not have the node's address yet, so `tick` keeps trying.
     if (this.error?.code !== 'EADDRINUSE' && this.error?.code !== 'EACCES') return;
     await this.close();
     throw this.error;
@@ -67,7 +67,7 @@ export class TlsTransport implements Transport {
     for (const peer of this.peers.values()) peer.flush();
   }
 
-  /** Node.js cannot read a socket synchronously. */
+  /** Does nothing, because Node.js cannot read from a socket synchronously. */
   drain(): void {}
 
   setMembers(members: readonly Member[]): void {

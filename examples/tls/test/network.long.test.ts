@@ -6,7 +6,7 @@ import { TlsTransport } from '@acme/tls';
 import { SlabPool, type Member } from '@coterie/sdk';
 import { members } from './ports.js';
 
-/** What the conformance kit cannot see. */
+/** Tests behaviour that the conformance tests cannot observe. */
 describe('tls on a network', () => {
   let stops: (() => unknown)[];
   let heard: string[];
@@ -46,13 +46,13 @@ describe('tls on a network', () => {
     }
   }
 
-  it('does not open if its port is taken', async () => {
+  it('fails to open if its port is already in use', async () => {
     const nodes = await members(1);
     await open(1, nodes);
     await assert.rejects(open(1, nodes), /EADDRINUSE/);
   });
 
-  it('encrypts, and replaces a connection that falls silent', async () => {
+  it('encrypts packets, and reconnects when a connection stops responding', async () => {
     const [one, two, between] = (await members(3)) as [Member, Member, Member];
     const sockets: Socket[] = [];
     let wire = '';

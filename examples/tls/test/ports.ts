@@ -2,7 +2,10 @@ import { once } from 'node:events';
 import { createServer, type AddressInfo } from 'node:net';
 import type { Member } from '@coterie/sdk';
 
-/** Nodes 1 to `count` on TCP ports that are free now. Connections leave from 127.0.0.1, so they cannot take one. */
+/**
+ * Returns nodes 1 to `count`, each with a TCP port that is currently free. The nodes listen on 127.0.0.2 and outgoing
+ * connections use 127.0.0.1, so an outgoing connection cannot occupy one of these ports.
+ */
 export async function members(count: number): Promise<Member[]> {
   const address = '127.0.0.2';
   const servers = Array.from({ length: count }, () => createServer().listen(0, address));

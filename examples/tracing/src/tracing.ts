@@ -1,7 +1,10 @@
 import { type CallHook, CallHooks, definePlugin, extend, type TraceContext } from '@coterie/sdk';
 import { context, propagation, ROOT_CONTEXT, SpanKind, SpanStatusCode, trace } from '@opentelemetry/api';
 
-/** For programs: the calls of `client.withOptions({ trace: activeTrace })` continue the trace of the active span. */
+/**
+ * Returns the trace context of the active span. A program passes this function to
+ * `client.withOptions({ trace: activeTrace })`, so that its calls continue that trace.
+ */
 export function activeTrace(): TraceContext {
   const carrier = {};
   propagation.inject(context.active(), carrier);
@@ -10,7 +13,7 @@ export function activeTrace(): TraceContext {
 
 const tracing: CallHook = {
   observe({ engine, method, caller, user, operator, essential, trace: parent = {} }) {
-    // One "coterie status" would make hundreds of spans.
+    // Skip diagnostic calls, because a single "coterie status" would create hundreds of spans.
     if (essential) return undefined;
     const span = trace.getTracer('@acme/tracing').startSpan(
       `${engine}/${method}`,

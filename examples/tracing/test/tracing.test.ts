@@ -34,7 +34,7 @@ describe('tracing', () => {
   afterEach(() => exporter.reset());
   after(() => [trace, propagation, context].forEach((api) => api.disable()));
 
-  it("continues the trace of each call's active span", async () => {
+  it('continues the trace of the span that is active when a call is made', async () => {
     let active = ROOT_CONTEXT;
     context.setGlobalContextManager({
       active: () => active,
@@ -65,7 +65,7 @@ describe('tracing', () => {
     );
   });
 
-  it('makes one span for each call, with its user and outcome', async () => {
+  it('creates one span for each call, and records the user and the outcome', async () => {
     const c = cluster({ nodes: 3, plugins: [seats, await pluginIn(new URL('..', import.meta.url))] });
     c.start();
     await c.settled();

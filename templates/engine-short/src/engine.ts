@@ -1,13 +1,16 @@
 import { defineEngine, table } from '@coterie/sdk/define';
 
-/** A rate limiter, to begin with. Each command is a transaction, and all nodes get what it has changed. */
+/**
+ * A rate limiter, which you can replace with your own engine. Each command runs as a transaction, and its changes are
+ * replicated to all nodes.
+ */
 export const __variable__ = defineEngine({
   name: '__name__',__serviceLine__
   tables: { counts: table<number>() },
   schemas: { take: [{ type: 'string' }, { type: 'integer' }, { type: 'integer' }] },
   internal: { forget: ({ counts }, key: string) => counts.delete(key) },
   commands: {
-    /** Whether `key` was taken fewer than `limit` times in its window of `ms` milliseconds. */
+    /** Counts one use of `key`. Returns true for the first `limit` uses in a window of `ms` milliseconds. */
     take({ counts, after }, key: string, limit: number, ms: number) {
       const used = counts.get(key) ?? 0;
       if (used === 0) after(ms, 'forget', key);
@@ -17,5 +20,5 @@ export const __variable__ = defineEngine({
   },
 });
 
-/** What a daemon loads. */
+/** A daemon loads the plugin from this export. */
 export const plugin = __variable__;

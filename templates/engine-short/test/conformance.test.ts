@@ -1,7 +1,7 @@
 import { engineConformance } from '@coterie/testkit';
 import { __variable__ } from '__package__';
 
-/** Partitions, crashes, restarts and malformed input: the nodes have to agree after all of them. */
+/** Checks that the nodes still agree after partitions, crashes, restarts and malformed input. */
 describe('__name__ as an engine', function () {
   this.timeout(60_000);
   const demands = engineConformance({

@@ -5,7 +5,7 @@ import { __variable__ } from '__package__';
 describe('__name__', function () {
   this.timeout(60_000);
 
-  it('has one limit for all nodes, which outlives a node and ends with its window', async () => {
+  it('enforces a shared limit that survives a crash and resets when the window ends', async () => {
     const c = cluster({ nodes: 3, plugins: [__variable__] });
     c.start();
     await c.settled();

@@ -3,18 +3,22 @@ import { Line, SERVICE, Said, Text } from './messages.js';
 
 export type { Line };
 
-/** The board of the cluster, through the daemon of this node. */
+/** A client for the cluster's board. It connects to the daemon on this machine. */
 export class __Name__Client implements AsyncDisposable {
   private constructor(private readonly connection: Connection) {}
 
-  /** @throws CoterieError COTERIE_E_CLIENT_* if there is no daemon, or if it does not have this engine */
+  /**
+   * Connects to the daemon.
+   * @throws CoterieError COTERIE_E_CLIENT_* if no daemon is running, or if the daemon does not run this engine
+   */
   static async connect(options: Omit<ConnectOptions, 'service'> = {}): Promise<__Name__Client> {
     return new __Name__Client(await connect({ ...options, service: SERVICE }));
   }
 
   /**
-   * Adds a line of at most 254 bytes to the board. Resolves with its number once all members have it.
-   * @throws ServiceError with TRY_AGAIN if the cluster is not quorate, or with TIMEOUT if the outcome is unknown
+   * Adds a line of at most 254 bytes to the board. Resolves with the number of the line once all ring members have
+   * received it.
+   * @throws ServiceError with TRY_AGAIN if the node has no quorum, or with TIMEOUT if the outcome is unknown
    */
   async say(text: string): Promise<number> {
     const { number } = await this.connection.call(0, Text, { text }, Said);

@@ -16,13 +16,13 @@ import {
 } from '@coterie/sdk';
 import { Kept, Line, SERVICE, Said, Say, Text } from './messages.js';
 
-/** A board that all nodes share. Programs add lines to it, and all nodes have the same lines in the same order. */
+/** A message board that all nodes share. Programs add lines, and every node holds the same lines in the same order. */
 @ServiceEngine({ name: '__name__', service: SERVICE })
 export class __Name__Engine {
-  /** The shared state. Only deliveries change it, so all members make the same changes. */
+  /** The replicated state. Only delivery handlers change it, so every node makes the same changes. */
   board: Infer<typeof Kept> = { said: 0, lines: [] };
 
-  /** After a partition, all members get the board of the side that was quorate last. */
+  /** When a partition heals, every node receives the board of the side that most recently had quorum. */
   readonly sync = replicate(Kept, {
     snapshot: () => this.board,
     restore: (board) => (this.board = board),
@@ -36,16 +36,19 @@ export class __Name__Engine {
     @inject(Config) private readonly config: Config<{ keep: number }>,
   ) {}
 
-  /** A program of this node adds a line. The request waits while the ring changes or the send queue is full. */
+  /**
+   * Handles a local program's request to add a line. Because of `flowControl`, the request waits while the ring is
+   * changing or the send queue is full.
+   */
   @Request(0, Text, { flowControl: true })
   say({ text }: Infer<typeof Text>, client: Client): void {
     const session = this.sessions.of(client);
-    // A node without quorum refuses lines, because they would be lost when it meets the others.
+    // A node without quorum refuses new lines, because they would be lost when the node rejoins the others.
     const sent = this.cluster.quorate && this.cluster.multicast(0, Say, { session, text });
     if (!sent) client.respond(0, CsError.TRY_AGAIN);
   }
 
-  /** All members get this message, in the same order. */
+  /** Adds the line to the board. Every ring member runs this handler for the same messages in the same order. */
   @Delivery(0, Say)
   said({ session, text }: Infer<typeof Say>, from: NodeId): void {
     const number = this.board.said + 1;
@@ -54,14 +57,14 @@ export class __Name__Engine {
     this.clients.dispatch(0, Line, line);
     const client = this.sessions.client(session);
     if (client === undefined) return;
-    // A partition can lose the line until all members have it, so the answer waits for that.
+    // A partition can lose the line until all ring members have received it, so delay the response until then.
     this.stability.reached((stable) => {
       if (stable) client.respond(0, CsError.OK, Said, { number });
       else client.respond(0, CsError.TIMEOUT);
     });
   }
 
-  /** A new program gets the lines that are on the board. */
+  /** A new program gets the lines that are already on the board as soon as it connects. */
   onConnect(client: Client): void {
     for (const line of this.board.lines) client.dispatch(0, Line, line);
   }

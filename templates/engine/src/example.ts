@@ -1,4 +1,4 @@
-/** `npm run example -- TEXT` adds a line to the board, through the daemon on this machine, and prints all lines. */
+/** `npm run example -- TEXT` connects to the daemon on this machine, adds a line to the board and prints all lines. */
 import { __Name__Client } from './client.js';
 
 await using board = await __Name__Client.connect();

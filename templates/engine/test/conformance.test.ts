@@ -1,7 +1,7 @@
 import { engineConformance } from '@coterie/testkit';
 import { Text, __Name__Engine } from '__package__';
 
-/** These rules apply to all engines with a shared state. */
+/** Every engine with replicated state must pass these tests. */
 describe('__name__ as an engine', function () {
   this.timeout(60_000);
   const demands = engineConformance({

@@ -7,7 +7,7 @@ import { Line, SERVICE, Text, __Name__Engine } from '__package__';
 const plugin = await pluginIn(fileURLToPath(new URL('..', import.meta.url)));
 
 describe('__name__', () => {
-  it('has the same lines in the same order on all nodes', async () => {
+  it('stores the same lines in the same order on all nodes', async () => {
     const c = await started();
     for (const id of [1, 2, 3]) c.node(id).connect(SERVICE).request(0, Text, { text: `from ${id}` });
     assert.ok(await c.runUntil(() => c.nodes.every(({ id }) => texts(c, id).length === 3)));
@@ -15,7 +15,7 @@ describe('__name__', () => {
     assert.deepEqual(texts(c, 3), texts(c, 1));
   });
 
-  it('sends new lines to the programs of all nodes', async () => {
+  it('sends new lines to programs on other nodes', async () => {
     const c = await started();
     const heard: string[] = [];
     c.node(3).connect(SERVICE).onFrame = ({ kind, body }) => {
@@ -27,7 +27,7 @@ describe('__name__', () => {
     assert.deepEqual(heard, ['hello']);
   });
 
-  it('accepts lines only with quorum, and has them on all nodes after a partition', async () => {
+  it('accepts lines only with quorum, and copies them to all nodes when a partition heals', async () => {
     const c = await started();
     c.partition([1], [2, 3]);
     await c.settled();
@@ -52,7 +52,7 @@ describe('__name__', () => {
   });
 });
 
-/** Three nodes that form a ring. Time is simulated, so each run is the same. */
+/** Starts three nodes and waits until they have formed a ring. Time is simulated, so every run behaves the same. */
 async function started(settings = {}): Promise<SimulatedCluster> {
   const c = cluster({ nodes: 3, plugins: [plugin], config: { '__name__': settings } });
   c.start();

@@ -1,8 +1,8 @@
-/* What other plugins import: the type and the token, and nothing of the implementation. */
+/* Other plugins import this file, so it exports only the type and the token, and none of the implementation. */
 import { token } from '@coterie/sdk';
 
 export interface __Name__Service {
-  /** Not deterministic, because each node has its own settings. */
+  /** Returns a greeting for `name`. The result is not deterministic, because each node reads its own settings. */
   greet(name: string): string;
 }
 

@@ -22,7 +22,7 @@ interface Packet {
   readonly to: NodeId;
 }
 
-/** Connects nodes that all run on this machine, each on a UDP port of its own. */
+/** Connects nodes that all run on this machine. Each node uses its own UDP port. */
 export class __Name__Transport implements Transport {
   private members: readonly Member[];
   private socket: Socket | undefined;
@@ -49,7 +49,7 @@ export class __Name__Transport implements Transport {
   async open(events: TransportEvents): Promise<void> {
     const socket = createSocket('udp4');
     socket.bind({ address: HOST, port: this.port(this.context.nodeId) ?? 0, exclusive: true });
-    // Rejects if the port is taken.
+    // This rejects if the port is already in use.
     await once(socket, 'listening');
     if (this.closed) return void socket.close();
     socket.on('error', (error) => this.log.warn(`the socket: ${error.message}`));
@@ -71,7 +71,7 @@ export class __Name__Transport implements Transport {
 
   unicast(to: NodeId, slab: Slab, offset: number, length: number): boolean {
     if (this.port(to) === undefined) return false;
-    // The memory belongs to the ring, so it must not be used again until the packet has been sent.
+    // The slab belongs to the ring. Retain it so that the ring does not reuse it before the packet has been sent.
     slab.retain();
     this.queued.push({ slab, offset, length, to });
     return true;
@@ -83,7 +83,7 @@ export class __Name__Transport implements Transport {
     for (const packet of packets) this.send(packet);
   }
 
-  /** Tokens cannot overtake messages here, because one socket receives both. */
+  /** Does nothing. One socket receives both tokens and messages, so a token cannot overtake a message. */
   drain(): void {}
 
   setMembers(members: readonly Member[]): void {
@@ -105,7 +105,8 @@ export class __Name__Transport implements Transport {
     this.socket = undefined;
     for (const { slab } of this.queued.splice(0)) slab.release();
     if (socket === undefined) return;
-    // The last packet is the leave message, without which the others wait for a timeout.
+    // Wait for pending sends, because the last packet announces that this node is leaving. Without that packet, the
+    // other nodes would have to wait for a timeout.
     await Promise.all(this.sending);
     const closed = once(socket, 'close');
     socket.close();
@@ -127,7 +128,7 @@ export class __Name__Transport implements Transport {
     this.sending.add(sent);
   }
 
-  /** The `ring0_port` of the node; undefined if it is not a member. */
+  /** Returns the node's `ring0_port`, or else `mcastport` plus its id. Returns undefined if the node is unknown. */
   private port(node: NodeId): number | undefined {
     const member = this.members.find(({ nodeId }) => nodeId === node);
     return member && (member.port || this.context.totem.interface.mcastport + node);

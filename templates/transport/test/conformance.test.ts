@@ -1,7 +1,7 @@
 import { transportConformance } from '@coterie/testkit';
 import { members } from './ports.js';
 
-/** The rules that each transport has to follow. */
+/** Every transport must pass these tests. */
 describe('__name__ as a transport', function () {
   this.timeout(60_000);
   const folder = new URL('..', import.meta.url);

@@ -2,7 +2,7 @@ import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import type { Member } from '@coterie/sdk';
 
-/** Nodes 1 to `count` on UDP ports of this machine that are free now. */
+/** Returns nodes 1 to `count`, each with a UDP port that is currently free on this machine. */
 export async function members(count: number): Promise<Member[]> {
   const sockets = Array.from({ length: count }, () => createSocket('udp4'));
   const found: Member[] = [];

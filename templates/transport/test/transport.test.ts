@@ -13,7 +13,7 @@ const log: Logger = {
 const events: TransportEvents = { received: nothing, linkChanged: nothing };
 
 describe('__name__', () => {
-  it('does not open if another program uses the port', async () => {
+  it('fails to open if another program is using the port', async () => {
     const [member] = await members(1);
     assert.ok(member);
     const other = createSocket('udp4');

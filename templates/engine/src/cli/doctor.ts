@@ -1,10 +1,13 @@
 import type { DoctorCheck, Finding } from '@coterie/cli-kit';
 import { MAX_LINE_BYTES } from '../messages.js';
 
-/** Bytes of a board above which its snapshot delays a node that joins. */
+/** If the board is larger than this many bytes, sending its snapshot delays a node that joins. */
 const LARGE = 1024 * 1024;
 
-/** `coterie doctor` runs this. It is not part of the daemon, so it may also read files or connect as a client. */
+/**
+ * `coterie doctor` runs this check. The check runs outside the daemon, so it may also read files or connect to the
+ * daemon as a client.
+ */
 export const check: DoctorCheck = ({ configuration }) => {
   if (configuration === undefined) return [];
   const keep = Number(configuration.section['keep']);

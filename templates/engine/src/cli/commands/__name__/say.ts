@@ -1,13 +1,13 @@
 import { Args, DaemonCommand } from '@coterie/cli-kit';
 import { __Name__Client } from '../../../client.js';
 
-/** `coterie __name__ say TEXT`: the path of this file is the name of the command. */
+/** Implements `coterie __name__ say TEXT`. The path of this file determines the name of the command. */
 export default class Say extends DaemonCommand {
   static override summary = 'Add a line to the board';
   static override args = { text: Args.string({ description: 'The line', required: true }) };
   static override enableJsonFlag = true;
 
-  /** With `--json`, the result is printed instead of the log. */
+  /** With `--json`, the command prints the return value as JSON and omits the output of `this.log`. */
   async run(): Promise<{ number: number }> {
     const { args, flags } = await this.parse(Say);
     await using board = await __Name__Client.connect({ runDir: this.runDir(flags) });
