@@ -5,7 +5,7 @@ import type { Change } from './change.js';
 import { CLUSTER, Replicated, type ReplicatedMap } from './replicated-map.js';
 import { codecOf } from './value-bytes.js';
 
-/** The keys below `cluster.` for other plugins. */
+/** Gives other plugins access to the keys that begin with `cluster.`. */
 export class ClusterMapService implements ClusterMap {
   constructor(
     @inject(Database) private readonly database: Database,
@@ -32,12 +32,15 @@ export class ClusterMapService implements ClusterMap {
     return this.submit({ kind: 'exchange', key, expected, value }, CsError.FAILED_OPERATION);
   }
 
-  /** @param no the answer for which the promise resolves with false */
+  /**
+   * Submits a change, and resolves with true if it succeeds.
+   * @param no the error for which the promise resolves with false instead of rejecting
+   */
   private async submit(change: Change, no?: CsError): Promise<boolean> {
     checked(change.key);
     if ('value' in change) checkRange(change.key, change.value);
     if ('expected' in change) checkRange(change.key, change.expected);
-    // This is deferred, because the caller may be a delivery handler.
+    // Submit the change in a later microtask, because the caller may be a delivery handler.
     await Promise.resolve();
     const error = await new Promise<CsError>((resolve) => this.map.submit(change, resolve));
     if (error === CsError.OK || error === no) return error === CsError.OK;
@@ -57,7 +60,7 @@ function checked(key: string): string {
   );
 }
 
-/** Refuses a value without a type, and a number that would wrap around on the wire. */
+/** Throws if the value has no type, or if it is a number that would overflow its type when it is encoded. */
 function checkRange(key: string, given: DatabaseValue | undefined): void {
   if (given === undefined) return;
   if (codecOf(given?.type)?.check?.(given.value as number | bigint) === undefined)

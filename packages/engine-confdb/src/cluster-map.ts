@@ -21,7 +21,10 @@ import { Proposals } from './proposals.js';
 import { Replicated, type ReplicatedMap } from './replicated-map.js';
 import { newerOf } from './stamp.js';
 
-/** Keeps the keys below `cluster.` the same on all members. Clients use them through cmap. */
+/**
+ * Replicates the cluster map, which consists of the keys that begin with `cluster.`, to all ring members. Clients read
+ * and change these keys through the cmap engine.
+ */
 @ServiceEngine({ name: 'cluster-map', service: 71 })
 export class ClusterMapEngine implements Engine {
   readonly sync: Synchroniser;
@@ -41,13 +44,15 @@ export class ClusterMapEngine implements Engine {
   ) {
     this.proposals = new Proposals(cluster, stability, timers);
     map.connect(this.proposals);
-    // Without a provider there are no epochs, and the larger side would win even if only the other one has written.
+    // Without a quorum provider there are no epochs to show which side of a partition is newer. Unless the maps were
+    // merged, the larger side would win even if only the smaller side had written.
     const merging = database.get('quorum.provider') === undefined ? { merge: newerOf } : {};
     const replication = withLegacyTransfer(cluster, map, logger, (state) =>
       replicate(MapState, { ...state, ...merging }, { onDemand: true }),
     );
     this.replication = replication;
-    // A refused change is not a write. Otherwise nodes would wait for a map that was never written to.
+    // By default, every delivery counts as a write. `onChange` reports the writes itself instead, because a refused
+    // change must not count: nodes would then wait for a map that was never written to.
     this.sync = { ...replication, delivered: () => undefined };
     this.made = counters.counter('made');
     this.refused = counters.counter('refused');
@@ -56,7 +61,8 @@ export class ClusterMapEngine implements Engine {
   @Delivery(CHANGE, ChangeMessage)
   onChange(message: ChangeMessage, from: NodeId): void {
     const { cluster, map } = this;
-    // Its sender knew only that the earlier ring was writable.
+    // Refuse a change from an earlier ring. Its sender knew that the earlier ring was writable, but this ring may not
+    // be.
     const error = message.ring === cluster.view.ring.sequence ? map.apply(message) : CsError.TRY_AGAIN;
     if (error === CsError.OK) this.replication.delivered?.();
     (error === CsError.OK ? this.made : this.refused).value++;

@@ -36,14 +36,14 @@ import { ANNOUNCE, Announcement } from './wire.js';
 const ALL_FLAGS = TrackFlag.add | TrackFlag.delete | TrackFlag.modify | TrackFlag.prefix;
 
 /**
- * Gives clients access to the node's database, and compares the version of its configuration with those of other
- * members (cmap.c).
+ * Gives clients access to the node's database. It also compares this node's configuration version with the versions of
+ * the other ring members (cmap.c).
  */
 @ServiceEngine({ name: 'cmap', service: 0 })
 export class CmapEngine implements Engine {
   readonly responseLimits = RESPONSE_LIMITS;
   readonly sync: ConfigVersion;
-  /** The maps by their numbers. */
+  /** The maps that a client can select, indexed by {@link MapNumber}. */
   private readonly maps: readonly KeyMap[];
 
   constructor(
@@ -90,7 +90,10 @@ export class CmapEngine implements Engine {
     change(client, MapRequest.delete, key, { kind: 'delete', key });
   }
 
-  /** Sets or deletes a key if it has the value that the client expects. corosync does not have this request. */
+  /**
+   * Sets or deletes a key, but only if its current value is the value that the client expects (compare-and-swap). This
+   * request does not exist in corosync.
+   */
   @Request(MapRequest.exchange, lib.Exchange)
   exchange({ key, ...request }: Infer<typeof lib.Exchange>, client: Client<Session>): void {
     const value = valueFromBytes(request.type, request.value);
@@ -139,7 +142,7 @@ export class CmapEngine implements Engine {
     client.respond(MapRequest.endIteration, known ? CsError.OK : CsError.BAD_HANDLE);
   }
 
-  /** An empty key stands for all keys. */
+  /** Starts to track changes to a key or a prefix. An empty key stands for all keys. */
   @Request(MapRequest.track, lib.Track, { readOnly: true, essential: true, unmonitoredIf: isReadiness })
   track({ key, flags, handle: clientHandle }: Infer<typeof lib.Track>, client: Client<Session>): void {
     if ((flags & ~ALL_FLAGS) !== 0) return client.respond(MapRequest.track, CsError.INVALID_PARAM);
@@ -160,7 +163,7 @@ export class CmapEngine implements Engine {
     client.respond(MapRequest.endTracking, CsError.OK, lib.ClientHandle, { handle: clientHandle });
   }
 
-  /** Selects a map. This fails while iterators or trackers of the current map are open. */
+  /** Selects the map that later requests use. Fails with BUSY while the client has open iterators or trackers. */
   @Request(MapRequest.selectMap, lib.SelectMap, { readOnly: true, essential: true })
   selectMap({ map }: Infer<typeof lib.SelectMap>, client: Client<Session>): void {
     const session = client.state;
@@ -172,7 +175,10 @@ export class CmapEngine implements Engine {
   }
 }
 
-/** Reports a read-only key before an invalid value (undefined), as cmap.c does. */
+/**
+ * Makes a change and responds with the result. `wanted` is undefined if the client sent an invalid value. As in cmap.c,
+ * the error for a read-only key takes precedence over the error for an invalid value.
+ */
 function change(client: Client<Session>, response: number, key: string, wanted: Change | undefined): void {
   const { map } = client.state;
   if (!map.writable(key, client)) return client.respond(response, CsError.ACCESS);
@@ -195,7 +201,10 @@ function notify(client: Client<Session>, handle: bigint, flags: number, change: 
   });
 }
 
-/** A member follows these keys for its program, which a call hook must not keep from becoming ready. */
+/**
+ * Returns whether a member tracks this key to tell its program when the node is ready. Requests for such keys bypass
+ * the call hooks, so that a hook cannot prevent the program from becoming ready.
+ */
 function isReadiness({ key }: Infer<typeof lib.Key>): boolean {
   return key.startsWith('runtime.state.');
 }

@@ -13,16 +13,18 @@ import { CLUSTER, type ReplicatedMap } from './replicated-map.js';
 import { valueToBytes } from './value-bytes.js';
 
 const STATISTICS = 'stats.';
-/** If a client sets a key below this one, the executive resets its counters (corosync-cmapctl -C). */
+/** When a client sets a key with this prefix, the executive resets the counters that it names (corosync-cmapctl -C). */
 const CLEAR = 'stats.clear.';
-/** The counters that can be reset. Longer names with the same start are accepted too, as in stats_map_set. */
+/**
+ * The groups of counters that can be reset. As in stats_map_set, any name that begins with one of these is accepted.
+ */
 const clearable = ['knet', 'ipc', 'totem', 'schedmiss', 'all'];
-/** The keys below this one give other users access to the daemon. */
+/** Keys with this prefix grant other users access to the daemon. */
 const ACCESS_RIGHTS = 'uidgid.';
-/** More deletions of shared keys at a time could overflow the ring's send queue. */
+/** The maximum number of deletions in progress. Deleting more shared keys at a time could overflow the send queue. */
 const MAX_DELETIONS_IN_FLIGHT = 1024;
 
-/** The part of the database that a client has selected, with its rules. */
+/** A part of the database that a client can select, together with the rules for reading and changing it. */
 export abstract class KeyMap {
   constructor(protected readonly database: Database) {}
 
@@ -30,12 +32,12 @@ export abstract class KeyMap {
   /** Whether this client may change the key. */
   abstract writable(key: string, client: Client): boolean;
   /**
-   * Makes a change that the client is allowed to make. `done` gets the result, for shared keys once all members have
-   * made the change.
+   * Makes a change, which {@link writable} must already have allowed, and calls `done` with the result. For a shared
+   * key, `done` is called once all ring members have received the change.
    */
   abstract change(change: Change, done: ChangeDone): void;
 
-  /** Deletes these keys. `done` gets the last error, or OK. */
+  /** Deletes these keys, and then calls `done` with the last error that occurred, or with OK. */
   deleteAll(keys: readonly string[], done: (error: CsError) => void): void {
     let [sent, ended] = [0, 0];
     let result: CsError = CsError.OK;
@@ -63,7 +65,7 @@ export abstract class KeyMap {
     return this.database.keys(prefix).filter((key) => this.shows(key));
   }
 
-  /** Returns whether a tracker may have these flags of {@link TrackFlag}. */
+  /** Returns whether this map supports a tracker with this combination of {@link TrackFlag} flags. */
   trackable(_flags: number): boolean {
     return true;
   }
@@ -75,7 +77,7 @@ export abstract class KeyMap {
   }
 }
 
-/** All keys but the statistics. Keys below `cluster.` change on all members. */
+/** The map of all keys except the statistics. Changes to keys that begin with `cluster.` apply to all ring members. */
 export class Configuration extends KeyMap {
   constructor(
     database: Database,
@@ -109,7 +111,7 @@ function isTooLarge(change: Change): boolean {
   return 'value' in change && valueToBytes(change.value).length > MAX_VALUE_BYTES;
 }
 
-/** Only the keys below `cluster.`. */
+/** The map that contains only the keys that begin with `cluster.`. */
 export class ClusterPart extends Configuration {
   protected override shows(key: string): boolean {
     return key.startsWith(CLUSTER);
@@ -129,7 +131,7 @@ export class Statistics extends KeyMap {
     done(apply(this.database, { ...change, key: CLEAR + what }));
   }
 
-  /** A prefix can only be tracked for keys that are added or deleted. */
+  /** A tracker of a prefix must ask for both additions and deletions. It is not notified of modified values. */
   override trackable(flags: number): boolean {
     const both = TrackFlag.add | TrackFlag.delete;
     return (flags & TrackFlag.prefix) === 0 || (flags & both) === both;

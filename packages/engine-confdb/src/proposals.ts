@@ -9,17 +9,22 @@ import {
 import type { Change, ChangeDone } from './change.js';
 import { CHANGE, ChangeMessage, encodeChange } from './cluster-wire.js';
 
-/** The longest value (ICMAP_MAX_VALUE_LEN), with the NUL of a string. */
+/** The maximum length of a value in bytes (ICMAP_MAX_VALUE_LEN), plus one for the NUL that terminates a string. */
 const MAX_VALUE_BYTES = 16 * 1024 + 1;
-/** A quorate ring is writable when its members have saved the epoch. Changes wait for that, within these limits. */
+/**
+ * A ring with quorum accepts writes only after its members have saved the new epoch. Until then, changes are queued.
+ * These constants limit how long they wait and how many can wait.
+ */
 const EPOCH_TIMEOUT_MS = 2000;
 const MAX_QUEUED = 1024;
 
-/** Sends this node's changes of the cluster map, and answers each when all members have it. */
+/**
+ * Sends this node's changes to the cluster map, and reports each result once all ring members have received the change.
+ */
 export class Proposals {
   private readonly queued: (readonly [ChangeMessage, ChangeDone])[] = [];
   private readonly timer: Timer;
-  /** The sequence of the ring on which waiting changes have timed out. */
+  /** The sequence number of the ring in which queued changes last timed out. */
   private timedOutIn = 0;
   /** The changes that were sent but not yet delivered, by serial number. */
   private readonly sent = new Map<number, ChangeDone>();
@@ -38,8 +43,8 @@ export class Proposals {
   }
 
   /**
-   * Submits a change. TRY_AGAIN means that nothing has changed. TIMEOUT means that the ring was partitioned, and the
-   * change may or may not persist.
+   * Submits a change, and calls `done` with the result. TRY_AGAIN means that nothing has changed. TIMEOUT means that
+   * the ring was partitioned, so the change may or may not persist.
    */
   submit(change: Change, done: ChangeDone): void {
     const { cluster, queued, timer } = this;
@@ -54,12 +59,15 @@ export class Proposals {
       this.flush();
       return this.send(message, done);
     }
-    // Copies, because the memory of the request will be used again.
+    // Copy the values, because the memory of the request will be reused.
     queued.push([{ ...message, value: new Uint8Array(value), expected: new Uint8Array(expected) }, done]);
     if (!timer.running) timer.start(EPOCH_TIMEOUT_MS);
   }
 
-  /** A refusal waits too, because it may depend on an earlier change that can still be lost. */
+  /**
+   * Reports the result of a delivered change once the change is stable. Even a refusal must wait, because it may have
+   * been caused by an earlier change that can still be lost.
+   */
   delivered(number: number, error: CsError, value: DatabaseValue | undefined): void {
     const done = this.sent.get(number);
     if (done === undefined) return;

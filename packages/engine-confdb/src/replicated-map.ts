@@ -6,16 +6,16 @@ import type { Proposals } from './proposals.js';
 import type { Stamp } from './stamp.js';
 import { valueFromBytes, valueToBytes } from './value-bytes.js';
 
-/** The keys that start with this are the same on all members. */
+/** The prefix of the keys that all ring members share. */
 export const CLUSTER = 'cluster.';
-/** The maximum size of all keys and values together. Members transfer them all when partitions merge. */
+/** The maximum total size of all keys and values. It is limited because the whole map is sent when partitions merge. */
 const MAX_BYTES = 4 * 1024 * 1024;
 
 export const Replicated = token<ReplicatedMap>('ReplicatedMap');
 
 /**
- * The part of the database that all members share. A change goes through the ring, and all members make it when it is
- * delivered. So all make the same changes in the same order.
+ * The part of the database that all ring members share. Each change is sent through the ring, and every node applies it
+ * on delivery, so all nodes apply the same changes in the same order.
  */
 export class ReplicatedMap implements ReplicatedState<MapState>, TransferredMap {
   stamp: Stamp = { quorateIn: 0, changes: 0 };
@@ -42,7 +42,10 @@ export class ReplicatedMap implements ReplicatedState<MapState>, TransferredMap 
     return { ...this.stamp, entries };
   }
 
-  /** @throws TypeError for a map that no member can have */
+  /**
+   * Replaces the map with another node's snapshot.
+   * @throws TypeError if the snapshot contains an invalid key or value, or is too large
+   */
   restore({ quorateIn, changes, entries }: MapState): void {
     const values = new Map<string, DatabaseValue>();
     let bytes = 0;
@@ -72,7 +75,7 @@ export class ReplicatedMap implements ReplicatedState<MapState>, TransferredMap 
     this.stamp = { ...this.stamp, quorateIn: ring };
   }
 
-  /** Adopts another member's map. Trackers get the differences. */
+  /** Replaces the map with another node's map. Trackers are notified of the differences. */
   adopt(stamp: Stamp, entries: ReadonlyMap<string, DatabaseValue>): void {
     for (const key of this.database.keys(CLUSTER)) if (!entries.has(key)) this.database.delete(key);
     for (const [key, value] of entries) apply(this.database, { kind: 'set', key, value });

@@ -1,6 +1,6 @@
 import type { KeyMap } from './key-map.js';
 
-/** The maximum numbers of iterators and trackers for each connection. */
+/** The maximum number of iterators, and of trackers, that one connection may have open. */
 const MAX_ITERATORS = 64;
 const MAX_TRACKERS = 1024;
 
@@ -9,7 +9,7 @@ interface Tracking {
   readonly stop: () => void;
 }
 
-/** The state of one connection: its map, iterators and trackers. */
+/** The state of one connection: the map that it has selected, and its open iterators and trackers. */
 export class Session {
   private readonly iterations = new Map<number, Iterator<string, undefined>>();
   private readonly trackings = new Map<number, Tracking>();
@@ -21,14 +21,16 @@ export class Session {
     return this.iterations.size === 0 && this.trackings.size === 0;
   }
 
-  /** Begins an iteration over the current keys and returns its handle; undefined if too many are open. */
+  /** Begins to iterate over the current keys. Returns a handle, or undefined if too many iterators are open. */
   iterate(prefix: string): number | undefined {
     if (this.iterations.size >= MAX_ITERATORS) return undefined;
     this.iterations.set(++this.handles, this.existing(this.map.keys(prefix)));
     return this.handles;
   }
 
-  /** Returns the next key that still exists, or null after the last one; undefined if there is no such handle. */
+  /**
+   * Returns the next key that still exists. Returns null after the last key, and undefined if the handle is unknown.
+   */
   next(handle: number): string | null | undefined {
     const iteration = this.iterations.get(handle);
     return iteration && (iteration.next().value ?? null);
@@ -42,14 +44,14 @@ export class Session {
     return this.iterations.delete(handle);
   }
 
-  /** Starts a tracker and returns its handle; undefined if too many are open. */
+  /** Starts a tracker. Returns its handle, or undefined if too many trackers are open. */
   track(clientHandle: bigint, start: () => () => void): number | undefined {
     if (this.trackings.size >= MAX_TRACKERS) return undefined;
     this.trackings.set(++this.handles, { clientHandle, stop: start() });
     return this.handles;
   }
 
-  /** Ends a tracker and returns the client's own handle of it; undefined if there is no such handle. */
+  /** Ends a tracker. Returns the handle that the client chose for it, or undefined if `handle` is unknown. */
   endTracking(handle: number): bigint | undefined {
     const tracking = this.trackings.get(handle);
     tracking?.stop();

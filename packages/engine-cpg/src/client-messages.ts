@@ -16,7 +16,7 @@ import { groupName, unboundedName } from './group-name.js';
 
 export { unbounded } from './group-name.js';
 
-/** Requests of clients (include/corosync/ipc_cpg.h, req_cpg_types). */
+/** The ids of the requests that clients send (include/corosync/ipc_cpg.h, req_cpg_types). */
 export const ClientRequest = {
   JOIN: 0,
   LEAVE: 1,
@@ -33,7 +33,7 @@ export const ClientRequest = {
   PARTIAL_MCAST: 12,
 } as const;
 
-/** Responses and events for clients (res_cpg_types). */
+/** The ids of the responses that clients receive. They share one range with the ids of events (res_cpg_types). */
 export const ClientResponse = {
   JOIN: 0,
   LEAVE: 1,
@@ -53,8 +53,8 @@ export const ClientEvent = {
   RING: 13,
   PARTIAL_DELIVER: 17,
   /**
-   * Only Coterie has this event. It precedes a message with safe delivery, for clients that have set
-   * {@link TELL_STABLE}.
+   * Tells a client whether the next message, which was sent with safe delivery, is stable. This event does not exist in
+   * corosync, and only clients that have set {@link TELL_STABLE} receive it.
    */
   STABLE: 64,
 } as const;
@@ -72,30 +72,36 @@ export const MAX_MESSAGE = 1048576 - 1024;
 export const MAX_MEMBERS = 128;
 
 /**
- * A flag of join requests: send the members of the ring after the first configuration
- * (CPG_MODEL_V1_DELIVER_INITIAL_TOTEM_CONF).
+ * A flag in a join request. It asks the engine to send the list of ring members after the group's first configuration
+ * event (CPG_MODEL_V1_DELIVER_INITIAL_TOTEM_CONF).
  */
 export const DELIVER_RING = 1;
 
-/** A flag of Coterie's own clients, which asks whether each message with safe delivery is stable. */
+/**
+ * A flag in a join request that only Coterie's clients set. It asks the engine to report whether each message with safe
+ * delivery is stable.
+ */
 export const TELL_STABLE = 0x10000;
 
 /** The delivery guarantees that a sender may request (cpg_guarantee_t). corosync treats all of them as agreed. */
 export const Guarantee = { AGREED: 2, SAFE: 3 } as const;
 
-/** The place of a fragment in its message (lib_cpg_partial_types). */
+/** The position of a fragment within its message (lib_cpg_partial_types). */
 export const Fragment = { FIRST: 1, CONTINUED: 2, LAST: 3 } as const;
 
-/** The range of an iteration (cpg_iteration_type_t). */
+/** Selects what an iteration returns: group names, one group or all groups (cpg_iteration_type_t). */
 export const IterationType = { NAMES: 1, ONE_GROUP: 2, ALL: 3 } as const;
 
 export const Join = message({ group: unboundedName, pid: slot(u32), flags: slot(u32) });
 export const Leave = message({ group: unboundedName, pid: slot(u32) });
 
-/* A message with data has two codecs: the head is encoded before the data, and the whole message is decoded. */
+/*
+ * Each message that carries data has two codecs. The sender encodes only the head and appends the data to it. The
+ * receiver decodes the whole message.
+ */
 
 const mcast = { error: padding(8), guarantee: slot(u32), length: slot(u32) };
-/** Follows a 24-byte header, as {@link PartialMcastRequest} does. */
+/** As in {@link PartialMcastRequest}, an unused error field extends the header to 24 bytes. */
 export const McastRequestHead = message(mcast);
 export const McastRequest = message({ ...mcast, data: bytes('length') });
 
@@ -110,7 +116,7 @@ export const PartialMcastRequestHead = message(partialMcast);
 export const PartialMcastRequest = message({ ...partialMcast, data: bytes('length') });
 export type PartialMcastRequest = Infer<typeof PartialMcastRequest>;
 
-/** A process in a list. `reason` is 0 if it has neither joined nor left. */
+/** One entry in a list of processes. `reason` is 0 if the process has neither just joined nor just left. */
 export const Address = struct({ nodeId: slot(u32), pid: slot(u32), reason: slot(u32) });
 export type Address = Infer<typeof Address>;
 
@@ -118,7 +124,8 @@ export const MembershipRequest = message({ group: unboundedName });
 export const MembershipResponse = message({ count: slot(u32), members: array(Address, MAX_NODES, 'count') });
 
 /**
- * The client has created the buffer as a file of this size, at this NUL-terminated path (mar_req_coroipcc_zc_alloc_t).
+ * Registers a shared buffer. The client has already created the buffer as a file of `size` bytes at `path`, which is
+ * NUL-terminated (mar_req_coroipcc_zc_alloc_t).
  */
 export const ZeroCopyAllocate = message({ size: u64, path: bytes(128) });
 export const ZeroCopyFree = message({ size: u64, handle: u64 });
@@ -128,7 +135,7 @@ export const LocalGetResponse = message({ nodeId: slot(u32) });
 
 export const IterationRequest = message({ group: unboundedName, type: slot(u32) });
 export const IterationHandle = message({ handle: u64 });
-/** In an iteration over names, node and pid are 0. */
+/** One result of an iteration. In an iteration over group names, `nodeId` and `pid` are 0. */
 export const IterationItem = message({ group: groupName, nodeId: u32, pid: u32 });
 export type IterationItem = Infer<typeof IterationItem>;
 

@@ -10,26 +10,29 @@ import { Iterations } from './iterations.js';
 import { SharedBuffers } from './shared-buffers.js';
 
 /**
- * The state of a connection and its one group (exec/cpg.c, enum cpd_state). It is `joining` or `leaving` from the
- * request until the message has come back from the ring. A connection that has left stays `left`, because it cannot
- * join again.
+ * A connection's progress in joining and leaving its group (exec/cpg.c, enum cpd_state). The state is `joining` or
+ * `leaving` from the client's request until the ring delivers the corresponding message. A connection that has left
+ * stays in the state `left`, because it cannot join again.
  */
 export type ConnectionState = 'unjoined' | 'joining' | 'joined' | 'leaving' | 'left';
 
 /** The connection of a local process to the engine. */
 export class Connection {
   state: ConnectionState = 'unjoined';
-  /** The name of the group, from the state `joining` on. */
+  /** The name of the group. It is set when the state becomes `joining`. */
   group = '';
   pid = 0;
-  /** Whether the client still has to get the ring's members, which it has asked for. */
+  /** Whether the client has asked for the list of ring members and has not received it yet. */
   wantsRing = false;
-  /** Whether the client is told if a message with safe delivery is stable. */
+  /** Whether the client has asked to be told if each message with safe delivery is stable. */
   reportsStable = false;
   readonly iterations = new Iterations();
   readonly buffers: SharedBuffers;
 
-  /** The number of configurations sent to the client, and its value when the current fragmented message began. */
+  /**
+   * The number of configuration events sent to the client so far, and that number at the time when the client began its
+   * current fragmented message.
+   */
   private configurations = 0;
   private configurationsAtFirst = 0;
   /** The size in bytes of the current fragmented message. */
@@ -60,9 +63,9 @@ export class Connection {
   }
 
   /**
-   * Checks whether a fragment can be sent. If the group has changed since the first one, the answer is INTERRUPT,
-   * because the members could not assemble the message. Lengths are checked here because a receiving libcpg does not
-   * check them.
+   * Checks whether a fragment can be sent. Returns INTERRUPT if the group has changed since the message's first
+   * fragment, because the group's members could then not assemble the message. This method also checks the lengths,
+   * because libcpg does not check them when it receives the fragments.
    */
   fragment({ type, total, data }: PartialMcastRequest): CsError {
     if (type === Fragment.FIRST) {

@@ -3,17 +3,21 @@ import { identity } from './local-processes.js';
 import { Membership, Reason, RingMessage } from './ring-messages.js';
 
 /**
- * Announces processes of this node that have ended without leaving. Each one stays in this list until its
- * announcement has come back from the ring. An announcement waits for the end of synchronisation, because messages of
- * that time overtake those queued before it, which may include a join. And if a leave follows the sender's join list,
- * corosync nodes keep the process, because they add the processes of join lists last.
+ * Tells the ring about local processes that have ended without leaving their group. Each process stays in this list
+ * until the ring has delivered its announcement.
+ *
+ * An announcement waits until synchronisation has ended, for two reasons:
+ * - Messages that are sent during synchronisation overtake messages that were queued earlier, so the announcement could
+ *   overtake the join of the same process.
+ * - corosync nodes add the processes from join lists at the end of synchronisation. They would therefore keep a process
+ *   whose leave arrived after its node's join list.
  */
 export class Departures {
   private readonly waiting = new Set<string>();
 
   constructor(private readonly outbox: Outbox) {}
 
-  /** Whether the end of this process still has to be announced. */
+  /** Returns whether the announcement that this process has ended has yet to be delivered. */
   has(group: string, pid: number): boolean {
     return this.waiting.has(identity(group, pid));
   }

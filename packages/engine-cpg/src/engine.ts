@@ -65,12 +65,13 @@ import {
 } from './ring-messages.js';
 import { GroupSynchroniser } from './synchronisation.js';
 
-/** The maximum number of processes on this node. All of them must fit into one join list. */
+/** The maximum number of group members on this node. The limit ensures that all of them fit into one join list. */
 const MAX_LOCAL = Math.floor((MAX_MESSAGE - 24) / 144);
 
 /**
- * Closed process groups: ordered multicast in named groups of processes. All members see the same sequence of messages
- * and changes (corosync's cpg, service 2). A connection joins one group.
+ * Implements closed process groups (corosync's cpg, service 2). Processes join named groups and multicast messages to
+ * them. All members of a group see the same sequence of messages and membership changes. Each connection can join one
+ * group.
  */
 @ServiceEngine({ name: 'cpg', service: 2 })
 export class CpgEngine implements Engine {
@@ -83,7 +84,7 @@ export class CpgEngine implements Engine {
   private readonly notices: Notices;
   private readonly unknownSender: Counter;
   private readonly refused: Counter;
-  /** The buffer for zero-copy messages, which is allocated for the first one. */
+  /** The buffer into which zero-copy messages are read. It is allocated when the first such message is sent. */
   private shared: Uint8Array | undefined;
 
   constructor(
@@ -137,8 +138,8 @@ export class CpgEngine implements Engine {
   }
 
   /**
-   * Checks a join in the same order as corosync. The last two checks are limits of the wire and of libcpg that corosync
-   * ignores.
+   * Checks a join request in the same order as corosync does. The last two checks enforce limits of the wire format and
+   * of libcpg, which corosync does not enforce.
    */
   private checkJoin(connection: Connection, group: string, pid: number): CsError {
     if (this.local.find(group, pid) !== undefined) return CsError.EXIST;
@@ -153,7 +154,7 @@ export class CpgEngine implements Engine {
     return CsError.OK;
   }
 
-  /** Ignores the pid of the request. After a fork it differs from that of the member. */
+  /** Leaves the group. The pid in the request is ignored, because after a fork it differs from the pid that joined. */
   @Request(ClientRequest.LEAVE, Leave, { flowControl: true })
   leave(request: Infer<typeof Leave>, client: Client<Connection>): void {
     const connection = client.state;
@@ -175,7 +176,7 @@ export class CpgEngine implements Engine {
     if (!allowed || !this.send(connection, data, guarantee)) this.refused.value++;
   }
 
-  /** Returns false if the send queue is full (backpressure). */
+  /** Multicasts a message to the group. Returns false if the send queue is full (backpressure). */
   private send(connection: Connection, data: Uint8Array, guarantee: number): boolean {
     const { client, group, pid } = connection;
     const { nodeId: sourceNode } = this.cluster;
@@ -184,8 +185,8 @@ export class CpgEngine implements Engine {
   }
 
   /**
-   * C programs that request safe delivery have always had agreed delivery, so they get it only if the configuration
-   * enables it.
+   * Chooses between safe and agreed delivery. C programs that request safe delivery have always received agreed
+   * delivery, so they receive safe delivery only if the configuration enables it.
    */
   private sender({ reportsStable }: Connection, guarantee: number): Pick<Cluster, 'multicast'> {
     const allowed = reportsStable || this.config?.section.safe === 'yes';
@@ -194,7 +195,8 @@ export class CpgEngine implements Engine {
   }
 
   /**
-   * The client reads nothing until its last fragment is accepted, so it can be made to wait only before the first one.
+   * Sends one fragment of a long message. `paced` delays a request while its client is slow to read events. Only the
+   * first fragment may be delayed, because the client then reads nothing until its last fragment has been accepted.
    */
   @Request(ClientRequest.PARTIAL_MCAST, PartialMcastRequest, {
     flowControl: true,
@@ -258,7 +260,10 @@ export class CpgEngine implements Engine {
     client.respond(ClientResponse.ITERATION_FINALIZE, ended ? CsError.OK : CsError.BAD_HANDLE);
   }
 
-  /** Programs that may only read are in no group, but libcpg ends every connection with this request. */
+  /**
+   * Ends the connection's membership. The request is marked `readOnly` because libcpg sends it at the end of every
+   * connection, even for programs that have only read access and so belong to no group.
+   */
   @Request(ClientRequest.FINALIZE, empty, { flowControl: true, readOnly: true })
   finalize(_: undefined, client: Client<Connection>): void {
     client.respond(ClientResponse.FINALIZE, CsError.OK);
@@ -266,8 +271,8 @@ export class CpgEngine implements Engine {
   }
 
   /**
-   * libcpg ignores the type of this response and of the one to freeing. corosync sends both with the id of a join
-   * response.
+   * Registers a shared buffer. As in corosync, the responses to this request and to ZERO_COPY_FREE carry the id of a
+   * join response. libcpg ignores that id.
    */
   @Request(ClientRequest.ZERO_COPY_ALLOCATE, ZeroCopyAllocate)
   zeroCopyAllocate({ path }: Infer<typeof ZeroCopyAllocate>, client: Client<Connection>): void {
@@ -330,7 +335,10 @@ export class CpgEngine implements Engine {
     this.pass(group, listeners, ClientEvent.PARTIAL_DELIVER, PartialDeliverHead, head, data);
   }
 
-  /** Passes a message to the clients, now or when the messages held before it are stable. */
+  /**
+   * Passes a message to the local clients. If the message uses safe delivery, or if earlier events of its group are
+   * being held, it is held until it can be passed on in order.
+   */
   private pass<T>(
     group: string,
     listeners: readonly Connection[],
@@ -358,14 +366,14 @@ export class CpgEngine implements Engine {
     } else for (const { client } of listeners) client.dispatch(id, codec, head, data);
   }
 
-  /** Each node uses its own down list, so those of other members are ignored. */
+  /** Ignores the down lists of other nodes, because each node works out for itself which nodes have left. */
   @Delivery(RingMessage.DOWN_LIST, raw)
   @Delivery(RingMessage.DOWN_LIST_OLD, raw)
   ignore(_message: Uint8Array, _from: NodeId): void {}
 
   /**
-   * Returns whether the sender's node has a member in the group, without which it may not send. Such a message can
-   * arrive if it was queued before this node saw that node leave.
+   * Returns whether the sending node has a process in the group. A node without such a process may not send to the
+   * group, but its message can still arrive if it was queued before this node saw the sender leave.
    */
   private known(group: string, from: NodeId): boolean {
     const known = this.groups.find(group)?.hasNode(from) ?? false;
@@ -377,7 +385,7 @@ export class CpgEngine implements Engine {
     return this.cluster.multicast(fn, Membership, { group, pid, reason });
   }
 
-  /** Ends a membership. The connection gets no more events. */
+  /** Removes the connection from its group. The connection receives no further events. */
   private depart(connection: Connection): void {
     const { member, group, pid } = connection;
     this.local.remove(connection);

@@ -26,12 +26,12 @@ import { encodeName } from './client/names.js';
 import { unbounded } from './group-name.js';
 
 const SERVICE = 2;
-/** No program has this pid. */
+/** The pid with which plugins join a group. No real process has this pid. */
 const PLUGIN_PID = 0;
 const RETRY_MS = 100;
 const MAX_UNSENT_BYTES = 16 * 1024 * 1024;
 
-/** Process groups for other plugins. Each membership is a client of the engine, as that of a program is. */
+/** Provides process groups to other plugins. Each membership connects to the engine as a client, like a program. */
 export class GroupsService {
   private readonly soon: Soon;
 
@@ -58,7 +58,10 @@ export class GroupsService {
     }
   }
 
-  /** Never resolves if the owner ends first: a rejection would make a caller spin that joins again after each error. */
+  /**
+   * Waits for the given time. If the owner ends first, the promise never settles. Rejecting it would cause a busy loop
+   * in a caller that joins again after every error.
+   */
   private pause(owner: Owner, milliseconds: number): Promise<void> {
     return new Promise((resolve) => {
       const timer = this.timers.timer(() => {
@@ -82,11 +85,11 @@ function boundTo(owner: Owner, listener: GroupListener): GroupListener {
 
 class Membership implements ProcessGroupMember {
   private readonly link: LocalLink;
-  /** The fragments of the long messages that programs are sending, by node and pid. */
+  /** The fragments received so far of each long message, keyed by the sender's node id and pid. */
   private readonly fragments = new Map<string, Uint8Array[]>();
   private readonly disown: () => void;
   private isOver = false;
-  /** Rejects `join` if the connection ends first. */
+  /** Rejects the promise of `join` if the connection ends before the engine has responded. */
   private failJoin: ((reason: Error) => void) | undefined;
 
   constructor(router: ClientRouter, soon: Soon, owner: Owner, listener: GroupListener) {
@@ -104,7 +107,7 @@ class Membership implements ProcessGroupMember {
     link.on(ClientEvent.PARTIAL_DELIVER, PartialDeliver, ({ data, nodeId, pid, type, total }) => {
       const sender = `${nodeId}.${pid}`;
       if (type === Fragment.FIRST) this.fragments.set(sender, []);
-      // There are none if the message began before this member joined.
+      // No fragments are recorded if the message began before this member joined.
       const parts = this.fragments.get(sender);
       parts?.push(data);
       if (parts === undefined || type !== Fragment.LAST) return;
@@ -118,7 +121,7 @@ class Membership implements ProcessGroupMember {
     });
   }
 
-  /** @param name in the engine's form, with one character for each byte */
+  /** @param name the group's name as the engine stores it, with one character per byte */
   join(name: string, group: string): Promise<this> {
     return new Promise((resolve, reject) => {
       this.failJoin = reject;

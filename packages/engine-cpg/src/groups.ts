@@ -1,19 +1,19 @@
 import type { GroupProcess, NodeId } from '@coterie/sdk';
 
-/** A member of a process group. `pid` is the number with which the process has joined. */
+/** A member of a process group. `pid` is the process id that the member gave when it joined. */
 export type Process = GroupProcess;
 
-/** Compares two processes by node and then by pid, which is their order in a group (exec/cpg.c, do_proc_join). */
+/** Orders processes by node id and then by pid, as they are listed in a group (exec/cpg.c, do_proc_join). */
 function compare(a: Process, b: Process): number {
   return a.nodeId - b.nodeId || a.pid - b.pid;
 }
 
-/** A named group with at least one process in the ring. */
+/** A named process group. It exists while at least one process in the ring belongs to it. */
 export class Group {
   private readonly sorted: Process[] = [];
   private readonly perNode = new Map<NodeId, number>();
 
-  /** @param name up to 128 bytes, with one character for each byte */
+  /** @param name the group's name of up to 128 bytes, stored as one character per byte */
   constructor(readonly name: string) {}
 
   /** The processes in order of node id and pid. */
@@ -21,7 +21,7 @@ export class Group {
     return this.sorted;
   }
 
-  /** Whether a process of the node is in the group. */
+  /** Returns whether the group contains a process that runs on the given node. */
   hasNode(nodeId: NodeId): boolean {
     return this.perNode.has(nodeId);
   }
@@ -58,7 +58,7 @@ export class Group {
   }
 }
 
-/** All process groups of the ring, as this node knows them. They are the same on all synchronised members. */
+/** This node's copy of all process groups in the ring. After synchronisation, every ring member holds the same copy. */
 export class Groups implements Iterable<Group> {
   private readonly byName = new Map<string, Group>();
 
@@ -94,8 +94,8 @@ export class Groups implements Iterable<Group> {
   }
 
   /**
-   * Removes all processes for which `gone` is true. Returns them by group, in the order of the bytes of the groups'
-   * names.
+   * Removes all processes for which `gone` returns true. Returns the removed processes by group, with the groups sorted
+   * by the bytes of their names.
    */
   removeWhere(gone: (process: Process, group: string) => boolean): Map<string, Process[]> {
     const changes = new Map<string, Process[]>();

@@ -2,14 +2,14 @@ import type { NodeId } from '@coterie/sdk';
 import type { Address } from './client-messages.js';
 import type { Connection } from './connection.js';
 
-/** A change of a group, and the connections that are notified of it. */
+/** A change in a group's membership, together with the connections that must be notified of it. */
 export interface Change {
   /** The members after the change. */
   readonly members: readonly Address[];
   readonly joined: readonly Address[];
   readonly left: readonly Address[];
   readonly listeners: readonly Connection[];
-  /** The connections that get the events after the change. */
+  /** The connections that remain in the group, and so receive the events that follow the change. */
   readonly remaining: readonly Connection[];
 }
 
@@ -18,7 +18,8 @@ export type Known = Pick<Change, 'members' | 'remaining'>;
 
 interface Message {
   /**
-   * Whether the message is stable, or undefined until that is known. It is true for a message without safe delivery.
+   * Whether the message is stable, or undefined while that is not yet known. It is always true for a message that does
+   * not use safe delivery.
    */
   settled: boolean | undefined;
   readonly send: (stable: boolean) => void;
@@ -32,10 +33,12 @@ interface Queue {
 }
 
 /**
- * Holds back the events of groups that wait for a message with safe delivery. The engine has already handled them, and
- * only its programs get them later. If the ring changes before the message is known to be stable, it is delivered after
- * the configuration in which nodes have left, and so are the later events of its group. So a message's position tells a
- * program who has it.
+ * Holds back a group's events while a message with safe delivery is not yet known to be stable. The engine has already
+ * processed these events. Only their delivery to the programs is delayed.
+ *
+ * If the ring changes before the message is known to be stable, the programs first receive the configuration event that
+ * reports the departed nodes. They then receive the message and the group's later events. A program can therefore tell
+ * from the position of a message which nodes have received it.
  */
 export class HeldEvents {
   private readonly queues = new Map<string, Queue>();
@@ -43,7 +46,7 @@ export class HeldEvents {
   /** @param sendChange notifies the listeners of a change */
   constructor(private readonly sendChange: (group: string, change: Change) => void) {}
 
-  /** The groups with events that wait. */
+  /** The names of the groups whose events are being held. */
   get groups(): Iterable<string> {
     return this.queues.keys();
   }
@@ -53,8 +56,8 @@ export class HeldEvents {
   }
 
   /**
-   * Holds a message until the returned function is called.
-   * @param known returns the programs' view, if nothing is held yet
+   * Holds a message until the returned function is called with `true`, or until the ring changes.
+   * @param known returns the group's state as the programs see it; called only if no events are being held yet
    */
   hold(group: string, known: () => Known, send: Message['send']): (stable: boolean) => void {
     let queue = this.queues.get(group);
@@ -68,7 +71,7 @@ export class HeldEvents {
     };
   }
 
-  /** Queues a message of a group that has held events. */
+  /** Queues a message behind the events that are already being held for its group. */
   follow(group: string, send: () => void): void {
     this.queues.get(group)?.steps.push({ settled: true, send });
   }
@@ -80,9 +83,9 @@ export class HeldEvents {
   }
 
   /**
-   * Called when the ring has changed, so that no more messages of the former one can become stable. Reports the members
-   * on nodes that have left, and then releases all held events.
-   * @param reason why these members have left
+   * Called when the ring has changed, after which no more messages of the previous ring can become stable. Reports the
+   * group members whose nodes have left, and then releases all held events.
+   * @param reason the reason that is reported for these members
    */
   ringChanged(group: string, departed: ReadonlySet<NodeId>, reason: number): void {
     const queue = this.queues.get(group);

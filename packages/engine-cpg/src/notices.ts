@@ -12,7 +12,7 @@ import type { LocalProcesses } from './local-processes.js';
 import { Reason } from './ring-messages.js';
 import type { SynchronisationEvents } from './synchronisation.js';
 
-/** Sends changes to this node's clients, and updates the state of their connections. */
+/** Notifies this node's clients of changes to their groups and to the ring, and updates their connections' state. */
 export class Notices implements SynchronisationEvents {
   readonly held = new HeldEvents((group, change) => this.send(group, change));
   /** The view that was activated last. */
@@ -28,7 +28,8 @@ export class Notices implements SynchronisationEvents {
   }
 
   /**
-   * Sends a change of a group. For a process that has joined it is the first event, and for one that has left the last.
+   * Notifies a group's local members of a change in membership. This is the first event that a joining process
+   * receives, and the last event that a leaving process receives.
    */
   changed(group: string, joined: readonly Address[], left: readonly Address[]): void {
     const arrived = this.own(group, joined);
@@ -62,7 +63,7 @@ export class Notices implements SynchronisationEvents {
     }
   }
 
-  /** Returns the programs' view of a group without held events. */
+  /** Returns the current state of a group. The programs see the same state, provided that no events are being held. */
   known(group: string): Known {
     const processes = this.groups.find(group)?.processes ?? [];
     return { members: processes.map(addressOf), remaining: this.local.in(group) };
@@ -100,7 +101,7 @@ export class Notices implements SynchronisationEvents {
   }
 }
 
-/** The entry of a process that has neither joined nor left. */
+/** Returns the list entry for a process that has neither just joined nor just left. */
 export function addressOf({ nodeId, pid }: Process): Address {
   return { nodeId, pid, reason: 0 };
 }

@@ -1,7 +1,7 @@
 import { MAX_NODES, array, bytes, list, message, padding, slot, struct, u32, type Infer } from '@coterie/sdk';
 import { groupName } from './group-name.js';
 
-/** Functions of service 2 on the ring (exec/cpg.c, enum cpg_message_req_types). */
+/** The ids of the messages that cpg (service 2) sends on the ring (exec/cpg.c, enum cpg_message_req_types). */
 export const RingMessage = {
   JOIN: 0,
   LEAVE: 1,
@@ -15,12 +15,15 @@ export const RingMessage = {
 /** The reasons for which a process has joined or left (lib_cpg_confchg_reason). */
 export const Reason = { JOIN: 1, LEAVE: 2, NODE_DOWN: 3, NODE_UP: 4, PROCESS_DOWN: 5 } as const;
 
-/** JOIN and LEAVE concern a process of the sender. Receivers ignore the reason of a join. */
+/**
+ * The body of JOIN and LEAVE, which announce that a process on the sending node joins or leaves a group. Receivers
+ * ignore `reason` in a JOIN.
+ */
 export const Membership = message({ group: groupName, pid: slot(u32), reason: slot(u32) });
 
 /**
- * JOIN_LIST has all processes of the sender. It follows a 24-byte header, because the body starts with an unused error
- * field.
+ * The body of JOIN_LIST, which lists all processes on the sending node. The list starts at byte 24, because the body
+ * begins with an unused error field.
  */
 export const JoinList = message({
   error: padding(8),
@@ -28,18 +31,24 @@ export const JoinList = message({
 });
 export type JoinList = Infer<typeof JoinList>;
 
-/** DOWN_LIST has the members that the sender has lost since its last configuration. Receivers use their own list. */
+/**
+ * The body of DOWN_LIST, which lists the ring members that the sender has lost since its last configuration. Receivers
+ * ignore this list and compute their own.
+ */
 export const DownList = message({
   oldMembers: slot(u32),
   leftNodes: slot(u32),
   nodes: array(u32, MAX_NODES, 'leftNodes'),
 });
 
-/** The connection of the sender. Receivers ignore this node id and use that of the ring. */
+/**
+ * Identifies the connection that sent a message. Receivers ignore `sourceNode`, and use the sender's node id as the
+ * ring reports it.
+ */
 const source = { sourceNode: slot(u32), sourceConnection: slot(u32) };
 
 const mcast = { group: groupName, length: slot(u32), pid: slot(u32), ...source };
-/** The part in front of the data. */
+/** The fields of an MCAST message that precede its data. */
 export const McastHead = message(mcast);
 export const Mcast = message({ ...mcast, data: bytes('length') });
 export type Mcast = Infer<typeof Mcast>;
@@ -52,7 +61,10 @@ const partial = {
   type: slot(u32),
   ...source,
 };
-/** A fragment of a message that is too long for one MCAST. `total` is the length of the whole message. */
+/**
+ * The head of one fragment of a message that is too long for a single MCAST. `total` is the length of the whole
+ * message.
+ */
 export const PartialMcastHead = message(partial);
 export const PartialMcast = message({ ...partial, data: bytes('length') });
 export type PartialMcast = Infer<typeof PartialMcast>;

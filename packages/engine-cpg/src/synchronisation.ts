@@ -3,35 +3,42 @@ import type { Address } from './client-messages.js';
 import type { Groups, Process } from './groups.js';
 import { DownList, JoinList, Reason, RingMessage } from './ring-messages.js';
 
-/** The results of synchronisation, which the engine sends to its clients. */
+/** Callbacks that report the results of synchronisation, so that the engine can pass them on to its clients. */
 export interface SynchronisationEvents {
-  /** Called once for each group and kind of change. */
+  /** Reports processes that have joined or left a group. It is called once for each group and each kind of change. */
   changed(group: string, joined: readonly Address[], left: readonly Address[]): void;
   /**
-   * Called once, before {@link changed}.
-   * @param processes those on these nodes, by group
+   * Reports the nodes that have left the ring. It is called once, before any call of {@link changed}.
+   * @param processes the processes that ran on these nodes, by group
    */
   nodesLeft(nodes: ReadonlySet<NodeId>, processes: ReadonlyMap<string, readonly Process[]>): void;
-  /** Called after all changes of groups, when the new view takes effect. */
+  /** Called when the new view takes effect, after all changes to groups have been reported. */
   activated(view: View): void;
 }
 
 /**
- * Makes the members agree about the groups after a change of the ring (exec/cpg.c, cpg_sync_*). Each member sends its
- * own processes. Then each removes the processes of nodes that have left, adds those of nodes that have joined, and
- * removes those that have ended while it was separated from their node.
+ * Makes the ring members agree on the groups after the ring has changed (exec/cpg.c, cpg_sync_*).
+ *
+ * Each node sends a join list, which names its own processes. Each node then removes the processes of nodes that have
+ * left, and adds the processes of nodes that have joined. Finally, it removes the processes that ended while it was
+ * separated from their node.
  */
 export class GroupSynchroniser implements Synchroniser {
-  /** The members of the configuration that was activated last. */
+  /** The ring members of the most recently activated view. */
   private members: readonly NodeId[] = [];
   /** The view that is being synchronised. */
   private view: SyncView | undefined;
   private downListSent = false;
-  /** The members of the last activation that have since missed a configuration of this node. */
+  /**
+   * The nodes that belonged to the last activated view, but were missing from at least one of this node's later rings.
+   */
   private readonly departed = new Set<NodeId>();
-  /** The processes of each node that has sent a list since {@link init}. */
+  /** The join lists that have arrived since {@link init}, by sending node. */
   private readonly joinLists = new Map<NodeId, JoinList['processes']>();
-  /** The processes that have joined or left since {@link init}, by {@link key}. Join lists may be older than these. */
+  /**
+   * The processes that have joined or left since {@link init}, identified by {@link key}. These changes take precedence
+   * over the join lists, which may be older.
+   */
   private readonly joined = new Set<string>();
   private readonly left = new Set<string>();
 
@@ -42,8 +49,8 @@ export class GroupSynchroniser implements Synchroniser {
   ) {}
 
   /**
-   * A node counts as departed if it has missed a configuration since the last activation, even if it is back. It may
-   * have reported to its clients that the processes of this node have left.
+   * Begins a synchronisation. A node counts as departed if it has been missing from any ring since the last activation,
+   * even if it is back now, because it may have told its clients that this node's processes have left.
    */
   init(view: SyncView): void {
     this.view = view;
@@ -83,7 +90,9 @@ export class GroupSynchroniser implements Synchroniser {
     this.view = undefined;
   }
 
-  /** Records the list of a member's processes. A list of an aborted round may arrive before the current one. */
+  /**
+   * Records a node's join list. A list from an aborted synchronisation may arrive first, so a later list replaces it.
+   */
   listed(from: NodeId, processes: JoinList['processes']): void {
     this.joinLists.set(from, processes);
   }
@@ -144,7 +153,7 @@ export class GroupSynchroniser implements Synchroniser {
     }
   }
 
-  /** The processes of all join lists, in the order in which corosync notifies its clients: the last one first. */
+  /** Yields the processes of all join lists in reverse order, which is the order in which corosync reports them. */
   private *latestFirst(): Generator<[group: string, process: Process]> {
     for (const [nodeId, processes] of [...this.joinLists].reverse()) {
       for (let i = processes.length - 1; i >= 0; i--) {

@@ -19,18 +19,25 @@ import { DeviceOperation, DeviceRegistration, DeviceRename, Fn } from './wire.js
 const REGISTERED =
   NodeFlag.deviceRegistered | NodeFlag.deviceAlive | NodeFlag.deviceCastsVote | NodeFlag.deviceMasterWins;
 
-/** The quorum device of this node: a client that registers and then polls regularly. While it does, its votes count. */
+/**
+ * Represents this node's quorum device. The device is a client that registers and then polls regularly. Its votes count
+ * for as long as it keeps polling.
+ */
 export class QuorumDevice {
-  /** The name of the device in the cluster; empty until one registers. */
+  /** The name of the device, which is the same on all nodes. It is empty until a device registers. */
   name = '';
-  /** Whether synchronisation waits for a poll that names the new ring. */
+  /** Whether synchronisation is waiting for the device to poll with the id of the new ring. */
   awaited = false;
-  /** The client whose registration is in flight. It gets its answer when that is delivered. */
+  /**
+   * The client whose registration has been sent to the ring. It receives its response when the message is delivered.
+   */
   private registering: Client | undefined;
-  /** The client that has polled last, while it is connected. */
+  /** The client that polled most recently, or undefined once it has disconnected. */
   private poller: Client | undefined;
   private readonly timer: Timer;
-  /** Runs for `timeout` from the last poll, also while {@link timer} runs for `sync_timeout`. */
+  /**
+   * Expires `timeout` after the last poll. It keeps running when a new ring restarts {@link timer} with `sync_timeout`.
+   */
   private readonly pollTimer: Timer;
 
   constructor(
@@ -49,13 +56,18 @@ export class QuorumDevice {
     return this.has(NodeFlag.deviceRegistered);
   }
 
-  /** Prepares for a new ring. The device's vote on the old one does not count. */
+  /**
+   * Prepares for a new ring. The vote that the device cast in the previous ring does not count, so it must poll again.
+   */
   install(): void {
     this.awaited = this.registered && this.has(NodeFlag.deviceAlive);
     if (this.awaited) this.timer.start(this.votes.rules.device?.syncTimeout ?? DEVICE_SYNC_TIMEOUT_MS);
   }
 
-  /** Registers a device. Returns the error, or undefined if the client gets its answer later. */
+  /**
+   * Registers a device. Returns the result, or undefined if the response is sent later, on delivery of the
+   * registration.
+   */
   register(name: string, client: Client): CsError | undefined {
     if (!this.votes.rules.deviceAllowed) return CsError.ACCESS;
     if (name === '') return CsError.INVALID_PARAM;
@@ -67,7 +79,10 @@ export class QuorumDevice {
     return undefined;
   }
 
-  /** Answers the client when its registration is delivered, in the order of the ring. */
+  /**
+   * Responds to the client when the ring delivers its registration, so competing registrations are decided in ring
+   * order.
+   */
   private confirm(name: string): void {
     const client = this.registering;
     if (this.registered || !client) return;
@@ -147,7 +162,10 @@ export class QuorumDevice {
     if (!this.pollTimer.running) this.loseIfDead();
   }
 
-  /** The server gives the vote of a dead device to the other side at once, so that gets no `sync_timeout`. */
+  /**
+   * Drops the device's vote if the client that polled has disconnected. The quorum server immediately gives a dead
+   * device's vote to the other partition, so this node must not keep the vote for the longer `sync_timeout`.
+   */
   private loseIfDead(): void {
     if (this.poller === undefined) this.lose();
   }

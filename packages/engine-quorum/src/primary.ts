@@ -13,7 +13,7 @@ import {
 import { logNotice } from '@coterie/sdk/host';
 import type { Explanation } from './explanation.js';
 
-/** The last decision of the provider about this node's partition. */
+/** A quorum provider's decision on whether this node's partition is quorate. */
 export interface Verdict {
   readonly quorate: boolean;
   readonly ring: RingId;
@@ -21,20 +21,20 @@ export interface Verdict {
 }
 
 /**
- * Carries the decisions of this plugin's providers to the quorum service and the executive. The clients of the quorum
- * service get them before those of the provider.
+ * Passes the verdicts of this plugin's quorum providers to the quorum engine and to the executive. The quorum engine's
+ * clients receive each verdict before the provider's own clients do.
  */
 export class PrimaryComponent {
   verdict: Verdict = { quorate: false, ring: { representative: 0, sequence: 0 }, members: [] };
-  /** Explains the verdict, if the provider can do that. */
+  /** Explains the current verdict. It is undefined if the provider offers no explanations. */
   explain: (() => Explanation) | undefined;
-  /** Counts the votes, if the provider decides by votes. */
+  /** Counts the votes. It is undefined if the provider does not use votes. */
   countVotes: (() => VoteCount) | undefined;
   quorateWithout: Votes['quorateWithout'];
   device: Votes['device'];
   /**
-   * Why this node has resigned its quorum before the provider's decision. Undefined once the provider has decided about
-   * a later ring.
+   * The reason why this node gave up quorum without waiting for the provider's verdict. It is reset to undefined when
+   * the provider has decided on a later ring.
    */
   private resignation: string | undefined;
   /** The ring from which this node was cut off. The provider's later verdicts about it are ignored. */
@@ -51,8 +51,8 @@ export class PrimaryComponent {
   }
 
   /**
-   * Records the provider's verdict. Returns false if it is ignored, because this node has already resigned on this
-   * ring.
+   * Records and publishes the provider's verdict. Returns false if the verdict is ignored because this node has already
+   * given up quorum in that ring.
    */
   announce(verdict: Verdict): boolean {
     if (this.cutOffFrom !== undefined && sameRing(verdict.ring, this.cutOffFrom)) return false;
@@ -64,8 +64,8 @@ export class PrimaryComponent {
   }
 
   /**
-   * Called when this node is cut off from the ring, and reaches only these nodes. Returns whether it was quorate until
-   * now.
+   * Gives up quorum because this node is cut off from the ring, and can reach only the nodes in `left`. Returns whether
+   * this node was quorate until now.
    */
   cutOff(ring: RingId, left: readonly NodeId[]): boolean {
     this.cutOffFrom = ring;
@@ -76,14 +76,14 @@ export class PrimaryComponent {
   }
 
   /**
-   * Called for a ring that cannot be quorate, whatever its synchronisation finds. Returns whether this node was quorate
-   * until now.
+   * Gives up quorum because the new ring cannot be quorate, whatever the result of its synchronisation. Returns whether
+   * this node was quorate until now.
    */
   tooSmall(view: View): boolean {
     return this.resign(view, `nodes ${view.members.join(' ')} cannot have quorum alone`);
   }
 
-  /** Explains the verdict; undefined if the provider cannot do that. */
+  /** Returns an explanation of the current verdict, or undefined if the provider cannot give one. */
   explanation(): Explanation | undefined {
     const reason = this.resignation;
     return reason === undefined ? this.explain?.() : { quorate: false, reason, changes: [] };
@@ -102,7 +102,10 @@ export class PrimaryComponent {
     this.listener?.();
   }
 
-  /** Adopts the verdict that another plugin's provider has given to the executive. */
+  /**
+   * Stores a verdict and logs any change of quorum, without notifying the executive. The quorum engine calls this
+   * directly when the provider belongs to another plugin, which has already notified the executive.
+   */
   adopt(verdict: Verdict): void {
     if (verdict.quorate !== this.verdict.quorate) {
       const fields = { members: verdict.members };

@@ -37,22 +37,22 @@ import {
 
 const PROVIDER = 'quorum.provider';
 
-/** The kind of events that a connection has asked for. */
+/** Describes which events a connection has asked for. `model` selects the version of libquorum's API. */
 interface Tracker {
   model: number;
   tracking: boolean;
 }
 
-/** The quorum service reports to clients which nodes are members, and whether they are quorate (vsf_quorum.c). */
+/** Tells clients which nodes are in the ring, and whether the ring is quorate (vsf_quorum.c). */
 @ServiceEngine({ name: 'quorum', service: 3 })
 export class QuorumEngine implements Engine {
   private readonly hasProvider: boolean;
   /** The last ring that was installed, even if its synchronisation did not finish. */
   private ring: RingId;
   private members: readonly NodeId[] = [];
-  /** Whether the clients still have to get the node list of {@link ring}. */
+  /** Whether the list of the nodes in {@link ring} has yet to be sent to the clients. */
   private isNodelistPending = false;
-  /** The members in the last node list that clients got. */
+  /** The ring members in the most recent node list that was sent to the clients. */
   private settled: readonly NodeId[] = [];
   private joined: readonly NodeId[] = [];
   private left: readonly NodeId[] = [];
@@ -115,7 +115,7 @@ export class QuorumEngine implements Engine {
     client.respond(QuorumResponse.trackStart, already ? CsError.EXIST : CsError.OK);
   }
 
-  /** Clients that do not track anything get OK too, as in corosync. */
+  /** Stops tracking. As in corosync, the response is OK even if the client was not tracking anything. */
   @Request(QuorumRequest.trackStop, empty, { readOnly: true, essential: true })
   trackStop(_: undefined, client: Client<Tracker>): void {
     client.state.tracking = false;
@@ -144,7 +144,8 @@ export class QuorumEngine implements Engine {
       : 'there is no quorum provider: every partition is quorate';
     let explanation = this.primary.explanation() ?? { quorate, reason, changes: [] };
     const evidence = this.database.get(`runtime.ring.quarantined.${this.cluster.nodeId}`)?.value;
-    // The other nodes have a working majority, so every change that an operator could make here would split the cluster.
+    // Suggest no changes for a quarantined node. The other nodes have a working majority, so any change that gave this
+    // node quorum would split the cluster.
     if (evidence !== undefined && !explanation.quorate) {
       const why = `this node is quarantined, and rejoins the others once it is repaired: ${String(evidence)}`;
       explanation = { quorate: false, reason: why, changes: [] };
@@ -161,7 +162,7 @@ export class QuorumEngine implements Engine {
     };
   }
 
-  /** Adopts the verdict of another plugin's provider. */
+  /** Adopts the verdict of a provider that belongs to another plugin, and sends it to the clients. */
   private followProvider(): void {
     const { ring, members } = this;
     this.primary.adopt({ quorate: this.cluster.quorate, ring, members });
@@ -174,14 +175,14 @@ export class QuorumEngine implements Engine {
     this.isNodelistPending = true;
     const stayed = (nodeId: NodeId) =>
       view.transitional.includes(nodeId) && view.members.includes(nodeId) && this.settled.includes(nodeId);
-    // A node that left and came back between two rings is in both lists.
+    // A node that has left and returned since the last node list appears in both `left` and `joined`.
     this.left = this.settled.filter((nodeId) => !stayed(nodeId));
     this.joined = view.members.filter((nodeId) => !stayed(nodeId));
   }
 
   /**
-   * Runs before `activate` of the provider, whose service number is higher. So clients get the node list before the
-   * verdict.
+   * Sends the node list. This runs before the provider's `activate`, because the provider has a higher service number.
+   * Clients therefore receive the node list before the verdict.
    */
   private activate(): void {
     this.broadcastNodelist();
@@ -201,7 +202,7 @@ export class QuorumEngine implements Engine {
   }
 
   private broadcastVerdict(): void {
-    // A loss of quorum does not wait for the synchronisation, but its node list must still come first.
+    // A loss of quorum is reported before synchronisation ends, but the node list must still precede the verdict.
     if (sameRing(this.primary.verdict.ring, this.ring)) this.broadcastNodelist();
     for (const client of this.clients) {
       if (client.state.tracking) this.sendVerdict(client);

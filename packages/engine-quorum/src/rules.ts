@@ -1,6 +1,6 @@
 import type { ConfigurationFault, NodeId } from '@coterie/sdk';
 
-/** The node that decides if the votes split evenly. With a list, it is the first listed node that is present. */
+/** Selects the node whose partition wins if the votes split evenly. In a list, the first node that is present wins. */
 export type TieBreaker = 'none' | 'lowest' | 'highest' | readonly NodeId[];
 
 /** The configuration of a quorum device. */
@@ -14,7 +14,7 @@ export interface DeviceRules {
 
 /** Options that can only change with a restart of the daemon. */
 export interface FixedRules {
-  /** If this is undefined, the setting two_node decides. */
+  /** The setting wait_for_all. If it is not set, it is on exactly when two_node is on. */
   readonly waitForAll: boolean | undefined;
   readonly lastManStanding: boolean;
   /** The time in milliseconds between the loss of a node and the reduction of the expected votes. */
@@ -24,7 +24,7 @@ export interface FixedRules {
   readonly trackExpectedVotes: boolean;
 }
 
-/** The settings of {@link FixedRules} below `quorum.`, which clients cannot change. */
+/** The names of the `quorum.` settings behind {@link FixedRules}. Clients cannot change these settings. */
 export const fixedSettings = [
   'allow_downscale',
   'auto_tie_breaker',
@@ -43,24 +43,26 @@ export interface Rules {
   readonly waitForAll: boolean;
   readonly tieBreaker: TieBreaker;
   readonly device: DeviceRules | undefined;
-  /** Whether these rules ask for a plain majority of the listed nodes. */
+  /** Whether quorum under these rules simply requires a majority of the listed nodes. */
   readonly byMajority?: boolean;
-  /** Whether a device can register. It cannot while the configuration has a conflict with it. */
+  /** Whether a quorum device may register. It may not while the quorum settings contain a conflict. */
   readonly deviceAllowed: boolean;
-  /** Warnings about options that were turned off because they do not work here. */
+  /** Warnings about options that were turned off because they cannot work with this configuration. */
   readonly warnings: readonly string[];
 }
 
-/** Messages and the database have 32 bits for votes. */
+/** Messages and the database store votes as 32-bit numbers. */
 const MAX_VOTES = 0xffff_ffff;
 
-/** The settings from which the rules are made. */
+/** The settings from which the rules are derived. */
 export interface Settings {
-  /** A number below `quorum.`, stored as a number or in decimal; undefined if there is none. */
+  /**
+   * Returns the setting `quorum.NAME`, which is stored as a number or as a decimal string, or undefined if it is unset.
+   */
   number(name: string): number | undefined;
-  /** A string below `quorum.`. */
+  /** Returns the setting `quorum.NAME` as a string. */
   text(name: string): string | undefined;
-  /** The configured votes of all nodes; empty without a nodelist. */
+  /** The configured votes of each node. The list is empty if there is no nodelist. */
   readonly nodeVotes: readonly number[];
   /** The configured votes of this node. */
   readonly localVotes: number;
@@ -71,7 +73,7 @@ export const DEVICE_TIMEOUT_MS = 10_000;
 export const DEVICE_SYNC_TIMEOUT_MS = 30_000;
 const LAST_MAN_STANDING_WINDOW_MS = 10_000;
 
-/** Any number but 0 means yes, as in corosync. */
+/** Returns whether an option is on. As in corosync, any number other than 0 means yes. */
 function isOn(settings: Settings, name: string): boolean {
   return (settings.number(name) ?? 0) !== 0;
 }
@@ -85,14 +87,15 @@ export function readFixedRules(settings: Settings): FixedRules {
     lastManStandingWindow: settings.number('last_man_standing_window') ?? LAST_MAN_STANDING_WINDOW_MS,
     tieBreaker: readTieBreaker(settings),
     allowDownscale,
-    // A node that was downscaled and restarts needs the barrier on disk, to know how many votes to expect.
+    // allow_downscale implies tracking, because a node that restarts after a downscale must read from disk how many
+    // votes to expect.
     trackExpectedVotes: allowDownscale || isOn(settings, 'expected_votes_tracking'),
   };
 }
 
 /**
- * Parses `lowest`, `highest` or node ids with blanks between. As in parse_atb_string of corosync, the list ends before a 0
- * and before any other text, and an empty list turns the option off.
+ * Parses `lowest`, `highest` or a list of node ids separated by spaces. As in corosync's parse_atb_string, the list
+ * ends at the first 0 or other invalid text, and an empty list turns the option off.
  */
 export function parseTieBreaker(text: string): TieBreaker {
   const name = text.trim();
@@ -101,7 +104,7 @@ export function parseTieBreaker(text: string): TieBreaker {
   return ids.length > 0 ? ids : 'none';
 }
 
-/** Says which tie-breaker takes effect, if that is not what the file seems to say. */
+/** Returns a warning if the tie-breaker that takes effect differs from what the configuration file appears to say. */
 export function tieBreakerWarnings(settings: Settings): ConfigurationFault[] {
   const text = settings.text('auto_tie_breaker_node');
   const read = readTieBreaker(settings);
@@ -121,9 +124,9 @@ function readTieBreaker(settings: Settings): TieBreaker {
 }
 
 /**
- * Makes the rules, and finds settings that contradict each other (votequorum_readconfig). At start, a conflict is an
- * error. Later, the rules that are returned are safe ones, which do not allow a device. If no expected votes are
- * configured, they are 0.
+ * Derives the rules from the settings, and finds settings that contradict each other (votequorum_readconfig). At
+ * start-up, the caller treats a conflict as an error. After a reload, it uses the returned rules, which are safe
+ * despite the conflict and do not allow a device. `expectedVotes` is 0 if the configuration does not determine it.
  */
 export function readRules(
   settings: Settings,
@@ -190,8 +193,8 @@ export function readRules(
 }
 
 /**
- * Returns the votes to add to the expected ones for the device. If the configuration sets the device's votes, this is
- * 0, because they are expected once the device has registered.
+ * Returns how many votes to add to the expected votes for the quorum device. The result is 0 if the configuration sets
+ * the device's votes, because those votes are expected only after the device has registered.
  */
 function ownVotes(settings: Settings, device: DeviceRules | undefined): number {
   return settings.number('device.votes') === undefined ? (device?.votes ?? 0) : 0;
@@ -222,14 +225,17 @@ function readDevice(
     });
   }
   return {
-    // The cluster can then lose all nodes but one as long as the device is there.
+    // With this default, a single node keeps quorum as long as it has the votes of the device.
     votes: configured ?? Math.max(0, nodeVotes - 1),
     timeout: settings.number('device.timeout') ?? DEVICE_TIMEOUT_MS,
     syncTimeout: settings.number('device.sync_timeout') ?? DEVICE_SYNC_TIMEOUT_MS,
   };
 }
 
-/** With an odd number of votes, the larger part of a split is quorate without a tie-breaker. */
+/**
+ * Returns the tie-breaker, or `none` if it cannot be used. With an odd number of votes, the larger side of a split is
+ * already quorate without a tie-breaker.
+ */
 function usableTieBreaker(
   fixed: FixedRules,
   nodeVotes: number,

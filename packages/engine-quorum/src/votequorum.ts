@@ -48,12 +48,11 @@ import { DeviceOperation, Fn, Parameter } from './wire.js';
 const CANCEL_WAIT_FOR_ALL = 'quorum.cancel_wait_for_all';
 const EXPECTED_VOTES = 'quorum.expected_votes';
 /**
- * Each reload changes this key. The settings are read again after each reload, whether or not it has changed them, as
- * in corosync.
+ * Every reload changes this key. As in corosync, the engine then reads its settings again, even if they are unchanged.
  */
 const RELOAD = 'config.totemconfig_reload_in_progress';
 
-/** Decides by votes whether this node's partition is quorate (votequorum.c). */
+/** A quorum provider that counts votes to decide whether this node's partition is quorate (votequorum.c). */
 @ServiceEngine({ name: 'votequorum', service: 5 })
 export class VotequorumEngine implements Engine {
   readonly active: boolean;
@@ -61,13 +60,16 @@ export class VotequorumEngine implements Engine {
   private readonly conflicts: readonly ConfigurationFault[];
   private readonly votes: Votes;
   private readonly outbox: Outbox;
-  /** Sends for requests, which fail rather than wait. The message overtakes none in the outbox. */
+  /**
+   * Sends a message on behalf of a client's request, and returns false instead of queuing it. The message never
+   * overtakes the messages in the outbox.
+   */
   private readonly sendNow: Cluster['multicast'] = (fn, codec, body) =>
     this.outbox.flush() && this.cluster.multicast(fn, codec, body);
   private readonly introduction: Introduction;
   private readonly device: QuorumDevice;
   private readonly trackers: VoteTrackers;
-  /** Runs between the loss of a node and the reduction of the expected votes (last_man_standing). */
+  /** The timer that runs from the loss of a node until the expected votes are reduced (last_man_standing). */
   private readonly window: Timer;
   private introduced = false;
   private savedBarrier: number;
@@ -127,7 +129,7 @@ export class VotequorumEngine implements Engine {
       : [];
   }
 
-  /** @throws CoterieError COTERIE_E_QUORUM_* if settings exclude each other */
+  /** @throws CoterieError COTERIE_E_QUORUM_* if the settings contradict each other */
   start(): void {
     if (!this.active) return;
     const [first] = this.conflicts;
@@ -140,7 +142,7 @@ export class VotequorumEngine implements Engine {
     this.introduction.self();
   }
 
-  /** Announces that this node leaves. With allow_downscale the others then no longer expect its votes. */
+  /** With allow_downscale, announces that this node is leaving, so that the other nodes stop expecting its votes. */
   leaving(): void {
     if (!this.active || !this.fixed.allowDownscale) return;
     this.votes.self.flags |= NodeFlag.leaving;
@@ -317,8 +319,8 @@ export class VotequorumEngine implements Engine {
   }
 
   /**
-   * Applies a change, and notifies the clients and the executive of its effects.
-   * @param expected whether to send the expected votes in any case
+   * Applies a change to the votes, and notifies the clients and the executive of its effects.
+   * @param expected whether to send the expected votes to the clients even if they have not changed
    */
   private change(apply: () => void, expected = false): void {
     const { quorate } = this.votes;
@@ -357,9 +359,10 @@ export class VotequorumEngine implements Engine {
   }
 
   /**
-   * Applies a changed configuration, and notifies the members, which then all count again (votequorum_refresh_config).
-   * @param expected whether to send the expected votes in any case. Only that lowers a quorum that a former member has
-   * raised
+   * Applies a changed configuration and notifies the ring members, which then all count the votes again
+   * (votequorum_refresh_config).
+   * @param expected whether to send the expected votes even if they have not changed. Only that message can lower a
+   * quorum that a former ring member has raised.
    */
   private reconfigure(expected: boolean): void {
     const settings = settingsOf(this.database, this.nodelist);

@@ -13,13 +13,13 @@ export interface NodeReport {
 interface Change {
   /** Whether quorum may become smaller. Otherwise it can only grow. */
   readonly decrease: boolean;
-  /** Whether to expect only the votes of nodes that are present. */
+  /** Whether to reduce the expected votes to the votes of the nodes that are present. */
   readonly byMembers: boolean;
 }
 
 /**
- * Counts votes and decides about quorum. It has the whole state of votequorum, but no messages, clients or timers.
- * Members that get the same reports in the same order come to the same decision.
+ * Counts votes and decides whether this partition is quorate. This class holds all of votequorum's state, but does not
+ * deal with messages, clients or timers. Nodes that receive the same reports in the same order reach the same decision.
  */
 export class Votes {
   readonly nodes: NodeTable;
@@ -32,22 +32,24 @@ export class Votes {
   members: readonly NodeId[] = [];
   /** True until all expected votes have been present at the same time. Until then there is no quorum. */
   waitingForAll = false;
-  /** The lower limit of the expected votes with allow_downscale. */
+  /** The number below which allow_downscale does not reduce the expected votes. */
   barrier = 0;
-  /** The highest expected votes so far, which are saved on disk. */
+  /** The highest number of expected votes so far. It is saved on disk. */
   trackedBarrier: number;
-  /** The lowest and the highest member when this node was last quorate. */
+  /** The lowest and the highest node id in the ring at the time when this node was last quorate. */
   lowest: NodeId | undefined;
   highest: NodeId | undefined;
-  /** Whether the partition wins that its quorum device declares the winner. */
+  /** Whether a partition is quorate whenever its quorum device declares it the winner (master_wins). */
   masterWins = false;
   lastManStanding: boolean;
   rules: Rules;
-  /** True from a new ring until all its members have reported. Nothing is decided in this time. */
+  /**
+   * True from the start of a new ring until all its members have reported their votes. No decision is made meanwhile.
+   */
   private synchronising = false;
   /** Whether the window of last_man_standing has ended during this synchronisation. */
   private shrinkDue = false;
-  /** The members of the last ring in which something was decided, and of all rings since. */
+  /** The members of the last ring in which a decision was made, and the members of all rings since then. */
   private previousMembers: readonly NodeId[] = [];
 
   constructor(
@@ -76,30 +78,30 @@ export class Votes {
     return this.nodes.self;
   }
 
-  /** Applies changed rules. They take effect with the next report, even with this node's own. */
+  /** Applies changed rules. They take effect when the next report arrives from any node, including this node. */
   configure(rules: Rules): void {
     const followed = this.rules.waitForAll;
     this.rules = rules;
     this.adopt(rules);
     if (!rules.waitForAll) this.setWaiting(false);
-    // Otherwise a node without quorum that now needs only one vote would become quorate alone. corosync has no such
-    // check.
+    // wait_for_all has just been turned on, so start to wait. Otherwise a node without quorum that now needs only one
+    // vote would become quorate on its own. corosync does not make this check.
     else if (!followed && !this.quorate) this.setWaiting(true);
   }
 
   private adopt(rules: Rules): void {
     this.self.votes = rules.votes;
-    // The highest votes so far replace the configured ones, even if they are lower.
+    // The tracked number of expected votes replaces the configured number, even if the tracked number is lower.
     this.self.expectedVotes =
       (this.fixed.trackExpectedVotes ? this.trackedBarrier : 0) || rules.expectedVotes;
     this.nodes.device.votes = rules.device?.votes ?? 0;
     this.barrier = this.self.expectedVotes;
   }
 
-  /** Begins a new ring. Returns true if the window of last_man_standing has to start. (votequorum_sync_init) */
+  /** Begins a new ring (votequorum_sync_init). Returns true if the caller must start the last_man_standing window. */
   install(view: View): boolean {
-    // If the last ring ended before all its members had reported, nothing was decided in it. The members before it
-    // still count.
+    // If the previous ring ended before all its members had reported, no decision was made in it. The members of the
+    // ring before it then still count as previous members.
     const undecided = this.synchronising ? this.previousMembers : [];
     this.previousMembers = [...new Set([...undecided, ...this.members])];
     this.synchronising = true;
@@ -121,7 +123,8 @@ export class Votes {
   private mayShrink(left: boolean): boolean {
     const present = this.members.length;
     if (present >= this.quorum && left) return true;
-    // corosync checks the lowest node with any tie-breaker. A side without quorum does not change the expected votes.
+    // As in corosync, this checks for the lowest node whichever tie-breaker is configured. That is harmless, because a
+    // partition without quorum does not reduce the expected votes.
     return present <= this.quorum && this.rules.tieBreaker !== 'none' && this.nodes.isMember(this.lowest);
   }
 
@@ -132,10 +135,11 @@ export class Votes {
     this.recalculate({ decrease: true, byMembers: true });
   }
 
-  /** Decides, because all members of the new ring have reported. */
+  /** Decides whether the new ring is quorate. Call this when all its members have reported. */
   settle(): void {
     this.synchronising = false;
-    // This could not be decided earlier. The ring might have ended, and left this node among others that wait.
+    // The wait could not end during synchronisation. If the ring had broken up then, this node might have been left
+    // with only nodes that are still waiting.
     if ([...this.nodes].some((node) => this.hasSeenAll(node))) this.setWaiting(false);
     this.count();
     if (this.shrinkDue) this.shrink();
@@ -151,7 +155,7 @@ export class Votes {
     if (!node) return false;
     const { votes, expectedVotes, flags, state } = node;
     const leaving = (report.flags & NodeFlag.leaving) !== 0;
-    // This node's own flags are newer than its report.
+    // Keep this node's own flags, because they may have changed since it sent the report.
     if (node !== this.self) node.flags = report.flags;
     node.votes = report.votes;
     node.state = leaving ? NodeState.leaving : NodeState.member;
@@ -175,7 +179,9 @@ export class Votes {
     return true;
   }
 
-  /** Whether this node need not wait for all, because the other node is quorate and does not wait. */
+  /**
+   * Returns whether the given node is quorate and no longer waits for all nodes. If so, this node need not wait either.
+   */
   private hasSeenAll({ nodeId, state, flags }: VotingNode): boolean {
     const wanted = NodeFlag.quorate | NodeFlag.waitingForAll;
     return nodeId !== this.self.nodeId && state === NodeState.member && (flags & wanted) === NodeFlag.quorate;
@@ -191,7 +197,7 @@ export class Votes {
     if (device.votes !== before) this.count();
   }
 
-  /** Sets the expected votes for an administrator. 0 changes only the barrier. */
+  /** Sets the expected votes at an administrator's request. The value 0 changes only {@link barrier}. */
   setExpected(votes: number): void {
     this.expect(votes);
     this.barrier = votes;
@@ -227,19 +233,21 @@ export class Votes {
     const { totalVotes, highestExpected, voters } = this.tally();
     const present = this.present();
     voter.votes = before;
-    // The votes of a device are expected as soon as they are known, even while it does not cast them
+    // A device's votes count as expected as soon as they are known, even while the device does not cast them
     // (recalculate_quorum).
     const quorum = this.quorumOf(Math.max(highestExpected, present.totalVotes), totalVotes, voters);
     return quorum >= Math.floor(totalVotes / 2) && quorum <= totalVotes;
   }
 
-  /** The votes that are present. They include those of the device if `node` reports that it casts them. */
+  /**
+   * Counts the votes that are present. The device's votes are included if `node` reports that the device casts them.
+   */
   tally(node = this.self): Tally {
     const casts = (node.flags & NodeFlag.deviceCastsVote) !== 0;
     return tally(this.nodes, casts ? this.nodes.device.votes : undefined);
   }
 
-  /** The votes that are present, with those of the device even if it does not cast them. */
+  /** Counts the votes that are present, including the device's votes even if the device does not cast them. */
   private present(): Tally {
     return tally(this.nodes, this.nodes.device.votes || undefined);
   }
@@ -257,12 +265,13 @@ export class Votes {
     const fixed = this.rules.twoNode && voters <= 2;
     this.quorum = change.decrease || fixed ? quorum : Math.max(this.quorum, quorum);
     this.expect(here);
-    // corosync decides after each report. So its nodes may report different things, depending on the order.
+    // Decide only after synchronisation. corosync decides after every report, so its nodes may announce different
+    // results, depending on the order of the reports.
     if (!this.synchronising) this.decide(totalVotes);
   }
 
   private quorumOf(expectedVotes: number, totalVotes: number, voters: number): number {
-    // Each of two nodes can continue alone. Fencing decides which one survives.
+    // With two_node, either node can continue on its own. Fencing decides which of them survives.
     return this.rules.twoNode && voters <= 2 ? 1 : majority(expectedVotes, totalVotes);
   }
 
@@ -295,7 +304,7 @@ export class Votes {
 
   private breaksTie(totalVotes: number): boolean {
     if (totalVotes !== Math.floor(this.self.expectedVotes / 2)) return false;
-    // The other side may be quorate by itself.
+    // The tie-breaker must not apply if enough nodes have left to be quorate on their own.
     if (this.previousMembers.length - this.members.length >= this.quorum) return false;
     return hasTieBreaker(this.rules.tieBreaker, this.nodes, this, this.members, this.previousMembers);
   }

@@ -25,9 +25,11 @@ import { mayBePrimary, nextSession, type Session, type YkdState } from './ykd.js
 const FILE = 'ykd.json';
 
 /**
- * Decides by dynamic voting: the majority of the last primary component becomes the next one, even if the cluster has
- * become very small. All nodes of the ring must run this engine. A node saves each session that it takes part in before
- * it announces it. So a restart cannot lead to two primary components. corosync's ykd keeps this state only in memory.
+ * A quorum provider that uses dynamic voting. A majority of the last primary component becomes the next primary
+ * component, even if only a few nodes of the cluster remain. All nodes in the ring must run this engine.
+ *
+ * A node saves each session to disk before it announces that it takes part, so a restart cannot lead to two primary
+ * components. corosync's ykd keeps this state only in memory.
  */
 @ServiceEngine({ name: 'ykd', service: 73 })
 export class YkdEngine implements Engine {
@@ -65,7 +67,7 @@ export class YkdEngine implements Engine {
     this.state = { id: 0, lastPrimary: { id: 0, members }, ambiguous: [] };
     if (!this.active) return;
     const known = this.load();
-    // The first write reserves the space on disk for all later ones.
+    // Save the state now, because the first write reserves the disk space for all later writes.
     if (known !== undefined) void this.save((this.state = known));
     primary.explain = () => this.explain();
     primary.quorateWithout = (nodes) => {
@@ -113,7 +115,10 @@ export class YkdEngine implements Engine {
     this.outbox.send(YkdMessage.state, StateOf, { ring: view.ring, state: this.state });
   }
 
-  /** Decides once all members that run this engine have sent their state. All of them come to the same decision. */
+  /**
+   * Decides whether to attempt a session. By now, every ring member that runs this engine has sent its state, so all of
+   * them reach the same decision.
+   */
   private decide(): void {
     const { view, states } = this;
     if (view === undefined) return;
@@ -129,7 +134,10 @@ export class YkdEngine implements Engine {
     void this.attempt(session, view.ring);
   }
 
-  /** Announces that this node takes part, but only once that is saved, because the others rely on it from then on. */
+  /**
+   * Saves the session, and then announces that this node takes part in it. The order matters, because the other nodes
+   * rely on the announcement even if this node restarts.
+   */
   private async attempt(session: Session, ring: RingId): Promise<void> {
     const { lastPrimary, ambiguous } = this.state;
     if (ambiguous.length >= MAX_AMBIGUOUS) {

@@ -47,8 +47,9 @@ import { Singletons } from './singleton/singletons.js';
 import { splitBrainWarnings } from './singleton/split-brain.js';
 
 /**
- * The simple availability manager. It supervises the programs of its section of the configuration, and keeps the record
- * of those that others supervise. It sends messages to other nodes only about programs that require quorum.
+ * The simple availability manager (SAM). It supervises the programs that are listed in the `sam` section of the
+ * configuration, and keeps records of programs that have their own supervisor. It sends messages to other nodes only
+ * about programs that require quorum.
  */
 @ServiceEngine({ name: 'sam', service: SERVICE })
 export class SamEngine implements Engine {
@@ -183,7 +184,8 @@ export class SamEngine implements Engine {
       .list()
       .filter(({ node, lastOutput }) => node !== 0 || lastOutput !== '')
       .map(({ id, node, lastOutput }) => ({ id, node, lastOutput: clip(lastOutput, OUTPUT_ROOM) }));
-    // The list lacks the singletons that are configured only on other nodes. Earlier clients ignore their details.
+    // The response to `list` omits singletons that are configured only on other nodes, so add them here. Older clients
+    // ignore these entries.
     const elsewhere = this.singletons.roster.held().filter(({ id }) => !this.ledger.has(id));
     for (const each of elsewhere.slice(0, MAX_LISTED)) programs.push({ ...each, lastOutput: '' });
     client.respond(SamRequest.details, CsError.OK, lib.Details, { programs });
@@ -196,9 +198,9 @@ export class SamEngine implements Engine {
   }
 
   /**
-   * Stops a program, and responds when it has exited. For a program that has failed, this deletes the record. The
-   * answer is NOT_EXIST for an unknown id, and NOT_SUPPORTED for a program of libsam, whose supervisor accepts no
-   * commands.
+   * Stops a program, and responds when it has exited. If the program has already failed, this deletes its record.
+   * Responds with NOT_EXIST if the id is unknown, and with NOT_SUPPORTED if libsam supervises the program, because
+   * libsam's supervisor accepts no commands.
    */
   @Request(SamRequest.stop, lib.Program)
   stopProgram({ id }: Infer<typeof lib.Program>, client: Client): void {
@@ -211,7 +213,7 @@ export class SamEngine implements Engine {
     }
   }
 
-  /** Starts a program. The answer is NOT_EXIST if the configuration has none with this id. */
+  /** Starts a program. Responds with NOT_EXIST if the configuration contains no program with this id. */
   @Request(SamRequest.start, lib.Program)
   startProgram({ id }: Infer<typeof lib.Program>, client: Client): void {
     const own = this.programs.find(id);
@@ -222,7 +224,10 @@ export class SamEngine implements Engine {
     else respond();
   }
 
-  /** Responds when the old process has ended. The answer is BAD_OPERATION for a singleton that is not on this node. */
+  /**
+   * Restarts a program, and responds when the old process has ended. Responds with BAD_OPERATION if the program is a
+   * singleton that does not run on this node.
+   */
   @Request(SamRequest.restart, lib.Program)
   restartProgram({ id }: Infer<typeof lib.Program>, client: Client): void {
     const own = this.programs.find(id);
@@ -232,7 +237,10 @@ export class SamEngine implements Engine {
     else respond(CsError.BAD_OPERATION);
   }
 
-  /** Reads the configuration and the files that it names, such as `environment_file`, and applies nothing. */
+  /**
+   * Reports whether a reload would change the program's process. This reads the configuration and the files that it
+   * refers to, such as `environment_file`, but does not apply them.
+   */
   @Request(SamRequest.outdated, lib.Program)
   compareProgram({ id }: Infer<typeof lib.Program>, client: Client): void {
     const own = this.programs.find(id);

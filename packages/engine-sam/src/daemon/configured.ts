@@ -4,7 +4,7 @@ import { GRACE_MS } from '../singleton/timing.js';
 import { defaultTerms, type SupervisionTerms, type Terms } from '../supervision/terms.js';
 import { StartOrder } from './start-order.js';
 
-/** A section `process` of the section `sam`, see config.schema.json. */
+/** One `process` subsection of the `sam` section. config.schema.json describes its settings. */
 export interface ProcessSection {
   readonly name: string;
   readonly command: string;
@@ -34,7 +34,7 @@ export interface SamSection {
   readonly process?: readonly ProcessSection[];
 }
 
-/** The folders in which programs are searched, unless their environment has a PATH. */
+/** The search path for commands. A program's `environment` setting can override it. */
 const PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
 
 export function termsOf(section: ProcessSection): SupervisionTerms {
@@ -64,7 +64,7 @@ export function termsOf(section: ProcessSection): SupervisionTerms {
   };
 }
 
-/** Stands in for the section of a process that only has to be ended. */
+/** Returns a placeholder section for an inherited process that only needs to be stopped. */
 export function unknownSection(name: string): ProcessSection {
   return {
     name,
@@ -81,7 +81,10 @@ export function unknownSection(name: string): ProcessSection {
   };
 }
 
-/** Equal for sections that start the same process. All other settings concern only its supervisor. */
+/**
+ * Returns a key that is equal for two sections if they start the same process. The settings that the key omits affect
+ * only how the process is supervised.
+ */
 export function processKey(section: ProcessSection): string {
   const { command, user, environment, directory, login, capturesOutput, health, interval } = termsOf(section);
   const variables = Object.entries(environment)
@@ -94,7 +97,10 @@ export function sameProcess(a: ProcessSection, b: ProcessSection): boolean {
   return processKey(a) === processKey(b);
 }
 
-/** Whether a process that an earlier daemon has started with the `stored` section keeps running. */
+/**
+ * Returns whether a process that an earlier daemon started with the `stored` section may keep running under the current
+ * `section`.
+ */
 export function continues(stored: string, section: ProcessSection): boolean {
   try {
     const before = JSON.parse(stored) as ProcessSection;
@@ -102,15 +108,15 @@ export function continues(stored: string, section: ProcessSection): boolean {
     const leased = termsOf(before).requiresQuorum || section.requires_quorum;
     return kept && !leased && sameProcess(before, section);
   } catch {
-    // The program was dismissed, or the file is damaged.
+    // The stored section is empty because the program was removed from the configuration, or the file is damaged.
     return false;
   }
 }
 
-/** Says why this node cannot run singletons. */
+/** `problem` returns the reason why this node cannot run singletons, or undefined if it can. */
 type SingletonSupport = { problem(): string | undefined };
 
-/** Finds faults that the schema cannot express. */
+/** Finds the configuration errors that the JSON schema cannot detect. */
 export function faultsIn(
   { process = [] }: SamSection,
   singletons: SingletonSupport,
@@ -129,7 +135,7 @@ export function faultsIn(
     const pipe = section.health_check === 'pipe';
     if (first.get(name) !== i) conflict('name', `two sections sam.process have the name ${name}`);
     if (section.on_daemon_stop === 'keep') {
-      // Quorum, locks and the channel to a program all end with the daemon.
+      // A program that outlives the daemon cannot rely on quorum, a lock or its pipe, which all end with the daemon.
       const kept = `${name} has on_daemon_stop: keep and`;
       if (section.requires_quorum) conflict('requires_quorum', `${kept} requires_quorum: yes`);
       if (singleton) conflict('singleton', `${kept} singleton: yes`);
@@ -151,8 +157,8 @@ export function faultsIn(
 }
 
 /**
- * Returns the sections by name.
- * @throws CoterieError with the first fault
+ * Returns the `process` sections, keyed by name.
+ * @throws CoterieError describing the first fault, if the sections contain any
  */
 export function byName(
   section: SamSection,

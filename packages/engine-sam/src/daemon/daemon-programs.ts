@@ -5,12 +5,12 @@ import { Renames } from './renames.js';
 import { StartOrder } from './start-order.js';
 import type { Survivor, Survivors } from './survivors.js';
 
-/** The programs of the section `sam`, which the daemon supervises itself. */
+/** Manages the programs that are listed in the `sam` section, which the daemon supervises itself. */
 export class DaemonPrograms implements Siblings {
   private readonly programs = new Map<string, Program>();
-  /** Programs that are no longer in the configuration, until they have ended. */
+  /** The programs that have been removed from the configuration, but have not ended yet. */
   private readonly dismissed = new Set<Program>();
-  /** The end of the last dismissed program of each name. */
+  /** For each name, a promise that resolves when the most recently removed program of that name has ended. */
   private readonly endings = new Map<string, Promise<void>>();
   private readonly renames = new Renames();
   private readonly saver: Timer;
@@ -27,7 +27,7 @@ export class DaemonPrograms implements Siblings {
     this.saver = ports.timers.timer(() => this.remember());
   }
 
-  /** Continues or ends the programs that an earlier daemon has left running, and starts the others. */
+  /** Adopts or stops the programs that an earlier daemon left running, and starts the other configured programs. */
   begin(configured: SamSection): void {
     const sections = this.sectionsOf(configured);
     for (const survivor of this.survivors.read()) this.inherit(survivor, sections.get(survivor.name));
@@ -43,7 +43,7 @@ export class DaemonPrograms implements Siblings {
     return this.programs.get(name);
   }
 
-  /** The programs of the configuration; none once the daemon stops. */
+  /** Returns the configured programs, or an empty list once the daemon has begun to stop. */
   active(): Program[] {
     return this.stopping ? [] : [...this.programs.values()];
   }
@@ -69,7 +69,8 @@ export class DaemonPrograms implements Siblings {
   }
 
   processChanged(): void {
-    // A millisecond for each program keeps the share of time that writing their list takes constant.
+    // Writing the list takes longer the more programs there are. Delaying the write by one millisecond per program
+    // keeps the share of time spent on it constant.
     if (!this.saver.running) this.saver.start(this.programs.size + this.dismissed.size);
   }
 
@@ -77,7 +78,7 @@ export class DaemonPrograms implements Siblings {
     return this.all().some((program) => program.requiresQuorum);
   }
 
-  /** Ends the programs that require quorum, in the order of a stop, until `signal` aborts. */
+  /** Stops the programs that require quorum, in reverse start order, and keeps them stopped until `signal` aborts. */
   suspend(signal: AbortSignal): Promise<unknown> {
     if (this.quiesced !== undefined) return this.quiesced;
     signal.addEventListener('abort', () => this.quorumChanged());
@@ -85,21 +86,26 @@ export class DaemonPrograms implements Siblings {
     return Promise.all([...stops.values(), ...this.endings.values()]);
   }
 
-  /** Ends all programs but those that outlive the daemon. Resolves when they are gone. */
+  /**
+   * Stops all programs, except the programs that are configured to outlive the daemon. Resolves when they have ended.
+   */
   async quiesce(): Promise<void> {
     this.stopping = true;
     for (const program of this.programs.values()) program.retire();
     const stops = this.order.inReverse(async (name) => {
       const program = this.programs.get(name)!;
       if (program.section.on_daemon_stop === 'stop') await program.stop();
-      // The next daemon can only find a process whose id is known.
+      // Wait until the process id is known, because the next daemon needs it to find the process.
       else await new Promise<void>((resolve) => program.supervision.whenSteady(resolve));
     });
     this.quiesced = Promise.all([...stops.values(), ...this.endings.values()]);
     await this.quiesced;
   }
 
-  /** Kills the programs that may not outlive the daemon. Resolves when a later daemon can find the others. */
+  /**
+   * Kills the programs that must not outlive the daemon. Resolves when the remaining programs have been recorded on
+   * disk, where the next daemon finds them.
+   */
   end(): Promise<void> {
     for (const program of this.all()) {
       program.retire();
@@ -163,7 +169,7 @@ export class DaemonPrograms implements Siblings {
   private inherit(survivor: Survivor, section: ProcessSection | undefined): void {
     const { name, instance, pid } = survivor;
     const { log } = this.ports;
-    // Without its lock, a singleton is an ordinary process that has to end.
+    // This daemon does not hold the lock of an inherited singleton, so that process must be stopped.
     const usable = section?.singleton ? undefined : section;
     const program = new Program(usable ?? unknownSection(name), this.ports, this);
     if (!program.supervision.adopt(survivor, instance)) return;
@@ -201,7 +207,7 @@ export class DaemonPrograms implements Siblings {
       const { process, instance } = program.supervision;
       if (process === undefined) return [];
       const { pid, birth, keeper } = process;
-      // With an empty section, a later daemon finds no match and ends the process.
+      // An empty section matches no configuration, so the next daemon will stop the process.
       const section = this.dismissed.has(program) ? '' : JSON.stringify(program.section);
       return [{ name: program.section.name, pid, birth, instance, section, keeper }];
     });

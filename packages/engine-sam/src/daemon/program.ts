@@ -10,7 +10,7 @@ import { HealthProbe } from './health-probe.js';
 import { OutputLog } from './output-log.js';
 import type { SpawnQueue } from './spawn-queue.js';
 
-/** What all programs of a daemon share. */
+/** The ports and helpers that all programs of a daemon share. */
 export interface Ports {
   readonly cluster: Cluster;
   readonly processes: Processes;
@@ -24,23 +24,26 @@ export interface Ports {
   readonly singletons: Singletons;
 }
 
-/** The other programs, as one of them sees them. */
+/** The interface through which one program observes and notifies the other programs. */
 export interface Siblings {
   isReady(name: string): boolean;
   readinessChanged(name: string): void;
   processChanged(): void;
 }
 
-/** A program of the configuration, with its output, its health check and its record. */
+/**
+ * One configured program. This class connects its supervision to its output log, its health check and its record in the
+ * database.
+ */
 export class Program {
   readonly supervision: Supervision;
-  /** Whether programs that come after this one may start. */
+  /** Whether the programs that name this program in their `after` setting may start. */
   ready = false;
-  /** Whether an operator has stopped it. No reload starts it then. */
+  /** Whether an operator has stopped the program. A reload does not start such a program. */
   stopped = false;
-  /** The removed programs with the same process that have yet to end. */
+  /** Programs that run the same process under a former name, and that were removed but have not ended yet. */
   renamedFrom: Iterable<ProcessSection> = [];
-  /** It is `pending` until {@link begin}, and `retired` if it must not start again. */
+  /** The stage is `pending` until {@link begin} activates the program, and `retired` once it must not start again. */
   private stage: 'pending' | 'active' | 'retired' = 'pending';
   private readonly log: SupervisionPorts['log'];
   private readonly output: OutputLog;
@@ -53,7 +56,7 @@ export class Program {
   private loggedInstance = 0;
   private loggedDependency: string | undefined;
 
-  /** @param predecessor the end of an earlier program with this name */
+  /** @param predecessor resolves when an earlier program with the same name has ended */
   constructor(
     public section: ProcessSection,
     private readonly ports: Ports,
@@ -74,7 +77,8 @@ export class Program {
       quorate: () => !this.suspended && (this.singleton?.mayRun ?? (quorum.isCurrent() && cluster.quorate)),
       leaseUntil: () => this.singleton?.leaseUntil ?? quorum.until,
       variables: () => this.singleton?.variables,
-      // The holder of a lock must not wait: it runs the program, or fails and lets it move.
+      // A singleton checks its dependencies before it requests its lock. Once it holds the lock it must not wait: it
+      // either runs the program, or fails and lets another node take over.
       dependency: () => (this.singleton === undefined ? this.dependency() : undefined),
       schedule: (spawn) => spawns.add(spawn),
       output: (lines, dropped) => this.output.write(lines, dropped),
@@ -87,7 +91,7 @@ export class Program {
     });
   }
 
-  /** Starts it for the first time, after its predecessor has ended. */
+  /** Starts the program for the first time, as soon as its predecessor has ended. */
   begin(): void {
     if (this.predecessor === undefined) this.activate();
     else void this.predecessor.then(() => this.activate());
@@ -104,7 +108,7 @@ export class Program {
     await Promise.all([(this.singleton ?? this.supervision).stop(), this.predecessor]);
   }
 
-  /** Returns false for a singleton that is not on this node. */
+  /** Restarts the program. Returns false if it is a singleton that does not run on this node. */
   restart(why: string): boolean {
     if (this.singleton?.mayRun === false) return false;
     this.stopped = false;
@@ -112,7 +116,7 @@ export class Program {
     return true;
   }
 
-  /** Applies a section, and restarts the program only if its process would differ. */
+  /** Applies a changed section. The program is restarted only if the change affects its process. */
   update(section: ProcessSection): void {
     const before = this.section;
     if (JSON.stringify(before) === JSON.stringify(section)) return;
@@ -130,7 +134,7 @@ export class Program {
     if (this.stage === 'active') this.changed();
   }
 
-  /** Something that it may wait for has changed. */
+  /** Checks again whether the program can start. Call this when something that it may be waiting for has changed. */
   resume(): void {
     this.singleton?.reconsider();
     this.supervision.resume();
@@ -140,7 +144,10 @@ export class Program {
     return termsOf(this.section).requiresQuorum;
   }
 
-  /** Treats quorum as lost until `signal` aborts, but keeps the lock. Resolves when the program needs no quorum. */
+  /**
+   * Makes the program behave as if quorum were lost until `signal` aborts, although a singleton keeps its lock.
+   * Resolves when the program no longer depends on quorum.
+   */
   async suspend(signal: AbortSignal): Promise<void> {
     if (!this.requiresQuorum || signal.aborted) return;
     this.suspension = signal;
@@ -148,13 +155,13 @@ export class Program {
     await new Promise<void>((resolve) => this.supervision.whenSteady(resolve));
   }
 
-  /** Prevents later starts by a reload, an operator or a grant. */
+  /** Prevents the program from being started again by a reload, by an operator or by the grant of its lock. */
   retire(): void {
     this.stage = 'retired';
     this.singleton?.retire();
   }
 
-  /** Ends it for good. */
+  /** Stops the program permanently. */
   async close(): Promise<void> {
     await this.stop();
     if (this.singleton !== undefined) this.ports.singletons.remove(this.singleton);
@@ -242,7 +249,7 @@ export class Program {
     this.loggedDependency = dependency;
     if (process === undefined || instance === this.loggedInstance) return;
     this.loggedInstance = instance;
-    // The process of a pending program was adopted.
+    // If a pending program has a process, that process was adopted from an earlier daemon and not started here.
     if (this.stage !== 'pending') this.log.info(`process ${process.pid}: started as instance ${instance}`);
   }
 
@@ -250,7 +257,10 @@ export class Program {
     return this.stage === 'active' && !this.stopped && this.supervision.phase === 'failed';
   }
 
-  /** Runs the timer of `retry_after` while it applies. Returns that time, or 0. */
+  /**
+   * Starts the `retry_after` timer if supervision has given up on the program, and stops the timer otherwise. Returns
+   * the delay in milliseconds, or 0 if no retry is scheduled.
+   */
   private scheduleRetry(): number {
     const delay = this.hasGivenUp ? (this.section.retry_after ?? 0) : 0;
     if (delay === 0) this.retry.stop();
@@ -266,7 +276,7 @@ export class Program {
     const retryDelay = this.scheduleRetry();
     const { section, supervision } = this;
     const { name, policy, health_check: check, health_interval: interval } = section;
-    // A record without the process id would end a streak of failures.
+    // Wait until the process id is known, because a record without it would reset the count of consecutive failures.
     if (supervision.starting && this.ports.ledger.has(name)) return;
     this.ports.ledger.write({
       id: name,

@@ -12,17 +12,22 @@ import { Consent, ShutdownMessage } from './ring-messages.js';
 /** The programs of this node that require quorum. */
 export interface Dependents {
   readonly requireQuorum: boolean;
-  /** Ends them, and starts none until `signal` aborts. Resolves when they have ended. */
+  /** Stops these programs, and keeps them stopped until `signal` aborts. Resolves when they have ended. */
   suspend(signal: AbortSignal): Promise<unknown>;
 }
 
-/** Answers the stopping daemons. If quorum will go with them, this node first ends the programs that require it. */
+/**
+ * Gives stopping daemons this node's consent to leave. If the ring will lose quorum without those daemons, this node
+ * first stops its programs that require quorum.
+ */
 export class Consents {
-  /** The other members that are stopping, and whether each has its answer. */
+  /** The other ring members that are stopping, and whether this node has already sent its consent to each of them. */
   private readonly leaving = new Map<NodeId, boolean>();
   private suspension: AbortController | undefined;
   private ended = false;
-  /** Once this node has announced such programs, the others wait for its answers. */
+  /**
+   * Whether this node has announced programs that require quorum. From then on, stopping nodes wait for its consent.
+   */
   private announced = false;
 
   constructor(
@@ -33,12 +38,15 @@ export class Consents {
     private readonly log: Logger,
   ) {}
 
-  /** Call this after each synchronisation and each reload. */
+  /**
+   * Tells the other nodes if this node has programs that require quorum. Call this after each synchronisation and each
+   * reload.
+   */
   announce(): void {
     if (this.programs.requireQuorum) {
       this.announced = true;
       this.outbox.send(ShutdownMessage.dependent, empty, undefined);
-      // The announcement voids earlier answers.
+      // The announcement cancels any consent that this node gave earlier, so it must send the consent again.
       for (const node of this.leaving.keys()) this.leaving.set(node, false);
     }
     this.reconsider();

@@ -9,14 +9,16 @@ import {
 } from '@coterie/sdk';
 import { ShutdownMessage } from './ring-messages.js';
 
-/** From the beginning of the stop. The executive abandons `quiesce` after 90 s. */
+/** The longest wait, measured from the beginning of the stop. The executive abandons `quiesce` after 90 s. */
 const HOLD_TIMEOUT_MS = 89_000;
-/** A consent that needs no program's end comes sooner, and is not worth a line in the log. */
+/** The wait is logged only after this delay. A node that has no programs to stop consents sooner than that. */
 const NOTICE_MS = 500;
 
-/** Keeps a stopping daemon in the ring until the programs of the other nodes can do without its vote. */
+/**
+ * Keeps a stopping daemon in the ring until the programs on the other nodes no longer depend on its vote for quorum.
+ */
 export class VoteHold {
-  /** The other nodes with programs that require quorum, until they have consented. */
+  /** The other nodes that run programs that require quorum, and that have not yet consented to this node leaving. */
   private readonly dependents = new Set<NodeId>();
   private release: (() => void) | undefined;
 
@@ -27,7 +29,10 @@ export class VoteHold {
     private readonly log: Logger,
   ) {}
 
-  /** Asks for consent when this node's own programs have `ended`. Resolves when the daemon may leave. */
+  /**
+   * Waits for `ended`, which resolves when this node's own programs have ended, and then asks the other nodes for their
+   * consent. Resolves when the daemon may leave.
+   */
   async after(ended: Promise<void>): Promise<void> {
     const { timers, log, dependents } = this;
     const programs = (): string => `the programs that require quorum on node ${[...dependents].join(', ')}`;
@@ -47,7 +52,10 @@ export class VoteHold {
     if (dependents.size > 0) log.warn(`this node leaves although ${programs()} may need its vote`);
   }
 
-  /** Repeat this on each ring, for the nodes that have joined. */
+  /**
+   * Asks the other nodes for their consent. Call this again in each new ring, so that nodes that have joined are asked
+   * too.
+   */
   ask(): void {
     if (this.release !== undefined) this.outbox.send(ShutdownMessage.leaving, empty, undefined);
   }

@@ -8,12 +8,12 @@ import { GRACE_MS, TAKEOVER_DELAY_MS } from './timing.js';
 
 const RETRY_MS = 5000;
 
-/** The program on this node. */
+/** This node's copy of a singleton program, which competes with the copies on other nodes for the program's lock. */
 export interface Candidate {
   readonly name: string;
   readonly supervision: Supervision;
   readonly log: SupervisionPorts['log'];
-  /** The name of a program that it still waits for. */
+  /** Returns the name of a program that this program is still waiting for, if there is one. */
   dependency(): string | undefined;
   /** Called when {@link Singleton.status} may have changed. */
   changed(): void;
@@ -29,19 +29,19 @@ export interface SingletonPorts {
   confirmEnd(): void;
 }
 
-/** The time from a grant to the release. */
+/** One period in which this node holds the lock, from its grant to its release. */
 interface Term {
   readonly lock: HeldLock;
   readonly release: () => void;
-  /** Whether the predecessor has ended, or its deadline has passed. */
+  /** Whether the program has ended on the node that held the lock before, or the deadline for ending it has passed. */
   exclusive: boolean;
-  /** Whether another node may have the lock by now. */
+  /** Whether another node may have acquired the lock by now. */
   lost: boolean;
-  /** Set when the program is asked to end. Resolves with the release. */
+  /** Set when the program is asked to stop. Resolves when the lock has been released. */
   ending?: Promise<void>;
 }
 
-/** Runs a program on this node while it holds the program's lock. */
+/** Runs a program on this node for as long as this node holds the program's lock. */
 export class Singleton {
   role: number = Role.none;
   private readonly takeover: Timer;
@@ -70,7 +70,7 @@ export class Singleton {
     return { COTERIE_LOCK_FENCE: `${this.term?.lock.fence}` };
   }
 
-  /** What its record shows in addition to, or instead of, the state of the local process. */
+  /** The fields that the program's record shows in addition to, or instead of, the state of the local process. */
   get status(): { node?: NodeId; state?: string; reason?: string } {
     const { roster } = this.ports;
     const { name } = this.program;
@@ -95,20 +95,23 @@ export class Singleton {
     this.program.changed();
   }
 
-  /** Ends the program here, and leaves it to the other nodes. */
+  /** Stops the program on this node, so that another node can take it over. */
   async stop(): Promise<void> {
     this.retire();
     await this.resign();
   }
 
-  /** Accepts no further grant. */
+  /** Withdraws from the lock's queue, so that this node is not granted the lock again. */
   retire(): void {
     this.wanted = false;
     this.reconsider();
     this.program.changed();
   }
 
-  /** Goes to the end of the lock's queue. If it has the lock, the result resolves with the release. */
+  /**
+   * Moves this node to the end of the lock's queue. If this node holds the lock, returns a promise that resolves when
+   * the lock has been released.
+   */
   requeue(): Promise<void> | undefined {
     this.withdraw();
     const ending = this.resign();
@@ -116,7 +119,10 @@ export class Singleton {
     return ending;
   }
 
-  /** The lock, or a grant that is on its way, can no longer be trusted. */
+  /**
+   * Stops the program and requests the lock again. Call this when the lock, or a grant that has not arrived yet, can no
+   * longer be trusted.
+   */
   lose(why: string): void {
     const { supervision, log } = this.program;
     if (this.term?.lost === false) {
@@ -128,7 +134,7 @@ export class Singleton {
     void this.requeue();
   }
 
-  /** Brings the request and the role into line with the state of the program. */
+  /** Requests the lock or withdraws the request, depending on the program's state, and announces any change of role. */
   reconsider(): void {
     const { supervision } = this.program;
     if (this.mayRun && supervision.phase === 'failed') {
@@ -187,7 +193,7 @@ export class Singleton {
     this.program.supervision.start();
   }
 
-  /** Releases the lock when the program has ended. */
+  /** Stops the program, and releases the lock when the program has ended. */
   private resign(): Promise<void> | undefined {
     const { term } = this;
     if (term === undefined) return undefined;

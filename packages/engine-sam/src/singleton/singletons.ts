@@ -26,28 +26,28 @@ export interface SingletonsPorts {
   readonly locks: Locks | undefined;
 }
 
-/** A move that a client of this node waits for. */
+/** A move of a singleton to another node, for which a client of this node is waiting. */
 interface PendingMove {
   readonly to: NodeId;
   readonly done: (result: CsError) => void;
 }
 
-/** The singletons of this node, their common lease, and their messages to the other nodes. */
+/** Manages this node's singletons and the lease that they share, and exchanges messages about them with other nodes. */
 export class Singletons {
   private readonly local = new Map<string, Singleton>();
   readonly roster = new Roster();
   private readonly moves = new Map<string, PendingMove>();
   private readonly lease: Lease;
   private readonly probation: Probation;
-  /** The singletons that have ended here, and that a standby is about to start. */
+  /** The singletons that have ended on this node, and that a standby node is about to start. */
   private readonly handovers = new Set<string>();
-  /** Who waits for the other nodes to give up a singleton that was removed here. */
+  /** For each singleton that was removed on this node, the callbacks that wait for the other nodes to give it up. */
   private readonly removals = new Map<string, (() => void)[]>();
   private onHandedOver: (() => void) | undefined;
   private serial = 0;
-  /** When the heartbeat that has yet to be delivered was sent. */
+  /** The time at which this node sent its latest heartbeat, or undefined once that heartbeat has been delivered. */
   private sentAt: number | undefined;
-  /** A lower bound for the time of the token's last visit to this node. */
+  /** The token last visited this node at this time or later. */
   private visitedAt = -Infinity;
 
   constructor(private readonly ports: SingletonsPorts) {
@@ -57,7 +57,7 @@ export class Singletons {
     this.probation = new Probation(cluster, timers, () => this.local.forEach((each) => each.reconsider()));
   }
 
-  /** Says why this node cannot run singletons. Undefined if it can. */
+  /** Returns the reason why this node cannot run singletons, or undefined if it can. */
   problem(): string | undefined {
     const { locks, processes } = this.ports;
     return locks === undefined
@@ -101,7 +101,10 @@ export class Singletons {
     });
   }
 
-  /** Moves a singleton to a standby, or with 0 to the next one. `done` gets OK when it runs there. */
+  /**
+   * Moves a singleton to the standby node `target`, or to the next standby if `target` is 0. Calls `done` with OK when
+   * the singleton is running on that node.
+   */
   move(name: string, target: NodeId, done: (result: CsError) => void): void {
     const [from] = this.roster.holders(name);
     const standbys = this.roster.standbys(name);
@@ -115,7 +118,10 @@ export class Singletons {
     this.ports.outbox.send(RingMessage.move, Move, { name, to });
   }
 
-  /** Waits briefly for the successors, because a change of the ring would void the confirmed ends. */
+  /**
+   * Waits briefly until other nodes have started the singletons that ended here. If this node left earlier, the change
+   * of the ring would invalidate its confirmations that they have ended.
+   */
   async handedOver(): Promise<void> {
     if (this.handovers.size === 0) return;
     await new Promise<void>((resolve) => {
@@ -124,7 +130,7 @@ export class Singletons {
     });
   }
 
-  /** Moves all singletons to other nodes. Returns undefined if none is here. */
+  /** Moves all singletons from this node to other nodes. Returns undefined if this node holds none of their locks. */
   onQuarantine(): Promise<void> | undefined {
     this.probation.begin();
     const endings = [...this.local.values()].flatMap((singleton) => singleton.requeue() ?? []);
@@ -168,7 +174,7 @@ export class Singletons {
     if (ring === this.ring) this.roster.ended(name, from);
   }
 
-  /** Handles a move: all other nodes queue up behind the target, because locks are granted in FIFO order. */
+  /** Handles a move. Locks are granted in FIFO order, so every node except the target goes to the end of the queue. */
   onMove({ name, to }: Infer<typeof Move>): void {
     if (to !== this.ports.cluster.nodeId && this.roster.roleOf(name, to) === Role.standby)
       void this.local.get(name)?.requeue();

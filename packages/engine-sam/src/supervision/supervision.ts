@@ -19,8 +19,11 @@ import type { SupervisionTerms } from './terms.js';
 import { Uptime } from './uptime.js';
 
 /**
- * In `ending`, the program was asked to stop, or its group leader has exited before the rest of the group. In
- * `pausing`, it waits for its restart, in `waiting` for quorum, and in `queued` for its turn or for another program.
+ * The phase of a supervised program. The less obvious phases are:
+ * - `waiting`: the program is waiting for quorum.
+ * - `queued`: the program is waiting for its turn to start, or for another program.
+ * - `ending`: the program was asked to stop, or the leader of its process group exited before the rest of the group.
+ * - `pausing`: the program is waiting to be restarted.
  */
 export type Phase = 'waiting' | 'queued' | 'running' | 'ending' | 'pausing' | 'ended' | 'failed';
 
@@ -29,7 +32,10 @@ type EndReason = 'stop' | 'quorum' | 'unhealthy' | 'failed' | 'renewal';
 
 /** The interval at which a process group is polled after its leader has exited. */
 const CHECK_INTERVAL_MS = 50;
-/** The part of `killTimeout` in which a program may end its workers itself, as PostgreSQL does after their queries. */
+/**
+ * The fraction of `killTimeout` during which a program may stop its worker processes itself. PostgreSQL, for example,
+ * lets its workers finish their queries first.
+ */
 const WORKER_DELAY_SHARE = 0.8;
 const COMPLETED = 'it has ended by itself';
 
@@ -39,40 +45,46 @@ export interface SupervisionPorts {
   readonly clock: Clock;
   readonly log: Pick<Logger, 'error' | 'warn' | 'info'>;
   readonly quorate: () => boolean;
-  /** Whether quorum lasts until the program has ended, because a stopping daemon waits for that. */
+  /** Returns whether quorum will last until the program has ended, because a stopping daemon is waiting for it. */
   readonly isQuorumHeld?: () => boolean;
-  /** The time until which a program that requires quorum may run without {@link Supervision.extendLease}. */
+  /**
+   * Returns the time at which a program that requires quorum must stop, unless {@link Supervision.extendLease} is
+   * called before then.
+   */
   readonly leaseUntil: () => number;
-  /** Whether to try again if the program does not exist. It may be installed later. */
+  /** Whether to keep retrying if the executable does not exist, because it may be installed later. */
   readonly awaitsProgram: boolean;
   /** Called when a public property of {@link Supervision} has changed. */
   readonly changed: () => void;
   readonly messageReceived: () => void;
-  /** The name of a program that has to be ready before this one starts. */
+  /** Returns the name of a program that must become ready before this program starts, if there is one. */
   readonly dependency?: () => string | undefined;
-  /** Calls `spawn` when there is time for it. By default that is at once. */
+  /** Calls `spawn` when it is this program's turn to start. By default, the program starts immediately. */
   readonly schedule?: (spawn: () => void) => void;
-  /** Further variables for the next process. */
+  /** Returns additional environment variables for the next process. */
   readonly variables?: () => Readonly<Record<string, string>> | undefined;
   readonly output?: (lines: readonly string[], dropped: number) => void;
   readonly runEnded?: () => void;
 }
 
-/** Keeps one program running on its terms, as SAM's parent process does (sam_parent_handler in lib/sam.c). */
+/**
+ * Keeps one program running according to its {@link SupervisionTerms}. This corresponds to the parent process in
+ * corosync's SAM (sam_parent_handler in lib/sam.c).
+ */
 export class Supervision {
   phase: Phase = 'ended';
-  /** The reason for the phase, in words; '' while the program runs. */
+  /** A human-readable reason for the current phase. It is empty while the program is running. */
   reason = '';
-  /** The number of starts, u32. */
+  /** The number of times that the program has been started, as an unsigned 32-bit integer. */
   instance = 0;
   restarts = 0;
   /** In the phase `pausing`, the time in milliseconds from the program's end to its next start. */
   pause = 0;
-  /** How the last process has ended. */
+  /** How the most recent process ended. */
   end: ProcessEnd | undefined;
   /**
-   * Whether silence and any end count as failures. With a channel, this is so between `start` and `stop`, and otherwise
-   * always.
+   * Whether missing heartbeats and unexpected exits count as failures. For a program that registers itself, this is
+   * true only between its `start` and `stop` messages. For other programs, it is true from the moment they start.
    */
   checking = false;
   /** True while the program has sent `start` and waits for quorum. */
@@ -84,7 +96,10 @@ export class Supervision {
   private wanted = false;
   private killAt = 0;
   private uptime = new Uptime(0);
-  /** When the heartbeat timeout ends. Undefined once it was extended for a pause of the supervisor. */
+  /**
+   * The time at which the heartbeat timeout expires. It is undefined once the timeout has been extended to allow for a
+   * pause of the supervisor.
+   */
   private silentAt: number | undefined;
   private leasedUntil: number | undefined;
   private failuresInARow = 0;
@@ -115,23 +130,23 @@ export class Supervision {
     return this.phase === 'ended' || this.phase === 'failed';
   }
 
-  /** True if the program has ended with success, and was not asked to. */
+  /** True if the program has ended successfully without being asked to stop. */
   get completed(): boolean {
     return this.phase === 'ended' && this.reason === COMPLETED;
   }
 
-  /** True until the keeper has reported the id of a new process. */
+  /** True while a new process is starting and the keeper has not yet reported its process id. */
   get starting(): boolean {
     return this.group?.pid === 0;
   }
 
-  /** The leader of the group; undefined if there is none. */
+  /** The leader of the program's process group, or undefined if there is none. */
   get process(): ProcessIdentity | undefined {
     return this.starting ? undefined : this.group;
   }
 
   start(): void {
-    // The program is about to end. It is started again after that.
+    // The program is being stopped, so start it again after it has ended.
     if (this.phase === 'ending' && !this.wanted) return this.restart(this.reason);
     if (!this.idle) return;
     this.wanted = true;
@@ -139,12 +154,12 @@ export class Supervision {
     this.launch();
   }
 
-  /** Leaves the phase `failed` without a start, as a standby does. */
+  /** Clears the phase `failed` without starting the program. A singleton uses this when it becomes a standby. */
   forgetFailure(): void {
     if (this.phase === 'failed') this.enter('ended', 'stopped');
   }
 
-  /** Continues with a process that an earlier supervisor has started. Returns false if it has ended. */
+  /** Takes over a process that an earlier supervisor started. Returns false if that process has already ended. */
   adopt(identity: ProcessIdentity, instance: number): boolean {
     this.group = this.ports.processes.adopt(identity, this.listener);
     if (this.group === undefined) return false;
@@ -156,8 +171,8 @@ export class Supervision {
   }
 
   /**
-   * Ends the program and its whole group. Resolves when they are gone.
-   * @param grace shortens the time until SIGKILL
+   * Stops the program and its whole process group. Resolves when all of these processes have ended.
+   * @param grace the time in milliseconds until SIGKILL is sent, if that is sooner than `killTimeout` allows
    */
   stop(grace = Infinity): Promise<void> {
     if (this.idle) return Promise.resolve();
@@ -173,7 +188,7 @@ export class Supervision {
     return done;
   }
 
-  /** Kills the group at once, because there is no time left. */
+  /** Kills the process group immediately. Use this when there is no time for an orderly stop. */
   kill(): void {
     this.wanted = false;
     this.timer.stop();
@@ -189,11 +204,11 @@ export class Supervision {
     else this.launch();
   }
 
-  /** Applies new terms. Those that shape the process take effect with its next start. */
+  /** Applies new terms. Terms that affect the process itself take effect when the program next starts. */
   update(terms: SupervisionTerms): void {
     const before = this.terms;
     this.terms = terms;
-    // A signal that the program has chosen stays.
+    // If the program has chosen its own warning signal, keep that signal.
     if (this.warnSignal === before.warnSignal) this.warnSignal = terms.warnSignal;
     if (terms.requiresQuorum && !before.requiresQuorum) this.quorumChanged();
     this.extendLease();
@@ -204,7 +219,7 @@ export class Supervision {
     this.uptime.passed(this.ports.clock.now());
   }
 
-  /** Ends a running program as failed, because of a health check. */
+  /** Stops a running program because it has failed a health check. */
   fail(why: string): void {
     if (this.phase !== 'running') return;
     this.uptime.failedCheck();
@@ -222,13 +237,14 @@ export class Supervision {
     else listener();
   }
 
-  /** Passes the present lease on to the keeper. */
+  /** Sends the current lease to the keeper, which stops the program if the lease expires. */
   extendLease(): void {
     const before = this.leasedUntil;
     if (this.group === undefined || (before === undefined && !this.needsQuorum)) return;
     const lease = this.nextLease();
     this.group.lease?.(lease);
-    // Checked after the renewal, so that no expiry which the keeper has seen is taken for the program's fault.
+    // Check for expiry after the renewal. If the keeper has already seen the lease expire, this check sees it too, so
+    // the program's exit is not mistaken for a failure of the program.
     if (this.phase === 'running' && this.hasPassed(before)) this.warn('quorum', 'its lease has expired');
   }
 
@@ -273,7 +289,7 @@ export class Supervision {
     this.reason = 'it is about to start';
     if (this.ports.schedule === undefined) this.spawn();
     else this.ports.schedule(this.spawn);
-    // Until a restart has its turn, the record shows the failure.
+    // While a restart is waiting for its turn, the record keeps showing the failure that caused it.
     if (this.phase === 'queued' && !restarts) this.enter('queued', this.reason);
   }
 
@@ -323,7 +339,10 @@ export class Supervision {
     this.timer.start(interval);
   }
 
-  /** If the supervisor itself was paused, heartbeats may wait unread. So the timeout is extended once, by that delay. */
+  /**
+   * Handles the heartbeat timeout. If the supervisor itself was paused, heartbeats may be waiting unread. The timeout
+   * is therefore extended once, by the time that the timer was late, before the program counts as failed.
+   */
   private silent(): void {
     const { silentAt } = this;
     const { interval } = this.terms;
@@ -349,7 +368,7 @@ export class Supervision {
   private sendWarning(): void {
     const { killTimeout, workerDelay = killTimeout * WORKER_DELAY_SHARE } = this.terms;
     this.killAt = this.ports.clock.now() + killTimeout;
-    // Without quorum, no worker may finish its job.
+    // After quorum is lost, the workers must not finish their jobs, so they receive the signal immediately.
     const isUrgent = this.endReason === 'quorum' && !this.ports.isQuorumHeld?.();
     this.group?.signal(this.warnSignal, isUrgent ? 0 : workerDelay);
   }
@@ -360,12 +379,15 @@ export class Supervision {
     else if (this.phase === 'ending') this.checkGroup();
   }
 
-  /** Checks whether the whole group has ended. Kills the rest of it when its time is over. */
+  /**
+   * Checks whether the whole process group has ended, and kills the remaining processes once the deadline has passed.
+   */
   private checkGroup(): void {
     if (!this.leaderLives && !this.group?.signal(undefined)) return this.settle();
     if (this.ports.clock.now() >= this.killAt) {
       this.group?.signal('SIGKILL');
-      // After SIGKILL, the rest of the group does not run again. Without a keeper, its zombies may never be reaped.
+      // The remaining processes cannot run after SIGKILL. Without a keeper, they may stay zombies forever, so do not
+      // wait for them to disappear.
       if (!this.leaderLives && this.group?.keeper === undefined) return this.settle();
     }
     this.timer.start(CHECK_INTERVAL_MS);
@@ -391,7 +413,7 @@ export class Supervision {
     this.timer.start(CHECK_INTERVAL_MS);
   }
 
-  /** The whole group has ended. Decides what to do next. */
+  /** Decides whether to restart the program, after its whole process group has ended. */
   private settle(): void {
     const failure = this.failure();
     const { endReason } = this;
@@ -411,14 +433,17 @@ export class Supervision {
     else this.retry(failure);
   }
 
-  /** True if the program has never run and is not expected to appear later. Its name is then probably misspelled. */
+  /**
+   * True if the executable was not found at the first start and is not expected to be installed later. Its name is then
+   * probably misspelled.
+   */
   private get missing(): boolean {
     const { end } = this;
     const first = this.instance === 1 && !this.ports.awaitsProgram;
     return first && end?.kind === 'not-started' && isProgramMissing(end);
   }
 
-  /** Returns why the end was a failure; undefined if it was not. */
+  /** Returns the reason why the program's end counts as a failure, or undefined if it does not. */
   private failure(): string | undefined {
     const { end, endReason } = this;
     const { policy, health } = this.terms;
@@ -492,7 +517,7 @@ export class Supervision {
     }
   }
 
-  /** Called when the program has sent `start`. It gets the answer when it may continue. */
+  /** Handles the program's `start` message. The program receives the response when it is allowed to continue. */
   private beginChecking(): void {
     if (this.phase !== 'running') return;
     this.startAsked = this.blocked;
