@@ -17,25 +17,28 @@ const SHRINK_AT_MOST = 5;
 export interface CampaignOptions {
   /** The first and last seed of the random schedules, from 0 to 2^32 - 1. */
   readonly seeds?: Range | undefined;
-  /** Transport of the random schedules. Default: packets without sockets. */
+  /** The transport that the random schedules use. By default, packets are passed between the nodes without sockets. */
   readonly transport?: SocketTransportName | undefined;
-  /** The names of all systematic schedules, in order. */
+  /** The names of all systematic schedules, in order, as {@link allExhaustive} returns them. */
   readonly exhaustive?: readonly string[] | undefined;
-  /** Number of processes. Default: one for each core. */
+  /** The number of worker processes. The default is one per CPU core. */
   readonly workers?: number | undefined;
-  /** Earlier results from which to resume. */
+  /** The results of an earlier, interrupted campaign, which this campaign resumes. */
   readonly results?: Results | undefined;
   readonly signal?: AbortSignal | undefined;
   /** Called after each schedule. */
   readonly onProgress?: () => void;
   /**
-   * Called for each failure, after the search for its shortest schedule. `account` shows the violation and the end of
-   * the trace; it is undefined if the process was lost.
+   * Called for each failure, after the search for the shortest schedule that reproduces it. `account` describes the
+   * violation and shows the end of the trace. It is undefined if the worker process crashed or hung.
    */
   readonly onFailure?: (failure: Failure, account: string | undefined) => void;
 }
 
-/** The names of all systematic schedules, over a transport with sockets if one is given. */
+/**
+ * Returns the names of all systematic schedules. If you pass a transport with sockets, the schedules use that
+ * transport.
+ */
 export async function allExhaustive(transport?: SocketTransportName): Promise<readonly string[]> {
   const names: string[] = [];
   for await (const name of exhaustiveNames(exhaustiveScenarios(transport))) names.push(name);
@@ -43,8 +46,11 @@ export async function allExhaustive(transport?: SocketTransportName): Promise<re
 }
 
 /**
- * Runs schedules on several cores, skipping those that the results already contain. The signal aborts the campaign.
- * Schedules that are running then do not count, and run again when it is resumed.
+ * Runs a campaign: a large number of fault schedules, spread over several CPU cores. Schedules that `options.results`
+ * already contains are skipped.
+ *
+ * `options.signal` aborts the campaign. The schedules that are running at that moment are not counted, and run again
+ * when the campaign is resumed.
  */
 export async function runCampaign(options: CampaignOptions): Promise<Results> {
   const campaign = new Campaign(options);

@@ -5,11 +5,11 @@ import { join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { attempt } from '@coterie/contract/internal';
 
-/** Which code a campaign ran on. */
+/** Identifies the version of the code that a campaign tested. */
 export interface CodeVersion {
-  /** `git describe` where the packages stand in a clone, else the version of this package. */
+  /** The output of `git describe` if the packages are in a Git clone, and otherwise the version of this package. */
   readonly version: string;
-  /** A hash of the built files, which is equal for equal code. */
+  /** A hash of the built files. Identical code produces the same hash. */
   readonly hash: string;
 }
 

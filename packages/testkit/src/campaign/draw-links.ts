@@ -16,7 +16,7 @@ const conditions: readonly ((target: FaultTarget, random: Prng) => Partial<LineC
   () => ({ cut: false, flapping: 0, loss: 0, delay: 0, damage: 0 }),
 ];
 
-/** Faults of single links and of the key. */
+/** The functions that choose random faults for individual links and for the cluster key. */
 export const linkDraws = {
   link(target, random) {
     const { ids } = target.world;

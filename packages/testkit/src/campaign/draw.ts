@@ -8,7 +8,7 @@ import type { FaultTarget } from './fault-target.js';
 /** A reload multiplies the token timeout of the start by at most this. */
 export const MAX_RELOAD_FACTOR = 1.4;
 
-/** Chooses a fault; undefined if there is no node or program for it. */
+/** Chooses a random fault. Returns undefined if there is no node or program that the fault could affect. */
 type Draw = (target: FaultTarget, random: Prng) => Fault | undefined;
 
 const draws = {

@@ -14,13 +14,13 @@ const AFTERMATH = 1.5 * TOKEN;
 
 /** The result of a systematic schedule. */
 export interface ExhaustiveOutcome extends Run {
-  /** Replays exactly this schedule: `merge-1/3/kill/2@157`. */
+  /** The name with which you can replay exactly this schedule, such as `merge-1/3/kill/2@157`. */
   readonly name: string;
 }
 
 /**
- * Returns the name prefixes of the systematic schedules. Each has a scenario and the number of nodes: `merge-1/3`, or
- * `knet-merge-1/3` for a transport with sockets.
+ * Returns the name prefixes of the systematic schedules. Each prefix consists of a scenario and a number of nodes, such
+ * as `merge-1/3`. With a transport that uses sockets, it also names the transport, as in `knet-merge-1/3`.
  */
 export function exhaustiveScenarios(transport?: SocketTransportName): readonly string[] {
   return SIZES.flatMap((nodes) =>
@@ -29,10 +29,11 @@ export function exhaustiveScenarios(transport?: SocketTransportName): readonly s
 }
 
 /**
- * The names of the systematic schedules: every fault at every event of every scenario, and every order in which
- * nodes can synchronise. To list the names of a scenario it runs once, which takes some milliseconds.
- * @param of some of {@link exhaustiveScenarios}; default all
- * @throws RangeError for a scenario that does not exist
+ * Yields the names of the systematic schedules. These schedules inject every fault at every event of every scenario,
+ * and try every order in which the nodes can synchronise. Listing the names for a scenario runs that scenario once,
+ * which takes a few milliseconds.
+ * @param of the prefixes to list, from {@link exhaustiveScenarios}; by default, all of them
+ * @throws RangeError if a scenario does not exist
  */
 export async function* exhaustiveNames(of = exhaustiveScenarios()): AsyncGenerator<string> {
   for (const prefix of of) {
@@ -42,7 +43,8 @@ export async function* exhaustiveNames(of = exhaustiveScenarios()): AsyncGenerat
 }
 
 /**
- * Runs one systematic schedule, then lets the cluster converge. The same name gives the same run, event by event.
+ * Runs one systematic schedule, and then lets the cluster recover. The same name always produces exactly the same
+ * events.
  * @throws RangeError if there is no such schedule
  */
 export async function runNamed(name: string): Promise<ExhaustiveOutcome> {

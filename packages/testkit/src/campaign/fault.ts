@@ -4,8 +4,9 @@ import type { RingIdDamage } from '../simulation/disk.js';
 import type { Loss } from '../simulation/network.js';
 
 /**
- * A fault, in a form that fits into JSON. Times are in milliseconds, probabilities from 0 to 1; null means no limit.
- * `group` selects the node's program in that process group.
+ * A fault, described in a form that can be stored as JSON. Times are in milliseconds, probabilities range from 0 to 1,
+ * and a limit of null means no limit. In a fault that affects a program, `group` selects the node's program in that
+ * process group.
  */
 export type Fault =
   | { readonly kind: 'partition'; readonly groups: readonly (readonly NodeId[])[] }
@@ -42,10 +43,10 @@ export type Fault =
   | { readonly kind: 'deadClient' | 'groupLeave'; readonly node: NodeId; readonly group: string }
   | { readonly kind: 'reload'; readonly token: number }
   | LinkFault
-  /** There was no node or program to strike. */
+  /** No fault was injected, because there was no node or program that it could affect. */
   | { readonly kind: 'nothing' };
 
-/** A fault for transports with sockets. Null means all nodes. */
+/** A fault that applies only to transports with sockets. If `from` or `to` is null, it stands for all nodes. */
 export type LinkFault =
   | {
       readonly kind: 'link';
@@ -56,9 +57,12 @@ export type LinkFault =
       readonly conditions: Partial<LineConditions>;
     }
   | { readonly kind: 'interface'; readonly node: NodeId; readonly link: number; readonly mtu: number | null }
-  /** All nodes change to another key; `pace` is the duration of each step. */
+  /** All nodes rotate to another key. `pace` is the duration of each step, in milliseconds. */
   | { readonly kind: 'newKey'; readonly key: number; readonly pace: number }
-  /** The node receives old datagrams again after `time`, and `bytes` of garbage, from its peers and from a stranger. */
+  /**
+   * An intruder sends the node `bytes` bytes of garbage, both from the addresses of the node's peers and from an
+   * unknown address. After `time` milliseconds, it also replays old datagrams from those peers.
+   */
   | {
       readonly kind: 'intruder';
       readonly node: NodeId;

@@ -28,18 +28,24 @@ export type Job =
       readonly account: string | undefined;
     };
 
-/** The result of a job. */
+/** The result that a worker process reports for one job. */
 export interface JobReport {
   readonly violations: readonly Violation[];
   readonly events: number;
   readonly packets: number;
-  /** Virtual milliseconds. */
+  /** The duration of the run, in milliseconds of virtual time. */
   readonly duration: number;
-  /** See `Coverage.met`. */
+  /** The combinations of ring state and event that occurred, in the format of `Coverage.met`. */
   readonly met: Uint8Array;
-  /** A human-readable description with the end of the trace. Present only if there are violations. */
+  /**
+   * A human-readable description of the failure, including the end of the trace. It is set only if there are
+   * violations.
+   */
   readonly account?: string;
-  /** The schedule, or the shortest one found. Present only for random schedules with violations. */
+  /**
+   * The schedule that failed, or the shortest failing schedule that was found. It is set only for random schedules with
+   * violations.
+   */
   readonly script?: Script;
 }
 

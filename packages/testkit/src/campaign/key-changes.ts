@@ -4,7 +4,7 @@ import type { SimulatedCluster } from '../simulation/cluster.js';
 /** Length of the shortest valid key, in bytes. */
 const LENGTH = 128;
 
-/** Writes the keys into the configurations of the nodes, and changes the key of the whole cluster step by step. */
+/** Writes encryption keys into the nodes' configurations, and rotates the key of the whole cluster step by step. */
 export class KeyChanges {
   /** Number of the latest change; the remaining steps of earlier ones are skipped. */
   private latest = 0;
@@ -13,8 +13,9 @@ export class KeyChanges {
   constructor(private readonly world: SimulatedCluster) {}
 
   /**
-   * Changes the key in three steps: all nodes learn the new key, then all use it, then all forget the old one. In each
-   * step the nodes follow one after the other. A node that is down meanwhile starts with only the new key.
+   * Rotates the key in three steps of `pace` milliseconds each: all nodes learn the new key, all nodes start to use it,
+   * and all nodes forget the old key. The nodes take each step one after another. A node that is down during the
+   * rotation restarts with only the new key.
    */
   change(key: number, pace: number): void {
     const { schedule, ids } = this.world;
@@ -31,12 +32,12 @@ export class KeyChanges {
     step(2, (node) => this.finish(node));
   }
 
-  /** Gives the node a key that no other node has, from its next start on. */
+  /** Gives the node a key that no other node has. The key takes effect when the node next starts. */
   misplace(node: NodeId): void {
     this.write(-1 - node, node);
   }
 
-  /** Gives all nodes the same key at once. */
+  /** Immediately gives all nodes the same key. */
   settle(): void {
     this.latest++;
     this.write(this.current, ...this.world.ids);

@@ -6,9 +6,14 @@ import { linkDraws, type LinkFaultName } from './draw-links.js';
 import type { Setting, Traffic } from './script.js';
 import { groups } from './workload.js';
 
-/** What the seed decides before a run: the cluster, the traffic, and which faults may strike. */
+/**
+ * The choices that a seed determines before a run begins: the cluster, the traffic, and the kinds of faults to inject.
+ */
 export interface Plan extends Setting {
-  /** The kinds of faults in this schedule. A few kinds at a time find more than all together (swarm testing). */
+  /**
+   * The kinds of faults in this schedule. Runs that each use a few kinds find more bugs than runs that use all kinds
+   * together (swarm testing).
+   */
   readonly faults: readonly FaultName[];
   readonly steps: number;
   /** The maximum time between two faults, in milliseconds. */

@@ -1,12 +1,12 @@
 import { fork, type ChildProcess } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 
-/** The answer of the process to a job, or how the process was lost. */
+/** The outcome of a job: either the worker process's report, or a description of how the process crashed or hung. */
 export type Answer<Report> =
   | { readonly kind: 'report'; readonly report: Report }
   | { readonly kind: 'crash' | 'hang'; readonly how: string };
 
-/** What a process of a {@link Pool} sends. */
+/** A message that a worker process sends to its {@link Pool}. */
 export type WorkerMessage<Report> =
   | { readonly kind: 'ready' }
   /** A heartbeat during a long job. */
@@ -14,12 +14,12 @@ export type WorkerMessage<Report> =
   | { readonly kind: 'report'; readonly report: Report };
 
 export interface PoolOptions<Job, Report> {
-  /** The module that each process runs. It sends `ready`, then takes one job after the other. */
+  /** The module that each worker process runs. It must send `ready`, and then handle one job after another. */
   readonly program: URL;
   readonly size: number;
-  /** The milliseconds without a heartbeat after which a job counts as hung. */
+  /** The time in milliseconds after which a job counts as hung if its process has sent no heartbeat. */
   readonly patience: number;
-  /** Called with each answer; the same process then does the job that is returned. */
+  /** Called with the outcome of each job. If it returns another job, the same worker runs that job next. */
   readonly onAnswer: (job: Job, answer: Answer<Report>) => Job | undefined;
 }
 
@@ -31,8 +31,9 @@ const NODE_OPTIONS = ['--max-semi-space-size=64', '--single-threaded-gc'];
 const LAST_WORDS = 4000;
 
 /**
- * Runs jobs in child processes, one at a time in each. Processes are used instead of threads so that an engine that
- * runs out of memory, aborts or never returns takes down only its own job, which the pool can identify.
+ * Runs jobs in child processes, each of which handles one job at a time. The pool uses processes instead of threads, so
+ * that an engine that runs out of memory, aborts or never returns affects only its own job, and the pool can tell which
+ * job that was.
  */
 export class Pool<Job, Report> {
   private readonly running = new Set<Worker<Job, Report>>();
@@ -40,8 +41,9 @@ export class Pool<Job, Report> {
   constructor(private readonly options: PoolOptions<Job, Report>) {}
 
   /**
-   * Runs until there are no more jobs, or until `signal` aborts, which drops the running jobs without an answer.
-   * @throws Error if a process ends before it could take a job
+   * Runs jobs until there are none left or `signal` aborts. An abort discards the running jobs without calling
+   * `onAnswer`.
+   * @throws Error if a worker process ends before it is ready to take a job
    */
   async run(jobs: Iterator<Job>, signal: AbortSignal): Promise<void> {
     const stop = () => this.stop();

@@ -22,7 +22,7 @@ export class Ranges {
     if (at > 0) this.join(at - 1);
   }
 
-  /** How many numbers of the set are between `first` and `last`, inclusive. */
+  /** Returns how many numbers in the set lie between `first` and `last`, inclusive. */
   count([first, last]: Range): number {
     let sum = 0;
     for (const [from, to] of this.ranges) sum += Math.max(0, Math.min(to, last) - Math.max(from, first) + 1);

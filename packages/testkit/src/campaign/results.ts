@@ -11,27 +11,29 @@ import type { Script } from './script.js';
 
 /** A schedule that failed. */
 export interface Failure {
-  /** The seed or name that replays it. */
+  /** The seed or the name with which you can replay the schedule. */
   readonly name: string;
   readonly kind: 'violation' | 'crash' | 'hang';
-  /** The first violation, or how the process was lost. */
+  /** A description of the first violation, or of how the worker process crashed or hung. */
   readonly what: string;
-  /** The schedule, or the shortest one found. Present only for random schedules. */
+  /** The schedule that failed, or the shortest failing schedule that was found. It is set only for random schedules. */
   readonly script?: Script;
 }
 
-/** Sums over all schedules. */
+/** The totals for all schedules of a campaign. */
 export interface Figures {
-  /** The numbers of random and of systematic schedules. */
+  /**
+   * `random` is the number of random schedules that have run, and `exhaustive` is the number of systematic schedules.
+   */
   random: number;
   exhaustive: number;
-  /** Events in all traces. */
+  /** The number of events in all traces. */
   events: number;
-  /** Packets that were not lost. */
+  /** The number of packets that the simulated networks carried without losing them. */
   packets: number;
-  /** Virtual milliseconds. */
+  /** The total virtual time that was simulated, in milliseconds. */
   simulated: number;
-  /** Seconds that the campaign has run. */
+  /** The real time for which the campaign has run, in seconds. */
   seconds: number;
 }
 
@@ -41,19 +43,22 @@ export interface Machine {
   readonly cores: number;
   readonly system: string;
   readonly node: string;
-  /** Number of processes. */
+  /** The number of worker processes. */
   readonly workers: number;
 }
 
-/** The content of a file with results. */
+/** The content of a campaign's results file. */
 export interface ResultsData {
   readonly format: 1;
   readonly code: CodeVersion;
-  /** The transport of the schedules; left out for packets without sockets. */
+  /** The transport that the schedules used. It is omitted if packets were passed between the nodes without sockets. */
   readonly transport?: SocketTransportName;
   readonly machines: readonly Machine[];
   readonly figures: Readonly<Figures>;
-  /** Completed seeds, and indices of completed systematic schedules. */
+  /**
+   * `seeds` lists the seeds of the completed random schedules, and `exhaustive` lists the indices of the completed
+   * systematic schedules.
+   */
   readonly seeds: readonly Range[];
   readonly exhaustive: readonly Range[];
   /**
@@ -64,7 +69,7 @@ export interface ResultsData {
   readonly failures: readonly Failure[];
 }
 
-/** The results of a campaign, which can be interrupted and resumed. */
+/** The results of a campaign. You can save them and use them later to resume an interrupted campaign. */
 export class Results {
   readonly seeds: Ranges;
   readonly exhaustive: Ranges;
@@ -89,9 +94,9 @@ export class Results {
   }
 
   /**
-   * Reads results from which to resume, or starts new ones if the file does not exist.
-   * @throws CoterieError COTERIE_E_SIM_RESULTS if the file holds no results, or those of other code or another
-   * transport
+   * Reads saved results so that a campaign can resume, or returns empty results if the file does not exist.
+   * @throws CoterieError COTERIE_E_SIM_RESULTS if the file does not contain results, or if its results are for
+   * different code or for a different transport
    */
   static open(file: string, transport?: SocketTransportName): Results {
     const code = codeVersion();
@@ -113,8 +118,8 @@ export class Results {
   }
 
   /**
-   * Replaces the file only after the new one is complete.
-   * @throws CoterieError COTERIE_E_SIM_RESULTS
+   * Saves the results. An existing file is replaced only after the new file has been written completely.
+   * @throws CoterieError COTERIE_E_SIM_RESULTS if the file cannot be written
    */
   save(file: string): void {
     const next = `${file}.next`;
@@ -126,7 +131,7 @@ export class Results {
     }
   }
 
-  /** Counts a schedule. */
+  /** Adds the figures and the coverage of one schedule to the totals. */
   add({ events, packets, duration, met }: JobReport, of: 'random' | 'exhaustive'): void {
     const { figures, coverage } = this;
     figures[of]++;
@@ -136,7 +141,7 @@ export class Results {
     met.forEach((was, at) => (coverage[at]! += was));
   }
 
-  /** Records the current machine. */
+  /** Adds the current machine to the list of machines on which the campaign has run. */
   ranOn(workers: number): void {
     const [{ model } = { model: 'unknown' }, ...others] = cpus();
     const machine: Machine = {
@@ -150,7 +155,7 @@ export class Results {
     if (!known) this.machines.push(machine);
   }
 
-  /** Number of pairs of state and event that occurred in at least one schedule. */
+  /** The number of combinations of ring state and event that occurred in at least one schedule. */
   get pairs(): number {
     return this.coverage.reduce((sum, count) => sum + (count > 0 ? 1 : 0), 0);
   }

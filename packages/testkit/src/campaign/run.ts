@@ -10,9 +10,9 @@ export interface Run {
   readonly violations: readonly Violation[];
   readonly trace: Trace;
   readonly coverage: Coverage;
-  /** Virtual milliseconds. */
+  /** The duration of the run, in milliseconds of virtual time. */
   readonly duration: number;
-  /** Packets that the network delivered. */
+  /** The number of packets that the network delivered. */
   readonly packets: number;
 }
 

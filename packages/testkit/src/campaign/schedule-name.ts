@@ -1,8 +1,8 @@
 import { socketTransports, type SocketTransportName } from '../simulation/socket-transports.js';
 
 /**
- * Returns the name that replays a schedule: its seed or systematic name, prefixed with any socket transport, as in
- * `knet-42`.
+ * Returns the name with which you can replay a schedule. This is the schedule's seed or systematic name, prefixed with
+ * the name of the transport if one is given, as in `knet-42`.
  */
 export function scheduleName(what: string | number, transport: SocketTransportName | undefined): string {
   return transport === undefined ? `${what}` : `${transport}-${what}`;

@@ -29,22 +29,22 @@ const BOOT = 50;
 export interface Outcome extends Run {
   readonly seed: number;
   readonly plan: Plan;
-  /** The same schedule, written down step by step. */
+  /** The same schedule as an explicit list of steps, which {@link runScript} can replay. */
   readonly script: Script;
 }
 
 /** Options for a single run. */
 export interface RunOptions {
-  /** Replaces the transport that the schedule names. */
+  /** A transport to use instead of the transport that the schedule names, such as a test double. */
   readonly double?: SocketTransport | undefined;
 }
 
 /**
- * Runs the random schedule of a seed. While faults strike, only safety is checked; then all faults stop, and the
- * cluster must converge. The same seed gives the same run, event by event.
- *
- * @param seed 0 to 2^32 - 1
- * @param transport default: packets without sockets
+ * Runs the random schedule of faults that a seed determines. While faults are being injected, only safety properties
+ * are checked. All faults then stop, and the cluster must recover. The same seed always produces exactly the same
+ * events.
+ * @param seed an integer from 0 to 2^32 - 1
+ * @param transport the transport to use; by default, packets are passed between the nodes without sockets
  */
 export async function runSchedule(
   seed: number,
@@ -63,7 +63,7 @@ export async function runSchedule(
   return { seed, plan: drawn, script, ...(await conclude(target, new PromptnessCheck(target))) };
 }
 
-/** Runs a schedule that is written down. The script of a seed gives the same run as the seed. */
+/** Runs a schedule that is given as a list of steps. The script of a seed produces the same run as the seed itself. */
 export async function runScript(script: Script, options: RunOptions = {}): Promise<Run> {
   const target = setting(script, options);
   await begin(target, script.ring);

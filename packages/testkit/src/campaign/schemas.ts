@@ -145,7 +145,10 @@ const results = {
   },
 };
 
-/** The schedule that a file holds, or why there is none. */
+/**
+ * Decodes the content of a file that contains a script. The result holds either the script or the reason why the
+ * content is invalid.
+ */
 export function decodeScript(bytes: Uint8Array): Decoded<Script> {
   return decode(json<Script>(script), bytes);
 }

@@ -2,55 +2,65 @@ import type { ClusterOptions } from '../simulation/cluster.js';
 import type { SocketTransportName } from '../simulation/socket-transports.js';
 import { describeFault, type Fault } from './fault.js';
 
-/** The cluster of a schedule, and the traffic on it. */
+/** Describes the cluster on which a schedule runs, and the traffic that its programs send. */
 export interface Setting {
-  /** The cluster's options in a form that fits into JSON, so without your own plugins and transports. */
+  /**
+   * The cluster's options, in a form that can be stored as JSON. They cannot include your own plugins or transports.
+   */
   readonly cluster: Omit<ClusterOptions, 'plugins' | 'transport'> & {
     readonly transport?: SocketTransportName;
   };
   /** The effective token timeout in milliseconds. */
   readonly token: number;
-  /** Whether ring id files get lost. Ring ids may then repeat, so only liveness can be checked. */
+  /**
+   * Whether nodes can lose the files that store their ring ids. Ring ids may then repeat, so only liveness is checked.
+   */
   readonly forgetful: boolean;
-  /** Milliseconds from sender to receiver. */
+  /** The time that a packet takes from its sender to its receiver, in milliseconds. */
   readonly latency: number;
   readonly talk: Traffic;
-  /** `totem.accelerated_window` of single nodes, by their ids; the others have its default. */
+  /** The value of `totem.accelerated_window` for individual nodes, keyed by node id. Other nodes use the default. */
   readonly windows?: Readonly<Record<string, number>>;
-  /** The share of the messages in group blue that use safe delivery. Default: none. */
+  /** The fraction of the messages in the process group `blue` that use safe delivery. By default, none do. */
   readonly safe?: number;
 }
 
-/** The messages that the programs of a cluster send, in bursts. */
+/** Describes the messages that the programs of a cluster send. The programs send in rounds, and only during bursts. */
 export interface Traffic {
   readonly seed: number;
-  /** Milliseconds between rounds of messages. */
+  /** The time between two rounds of messages, in milliseconds. */
   readonly every: number;
-  /** Probability that a program sends a message in a round of a burst. */
+  /** The probability that a program sends a message in a round that is part of a burst. */
   readonly chance: number;
-  /** Bytes of the largest message. */
+  /** The size of the largest message, in bytes. */
   readonly size: number;
-  /** Share of the rounds that are part of a burst, 0 to 1. */
+  /** The fraction of all rounds that are part of a burst, from 0 to 1. */
   readonly share: number;
 }
 
 /** @deprecated The former name of {@link Traffic}. */
 export type Talk = Traffic;
 
-/** A fault and when it strikes, in virtual milliseconds. */
+/** A fault, and the virtual time in milliseconds at which it is injected. */
 export interface Step {
   readonly at: number;
   readonly fault: Fault;
 }
 
-/** A schedule written down step by step. Nothing in it depends on chance, so it can be shortened and run again. */
+/**
+ * A schedule that is given as an explicit list of steps. The steps do not depend on chance, so you can remove some of
+ * them and run the script again.
+ */
 export interface Script extends Setting {
-  /** Whether the first fault waits for a ring of all nodes, for at most ten token timeouts. */
+  /**
+   * Whether to wait until all nodes have formed one ring before the first fault. The wait lasts at most ten token
+   * timeouts.
+   */
   readonly ring: boolean;
   readonly steps: readonly Step[];
 }
 
-/** Formats a script for people: the setting, then one line per step. */
+/** Formats a script as human-readable text: first the cluster and its traffic, and then one line per step. */
 export function describeScript(script: Script): string {
   const { cluster, token, latency, talk, windows, safe, ring, forgetful, steps } = script;
   const { nodes, nodelist, config, uptime = 0, transport, links = 1 } = cluster;

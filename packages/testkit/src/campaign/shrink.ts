@@ -7,7 +7,7 @@ import type { Script, Step } from './script.js';
 const TRIES = 500;
 
 export interface ShrinkOptions {
-  /** The property that a smaller schedule must violate as well. */
+  /** The name of the property that a shortened schedule must still violate. */
   readonly property: string;
   /** The maximum number of runs. */
   readonly tries?: number;
@@ -19,14 +19,14 @@ export interface ShrinkOptions {
 export interface Shrunk {
   readonly script: Script;
   readonly run: Run;
-  /** Number of runs needed. */
+  /** The number of runs that the search needed. */
   readonly tries: number;
 }
 
 /**
- * Looks for the shortest schedule that violates the same property. It removes nodes, then faults (delta debugging),
- * then messages and special settings, until nothing more can be removed. Returns undefined if the schedule itself does
- * not violate the property.
+ * Searches for the shortest schedule that still violates the given property. The search removes nodes, then faults (by
+ * delta debugging), and then messages and special settings, until nothing more can be removed. Resolves with undefined
+ * if the original schedule does not violate the property.
  */
 export async function shrink(script: Script, options: ShrinkOptions): Promise<Shrunk | undefined> {
   const search = new Search(options);

@@ -2,8 +2,8 @@ import { CutOffChecker } from '../check/cut-off-checker.js';
 import type { SimulatedCluster } from '../simulation/cluster.js';
 
 /**
- * Attaches the checker of Q8, which needs access to the network and the processes. It checks the notifications that
- * each `QuorumProgram` receives.
+ * Attaches a `CutOffChecker` (property Q8) to the cluster's trace, and gives it the access to the network and the
+ * processes that it needs. The checker examines the notifications that each `QuorumProgram` receives.
  */
 export function watchCutOff(world: SimulatedCluster): void {
   const checker = new CutOffChecker({

@@ -12,8 +12,8 @@ const BURST = 20;
 const MAX_BACKLOG = { messages: 40, bytes: 100_000 };
 
 /**
- * The programs that use the cluster: on each node one in each group, and one that watches quorum. They restart when
- * they end.
+ * The programs that use the cluster during a schedule. Each node runs one program in each process group, and one
+ * program that tracks quorum. A program that ends is restarted.
  */
 export class Workload {
   readonly programs = new Map<string, CpgProgram>();
@@ -36,7 +36,7 @@ export class Workload {
     return [...this.programs.values()].filter(({ state }) => state === 'joined');
   }
 
-  /** Makes all programs stop sending and read without delay. Those that end still restart. */
+  /** Makes all programs stop sending, and makes them read without delay. Programs that end are still restarted. */
   rest(): void {
     this.sending = false;
     for (const { client } of this.programs.values()) client.read(0);
@@ -57,7 +57,7 @@ export class Workload {
     );
   }
 
-  /** The node's program in the group, if it has joined. */
+  /** Returns the node's program in this group, or undefined if that program has not joined the group. */
   member(node: NodeId, group: string): CpgProgram | undefined {
     const program = this.programs.get(`${node} ${group}`);
     return program?.state === 'joined' ? program : undefined;

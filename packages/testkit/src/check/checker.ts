@@ -1,17 +1,17 @@
 import type { TraceEvent } from '../trace/event.js';
 
-/** A property that does not hold. */
+/** A report that a run has violated one of the checked properties. */
 export interface Violation {
-  /** The property's name, which properties.ts explains. */
+  /** The name of the violated property. `properties` contains a description for each name. */
   readonly property: string;
   readonly message: string;
-  /** Virtual milliseconds. */
+  /** The virtual time of the violation, in milliseconds. */
   readonly at: number;
 }
 
 export type Report = (property: string, message: string, event?: TraceEvent) => void;
 
-/** Watches a run for violations of some properties. */
+/** Observes the events of a run, and reports violations of the properties that it checks. */
 export interface Checker {
   observe(event: TraceEvent, report: Report): void;
   /** Called when the run is over. */

@@ -4,15 +4,18 @@ import type { Checker, Report } from './checker.js';
 
 type Quorum = Extract<TraceEvent, { kind: 'quorum' }>;
 
-/** Facts about the simulation that the trace does not contain. */
+/** Gives `CutOffChecker` facts about the simulation that the trace does not contain. */
 export interface Circumstances {
-  /** Whether no packet of `from` reaches `to`. */
+  /** Returns whether all packets from the node `from` to the node `to` are lost. */
   cut(from: NodeId, to: NodeId): boolean;
-  /** @deprecated The checker does not call it. */
+  /** @deprecated The checker does not call this method. */
   isDown?(from: NodeId, to: NodeId): boolean;
-  /** Whether the node's process has stalled at any time since `at`. */
+  /** Returns whether the node's process has been paused or stalled at any time since `at`. */
   pausedSince(node: NodeId, at: number): boolean;
-  /** Whether any program is connected to the node. One that stops disconnects them first. Default: true. */
+  /**
+   * Returns whether any program is connected to the node. A stopping node disconnects its programs first. If you omit
+   * this method, the checker assumes that programs are connected.
+   */
   hasClients?(node: NodeId): boolean;
 }
 
@@ -27,12 +30,13 @@ interface Life {
 }
 
 /**
- * Checks the order on which watchdog fencing and locks depend (Q8): when programs are told that a ring is quorate, no
- * running node that is cut off from this ring still lets its programs believe in the quorum of an older one. A node is
- * cut off if none of its packets reaches the ring, whatever it receives.
+ * Checks property Q8, on which watchdog fencing and locks depend. By the time programs are told that a ring is quorate,
+ * every running node that is cut off from that ring must have told its own programs that its older ring has lost
+ * quorum. A node counts as cut off if none of its packets reach the ring, even if it still receives packets.
  *
- * Two cases are beyond any timeout, and left to fencing. The node was paused after it worked last. Or no member of the
- * new ring remembers it, because all that shared its ring have restarted.
+ * No timeout can guarantee this in the following two cases, so the checker allows them and leaves them to fencing:
+ * - The node has been paused since it last worked.
+ * - No member of the new ring remembers the node, because all nodes that shared a ring with it have restarted.
  */
 export class CutOffChecker implements Checker {
   private readonly lives = new Map<NodeId, Life>();

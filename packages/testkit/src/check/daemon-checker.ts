@@ -6,8 +6,8 @@ import type { Checker, Report } from './checker.js';
 const STORAGE = 'COTERIE_E_STATE_WRITE';
 
 /**
- * Checks that no daemon ends because of an error (property alive), or sends more messages at one token visit than
- * `max_messages` allows (F1).
+ * Checks that no daemon ends because of an error (property `alive`), and that no daemon sends more messages during one
+ * visit of the token than `totem.max_messages` allows (property F1).
  */
 export class DaemonChecker implements Checker {
   /** Number of messages that each node sent at its last token visit; a visit takes no virtual time. */

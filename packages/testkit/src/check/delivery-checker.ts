@@ -87,8 +87,9 @@ interface Life {
 const PRIME = 0x01000193;
 
 /**
- * Checks the delivery of packets against the specification of extended virtual synchrony: properties 1.2 to 1.4, 3, 4,
- * 5 and 6. Ring ids must not repeat in the run. Rings that all members have left are forgotten.
+ * Checks that packets are delivered as extended virtual synchrony specifies (properties 1.2 to 1.4, 3, 4, 5 and 6). The
+ * checker requires that ring ids do not repeat during the run. It discards its records of a ring once all members have
+ * left that ring.
  */
 export class DeliveryChecker implements Checker {
   private readonly lives = new Map<NodeId, Life>();
@@ -97,7 +98,10 @@ export class DeliveryChecker implements Checker {
   private readonly rings = new OpenRings<Ring>(newRing, (ring) => this.over(ring));
   private report!: Report;
 
-  /** @param traced returns whether a node has a trace. Packets of other nodes are known only from their deliveries. */
+  /**
+   * @param traced returns whether a trace exists for a node. The checker learns about the packets of untraced nodes
+   * only when other nodes deliver them.
+   */
   constructor(traced: (node: NodeId) => boolean = () => true) {
     this.uncertainty = new Uncertainty(traced);
   }
@@ -131,7 +135,7 @@ export class DeliveryChecker implements Checker {
     if (cycle !== undefined) report('6.1', `no order fits what was seen: ${cycle.map(describe).join(' < ')}`);
   }
 
-  /** Number of rings that are remembered. */
+  /** The number of records that the checker currently keeps about rings and about the order of their packets. */
   get kept(): number {
     return this.rings.size + this.graph.size;
   }

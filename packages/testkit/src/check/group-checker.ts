@@ -60,18 +60,19 @@ interface Fate {
 }
 
 /**
- * Checks what programs see of process groups:
- * - C1: there is one order.
- * - C2: member lists and changes are consistent.
- * - C3: senders are members, and their messages arrive without gaps.
- * - C4: programs receive the same between the same two rings.
- * - C5: the reasons of changes are right.
- * - C6: messages are whole.
- * - C8: there is one change per group and ring.
+ * Checks the events that programs receive from process groups:
+ * - C1: All programs receive events in the same order.
+ * - C2: The member lists are consistent with the reported changes.
+ * - C3: Every sender is a member of the group, and its messages arrive without gaps.
+ * - C4: Programs that move from the same ring to the same next ring receive the same events in between.
+ * - C5: Each change is reported with the correct reason.
+ * - C6: Messages arrive whole.
+ * - C8: In each group, a new ring causes one change for the members that left, and one for the members that joined.
  *
- * As in totempg, a message of several packets that a ring change interrupts is completed only among the nodes that come
- * from the ring on which it began; a node that joins misses it. So C4 requires a message only on the nodes that have
- * stayed with its sender since it was submitted, and C3 counts from the first message received from a sender.
+ * A ring change can interrupt a message that spans several packets. As in corosync's totempg, only the nodes that come
+ * from the ring in which the message began receive it, and a node that joins misses it. C4 therefore requires a message
+ * only on the nodes that have stayed with its sender since it was submitted. For the same reason, C3 counts from the
+ * first message that a program receives from each sender.
  */
 export class GroupChecker implements Checker {
   /** By node and group: when a program last heard a message that was held until nodes had left. */

@@ -28,9 +28,12 @@ interface Program {
 }
 
 /**
- * Checks that the cluster converges after the last fault (event `quiet`). L1: all live nodes form one ring within the
- * time that `quiet` gives. L2: in the end all messages have been delivered to all nodes and programs. L3: that ring
- * does not change any more. Later faults, starts and ends of nodes begin a new period.
+ * Checks that the cluster recovers after the last fault, which the event `quiet` marks:
+ * - L1: All running nodes form one ring within the time that the `quiet` event allows.
+ * - L2: By the end of the run, all messages have been delivered to all nodes and programs.
+ * - L3: That ring does not change again.
+ *
+ * If another fault occurs, or a node starts or stops, the checker begins a new period of observation.
  */
 export class LivenessChecker implements Checker {
   private readonly nodes = new Map<NodeId, Node>();
@@ -43,7 +46,9 @@ export class LivenessChecker implements Checker {
   private arrived = false;
   private readonly reported = new Set<'L1' | 'L3'>();
 
-  /** @param traced returns whether a node has a trace. Members without one count as up. */
+  /**
+   * @param traced returns whether a trace exists for a node. Ring members without a trace are assumed to be running.
+   */
   constructor(private readonly traced: (node: NodeId) => boolean = () => true) {}
 
   observe(event: TraceEvent, report: Report): void {

@@ -31,9 +31,9 @@ interface Ring {
 }
 
 /**
- * Checks that configurations agree (properties M1 to M4). All nodes see the same members of a ring, and ring ids only
- * grow. Before each regular configuration but the first there is a transitional one, with exactly the nodes that took
- * the same step.
+ * Checks that the nodes agree on ring membership (properties M1 to M4). All nodes of a ring must see the same members,
+ * and a node's ring ids must only increase. Every regular configuration except the first must be preceded by a
+ * transitional configuration, which contains exactly the nodes that moved from the same old ring to the same new ring.
  */
 export class MembershipChecker implements Checker {
   private readonly lives = new Map<NodeId, Life>();
@@ -57,7 +57,7 @@ export class MembershipChecker implements Checker {
     this.rings.finish();
   }
 
-  /** Number of rings that are remembered. */
+  /** The number of rings about which the checker currently keeps records. */
   get kept(): number {
     return this.rings.size;
   }

@@ -16,9 +16,13 @@ interface Ring {
 }
 
 /**
- * Checks quorum. Q1: the members of a ring reach the same verdict. Q2: the node list of a verdict is that of the ring.
- * Q3: no two rings are quorate at the same time. Because a minority stays quorate until it notices the split, a ring
- * counts from the moment when all members have installed it until the first one leaves it.
+ * Checks the quorum notifications that programs receive:
+ * - Q1: All members of a ring reach the same verdict on quorum.
+ * - Q2: The node list in a verdict matches the members of the ring.
+ * - Q3: No two rings are quorate at the same time.
+ *
+ * A minority stays quorate until it notices a partition. For Q3, a ring therefore counts only from the moment when all
+ * its members have installed it until the first member leaves it.
  */
 export class QuorumChecker implements Checker {
   private readonly rings = new Map<string, Ring>();
@@ -31,7 +35,7 @@ export class QuorumChecker implements Checker {
     else if (event.kind === 'quorum') this.verdict(event, report);
   }
 
-  /** Checks the verdicts about the rings that lasted to the end. */
+  /** Checks the verdicts for the rings that still existed at the end of the run. */
   finish(report: Report): void {
     for (const [name, { members, verdicts, present }] of this.rings) {
       if (present.size < members.length) continue;

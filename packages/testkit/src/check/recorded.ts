@@ -11,11 +11,11 @@ import { StabilityChecker } from './stability-checker.js';
 
 export interface RecordedOptions {
   /**
-   * Whether the traces end with the cluster idle and its nodes still running. If so, liveness is checked too. Default
-   * false.
+   * Set this if the traces end while the cluster is idle and its nodes are still running. Liveness is then checked too.
+   * Default false.
    */
   readonly atRest?: boolean;
-  /** The number of events shown with a violation, up to where it was found. Default 20. */
+  /** The number of events to show with each violation, ending at the point where it was found. Default 20. */
   readonly window?: number;
 }
 
@@ -28,11 +28,11 @@ export interface RecordedViolation extends Violation {
 export interface RecordedOutcome {
   readonly violations: readonly RecordedViolation[];
   readonly events: number;
-  /** Nodes that have a trace, ascending. */
+  /** The ids of the nodes that have a trace, in ascending order. */
   readonly nodes: readonly NodeId[];
   /** The time of the first event, in milliseconds since the Unix epoch. */
   readonly began: number;
-  /** Milliseconds from the first event to the last one. */
+  /** The time from the first event to the last event, in milliseconds. */
   readonly duration: number;
 }
 
@@ -40,9 +40,9 @@ export interface RecordedOutcome {
 const MAX_ENTRIES = 100;
 
 /**
- * Checks what `coteried --trace` wrote on the nodes of one cluster: that rings agree, and that packets are delivered as
- * extended virtual synchrony requires. For members without a trace, the traces of the others are trusted.
- *
+ * Checks the trace files that `coteried --trace` wrote on the nodes of one cluster. It verifies that the nodes agree on
+ * their rings, and that packets are delivered as extended virtual synchrony requires. If a ring member has no trace,
+ * the check relies on what the other traces say about it.
  * @throws CoterieError COTERIE_E_TRACE_FILE, COTERIE_E_TRACE_FORMAT
  */
 export function checkRecorded(files: readonly string[], options: RecordedOptions = {}): RecordedOutcome {

@@ -14,11 +14,11 @@ interface Program {
 }
 
 /**
- * Checks the programs' final view, at the end of a run without faults after `quiet`:
- * - C7: groups have exactly the members that are present.
- * - C9: cpg has notified all programs of the ring that their node is on.
- * - Q4: quorum refers to that ring too, and holds when all nodes are present.
- * - Q5: the nodes of groups are among those that quorum counts, and those are members of the ring.
+ * Checks what the programs know at the end of a run, provided that no fault has occurred since the event `quiet`:
+ * - C7: Each group contains exactly the members that are present.
+ * - C9: cpg has told every program which ring its node is in.
+ * - Q4: The latest quorum verdict refers to that ring too, and the ring is quorate if all nodes are present.
+ * - Q5: Quorum counts every node that has a group member, and every node that it counts is a member of the ring.
  */
 export class RestChecker implements Checker {
   private readonly programs = new Map<number, Program>();

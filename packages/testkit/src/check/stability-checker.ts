@@ -24,8 +24,8 @@ interface Ring {
 }
 
 /**
- * Checks safe delivery (extended virtual synchrony 7.1 and 7.2): what a member of a ring calls stable reaches every
- * member of it, and they all have installed the ring.
+ * Checks safe delivery (properties 7.1 and 7.2 of extended virtual synchrony). If one member of a ring reports a
+ * message as stable, all members must have installed that ring, and the message must reach all of them.
  */
 export class StabilityChecker implements Checker {
   private readonly current = new Map<NodeId, Ring>();
@@ -33,7 +33,7 @@ export class StabilityChecker implements Checker {
   private readonly rings = new OpenRings<Ring>(newRing, (ring) => this.over(ring));
   private report!: Report;
 
-  /** @param traced returns whether a node has a trace */
+  /** @param traced returns whether a trace exists for a node */
   constructor(traced: (node: NodeId) => boolean = () => true) {
     this.uncertainty = new Uncertainty(traced);
   }

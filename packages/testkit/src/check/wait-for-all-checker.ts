@@ -8,8 +8,10 @@ type Quorum = Extract<TraceEvent, { kind: 'quorum' }>;
 const GOODBYE = 10_000;
 
 /**
- * Checks wait_for_all (Q7): a ring is quorate only if all voters were present at once since one of its members started,
- * or that member has met such a member. A graceful leave makes the others expect fewer votes, and wait for fewer nodes.
+ * Checks the `wait_for_all` option (property Q7). A ring may be quorate only if at least one of its members has
+ * finished waiting. A node finishes waiting when it has seen all voters present at the same time since it started, or
+ * when it meets a node that has finished waiting. When a node leaves gracefully, the other nodes expect fewer votes and
+ * wait for fewer nodes.
  */
 export class WaitForAllChecker implements Checker {
   private readonly up = new Set<NodeId>();

@@ -9,22 +9,22 @@ export interface Release {
   change(client: never, n: number): unknown;
 }
 
-/** An engine that `defineEngine` has made. */
+/** Describes an engine that was created with `defineEngine`, for testing with `engineConformance`. */
 export interface DefinitionSubject<
   D extends EngineDefinition,
   Earlier extends EngineDefinition = EngineDefinition,
 > extends Pick<PluginContext, 'plugins'> {
   readonly definition: D;
-  /** Makes calls that change the state permanently. `n` differs with each call, from 1. */
+  /** Makes calls that change the engine's state permanently. `n` starts at 1 and is different in each call. */
   change(client: EngineClient<D>, n: number): unknown;
   /**
-   * The folder of the engine's package, if it has one. The suite then loads it as a daemon would, so import the
-   * definition from the built package.
+   * The folder of the engine's package, if there is one. The suite then loads the package as a daemon would, so
+   * `definition` must be imported from the built package.
    */
   readonly folder?: string | URL;
   /**
-   * The release in production, for an engine with tables. The suite upgrades from it, and rolls back to it. Default:
-   * this release.
+   * The release of the engine that is in production. If the engine has tables, the suite tests an upgrade from that
+   * release and a rollback to it. By default, the current release is used for both sides.
    */
   readonly earlier?: {
     readonly definition: Earlier;

@@ -8,30 +8,38 @@ import type { SectionSettings, Settings } from '../simulation/configuration.js';
 import type { SimulatedPlugin } from '../simulation/plugins.js';
 import { pluginIn, type PluginContext } from './package-under-test.js';
 
-/** The subject of the conformance suite: an engine with a replicated state. */
+/** Describes a low-level engine with replicated state, for testing with `engineConformance`. */
 export interface EngineSubject<E extends object> extends PluginContext {
-  /** The folder of the plugin's package. The suite tests what its manifest names, so the package must be built. */
+  /**
+   * The folder of the plugin's package. The suite loads the code that the manifest names, so build the package first.
+   */
   readonly folder?: string | URL;
-  /** Replaces `folder`, for an engine without a package. */
+  /** The plugin itself. Pass this instead of `folder` if the engine has no package. */
   readonly plugin?: SimulatedPlugin;
-  /** The class that the built package exports, not a copy compiled for the tests. */
+  /** The engine's class. Import it from the built package, and not from a copy that was compiled for the tests. */
   readonly engine: Injectable<E>;
   /**
-   * The folder of an earlier release of the package, from which a cluster is upgraded node by node. Without it, the
-   * nodes that are not upgraded yet run this release in the earliest version of its messages.
+   * The folder of an earlier release of the package. The suite upgrades a cluster from that release, one node at a
+   * time. If you omit this, the nodes that have not been upgraded yet run the current release with its lowest wire
+   * version.
    */
   readonly earlier?: string | URL;
-  /** Settings of the engine or of its plugin that have no default. */
+  /** Values for the settings of the engine or its plugin that have no default. */
   readonly settings?: Settings;
-  /** Returns the state on which all members must agree, in a form that `deepStrictEqual` can compare. */
+  /** Returns the state on which all ring members must agree, in a form that `deepStrictEqual` can compare. */
   state(engine: E): unknown;
-  /** Requests a change of the state. `n` differs with each call, from 1. */
+  /** Sends a request that changes the state. `n` starts at 1 and is different in each call. */
   change(program: SimulatedClient, n: number): void;
-  /** Whether the state is merged after a partition, so that a later change may replace all earlier ones. */
+  /**
+   * Set this if the engine merges its state after a partition, so that a later change may replace all earlier changes.
+   */
   readonly merges?: boolean;
-  /** Whether the engine responds to a change with OK. The suite then tests that no partition loses such a change. */
+  /**
+   * Set this if the engine acknowledges each change with OK. The suite then checks that no partition loses an
+   * acknowledged change.
+   */
   readonly acknowledges?: boolean;
-  /** Like `change`, but with a message of many packets, if the engine has such messages. */
+  /** Like `change`, but causes a message that spans many packets. Provide this if the engine can send such messages. */
   longChange?(program: SimulatedClient, n: number): void;
 }
 

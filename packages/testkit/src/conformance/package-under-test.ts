@@ -19,11 +19,14 @@ import type { SimulatedPlugin } from '../simulation/plugins.js';
 /** Engines that every simulated cluster has: a plugin may require them, and may not take what is theirs. */
 const CLASSIC = ['@coterie/engine-confdb', '@coterie/engine-cpg', '@coterie/engine-quorum'];
 
-/** The daemon in which a plugin is tested. */
+/** Describes the daemon in which a plugin is tested. */
 export interface PluginContext {
-  /** Further plugins, such as the providers of what it injects. Each has the capabilities that bear its name. */
+  /**
+   * Other plugins that the daemon runs, such as the providers of services that the tested plugin injects. Each of them
+   * is assumed to provide the capabilities that are named after it.
+   */
   readonly plugins?: readonly SimulatedPlugin[];
-  /** The package of Coterie that the plugin forks. */
+  /** The name of the built-in Coterie package that the plugin replaces, if the plugin is a fork of that package. */
   readonly replaces?: string;
 }
 
@@ -69,8 +72,8 @@ function asExported(entry: string): string {
 }
 
 /**
- * Loads the plugin in `folder` for the nodes of a simulated cluster.
- * @throws AssertionError with every problem for which a daemon would refuse it
+ * Loads the plugin in `folder`, so that you can pass it to a simulated cluster.
+ * @throws AssertionError if a daemon would refuse the plugin. The error lists every problem.
  */
 export async function pluginIn(folder: string | URL, context?: PluginContext): Promise<SimulatedPlugin> {
   const { found, loaded } = await packageUnderTest(folder, context);

@@ -13,20 +13,22 @@ import { memoryRules } from './transport/memory.js';
 import { packetRules } from './transport/packets.js';
 import { Rig } from './transport/rig.js';
 
-/** A transport, and where its nodes can be. */
+/** Describes a transport and the addresses that its nodes can use, for testing with `transportConformance`. */
 export interface TransportSubject {
-  /** The folder of the plugin's package. The suite tests what its manifest names, so the package must be built. */
+  /**
+   * The folder of the plugin's package. The suite loads the code that the manifest names, so build the package first.
+   */
   readonly folder: string | URL;
   /** The value of `totem.transport` that selects the transport. */
   readonly name: string;
-  /** The plugin's section of corosync.conf, as it is after schema validation. Default: empty. */
+  /** The plugin's section of corosync.conf, in the form that it has after schema validation. It is empty by default. */
   readonly section?: Readonly<Record<string, unknown>>;
   /**
-   * Also checks the rules without which a ring still runs, but worse: for example, that `close` sends the leave message
-   * and leaves nothing behind. Default false.
+   * Whether to also check rules that a ring can run without, although less well. For example, `close` should send the
+   * node's leave message and release all resources. Default false.
    */
   readonly strict?: boolean;
-  /** Nodes 1 to `count`, at addresses where their transports can be opened on this machine now. */
+  /** Returns nodes with the ids 1 to `count`, at addresses on this machine where their transports can be opened now. */
   members(count: number): readonly Member[] | Promise<readonly Member[]>;
 }
 

@@ -1,7 +1,9 @@
 import type { ActionFakes } from '@coterie/define/internal';
 import type { ActionContext } from '@coterie/sdk/define';
 
-/** Runs in place of an action. It gets the same context and arguments, and may throw. */
+/**
+ * A function that runs instead of an action. It receives the same context and arguments as the action, and may throw.
+ */
 // As the handlers of a definition.
 // oxlint-disable-next-line typescript/no-explicit-any
 export type FakeAction = (context: ActionContext, ...args: any[]) => unknown;
@@ -13,22 +15,22 @@ export interface ActionRun {
   readonly id: string;
   readonly attempt: number;
   readonly node: number;
-  /** Virtual milliseconds. */
+  /** The virtual time at which the attempt began, in milliseconds. */
   readonly at: number;
 }
 
 /**
- * The fakes for engines' actions. A simulated cluster never runs the real actions, which do I/O. An action without a
- * fake succeeds at once.
+ * Holds the fakes that replace the engines' actions. A simulated cluster never runs the real actions, because they
+ * perform I/O. An action that has no fake succeeds immediately.
  */
 export class SimulatedActions {
-  /** Each attempt that has begun. */
+  /** Every attempt of an action that has begun so far. */
   readonly runs: ActionRun[] = [];
   private readonly fakes = new Map<string, Readonly<Record<string, FakeAction>>>();
 
   constructor(private readonly now: () => number) {}
 
-  /** Replaces the fakes of this engine. */
+  /** Sets the fakes for an engine's actions, keyed by action name. This replaces all earlier fakes for that engine. */
   fake({ name }: { readonly name: string }, fakes: Readonly<Record<string, FakeAction>>): void {
     this.fakes.set(name, fakes);
   }

@@ -18,7 +18,7 @@ const HEADER = 24;
 const LATENCY = 0.02;
 const arena = new Arena();
 
-/** A frame from the daemon: an answer or an event. */
+/** A message that a client receives from the daemon: either a response or an event. */
 export interface Frame {
   readonly kind: 'response' | 'event';
   readonly id: number;
@@ -33,13 +33,19 @@ interface Bytes {
   readonly length: number;
 }
 
-/** A program connected to one service of a simulated node. It exchanges frames, as any front-end does. */
+/**
+ * A program that is connected to one engine of a simulated node. It sends requests and receives raw frames, in the same
+ * way as a front-end does.
+ */
 export class SimulatedClient {
-  /** CS_ERR number and reason, if the daemon refused the connection. */
+  /** The `CsError` number and the reason if the daemon refused the connection, or undefined if it accepted it. */
   readonly refused: { error: number; reason: string } | undefined;
-  /** Why the daemon closed the connection, or `lost` if the daemon is gone. Undefined while it is open. */
+  /**
+   * The reason why the connection was closed, or undefined while it is open. The reason is `lost` if the daemon has
+   * ended.
+   */
   closed: string | undefined;
-  /** Called for each frame, in order. */
+  /** Called for each frame that the program receives, in order. */
   onFrame: (frame: Frame) => void = () => undefined;
   onClosed: () => void = () => undefined;
   /** Milliseconds that reading one frame takes; Infinity: the program does not read. Set it with {@link read}. */
@@ -51,7 +57,7 @@ export class SimulatedClient {
   private unread = 0;
   private reading = false;
 
-  /** Use `SimulatedNode.connect`. */
+  /** Do not call this constructor directly. Use `SimulatedNode.connect` instead. */
   constructor(
     private readonly process: SimulatedProcess,
     private readonly router: ClientRouter | undefined,
@@ -70,7 +76,7 @@ export class SimulatedClient {
     return this.closed === undefined;
   }
 
-  /** Sends a request; `tail` follows the encoded value. */
+  /** Sends a request that consists of the encoded `value`, followed by the bytes of `tail` if it is given. */
   request<T>(id: number, codec: Codec<T>, value: T, tail?: Uint8Array): void {
     const head = REQUEST_HEADER + codec.size(value);
     const length = head + (tail?.length ?? 0);
@@ -83,8 +89,8 @@ export class SimulatedClient {
   }
 
   /**
-   * Returns the typed client of a defined engine on this one connection. The test must advance virtual time itself, so
-   * most tests want `cluster.use`.
+   * Returns a typed client for an engine that was created with `defineEngine`. The client uses only this connection,
+   * and the test must advance virtual time itself. Most tests should use `cluster.use` instead.
    */
   use<D extends EngineDescription>(engine: D, options?: UseOptions): EngineClient<D> {
     const { schedule } = this.process;
@@ -92,19 +98,19 @@ export class SimulatedClient {
     return clientOn(engine, new ProgramHost(ports), options);
   }
 
-  /** Sends any bytes as one request, to test what a broken program might send. */
+  /** Sends arbitrary bytes as one request. Use this to test how an engine handles a faulty program. */
   send(frame: Uint8Array): void {
     const { view, offset } = arena.take(frame.length);
     new Uint8Array(view.buffer).set(frame, offset);
     this.post({ view, offset, length: frame.length });
   }
 
-  /** Number of requests that the daemon has not read yet. */
+  /** The number of requests that the daemon has not read yet. */
   get waiting(): number {
     return this.requests.length;
   }
 
-  /** Sets how many milliseconds the program takes to read a frame. With `Infinity` it stops reading. */
+  /** Sets how many milliseconds the program takes to read each frame. `Infinity` makes it stop reading. */
   read(pace: number): void {
     this.pace = pace;
     this.readOn();

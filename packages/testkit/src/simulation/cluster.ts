@@ -24,52 +24,65 @@ import { socketTransports, type SocketTransportName } from './socket-transports.
 import { Socket } from './transport.js';
 
 export interface ClusterOptions {
-  /** The number of nodes, with ids from 1, or the ids. */
+  /** Either the number of nodes, which then have ids from 1 upwards, or a list of node ids. */
   readonly nodes: number | readonly NodeId[];
-  /** The seed of all randomness. The same seed gives the same run. Default 1. */
+  /** The seed for all random decisions. The same seed always produces the same run. Default 1. */
   readonly seed?: number;
   /**
-   * Plugins besides cpg, confdb, quorum and votequorum. A function is called at each start of a node, so that nodes can
-   * run different plugins or versions.
+   * The plugins that the nodes run in addition to cpg, confdb, quorum and votequorum. If this is a function, it is
+   * called each time a node starts, so different nodes can run different plugins or versions.
    */
   readonly plugins?: readonly SimulatedPlugin[] | ((node: NodeId) => readonly SimulatedPlugin[]);
   /**
-   * The transport between the nodes. Default: the simulation carries the ring's packets without sockets. With a real
-   * transport it carries UDP datagrams, and faults strike those.
+   * The transport that connects the nodes. By default, the simulation passes the ring's packets directly from node to
+   * node, without sockets. If you choose a real transport, the simulation carries that transport's UDP datagrams, and
+   * network faults affect the datagrams.
    */
   readonly transport?: SocketTransportName | SocketTransport;
-  /** Number of links, each with an address of every node. Default 1. */
+  /** The number of links. Every node has one address on each link. Default 1. */
   readonly links?: number;
-  /** Settings of corosync.conf. Defaults: token 1000 ms, votequorum. */
+  /** The settings in corosync.conf. By default, the token timeout is 1000 ms and the quorum provider is votequorum. */
   readonly config?: SectionSettings;
-  /** Settings of single nodes in the nodelist, such as `{ 1: { quorum_votes: 2 } }`. */
+  /** Nodelist settings for individual nodes, keyed by node id, such as `{ 1: { quorum_votes: 2 } }`. */
   readonly nodelist?: Readonly<Record<NodeId, Settings>>;
   /**
-   * Whether the nodes have state folders. Without them, like members in containers, they keep only their ring sequence
-   * number. Default true.
+   * Whether the nodes have state folders. A node without a state folder, like a member in a container, keeps only its
+   * ring sequence number across restarts. Default true.
    */
   readonly folders?: boolean;
-  /** Returns the memory limits of a node's heap and container. Called at each start. Default: no limits. */
+  /**
+   * Returns the memory limits of a node's heap and of its container. It is called each time a node starts. By default,
+   * there are no limits.
+   */
   readonly memory?: (
     node: NodeId,
   ) => { readonly heapBytes: number; readonly processBytes: number } | undefined;
-  /** @deprecated Has no effect: queries behave as on real nodes. */
+  /** @deprecated This option has no effect. Queries behave as they do on real nodes. */
   readonly staleReads?: boolean;
-  /** Milliseconds that the monotonic clocks show at the start. Default 0. */
+  /** The value of the nodes' monotonic clocks when the simulation starts, in milliseconds. Default 0. */
   readonly uptime?: number;
-  /** The sequence numbers of every ring start after this one, below 2^32. Default 0. The trace always counts from 0. */
+  /**
+   * The number after which each ring starts to number its packets. It must be below 2^32. The trace always counts from
+   * 0, whatever this value is. Default 0.
+   */
   readonly startSeq?: number;
 }
 
 /** After at most this many virtual milliseconds, pending promises of engines run. */
 const SETTLE_EVERY = 10;
 
-/** Creates a cluster in one process on virtual time. Start its nodes with `start()`. */
+/**
+ * Creates a simulated cluster, which runs inside the current process on virtual time. Call `start()` to start its
+ * nodes.
+ */
 export function cluster(options: ClusterOptions): SimulatedCluster {
   return new SimulatedCluster(options);
 }
 
-/** Unmodified executives with a simulated network, disks and clients. One seed decides everything. */
+/**
+ * A cluster whose nodes run the real, unmodified executive on a simulated network, with simulated disks and clients.
+ * One seed determines all random decisions, so every run can be reproduced.
+ */
 export class SimulatedCluster {
   readonly ids: readonly NodeId[];
   readonly random: Prng;
@@ -77,7 +90,7 @@ export class SimulatedCluster {
   readonly trace: Trace;
   readonly coverage = new Coverage();
   readonly schedule = new EventQueue();
-  /** The fakes for the actions of engines, and their runs. */
+  /** The fakes that replace the engines' actions, and a record of each attempt. */
   readonly actions = new SimulatedActions(() => this.now);
   /** By id, the latest life of each node. */
   private readonly running = new Map<NodeId, SimulatedNode>();
@@ -87,10 +100,10 @@ export class SimulatedCluster {
   private readonly machines = new Map<NodeId, SimulatedPrograms>();
   private readonly sockets = new Map<NodeId, Socket>();
   private readonly bound = new BoundSockets();
-  /** Checks the packets of transports with sockets. */
+  /** Checks that a transport with sockets delivers only packets that were sent, and delivers them unchanged. */
   readonly frames = new Frames((what) => this.trace.violate('T1', what));
   private readonly transport: SocketTransport | undefined;
-  /** Number of links of each node. */
+  /** The number of links that each node has. */
   readonly links: number;
   private readonly plugins: (node: NodeId) => readonly SimulatedPlugin[];
   private readonly settings = new Map<NodeId, SectionSettings>();
@@ -119,22 +132,25 @@ export class SimulatedCluster {
     );
   }
 
-  /** Virtual milliseconds since the beginning. */
+  /** The virtual time since the simulation began, in milliseconds. */
   get now(): number {
     return this.schedule.now;
   }
 
-  /** What a correct wall clock shows, in milliseconds since the Unix epoch. */
+  /** The time that a correct wall clock would show, in milliseconds since the Unix epoch. */
   get wall(): number {
     return WALL_START + this.now;
   }
 
-  /** The nodes that are alive, in the order of their ids. */
+  /** The nodes that are running, in the order of their ids. */
   get nodes(): readonly SimulatedNode[] {
     return this.ids.map((id) => this.alive(id)).filter((node) => node !== undefined);
   }
 
-  /** A node that is up. @throws RangeError if it is down */
+  /**
+   * Returns the running node with this id.
+   * @throws RangeError if the node is down
+   */
   node(id: NodeId): SimulatedNode {
     const node = this.alive(id);
     if (node === undefined) throw new RangeError(`node ${id} is down`);
@@ -150,15 +166,15 @@ export class SimulatedCluster {
     return getOrCreate(this.disks, id, () => new SimulatedDisk(id, this.random.fork()));
   }
 
-  /** Programs that engines can start on a node. They survive a crash of the daemon. */
+  /** Returns the simulated programs that engines can start on a node. These programs survive a crash of the daemon. */
   programs(id: NodeId): SimulatedPrograms {
     return getOrCreate(this.machines, id, () => new SimulatedPrograms(this.schedule, id));
   }
 
   /**
-   * Starts a program on a node, and returns its client of an engine that `defineEngine` has made. It is the real
-   * client, so it survives restarts of the node. While a call waits and the test runs nothing else, virtual time passes
-   * by itself.
+   * Starts a program on a node (by default the first node), and returns the program's client for an engine that was
+   * created with `defineEngine`. This is the real client, so it survives restarts of the node. While the test is
+   * waiting for a call and is not running the simulation itself, virtual time advances automatically.
    */
   use<D extends EngineDescription>(
     engine: D,
@@ -180,51 +196,54 @@ export class SimulatedCluster {
     return clientOn(engine, host, options);
   }
 
-  /** The configured size limit of packets with messages, in bytes. */
+  /** The configured maximum size of a packet that carries messages (`totem.netmtu`), in bytes. */
   get netmtu(): number {
     return this.configuration(this.ids[0]!).totem.netmtu;
   }
 
-  /** Starts these nodes, or all. They must be down. */
+  /** Starts the given nodes, or all nodes if no ids are given. The nodes must not be running. */
   start(...ids: readonly NodeId[]): void {
     for (const id of ids.length > 0 ? ids : this.ids) this.startOne(id);
   }
 
   /**
-   * Sets a node's wall clock to `errorMs` ahead of {@link wall}. The node may be down, and keeps the offset across
-   * restarts.
+   * Sets a node's wall clock to run `errorMs` milliseconds ahead of {@link wall}. This also works while the node is
+   * down, and the offset persists across restarts.
    */
   setClock(id: NodeId, errorMs: number): void {
     this.note(`clock of ${id} is off by ${errorMs} ms`);
     this.clockErrors.set(id, errorMs);
   }
 
-  /** Like {@link setClock}, but relative to the clock's current value. */
+  /** Like {@link setClock}, but moves the node's wall clock by `milliseconds` from its current value. */
   stepClock(id: NodeId, milliseconds: number): void {
     this.setClock(id, (this.clockErrors.get(id) ?? 0) + milliseconds);
   }
 
-  /** Splits the network: only nodes in the same group can reach each other. See {@link network} for finer cuts. */
+  /**
+   * Splits the network, so that only nodes in the same group can reach each other. To cut individual connections, use
+   * {@link network}.
+   */
   partition(...groups: readonly (readonly NodeId[])[]): void {
     this.note(`partition ${groups.map((group) => `[${group.join(' ')}]`).join(' ')}`);
     this.network.partition(...groups);
   }
 
-  /** Undoes all cuts of the network. */
+  /** Repairs all partitions and cut connections in the network. */
   heal(): void {
     this.note('heal');
     this.network.heal();
   }
 
   /**
-   * Kills the node's daemon. Its companion process sends the leave message, so the others form a new ring within
-   * milliseconds.
+   * Kills the node's daemon, as `kill -9` would. The daemon's companion process tells the other nodes that the node has
+   * left, so they form a new ring within milliseconds.
    */
   kill(id: NodeId): void {
     this.node(id).kill();
   }
 
-  /** Crashes the node silently, like a machine failure. The others wait for their timeouts. */
+  /** Crashes the node as if its machine had failed. The other nodes notice only when their timeouts expire. */
   crash(id: NodeId): void {
     this.node(id).crash();
   }
@@ -236,8 +255,10 @@ export class SimulatedCluster {
   }
 
   /**
-   * Crashes the node if it is up, and starts it again. `ringId` damages the file with its ring sequence meanwhile. Ring
-   * ids may repeat then, so the checkers of delivery and membership cannot judge such a run.
+   * Crashes the node if it is running, and then starts it again.
+   *
+   * The `ringId` option damages the file that stores the node's ring sequence number while the node is down. Ring ids
+   * may then repeat, so `DeliveryChecker` and `MembershipChecker` cannot check such a run.
    */
   restart(id: NodeId, { ringId }: { readonly ringId?: RingIdDamage } = {}): void {
     this.alive(id)?.crash();
@@ -248,7 +269,10 @@ export class SimulatedCluster {
     this.start(id);
   }
 
-  /** Changes settings in corosync.conf of these nodes, or of all, without a reload. */
+  /**
+   * Changes settings in the corosync.conf of the given nodes, or of all nodes if no ids are given. The nodes do not
+   * reload the file.
+   */
   write(settings: SectionSettings, ...ids: readonly NodeId[]): void {
     for (const id of ids.length > 0 ? ids : this.ids) {
       const merged: Record<string, Settings> = {};
@@ -259,7 +283,10 @@ export class SimulatedCluster {
     }
   }
 
-  /** Changes the nodelist in corosync.conf of these nodes, or of all, without a reload. */
+  /**
+   * Sets the nodelist to `listed` in the corosync.conf of the given nodes, or of all nodes if no ids are given. The
+   * nodes do not reload the file.
+   */
   list(listed: readonly NodeId[], ...ids: readonly NodeId[]): void {
     for (const id of ids.length > 0 ? ids : this.ids) {
       this.nodelists.set(id, listed);
@@ -268,9 +295,9 @@ export class SimulatedCluster {
   }
 
   /**
-   * Changes settings in corosync.conf of these nodes, or of all, and reloads it. Nodes that are down read it when they
-   * start.
-   * @throws TypeError for a file that a running daemon would refuse
+   * Changes settings in the corosync.conf of the given nodes, or of all nodes if no ids are given, and makes the nodes
+   * reload the file. Nodes that are down read the file when they start.
+   * @throws TypeError if a running daemon would refuse the changed file
    */
   reload(settings: SectionSettings, ...ids: readonly NodeId[]): void {
     for (const id of ids.length > 0 ? ids : this.ids) {
@@ -279,12 +306,12 @@ export class SimulatedCluster {
     }
   }
 
-  /** Adds a line to the trace about what a test does to the cluster. */
+  /** Adds a line to the trace that describes what the test is doing to the cluster. */
   note(what: string): void {
     this.trace.record(0, 0, { kind: 'fault', what });
   }
 
-  /** Advances virtual time. */
+  /** Runs the simulation for this many milliseconds of virtual time. */
   async run(milliseconds: number): Promise<void> {
     const end = this.now + milliseconds;
     await this.runUntil(() => false, milliseconds, Infinity);
@@ -292,8 +319,9 @@ export class SimulatedCluster {
   }
 
   /**
-   * Advances virtual time until the condition holds. Returns false if it does not within `limit` virtual milliseconds,
-   * by default 60,000. The condition is evaluated after each event, but at most once in `every` milliseconds.
+   * Runs the simulation until `condition` returns true, and then resolves with true. Resolves with false if that does
+   * not happen within `limit` milliseconds of virtual time (60,000 by default). The condition is evaluated after each
+   * event, but at most once in `every` milliseconds.
    */
   async runUntil(condition: () => boolean, limit = 60_000, every = 0): Promise<boolean> {
     this.runs++;
@@ -321,8 +349,8 @@ export class SimulatedCluster {
   }
 
   /**
-   * Whether each live node is on a ring with exactly the live nodes that it can reach, and their engines are
-   * synchronised.
+   * Whether every running node is in a ring with exactly the running nodes that it can reach, and has finished
+   * synchronising its engines.
    */
   get stable(): boolean {
     // This runs after every event; mostly one node is enough to answer.
@@ -339,8 +367,9 @@ export class SimulatedCluster {
   }
 
   /**
-   * Advances virtual time until the cluster is {@link stable}.
-   * @throws Error with the end of the trace if that takes more than `limit` virtual milliseconds, by default 60,000
+   * Runs the simulation until the cluster is {@link stable}.
+   * @throws Error if that takes more than `limit` milliseconds of virtual time (60,000 by default). The error's message
+   * contains the end of the trace.
    */
   async settled(limit = 60_000): Promise<void> {
     if (await this.runUntil(() => this.stable, limit)) return;

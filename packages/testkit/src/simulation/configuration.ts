@@ -12,12 +12,12 @@ import { isEngineDefinition } from '@coterie/sdk/define';
 import { addressOf } from './address.js';
 import { loaded, type SimulatedPlugin } from './plugins.js';
 
-/** The settings of a section, by key. A list holds subsections. */
+/** The settings in one section of corosync.conf, by key. An array represents a list of subsections. */
 export interface Settings {
   readonly [key: string]: string | number | readonly Settings[];
 }
 
-/** Settings by section and key, over the defaults of the simulation: `{ totem: { token: 500 } }`. */
+/** Settings by section and key, such as `{ totem: { token: 500 } }`. They override the simulation's defaults. */
 export type SectionSettings = Readonly<Record<string, Settings>>;
 
 const defaults: SectionSettings = {

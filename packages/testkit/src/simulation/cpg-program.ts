@@ -26,14 +26,16 @@ const AGAIN = 20;
 const NUMBER_SIZE = 4;
 const DAMAGED = -1;
 
-/** A program in a process group: it sends numbered messages and records in the trace what it receives. */
+/**
+ * A simulated program that joins a process group, sends numbered messages, and records what it receives in the trace.
+ */
 export class CpgProgram {
-  /** Members of the group, by the latest configuration. */
+  /** The members of the group, according to the latest configuration event. */
   members: readonly Address[] = [];
   state: 'joining' | 'joined' | 'leaving' | 'gone' = 'joining';
-  /** Number of messages sent. */
+  /** The number of messages that the program has sent. */
   sent = 0;
-  /** Number of the last message received, by pid of its sender. */
+  /** The number of the last message received from each sender, keyed by the sender's pid. */
   readonly heardLast = new Map<number, number>();
   readonly client: SimulatedClient;
   /** Whether the next message is stable, if it requests safe delivery. */
@@ -54,8 +56,8 @@ export class CpgProgram {
   }
 
   /**
-   * Sends a message of `size` bytes, at least 4, with safe delivery if `safe` is set. Returns false if the program is
-   * not a member.
+   * Sends a message of `size` bytes (at least 4), using safe delivery if `safe` is true. Returns false if the program
+   * is not a member of the group.
    */
   say(size: number, safe = false): boolean {
     if (this.state !== 'joined') return false;

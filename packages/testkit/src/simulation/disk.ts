@@ -4,31 +4,36 @@ import { copyFolder, emptyFolder, type SimulatedBackup, type SimulatedFolder } f
 import type { Prng } from './prng.js';
 import { SimulatedStore } from './stores.js';
 
-/** Damage to the file with the ring sequence while a node is down. */
+/** The ways in which the file that stores a node's ring sequence number can be damaged while the node is down. */
 export type RingIdDamage = 'missing' | 'short' | 'older';
 
 /** This many lines of a history are kept at least. */
 const NOTED = 10_000;
 
-/** A node's state folder, which survives its processes. */
+/** The simulated state folder of a node. Its contents survive restarts of the node. */
 export class SimulatedDisk implements Storage {
   /** If true, every write fails, as on a read-only disk, and no store can be opened. */
   full = false;
-  /** Like {@link full}, but existing small files can be replaced, because a daemon reserves room for them. */
+  /**
+   * Like {@link full}, except that existing small files can still be replaced, because a daemon reserves space for
+   * them.
+   */
   noSpace = false;
   /** The number of files and commits that have reached the disk. */
   writes = 0;
   /** If true, every fsync fails. The bytes may or may not have been written. */
   syncFails = false;
-  /** Milliseconds that the ring waits until the disk has its next id, and that a commit of durable state takes. */
+  /** The additional time, in milliseconds, that it takes to save a new ring id or to commit durable state. */
   latency = 0;
-  /** Whether a commit survives a power loss before its fsync. If undefined, that is random. */
+  /**
+   * Whether a commit survives a power loss that occurs before its fsync. If this is undefined, the outcome is random.
+   */
   keepsUnsynced: boolean | undefined;
   /** The lines of the node's history, oldest first. */
   readonly history: string[] = [];
-  /** Whether the file with the ring sequence was damaged, so that ring ids may repeat. */
+  /** Whether the file that stores the ring sequence number has been damaged, in which case ring ids may repeat. */
   damaged = false;
-  /** The folder's current contents. A test may change them, even under a running node. */
+  /** The folder's current contents. A test may change them, even while the node is running. */
   contents: SimulatedFolder = emptyFolder();
   private readonly stores = new Map<string, SimulatedStore>();
   /** The operations that wait for a hung disk. Undefined while the disk works. */
@@ -80,7 +85,7 @@ export class SimulatedDisk implements Storage {
     return this.stalled !== undefined;
   }
 
-  /** Blocks every {@link save} and every commit of a store until {@link resume}. */
+  /** Makes every {@link save} and every commit to a store hang until {@link resume} is called. */
   hang(): void {
     this.stalled ??= [];
   }
@@ -97,7 +102,7 @@ export class SimulatedDisk implements Storage {
     else this.stalled.push(proceed);
   }
 
-  /** The durable state of the engine with this name. */
+  /** Returns the store that holds the durable state of the named engine. */
   store(name: string): SimulatedStore {
     return getOrCreate(
       this.stores,
@@ -106,12 +111,12 @@ export class SimulatedDisk implements Storage {
     );
   }
 
-  /** A snapshot of the folder, for {@link replace} on any disk. */
+  /** Returns a copy of the folder's contents, which you can pass to {@link replace} on any disk. */
   copy(): SimulatedFolder {
     return copyFolder(this.contents);
   }
 
-  /** Puts a copy of `folder` in the place of all files. A running node loses its stores. */
+  /** Replaces all files with a copy of `folder`. If the node is running, it loses its stores. */
   replace(folder: SimulatedFolder): void {
     this.contents = copyFolder(folder);
     this.earlier.clear();
@@ -123,7 +128,7 @@ export class SimulatedDisk implements Storage {
     this.replace(emptyFolder());
   }
 
-  /** Empties the folder, and fills it as `coterie restore` does. */
+  /** Empties the folder, and then restores a backup into it as `coterie restore` does. */
   restore(backup: SimulatedBackup): void {
     this.wipe();
     for (const [engine, records] of backup)

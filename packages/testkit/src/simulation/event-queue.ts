@@ -4,7 +4,10 @@ interface QueuedEvent {
   readonly run: () => void;
 }
 
-/** Virtual time: a queue of events, ordered by time in milliseconds, then by when they were added. */
+/**
+ * The queue of events that drives virtual time. Events run in the order of their times, which are in milliseconds.
+ * Events with the same time run in the order in which they were added.
+ */
 export class EventQueue {
   now = 0;
   private order = 0;
@@ -14,7 +17,7 @@ export class EventQueue {
     this.at(this.now + delay, run);
   }
 
-  /** Schedules `run` for this time. An event in the past runs next. */
+  /** Schedules `run` for the given time. If that time has passed, `run` is scheduled for the current time. */
   at(time: number, run: () => void): void {
     const event = { at: Math.max(this.now, time), order: this.order++, run };
     const { heap } = this;
@@ -28,7 +31,7 @@ export class EventQueue {
     heap[i] = event;
   }
 
-  /** Time of the next event; Infinity if there is none. */
+  /** The time of the next event, or Infinity if the queue is empty. */
   get next(): number {
     return this.heap[0]?.at ?? Infinity;
   }
@@ -44,14 +47,14 @@ export class EventQueue {
     return true;
   }
 
-  /** Runs events until the condition holds; false if it does not within `limit` milliseconds. */
+  /** Runs events until `condition` returns true. Returns false if that does not happen within `limit` milliseconds. */
   runUntil(condition: () => boolean, limit: number): boolean {
     const end = this.now + limit;
     while (!condition()) if (this.next > end || !this.step()) return false;
     return true;
   }
 
-  /** Runs the events of the next `milliseconds`. */
+  /** Runs all events that are due within the next `milliseconds`, and advances the time by that amount. */
   runFor(milliseconds: number): void {
     const end = this.now + milliseconds;
     while (this.next <= end) this.step();

@@ -1,6 +1,6 @@
 import type { StoreRecord } from '@coterie/sdk';
 
-/** The records of each engine, by its name. */
+/** A backup of a simulated node: the stored records of each engine, keyed by the engine's name. */
 export type SimulatedBackup = ReadonlyMap<string, readonly StoreRecord[]>;
 
 export interface StoreFiles {

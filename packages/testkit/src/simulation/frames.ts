@@ -6,11 +6,12 @@ const TARGET = [9, 13] as const;
 /** Above the ids of nodes that transports with sockets know. */
 const NODES = 2 ** 16;
 
-/**
- * Compares the packets that transports deliver with those that they were given: each must arrive whole and unchanged.
- */
+/** Checks that every packet that a transport delivers was really sent, and has arrived whole and unchanged. */
 export class Frames {
-  /** Number of duplicates delivered. Transports may duplicate packets, but should not while the links are stable. */
+  /**
+   * The number of duplicate packets delivered. A transport may duplicate packets, but should not do so while its links
+   * are stable.
+   */
   doubles = 0;
   /** By checksum, and by that and the receiver. */
   private readonly sent = new Map<number, number>();

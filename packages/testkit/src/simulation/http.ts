@@ -1,7 +1,7 @@
 import type { HttpAddress, HttpAnswer, HttpHandler, HttpListener, HttpServer } from '@coterie/sdk';
 import type { SimulatedProcess } from './process.js';
 
-/** The HTTP servers of a simulated daemon. Tests call {@link get}, so there are no sockets. */
+/** The HTTP servers of a simulated daemon. They open no sockets: a test sends its requests by calling {@link get}. */
 export class SimulatedHttp implements HttpListener {
   /** By port. */
   private readonly servers = new Map<number, HttpHandler>();
@@ -16,9 +16,9 @@ export class SimulatedHttp implements HttpListener {
   }
 
   /**
-   * Asks the daemon, which answers in the next turn of its event loop.
-   * @param url path and query, such as `/readyz?quorate`
-   * @throws RangeError if nothing listens on the port
+   * Sends a GET request to the daemon, which responds in the next turn of its event loop.
+   * @param url the path and the query string, such as `/readyz?quorate`
+   * @throws RangeError if no server is listening on the port
    */
   get(port: number, url: string): Promise<HttpAnswer> {
     const answer = this.servers.get(port);

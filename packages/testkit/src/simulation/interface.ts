@@ -4,7 +4,7 @@ export const HEADERS = 28;
 /** The network interface of a node on a link. Tests may change the fields at any time. */
 export class NetworkInterface {
   up = true;
-  /** Size of the largest IP packet, in bytes. */
+  /** The size of the largest IP packet that the interface can carry, in bytes. */
   mtu = 1500;
 
   calm(): void {

@@ -1,17 +1,21 @@
 import type { Endpoint } from '@coterie/udp-sockets';
 
-/** Faults of one direction of a link, in addition to those of the whole network. */
+/** The faults that affect one direction of a link, in addition to any faults of the whole network. */
 export interface LineConditions {
   /** Whether all datagrams are lost. */
   cut: boolean;
-  /** The line is alternately down and up for this many milliseconds each. With 0 it is always up. */
+  /**
+   * Makes the line alternate between down and up, staying in each state for this many milliseconds. 0 turns this off.
+   */
   flapping: number;
-  /** Probabilities that a datagram gets lost, and that one of its bits changes. */
+  /**
+   * `loss` is the probability that a datagram is lost, and `damage` is the probability that one of its bits is flipped.
+   */
   loss: number;
   damage: number;
   /** Extra latency in milliseconds. */
   delay: number;
-  /** The path MTU in bytes. Larger IP packets that must not be fragmented are lost silently. */
+  /** The path MTU in bytes. A larger IP packet is dropped silently if it must not be fragmented. */
   mtu: number;
 }
 
@@ -32,12 +36,12 @@ export class Line implements LineConditions {
   damage = sound.damage;
   delay = sound.delay;
   mtu = sound.mtu;
-  /** The last datagram and its route, for tests that send it again. */
+  /** The last datagram that was sent on this line, together with its route, so that a test can send it again. */
   last: { readonly bytes: Uint8Array; readonly route: Route } | undefined;
   /** @internal When the last datagram arrives, of those that keep their order. */
   arrival = 0;
 
-  /** Whether the line is down at this time. */
+  /** Returns whether the line is down at the virtual time `now`. */
   isDead(now: number): boolean {
     return this.cut || (this.flapping > 0 && Math.floor(now / this.flapping) % 2 === 0);
   }

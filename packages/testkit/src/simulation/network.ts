@@ -6,7 +6,7 @@ import { Line, type Route } from './line.js';
 import type { Prng } from './prng.js';
 import type { EventQueue } from './event-queue.js';
 
-/** Kinds of packets by the type byte of their header. */
+/** The kinds of ring packets, indexed by the type byte in their header. */
 const kinds = ['token', 'message', 'merge-detect', 'join', 'commit-token', 'hold-cancel'] as const;
 export type PacketKind = (typeof kinds)[number];
 const TYPE_OFFSET = 3;
@@ -15,44 +15,48 @@ const TYPE_OFFSET = 3;
 const STRANGER = 0;
 
 /**
- * Selects packets that get lost; a field that is left out selects all. With a transport that has sockets these are its
- * datagrams; with `kinds` they are the ring's packets, which get lost after the transport has received them.
+ * A rule that makes the network lose packets. A packet must match all fields that are given.
+ *
+ * If the cluster uses a transport with sockets, the rule applies to the transport's datagrams. A rule with `kinds` is
+ * the exception: it applies to the ring's packets, which are dropped after the transport has received them.
  */
 export interface Loss {
-  /** Probability, 0 to 1. */
+  /** The probability that a matching packet is lost, from 0 to 1. */
   readonly rate: number;
   readonly from?: NodeId;
   readonly to?: NodeId;
   readonly kinds?: readonly PacketKind[];
-  /** Selects only packets larger than this, in bytes. */
+  /** Restricts the rule to packets that are larger than this many bytes. */
   readonly largerThan?: number;
 }
 
-/** The network of a cluster in virtual time. Tests may change every field at any time. */
+/** The simulated network of a cluster, which runs on virtual time. Tests may change any field at any time. */
 export class SimulatedNetwork {
-  /** A packet takes `latency` milliseconds and a random part of `jitter`. */
+  /**
+   * The minimum travel time of a packet, in milliseconds. A random delay of up to `jitter` milliseconds is added to it.
+   */
   latency = 0.2;
   jitter = 0.1;
   /**
-   * Probabilities that a packet arrives twice, and that it is late by up to {@link lateness} ms, so that later ones
-   * overtake it.
+   * `duplication` is the probability that a packet arrives twice. `reordering` is the probability that a packet is
+   * delayed by up to {@link lateness} milliseconds, so that later packets overtake it.
    */
   duplication = 0;
   reordering = 0;
   lateness = 5;
-  /** Bytes that a node can send in a millisecond. */
+  /** The number of bytes that a node can send per millisecond. */
   bandwidth = Infinity;
-  /** Upper limit for the receive buffer of a UDP socket, in bytes (net.core.rmem_max of Linux). */
+  /** The maximum size of a UDP socket's receive buffer, in bytes. It corresponds to `net.core.rmem_max` on Linux. */
   largestBuffer = Infinity;
   readonly losses: Loss[] = [];
   /**
-   * Called last for each packet; return false to drop it. With a transport that has sockets the packet is a datagram,
-   * and `route` is what {@link carry} needs to resend it.
+   * Called for each packet that the other faults have not dropped. Return false to drop the packet. If the cluster uses
+   * a transport with sockets, the packet is a datagram, and you can pass `route` to {@link carry} to send it again.
    */
   filter: (from: NodeId, to: NodeId, bytes: Uint8Array, route?: Route) => boolean = () => true;
-  /** Number of packets that were not lost. */
+  /** The number of packets that the network has carried without losing them. */
   carried = 0;
-  /** Size of the largest packet with a message, in bytes. */
+  /** The size of the largest packet so far that carried a message, in bytes. */
   longest = 0;
   /** For each {@link pair} of nodes: is it cut, and when does its last packet arrive? */
   private readonly cuts: Uint8Array;
@@ -76,7 +80,7 @@ export class SimulatedNetwork {
     this.arrivals = new Float64Array(nodes.length ** 2);
   }
 
-  /** Splits the network: only nodes in the same group can reach each other. Replaces all earlier cuts. */
+  /** Splits the network, so that only nodes in the same group can reach each other. This replaces all earlier cuts. */
   partition(...groups: readonly (readonly NodeId[])[]): void {
     this.heal();
     for (const from of this.nodes) {
@@ -86,46 +90,49 @@ export class SimulatedNetwork {
     }
   }
 
-  /** Cuts the connection between two nodes, on one link or on all. */
+  /** Cuts the connection between two nodes in both directions, on the given link or by default on all links. */
   cut(a: NodeId, b: NodeId, link?: number): void {
     this.cutOneWay(a, b, link);
     this.cutOneWay(b, a, link);
   }
 
-  /** Cuts one direction, on one link or on all. A node always reaches itself. */
+  /**
+   * Cuts the connection from one node to another, on the given link or by default on all links. A node can always reach
+   * itself.
+   */
   cutOneWay(from: NodeId, to: NodeId, link?: number): void {
     if (from === to) return;
     if (link === undefined) this.cuts[this.pair(from, to)] = 1;
     else this.line(from, to, link).cut = true;
   }
 
-  /** The node still receives, but none of its packets reaches another node. */
+  /** Drops all packets that the node sends to other nodes. The node still receives packets. */
   mute(node: NodeId): void {
     for (const to of this.nodes) this.cutOneWay(node, to);
   }
 
-  /** The node still sends, but no packet of another node reaches it. */
+  /** Drops all packets that other nodes send to the node. The node can still send packets. */
   deafen(node: NodeId): void {
     for (const from of this.nodes) this.cutOneWay(from, node);
   }
 
-  /** One direction of a link, for transports with sockets. */
+  /** Returns one direction of a link between two nodes. Its conditions affect only transports with sockets. */
   line(from: NodeId, to: NodeId, link: number): Line {
     return getOrCreate(this.lines, link * this.cuts.length + this.pair(from, to), () => new Line());
   }
 
-  /** The interface of a node on a link, for transports with sockets. */
+  /** Returns a node's network interface on a link. Its settings affect only transports with sockets. */
   interface(node: NodeId, link: number): NetworkInterface {
     return getOrCreate(this.interfaces, interfaceKey(node, link), () => new NetworkInterface());
   }
 
-  /** Undoes all cuts. */
+  /** Repairs all partitions and cut connections. */
   heal(): void {
     this.cuts.fill(0);
     for (const line of this.lines.values()) line.cut = false;
   }
 
-  /** Undoes all faults; only the latency stays. */
+  /** Removes all faults from the network. The latency keeps its value. */
   calm(): void {
     this.heal();
     this.losses.length = 0;
@@ -137,12 +144,12 @@ export class SimulatedNetwork {
     for (const each of this.interfaces.values()) each.calm();
   }
 
-  /** Whether packets can pass in this direction, ignoring cuts of single links. */
+  /** Returns whether packets can travel from one node to the other, ignoring cuts that affect only individual links. */
   connected(from: NodeId, to: NodeId): boolean {
     return this.cuts[this.pair(from, to)] !== 1;
   }
 
-  /** Whether packets can pass in this direction on at least one of the first `links` links. */
+  /** Returns whether packets can travel from one node to the other on at least one of the first `links` links. */
   passes(from: NodeId, to: NodeId, links: number): boolean {
     if (!this.connected(from, to)) return false;
     for (let link = 0; link < links; link++)
@@ -151,7 +158,7 @@ export class SimulatedNetwork {
     return false;
   }
 
-  /** Whether the two nodes reach each other on at least one of the first `links` links. */
+  /** Returns whether the two nodes can reach each other on at least one of the first `links` links. */
   joined(a: NodeId, b: NodeId, links: number): boolean {
     if (!this.connected(a, b) || !this.connected(b, a)) return false;
     if (this.lines.size === 0 || a === b) return true;
@@ -161,8 +168,9 @@ export class SimulatedNetwork {
   }
 
   /**
-   * @param lag milliseconds until the packet leaves its sender
-   * @param route given for datagrams
+   * Sends a packet through the network, subject to the current faults.
+   * @param lag the time in milliseconds until the packet leaves its sender
+   * @param route the packet's route, if the packet is a datagram of a transport with sockets
    */
   carry(from: NodeId, to: NodeId, bytes: Uint8Array, lag: number, route?: Route): void {
     if (route === undefined) this.measure(bytes);
@@ -177,8 +185,9 @@ export class SimulatedNetwork {
   }
 
   /**
-   * An intruder sends a datagram to `to`: by default a copy of the last one that `from` sent there. The source address
-   * is that of `from`, or `address`.
+   * Simulates an intruder who sends a datagram to the node `to`. By default, the datagram is a copy of the last
+   * datagram that `from` sent to that node, and appears to come from the address of `from`. Pass `bytes` or `address`
+   * to change its content or its source address.
    */
   intrude(from: NodeId, to: NodeId, link: number, bytes?: Uint8Array, address?: string): void {
     const { last } = this.line(from, to, link);
@@ -189,7 +198,7 @@ export class SimulatedNetwork {
     this.carry(STRANGER, to, bytes ?? last.bytes, 0, { ...route, source, line: new Line() });
   }
 
-  /** Decides whether this packet of the ring is lost after the transport of `to` has received it. */
+  /** Decides whether a ring packet is dropped after the transport of the node `to` has received it. */
   loses(from: NodeId, to: NodeId, bytes: Uint8Array): boolean {
     this.measure(bytes);
     return from !== to && this.losses.some((loss) => loss.kinds && this.strikes(loss, from, to, bytes));

@@ -39,23 +39,25 @@ import { copyRecords, storesPlugin } from './stores.js';
 import { SimulatedTimeLimit } from './time-limit.js';
 import { simulatedPlugin, type Socket } from './transport.js';
 
-/** The parts of a node. */
+/** The parts from which a simulated node is built. */
 export interface NodeParts {
   readonly id: NodeId;
-  /** The node's incarnation: the number of this start, from 1. */
+  /** The node's incarnation number, which is 1 for its first start and increases with each restart. */
   readonly life: number;
   /** Reads the node's corosync.conf. */
   readonly configuration: () => Configuration;
   readonly plugins: readonly SimulatedPlugin[];
   readonly process: SimulatedProcess;
   readonly disk: SimulatedDisk;
-  /** Whether the node has a state folder. Without one, what engines store is lost when this incarnation ends. */
+  /**
+   * Whether the node has a state folder. If it does not, everything that its engines store is lost when the node stops.
+   */
   readonly folder: boolean;
   readonly programs: SimulatedPrograms;
   readonly actions: ActionFakes;
   readonly memory: MemoryLimits | undefined;
   readonly socket: Socket;
-  /** Other transports than the simulated one, by name. */
+  /** The transports that the node can use instead of the simulated transport, keyed by name. */
   readonly transports: Plugin['transports'];
   readonly random: Prng;
   readonly startSeq: number;
@@ -66,7 +68,10 @@ export interface NodeParts {
 /** How many lines of the log are kept. */
 const LOGGED = 200;
 
-/** One incarnation of a node, from its start to its end: an unmodified executive with its engines. */
+/**
+ * One incarnation of a simulated node, which lasts from a start until the node stops or crashes. It runs the real,
+ * unmodified executive and its engines.
+ */
 export class SimulatedNode {
   readonly id: NodeId;
   readonly life: number;
@@ -74,19 +79,22 @@ export class SimulatedNode {
   readonly clients = new Set<SimulatedClient>();
   /** The HTTP servers of the node's plugins. */
   readonly http: SimulatedHttp;
-  /** The regular configuration installed last. */
+  /** The ring that the node installed most recently, with its members. */
   view: View | undefined;
   synchronised = false;
-  /** The ring's state. Empty before the start. */
+  /** The state of the node's ring protocol. It is an empty string until the node has started. */
   state: RingState | '' = '';
   /** Whether {@link leave} was called. @internal */
   isLeaving = false;
-  /** Why the executive ended. */
+  /** The reason why the executive ended, or undefined if it has not ended. */
   ending: Ending | undefined;
-  /** The last lines at levels error to info. */
+  /** The most recent lines of the node's log, at the level `info` and above. */
   readonly log: string[] = [];
   private readonly determinism = new DeterminismWatch();
-  /** The lines at which replicated handlers have read the clock or the random numbers of the process. */
+  /**
+   * The source lines at which replicated handlers have used the real clock or real random numbers. Such handlers can
+   * make the nodes diverge.
+   */
   readonly nondeterminism: ReadonlySet<string> = this.determinism.found;
   private readonly file: SimulatedConfigurationFile;
   private readonly recent: RecentLines;
@@ -159,7 +167,7 @@ export class SimulatedNode {
     this.executive.start().catch((error: unknown) => this.over(`did not start: ${String(error)}`));
   }
 
-  /** Leaves the ring and ends. */
+  /** Makes the node leave the ring gracefully and exit. */
   leave(): void {
     this.isLeaving = true;
     void this.executive.leave('asked');
@@ -169,19 +177,25 @@ export class SimulatedNode {
     this.over('crash');
   }
 
-  /** Like {@link crash}, but the daemon's companion process sends the leave message. */
+  /** Like {@link crash}, except that the daemon's companion process tells the other nodes that this node has left. */
   kill(): void {
     if (!this.alive) return;
     this.crash();
     for (const sayGoodbye of this.parts.socket.companions.values()) sayGoodbye();
   }
 
-  /** Makes the node crash between sending a token and the messages that follow it. Pass false to cancel that. */
+  /**
+   * Makes the node crash after it has forwarded a token, but before it has sent the messages that follow that token.
+   * Pass false to cancel the crash.
+   */
   crashBehindToken(due = true): void {
     this.parts.socket.suddenEnd.due = due ? () => this.crash() : undefined;
   }
 
-  /** Connects a program on this node to `service`. If the daemon refuses, the client's `refused` says why. */
+  /**
+   * Connects a program on this node to the engine with the service number `service`. If the daemon refuses the
+   * connection, the returned client's `refused` property contains the reason.
+   */
   connect(service: number): SimulatedClient {
     const client = new SimulatedClient(this.process, this.parts.socket.router, service, () =>
       this.clients.delete(client),
@@ -190,14 +204,20 @@ export class SimulatedNode {
     return client;
   }
 
-  /** The engine of this class. @throws RangeError if the node runs none */
+  /**
+   * Returns the node's instance of the given engine class.
+   * @throws RangeError if the node does not run such an engine
+   */
   engine<T extends object>(type: Injectable<T>): T {
     const engine = this.executive.engine(type);
     if (engine === undefined) throw new RangeError(`node ${this.id} runs no ${type.name}`);
     return engine;
   }
 
-  /** Returns what `coterie backup` would write, or undefined if this node cannot know that it has the latest state. */
+  /**
+   * Returns the backup that `coterie backup` would write. Returns undefined if this node cannot be sure that it holds
+   * the latest state.
+   */
   backup(): SimulatedBackup | undefined {
     const backup = new Map<string, StoreRecord[]>();
     for (const [engine, current] of this.sources) {
@@ -209,14 +229,19 @@ export class SimulatedNode {
     return backup;
   }
 
-  /** Reloads corosync.conf, or takes `next` instead. @throws TypeError for a file that a running daemon would refuse */
+  /**
+   * Reloads the node's corosync.conf, or applies the configuration `next` if it is given.
+   * @throws TypeError if a running daemon would refuse the configuration
+   */
   reload(next?: Configuration): void {
     const { errors } = this.file.plan(next).report;
     if (errors.length > 0) throw new TypeError(errors.join('\n'));
     this.process.input(() => this.file.apply(next));
   }
 
-  /** Takes a step of a key change, if the transport supports that. */
+  /**
+   * Calls `step` to perform one step of a key rotation. Does nothing if the transport does not support key rotation.
+   */
   changeKey(step: (change: KeyChange) => void): void {
     const { process, socket } = this.parts;
     process.input(() => {
@@ -224,7 +249,7 @@ export class SimulatedNode {
     });
   }
 
-  /** Tells the ring that the node's own interface has come back. */
+  /** Tells the ring that the node's network interface is up again. */
   interfaceChanged(): void {
     const { process, socket } = this.parts;
     process.input(() => socket.events?.linkChanged(true));

@@ -17,20 +17,26 @@ export interface SimulatedPlugin {
   readonly plugin: Plugin;
   /** The JSON Schema of the plugin's section. Omit it if there is none. */
   readonly schema?: SectionSchema;
-  /** The range of wire versions of its engines, as in a manifest. Default: that of `defineEngine`, or else 1. */
+  /**
+   * The range of wire versions that the plugin's engines support, as in a manifest. The default is the range that
+   * `defineEngine` sets, or version 1 for other engines.
+   */
   readonly wire?: { readonly min: number; readonly max: number };
-  /** The range of each engine by its name, if the plugin has several. It takes precedence over `wire`. */
+  /**
+   * The range of wire versions for each engine, keyed by engine name. Use this if the plugin contains several engines.
+   * It takes precedence over `wire`.
+   */
   readonly wires?: Readonly<Record<string, SimulatedPlugin['wire']>>;
 }
 
-/** The engines that every cluster of this project has. */
+/** The plugins that every simulated cluster runs: cpg, confdb and quorum. */
 export const classicPlugins: readonly SimulatedPlugin[] = [
   { name: 'cpg', plugin: cpg },
   { name: 'confdb', plugin: confdb, wire: { min: 1, max: 2 } },
   { name: 'quorum', plugin: quorum, schema: schemaOf('@coterie/engine-quorum') },
 ];
 
-/** The plugin that an engine needs to inject `Locks`. */
+/** The locks plugin. Add it to a cluster's `plugins` if an engine injects `Locks`. */
 export const locksPlugin: SimulatedPlugin = { name: 'locks', plugin: locks, wire: { min: 1, max: 2 } };
 
 /** A plugin with the name of a classic one replaces that. */

@@ -1,10 +1,10 @@
 import type { Random } from '@coterie/sdk';
 
-/** Deterministic pseudo-random numbers (mulberry32). */
+/** A deterministic generator of pseudo-random numbers. It uses the mulberry32 algorithm. */
 export class Prng implements Random {
   constructor(private state: number) {}
 
-  /** Uniform in [0, 1). */
+  /** Returns a uniformly distributed number that is at least 0 and less than 1. */
   next(): number {
     this.state = (this.state + 0x6d2b79f5) | 0;
     let t = Math.imul(this.state ^ (this.state >>> 15), 1 | this.state);
@@ -16,7 +16,9 @@ export class Prng implements Random {
     return Math.floor(this.next() * bound);
   }
 
-  /** Uniform in [low, high), fractional. */
+  /**
+   * Returns a uniformly distributed number, not necessarily an integer, that is at least `low` and less than `high`.
+   */
   between(low: number, high: number): number {
     return low + this.next() * (high - low);
   }
@@ -25,19 +27,25 @@ export class Prng implements Random {
     return this.next() < probability;
   }
 
-  /** @throws RangeError if there is nothing to pick from */
+  /**
+   * Returns a random element of the array.
+   * @throws RangeError if the array is empty
+   */
   pick<T>(from: readonly T[]): T {
     if (from.length === 0) throw new RangeError('nothing to pick from');
     return from[this.below(from.length)] as T;
   }
 
-  /** Returns the function that takes the generator back to its present state. */
+  /** Returns a function that resets the generator to its current state. */
   mark(): () => void {
     const { state } = this;
     return () => void (this.state = state);
   }
 
-  /** A separate generator for one part of the simulation, so that it does not change the numbers of the others. */
+  /**
+   * Returns a separate generator for one part of the simulation. Drawing numbers from it does not affect the numbers
+   * that other parts receive.
+   */
   fork(): Prng {
     return new Prng(this.below(0x100000000));
   }

@@ -6,14 +6,17 @@ const SOCKET_BUFFER = 212_992;
 /** The true time at the start of each simulation, in milliseconds since the Unix epoch. */
 export const WALL_START = 1_700_000_000_000;
 
-/** An operating-system process in virtual time: it can be paused, stalled and killed. */
+/** A simulated operating-system process that runs on virtual time. A test can pause, stall or kill it. */
 export class SimulatedProcess implements Clock, Timers {
   alive = true;
-  /** Number of callbacks run: packets, requests of clients and timers. */
+  /** The number of callbacks that the process has run for packets, client requests and timers. */
   runs = 0;
-  /** Error of the wall clock in milliseconds, in addition to that of the machine. It ends with the process. */
+  /**
+   * An error of this process's wall clock, in milliseconds. It is added to the error of the machine's clock, and does
+   * not survive a restart.
+   */
   wallOffset = 0;
-  /** When the last pause or stall ended, or will end, in virtual milliseconds. */
+  /** The virtual time at which the most recent pause or stall ended or will end, in milliseconds. */
   pausedUntil = -Infinity;
   /** Callbacks that wait for the end of a pause; timers run first, then input, as in an event loop. */
   private readonly held: Record<'timers' | 'input', (() => void)[]> = { timers: [], input: [] };
@@ -23,8 +26,8 @@ export class SimulatedProcess implements Clock, Timers {
   private ahead = 0;
 
   /**
-   * @param start milliseconds that the monotonic clock shows at the start of the simulation
-   * @param clockError of the machine's wall clock, in milliseconds
+   * @param start the value of the monotonic clock when the simulation starts, in milliseconds
+   * @param clockError returns the error of the machine's wall clock, in milliseconds
    */
   constructor(
     readonly schedule: EventQueue,
@@ -49,7 +52,7 @@ export class SimulatedProcess implements Clock, Timers {
     return this.ahead;
   }
 
-  /** Stops the process as SIGSTOP does. */
+  /** Pauses the process for this many milliseconds, as SIGSTOP would. */
   pause(milliseconds: number): void {
     const until = this.schedule.now + milliseconds;
     if (until <= this.pausedUntil) return;
@@ -57,7 +60,10 @@ export class SimulatedProcess implements Clock, Timers {
     this.schedule.after(milliseconds, () => this.resume());
   }
 
-  /** Makes the next callback take `milliseconds`: the clock advances during it, and its packets leave late. */
+  /**
+   * Makes the next callback take this many milliseconds. The clock advances while the callback runs, and the packets
+   * that it sends leave late.
+   */
   stall(milliseconds: number): void {
     this.stalling = milliseconds;
   }
@@ -67,12 +73,12 @@ export class SimulatedProcess implements Clock, Timers {
     this.held.timers.length = this.held.input.length = 0;
   }
 
-  /** Input from outside: calls `run` now, or after a pause. */
+  /** Delivers input to the process by calling `run`. If the process is paused, the call is made when the pause ends. */
   input(run: () => void): void {
     this.enter('input', run);
   }
 
-  /** Like {@link input}, for a packet of size `bytes`. The packet is lost if the socket buffer is full. */
+  /** Like {@link input}, but for a packet that is `bytes` long. The packet is lost if the socket's buffer is full. */
   packet(bytes: number, run: () => void): void {
     if (this.paused) {
       if (this.heldBytes + bytes > SOCKET_BUFFER) return;

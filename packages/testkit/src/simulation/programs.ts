@@ -15,12 +15,12 @@ const LATENCY = 0.05;
 /** Milliseconds until the daemon notices the end of an adopted program. */
 const POLL_INTERVAL_MS = 200;
 
-/** The code of a simulated program, called at its start. */
+/** The code of a simulated program. It is called each time the program starts. */
 export type Behaviour = (program: SimulatedProgram) => void;
 
-/** The programs on a node. They survive a crash of the daemon. */
+/** The simulated programs that are installed or running on one node. They survive a crash of the daemon. */
 export class SimulatedPrograms {
-  /** Running programs, oldest first. */
+  /** The programs that are running, oldest first. */
   readonly running: SimulatedProgram[] = [];
   private readonly installed = new Map<string, Behaviour>();
   private pids = 1000;
@@ -30,7 +30,9 @@ export class SimulatedPrograms {
     private readonly node: NodeId,
   ) {}
 
-  /** Installs a program under this command line, which also works through /bin/sh -c. */
+  /**
+   * Installs a program, which engines can then start with this command line, either directly or through `/bin/sh -c`.
+   */
   install(command: string, behaviour: Behaviour): void {
     this.installed.set(command, behaviour);
   }
@@ -39,7 +41,7 @@ export class SimulatedPrograms {
     this.installed.delete(command);
   }
 
-  /** Returns the port `Processes` for one incarnation of the daemon. */
+  /** Returns the implementation of the `Processes` port for one incarnation of the daemon. */
   of(daemon: SimulatedProcess): Processes {
     const hear = (delay: number, run: () => void) => this.schedule.after(delay, () => daemon.input(run));
     return {
@@ -93,15 +95,16 @@ export class SimulatedPrograms {
 type Hear = (delay: number, run: () => void) => void;
 
 /**
- * A running program with its process group. Its behaviour sets the reactions to signals and to lines from the daemon.
+ * A running simulated program, together with its process group. Its {@link Behaviour} defines how it reacts to signals
+ * and to lines from the daemon.
  */
 export class SimulatedProgram implements ProcessGroup {
   alive = true;
-  /** Whether the program's child processes survive its end, until SIGKILL. */
+  /** Whether the program's child processes keep running after it has ended, until they receive SIGKILL. */
   leavesOthers = false;
-  /** Lines that the daemon has sent through the channel. */
+  /** The lines that the daemon has sent to the program through their channel. */
   readonly heard: string[] = [];
-  /** Signals received, except SIGKILL. */
+  /** The signals that the program has received, except SIGKILL. */
   readonly signals: string[] = [];
   onHeard: (line: string) => void = () => undefined;
   /** Called for each signal. By default any signal ends the program. */

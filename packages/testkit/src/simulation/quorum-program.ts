@@ -13,11 +13,11 @@ import type { SimulatedNode } from './node.js';
 
 const QUORUM = 3;
 
-/** A program that watches quorum on a node and records it in the trace. */
+/** A simulated program that tracks quorum on one node, and records each notification in the trace. */
 export class QuorumProgram {
-  /** The latest notification. */
+  /** The most recent quorum notification, or undefined if there has been none. */
   verdict: { quorate: boolean; ring: RingId; members: readonly NodeId[] } | undefined;
-  /** Number of notifications that were the same as the one before. */
+  /** The number of notifications that were identical to the preceding notification. */
   repeated = 0;
   readonly client: SimulatedClient;
 

@@ -7,8 +7,8 @@ const BLOCK = 16;
 const DIGEST = 32;
 
 /**
- * A fast replacement for encryption with AES and SHA-256: packets have the same length and open only with the same key,
- * but their content stays readable.
+ * A fast stand-in for encryption with AES and SHA-256. Its packets have the same length as encrypted packets and can be
+ * opened only with the same key, but their content is not encrypted.
  */
 export class SimulatedSealer implements Sealer {
   private key: number;

@@ -18,7 +18,7 @@ import type { Frames } from './frames.js';
 import type { SimulatedNetwork } from './network.js';
 import type { Socket } from './transport.js';
 
-/** What the executive gives a transport. */
+/** The ports that the executive passes to a transport. */
 export interface TransportPorts {
   readonly context: TransportContext;
   readonly log: Logger;
@@ -27,9 +27,9 @@ export interface TransportPorts {
   readonly random: Random;
 }
 
-/** A transport with UDP sockets that runs unmodified on the simulated machines. */
+/** Describes a real transport that uses UDP sockets, so that it can run unmodified on the simulated machines. */
 export interface SocketTransport {
-  /** `totem.transport`. */
+  /** The value of `totem.transport` that selects this transport. */
   readonly name: string;
   /** The settings that the transport needs in the section `totem`. */
   readonly totem?: Settings;

@@ -22,6 +22,6 @@ const knet: SocketTransport = {
     }),
 };
 
-/** Transports of this project that have sockets, by name. */
+/** The built-in transports that use sockets and can run in the simulation, keyed by name. */
 export const socketTransports = { udpu, knet } as const;
 export type SocketTransportName = keyof typeof socketTransports;

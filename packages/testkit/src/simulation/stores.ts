@@ -25,8 +25,8 @@ interface Commit {
 }
 
 /**
- * The store of one engine on one node. Each end of its process counts as a power loss: a commit that was not synced may
- * be gone.
+ * The simulated store of one engine on one node. Whenever the node's process ends, the store behaves as if the power
+ * had failed, so a commit that has not been synced may be lost.
  */
 export class SimulatedStore {
   private unsynced: Commit | undefined;

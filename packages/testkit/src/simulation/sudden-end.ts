@@ -9,12 +9,14 @@ const TYPE_OFFSET = 3;
  */
 export const GOODBYE_TIME = 1;
 
-/** The end of a process between a token and the messages that follow it at once. */
+/**
+ * Ends a process after it has forwarded a token, but before it has sent the messages that directly follow the token.
+ */
 export class SuddenEnd {
   /** The callback that ends the process at that point. If undefined, the process continues. */
   due: (() => void) | undefined;
 
-  /** Watches what the ring gives to its transport. */
+  /** Intercepts the packets that the ring passes to this transport, in order to detect that point. */
   watch(transport: Transport): void {
     const { broadcast, unicast, flush } = transport;
     let tokenQueued = false;

@@ -28,13 +28,16 @@ const arena = new Arena();
 
 /** Connects a simulated node to the simulated network without sockets. */
 export class Socket {
-  /** Receives the requests of clients; undefined until the executive exists. */
+  /** The router that receives the requests of clients. It is undefined until the executive has been created. */
   router: ClientRouter | undefined;
   events: TransportEvents | undefined;
   /** The transport with sockets, if the cluster uses one. */
   transport: Transport | undefined;
   readonly suddenEnd = new SuddenEnd();
-  /** What the companions of the daemon do when it is killed, by the socket that each of them holds. */
+  /**
+   * The callbacks that simulate the daemon's companion processes when the daemon is killed, keyed by the socket that
+   * each companion holds.
+   */
   readonly companions = new Map<object, () => void>();
   private outgoing: { to: NodeId; bytes: Uint8Array }[] = [];
   private readonly batch = {
@@ -62,7 +65,7 @@ export class Socket {
     for (const { to, bytes } of outgoing) this.network.carry(this.id, to, bytes, this.process.lag);
   }
 
-  /** Sends a packet although the process is dead. */
+  /** Sends a packet on behalf of a process that has already ended, as its companion process would. */
   sayGoodbye(to: NodeId, bytes: Uint8Array, delay: number): void {
     this.process.schedule.after(GOODBYE_TIME + delay, () => this.network.carry(this.id, to, bytes, 0));
   }

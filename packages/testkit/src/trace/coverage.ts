@@ -1,7 +1,7 @@
 import type { RingState, RingTimer } from '@coterie/totem';
 import { gatherReasons, stateReasons } from '@coterie/totem/internal';
 
-/** The states of a ring. */
+/** The states of the ring protocol. */
 export const ringStates = ['operational', 'gather', 'commit', 'recovery'] as const satisfies RingState[];
 
 /** Packets in the order of their type bytes. */
@@ -11,7 +11,10 @@ const timers = [
 ] satisfies RingTimer[];
 const changes = [...Object.values(gatherReasons), ...Object.values(stateReasons)];
 
-/** The events of a ring: a packet arrives, a timer expires, or the state changes for a reason. */
+/**
+ * The names of the events that the ring protocol handles: the arrival of each kind of packet, the expiry of each timer,
+ * and each cause of a state change.
+ */
 export const ringEvents: readonly string[] = [
   ...packets.map((packet) => `packet: ${packet}`),
   ...timers.map((timer) => `timer: ${timer.replace(/[A-Z]/, (letter) => ` ${letter.toLowerCase()}`)}`),
@@ -24,9 +27,11 @@ const changeColumn = Object.fromEntries(
   changes.map((cause, i) => [cause, packets.length + timers.length + i]),
 );
 
-/** Which events occurred in which ring states during a run. */
+/** Records which events of the ring protocol occurred in which of its states during a run. */
 export class Coverage {
-  /** 1 for each pair that occurred, indexed by state and then by event. */
+  /**
+   * Contains 1 for each combination of state and event that occurred. It is indexed by state first, and then by event.
+   */
   readonly met = new Uint8Array(ringStates.length * ringEvents.length);
 
   packet(state: RingState, type: number): void {
@@ -37,7 +42,7 @@ export class Coverage {
     this.met[rowOf[state]! + timerColumn[timer]!] = 1;
   }
 
-  /** Records a change of state. A cause that no ring reports is not counted. */
+  /** Records a change of state. A cause that is not listed in {@link ringEvents} is ignored. */
   change(from: RingState, cause: string): void {
     const column = changeColumn[cause];
     if (column !== undefined) this.met[rowOf[from]! + column] = 1;
@@ -116,7 +121,7 @@ const confined: readonly Confined[] = [
   },
 ];
 
-/** Returns why the event can never occur in the state, or undefined if it can. */
+/** Returns the reason why the event can never occur in this state, or undefined if it can occur. */
 export function impossible(state: RingState, event: string): string | undefined {
   const rule = confined.find((each) => each.event === event);
   return rule?.states.includes(state) === false ? rule.why : undefined;

@@ -3,20 +3,20 @@ import type { NodeId, RingId } from '@coterie/sdk';
 
 export type { Origin, RingHappening } from '@coterie/observe';
 
-/** A process of a group, as cpg names it. */
+/** Identifies a member of a process group by its node id and pid, as cpg does. */
 export interface Address {
   readonly nodeId: NodeId;
   readonly pid: number;
 }
 
-/** A process that joined or left, with cpg's number of the reason. */
+/** A process that has joined or left a group. `reason` is cpg's numeric code for the cause. */
 export interface Change extends Address {
   readonly reason: number;
 }
 
 /**
- * What a client of a service sends and receives. `pid` is unique in a run; `group` is a process group of cpg. Each
- * sender numbers its messages from 1.
+ * An event in which a client of an engine sends or receives something. `pid` is unique within a run, and `group` is the
+ * name of a cpg process group. Each sender numbers its messages from 1.
  */
 export type ClientHappening =
   | { readonly kind: 'submit'; readonly group: string; readonly pid: number; readonly number: number }
@@ -53,14 +53,17 @@ export type ClientHappening =
     };
 
 /**
- * What was done to the cluster, in words. `quiet`: no more faults; all nodes must form one ring within `patience`
- * milliseconds.
+ * An event that the test causes. `fault` describes in words what was done to the cluster. `quiet` means that no more
+ * faults follow, and that all nodes must form one ring within `patience` milliseconds.
  */
 export type OutsideHappening =
   | { readonly kind: 'fault'; readonly what: string }
   | { readonly kind: 'quiet'; readonly patience: number };
 
-/** The trace of this incarnation ends here, but the node may have done more: it was killed, or is still running. */
+/**
+ * Marks the point at which the trace of one incarnation of a node ends although the node may have done more, because it
+ * was killed or is still running.
+ */
 export type CutHappening = { readonly kind: 'cut' };
 
 export type Happening = RingHappening | CutHappening | ClientHappening | OutsideHappening;

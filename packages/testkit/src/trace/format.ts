@@ -3,7 +3,8 @@ import { formatRing } from '@coterie/sdk';
 import type { Address, Change, Happening, TraceEvent } from './event.js';
 
 /**
- * Formats an event as one line: time in ms, node.incarnation, kind and details. All but the last have a fixed width.
+ * Formats an event as one line with four columns: the time in milliseconds, `node.incarnation`, the kind of event, and
+ * its details. The first three columns have a fixed width.
  */
 export function formatEvent(event: TraceEvent): string {
   return traceLine(event, event.kind, details(event));

@@ -15,8 +15,9 @@ interface Progress {
 }
 
 /**
- * Merges several traces by time. Because clocks differ, and may be set while a node is down, a delivery never comes
- * before the sending of its message. The incarnations of each node are numbered from 1.
+ * Merges the traces of several nodes in order of time. The nodes' clocks differ, and may be changed while a node is
+ * down, so the merge also ensures that no message is delivered before it is sent. The incarnations of each node are
+ * numbered from 1.
  */
 export function* mergeTraces(traces: readonly Iterable<TraceEvent>[]): Generator<TraceEvent> {
   const sources = traces.map((trace): Source => {

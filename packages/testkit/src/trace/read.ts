@@ -30,10 +30,12 @@ function* linesOf(path: string): Generator<string> {
 }
 
 /**
- * Reads the ring events from a file written by `coteried --trace`, one incarnation of the node after the other. Times
- * are the wall clock at the incarnation's start plus the monotonic time since. An incarnation without an end was killed
- * or is still running: unless `open` is set, a `cut` event ends it.
+ * Reads the ring events from a file that `coteried --trace` has written, one incarnation of the node after another. The
+ * time of an event is the wall-clock time at which its incarnation started, plus the monotonic time that has passed
+ * since.
  *
+ * If an incarnation has no final event, the node was killed or is still running. A `cut` event is then added to end it.
+ * Set `open` to omit that event for the last incarnation.
  * @throws CoterieError COTERIE_E_TRACE_FILE, COTERIE_E_TRACE_FORMAT
  */
 export function* readTrace(path: string, open = false): Generator<TraceEvent> {

@@ -4,13 +4,13 @@ import type { Happening, Origin, TraceEvent } from './event.js';
 import { formatEvent } from './format.js';
 import { hashText } from './hash.js';
 
-/** All events of a run, in order. Checkers see each event as it happens. */
+/** Records all events of a run, in order, and passes each event to the attached checkers as it happens. */
 export class Trace {
   readonly events: TraceEvent[] = [];
   readonly violations: Violation[] = [];
   private readonly checkers: Checker[] = [];
 
-  /** @param now virtual milliseconds */
+  /** @param now returns the current virtual time in milliseconds */
   constructor(private readonly now: () => number) {}
 
   /** Attaches a checker, which sees all later events. */
@@ -19,7 +19,8 @@ export class Trace {
   }
 
   /**
-   * Records an event. It mutates `happening` into the event, because copying would take a twentieth of a run's time.
+   * Records an event. This adds the time and the node to `happening` itself instead of copying it, because copying
+   * would take about 5% of a run's time.
    */
   record(node: NodeId, life: number, happening: Happening): void {
     const event = happening as Happening & { -readonly [key in keyof Origin]: Origin[key] };
@@ -30,13 +31,13 @@ export class Trace {
     for (const checker of this.checkers) checker.observe(event, this.report);
   }
 
-  /** Ends the run, and lets the checkers judge it as a whole. */
+  /** Ends the run, lets the checkers make their final checks, and returns all violations. */
   finish(): readonly Violation[] {
     for (const checker of this.checkers) checker.finish(this.report);
     return this.violations;
   }
 
-  /** A hash of all events, to compare runs. */
+  /** Returns a hash of all events, which you can use to check that two runs are identical. */
   hash(): number {
     let hash = 0;
     for (const event of this.events) hash = hashText(formatEvent(event), hash);
@@ -48,7 +49,7 @@ export class Trace {
     return this.events.map(formatEvent).join('\n');
   }
 
-  /** Reports a violation that no checker has found. */
+  /** Reports a violation directly, for code that finds one without being a checker. */
   violate(property: string, message: string): void {
     this.report(property, message);
   }
