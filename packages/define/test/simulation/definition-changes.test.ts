@@ -52,7 +52,7 @@ const LINES: Readonly<Record<string, () => Promise<void>>> = {
     }
   },
 
-  async 'add or remove a table'() {
+  async 'Adding or removing a table'() {
     const { c, install } = await withRow();
     await install(renamedTo({}));
     assert.match(await problems(c), /no member declares: users \(1\)\.\n.*storedAs: 'users'/);
@@ -60,7 +60,7 @@ const LINES: Readonly<Record<string, () => Promise<void>>> = {
     assert.deepEqual([await c.use(first).size(), await problems(c)], [1, '']);
   },
 
-  async 'rename a table'() {
+  async 'Renaming a table'() {
     const renamed = renamedTo({ storedAs: 'users' });
     const { c, install } = await withRow();
     await install(renamed, [1]);
@@ -259,7 +259,7 @@ const LINES: Readonly<Record<string, () => Promise<void>>> = {
     assert.deepEqual(logged(c, /has a logger/), [2]);
   },
 
-  async 'add `durable`'() {
+  async 'Adding `durable`'() {
     const { c, install } = await withRow(withMore({ durable: false }));
     for (const id of c.ids) {
       await install(first, [id]);
@@ -270,7 +270,7 @@ const LINES: Readonly<Record<string, () => Promise<void>>> = {
     assert.equal(await c.use(first).size(), 10);
   },
 
-  async 'remove `durable`'() {
+  async 'Removing `durable`'() {
     const { c, install } = await withRow();
     await install(withMore({ durable: false }), [3]);
     assert.deepEqual(logged(c, /desk is suspended: desk_3.store in the state folder would be ignored/), [3]);
@@ -300,8 +300,8 @@ describe('a change of a definition', function () {
   it('has a line in the reference for each key, and a test for each line', () => {
     const page = readFileSync(new URL('../../../../docs/reference/sdk.md', import.meta.url), 'utf8');
     const section = page.slice(page.indexOf('## Deployments'), page.indexOf('## Migrations'));
-    const lines = Array.from(section.matchAll(/^\| (.+?) +\|/gm), ([, cell]) => cell!).slice(2);
-    assert.deepEqual(lines, Object.keys(LINES));
+    const lines = Array.from(section.matchAll(/^- \*\*(.+?)\.\*\*/gm), ([, label]) => label!);
+    assert.deepEqual([...lines].sort(), Object.keys(LINES).sort());
     assert.throws(
       () => withMore({ unknown: 1 }),
       ({ message }: Error) => {
