@@ -3,15 +3,15 @@ import { declareErrors } from '@coterie/sdk';
 export const errors = declareErrors({
   COTERIE_E_CLIENT_TIMEOUT: {
     meaning:
-      'The daemon listens on its socket, but does not respond to a command: it hangs, or its process is stopped.',
+      'The daemon listens on its socket but does not respond to a command. Either the daemon hangs, or its process has been stopped by a signal.',
     remedy:
-      'Run "coterie status" on another node. Check the state of the process with ps: continue it if it is stopped, or else restart it.',
+      'Run "coterie status" on another node. Check the state of the daemon\'s process with ps. If the process is stopped, resume it. Otherwise restart the daemon.',
   },
   COTERIE_E_IPC_DESCRIPTORS: {
     meaning:
       'The daemon has no free file descriptors, so programs cannot connect and files cannot be opened.',
     remedy:
-      'Raise its limit with "prlimit --pid PID --nofile=NUMBER", and for later starts with LimitNOFILE in its unit. /proc/PID/fd shows what it has open.',
+      'Raise the limit of the running daemon with "prlimit --pid PID --nofile=NUMBER". To keep the limit after a restart, set LimitNOFILE in the systemd unit. /proc/PID/fd lists the descriptors that are open.',
   },
 });
 

@@ -3,12 +3,12 @@ import { declareErrors } from '@coterie/sdk';
 export const errors = declareErrors({
   COTERIE_E_IMPORT: {
     meaning:
-      'A line of the file for "coterie import" cannot be read, or the table refuses its row. Other rows may have been written.',
+      '"coterie import" cannot read a line of its input file, or the table refuses the row on that line. Other rows may have been written.',
     remedy: 'Correct that line, check the file with --dry-run, and run the same import again.',
   },
   COTERIE_E_PLUGIN_COMMAND: {
     meaning:
-      'The commands or the doctor check of a plugin cannot be used: they fail to load, or another package has a command of the same name. The daemon and all other commands are not affected.',
+      'A plugin\'s commands or its check for "coterie doctor" cannot be used. Either they fail to load, or another package provides a command with the same name. The daemon and all other commands are not affected.',
     remedy:
       'Build or reinstall the plugin. If it is yours, check coterie.commands and coterie.doctor in its package.json, or rename the command.',
   },

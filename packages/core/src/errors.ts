@@ -3,89 +3,89 @@ import { declareErrors } from '@coterie/contract';
 export const errors = declareErrors({
   COTERIE_E_PLUGIN_CHOICE: {
     meaning:
-      'An entry of "replace" or "providers" names a package that is no installed plugin, or that does not provide the token.',
+      'An entry of "replace" or "providers" names a package that is not an installed plugin, or that does not provide the token.',
     remedy:
-      'Install the package, or correct the entry: a daemon has it below "coterie" in its package.json, and a member in the options of join.',
+      'Install the package, or correct the entry. For a daemon, the entry is under the "coterie" key of the project\'s package.json. For a member, it is in the options of join.',
   },
   COTERIE_E_PLUGIN_START: {
-    meaning: 'The start hook of a service has thrown, so the node does not start.',
-    remedy: 'Remove the cause that the message names, or the plugin.',
+    meaning: 'The start hook of a service threw an error, so the node does not start.',
+    remedy: 'Fix the cause that the message names, or remove the plugin.',
   },
   COTERIE_W_PLUGIN_PROVIDERS: {
-    meaning: 'Several plugins provide one token. All plugins get the service of the one that starts last.',
+    meaning: 'Several plugins provide a service for the same token. Every plugin that injects the token receives the service from the provider that starts last.',
     remedy:
-      'Choose one in "providers": a daemon has that below "coterie" in its package.json, and a member in the options of join.',
+      'Choose one provider in "providers". For a daemon, set it under the "coterie" key of the project\'s package.json. For a member, pass it as an option of join.',
   },
   COTERIE_W_PLUGIN_SCHEMA: {
     meaning:
-      'The schema in a package lacks settings that its engines define. The node takes them from the code, but commands that run no plugin code do not know them.',
-    remedy: 'Build the package, run "coterie generate manifest" in its folder, and install it again.',
+      'The configuration schema in a package lacks settings that the package\'s engines define. The node reads these settings from the code, but commands that do not run plugin code do not recognise them.',
+    remedy: 'Build the package, run "coterie generate manifest" in its folder, and reinstall the package.',
   },
   COTERIE_W_PLUGIN_VERSION: {
     meaning:
-      'A plugin or a project depends on another version of a plugin than the one that runs. A node runs one version of each.',
+      'A plugin or a project depends on a version of a plugin that differs from the running version. A node runs only one version of each plugin.',
     remedy:
-      'Install a version that suits all in the project itself; a member also names it in "engines". If there is none, update a dependent.',
+      'Choose a version that satisfies all dependent packages, and install it as a direct dependency of the project. For a member, also list the plugin in "engines". If no such version exists, update one of the dependent packages.',
   },
   COTERIE_W_PLUGIN_REPLACE: {
-    meaning: 'A key of "replace" is no installed plugin, so the entry replaces nothing.',
-    remedy: 'Write the name of the package that must not run, or remove the entry.',
+    meaning: 'A key of "replace" does not name an installed plugin, so the entry replaces nothing.',
+    remedy: 'Change the key to the name of the package that you want to replace, or remove the entry.',
   },
   COTERIE_W_PACKAGE_JSON: {
-    meaning: 'A key or a plugin in a package.json has no effect. The node starts without it.',
+    meaning: 'A key or a plugin that is listed in a package.json has no effect. The node ignores it and starts.',
     remedy:
-      'Correct what the message names. If a daemon has plugins outside of "dependencies" on purpose, set coterie.plugins to "dependencies".',
+      'Correct the entry that the message names. If a daemon\'s project deliberately lists plugins outside "dependencies", set coterie.plugins to "dependencies".',
   },
   COTERIE_W_LIMIT: {
     meaning:
-      'The node has refused a request or a connection for one of its limits. It logs each limit at most once a minute, with the total of its refusals.',
+      'The node refused a request or a connection because it had reached one of its limits. The node logs each limit at most once a minute, together with the total number of refusals for that limit.',
     remedy:
-      'The message has the remedy. "coterie status" shows it until five minutes after the last refusal.',
+      'Follow the advice in the message. "coterie status" shows the warning until five minutes after the last refusal.',
   },
   COTERIE_W_SDK_MISSING: {
     meaning:
-      'A plugin depends on @coterie/sdk, but cannot import it. In a project with the package coterie, the SDK is inside that package.',
+      'A plugin depends on @coterie/sdk but cannot import it. In a project that uses the coterie package, the SDK is part of that package.',
     remedy:
-      'Install the plugin with "npx coterie plugins add NAME", which makes the SDK of the host available under that name.',
+      'Install the plugin with "npx coterie plugins add NAME". This command makes the project\'s SDK available under the name @coterie/sdk.',
   },
   COTERIE_E_STATE_DIVERGED: {
     meaning:
-      'Nodes have different digests of the replicated state of an engine after the same messages: a handler is not deterministic.',
+      'The nodes applied the same messages to an engine\'s replicated state, but the digests of their copies differ. This means that one of the engine\'s handlers is not deterministic.',
     remedy:
-      'Remove Math.random, Date.now and local data from the handlers; the lint and the testkit name the line. A node that you restart takes the state of the others.',
+      'Remove Math.random, Date.now and node-local data from the handlers. The lint rules and the testkit report the line at fault. When you restart a node, it adopts the state of the other nodes.',
   },
   COTERIE_E_STATE_CONFLICT: {
     meaning:
-      'Nodes have acknowledged durable writes in different histories: a folder is foreign or was rolled back, or two partitions had quorum. This node keeps its files, and the engine is suspended here.',
+      'The nodes have acknowledged durable writes in conflicting histories. Either a state folder comes from elsewhere or was rolled back, or two partitions both had quorum. This node keeps its files and suspends the engine.',
     remedy:
-      'Start any absent nodes. Then run `coterie force` on each node whose state you give up: it becomes a backup, and the node takes the state of the others.',
+      'Start any absent nodes. Then run `coterie force` on each node whose state you want to discard. Such a node keeps its old state as a backup and adopts the state of the other nodes.',
   },
   COTERIE_E_ENGINE_MISSING: {
     meaning:
-      'This node lacks an engine whose data is in its state folder, or that the other nodes expect of it. It is not ready, and has no vote for that engine.',
-    remedy: 'Install the engine. If you remove it on purpose, name it in `quorum.retired_engines`.',
+      'An engine is missing on this node, although the state folder contains its data or the other nodes expect this node to run it. The node is not ready, and it does not vote for that engine.',
+    remedy: 'Install the engine. If you removed it deliberately, add its name to `quorum.retired_engines`.',
   },
   COTERIE_W_STATE_WAITS: {
     meaning:
-      'The ring has quorum, but cannot know that it has the latest state of an engine. The engine refuses writes until the named nodes are back with their engines and files.',
+      'The ring has quorum, but absent nodes may hold a more recent state of an engine. The engine refuses writes until the nodes that the message names return with their engines and files.',
     remedy:
-      'Start these nodes. If they are lost for good, run `coterie force`, and give up what only they had.',
+      'Start these nodes. If they are permanently lost, run `coterie force`, which discards the writes that only these nodes held.',
   },
   COTERIE_W_STATE_LOST: {
     meaning:
-      'An engine continues without its latest state: all nodes that had it in memory have restarted or were given up by discovery, or an operator has run `coterie force`.',
+      'An engine continues without its latest state. Either all nodes that held the state in memory have restarted or have been given up by discovery, or an operator has run `coterie force`.',
     remedy:
-      'Restart one node at a time, and wait until it is ready. Make state durable that must survive a full stop.',
+      'Restart only one node at a time, and wait until it is ready before you restart the next. If the state must survive a stop of all nodes, make it durable.',
   },
   COTERIE_E_STATE_DISCARDED: {
     meaning:
-      'An operator has given up the state of this node with `coterie force`, or two partitions have written to state in memory, and that of this node has lost.',
+      'This node has discarded its state of an engine. Either an operator ran `coterie force`, or two partitions both wrote to in-memory state and the other partition\'s state was kept.',
     remedy:
-      'Write again what is missing: the message names the copy in the state folder. `coterie restore` takes one that ends in `.backup`. `quorum.founding_timeout: 0` prevents a second founding.',
+      'Write the missing data again. The message names a copy of the discarded state in the state folder. If the name of the copy ends in `.backup`, `coterie restore` can read it. To prevent nodes from founding a second state, set `quorum.founding_timeout: 0`.',
   },
   COTERIE_W_STATE_HANDOVER: {
     meaning:
-      'The node has stopped while another node was still getting the replicated state from it, or with what may have been the last copy.',
+      'The node stopped while it was still sending replicated state to another node, or while it may have held the last copy of that state.',
     remedy: 'Wait until a node is ready before you stop the next one, or raise `quorum.handover_timeout`.',
   },
 });

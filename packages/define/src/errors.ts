@@ -3,114 +3,114 @@ import { declareErrors } from '@coterie/contract';
 export const errors = declareErrors({
   COTERIE_E_CALL_ABORTED: {
     meaning:
-      'The signal of a call was aborted. "cause" is its reason, and "mayHaveTakenEffect" says whether the call may have changed the state, or still may.',
+      'The call\'s abort signal was triggered. The error\'s "cause" property contains the abort reason. Its "mayHaveTakenEffect" property says whether the call may have changed the state or may still change it.',
     remedy: 'To repeat a command safely, give it an idempotency key.',
   },
   COTERIE_E_CALL_BLOCKED: {
     meaning:
-      'A call of a client with "failWhenBlocked" would have had to wait, for example for an index. It has not run.',
-    remedy: 'Repeat it on a client without that option.',
+      'The call would have had to wait, for example for an index, but the client has the option "failWhenBlocked". The call did not run.',
+    remedy: 'Repeat the call on a client that does not have this option.',
   },
   COTERIE_E_CALL_FAILED: {
     meaning:
-      'A command or query of an engine has thrown, or has returned what cannot be sent. The message and the data fields are those of its error. With tables nothing has changed; with "state", what the command had changed before stays.',
+      'A command or query threw an error, or returned a value that cannot be sent. The message and the data fields are copied from the original error. If the engine uses tables, nothing has changed. If it uses "state", the changes that the command made before the error remain.',
     remedy:
-      'See the message. The log of the node has the stack of a TypeError, ReferenceError or RangeError.',
+      'Read the message. For a TypeError, ReferenceError or RangeError, the node\'s log contains the stack trace.',
   },
   COTERIE_E_CALL_FATAL: {
     meaning:
-      'The call may have ended a node, so it was tried in a child process, and has ended that too. Or a query has ended its thread, as by running out of memory. Nothing has changed.',
+      'The call was suspected of crashing a node, so it was tried in a child process, and that process crashed too. The error also occurs if a query crashes its thread, for example by running out of memory. Nothing has changed.',
     remedy:
-      'Do not repeat it. Find what the handler allocates or calls with these arguments, and bound them with a schema.',
+      'Do not repeat the call. Find out what the handler allocates or calls when it receives these arguments, and use a schema to limit the arguments.',
   },
   COTERIE_E_CALL_FORBIDDEN: {
     meaning:
-      'An end user has asked for a command, query or event that the engine does not expose, a program that may only read has named a user, or a call hook of the node has refused the call. Nothing has changed.',
+      'The node refused the call for one of three reasons: an end user requested a command, query or event that the engine does not expose; a program with read-only access tried to act as a user; or a call hook rejected the call. Nothing has changed.',
     remedy:
-      'List the name in "expose" of the definition, if every user may have it. A hook gives its reason in the message.',
+      'If every end user may use the command, query or event, add its name to "expose" in the engine\'s definition. If a hook rejected the call, the message gives the hook\'s reason.',
   },
   COTERIE_E_CALL_FULL: {
-    meaning: 'The rows, indexes and timers of an engine would exceed its "maxBytes". Nothing has changed.',
-    remedy: 'Delete rows, which still works, or deploy a larger "maxBytes".',
+    meaning: 'The call would make the engine\'s rows, indexes and timers exceed its "maxBytes" limit. Nothing has changed.',
+    remedy: 'Delete rows, which is still possible when the engine is full, or deploy the engine with a larger "maxBytes".',
   },
   COTERIE_E_CALL_INVALID: {
     meaning: 'The engine has no such command or query, or it refuses the arguments. Nothing has changed.',
     remedy:
-      'Correct the call. During a rollout, new commands and fields work on the nodes that have the new code; with "state", once every node has it.',
+      'Correct the call. During a rollout, new commands and fields work only on the nodes that run the new code. If the engine uses "state", they work only after every node runs the new code.',
   },
   COTERIE_E_CALL_KEYS_FULL: {
     meaning:
-      'The idempotency keys of an engine, or of one user, have used up their room, and none is forgotten before its time. This attempt has changed nothing. Calls without a key still work, and calls that delete have a reserve.',
+      'The idempotency keys of an engine, or of one user, have filled the space that is available to them. Keys are never removed before they expire. This attempt has changed nothing. Calls without a key still work, and some space is reserved for calls that delete data.',
     remedy:
-      'Repeat the call when keys have expired. Give keys an earlier expiry, return smaller answers, or give the nodes more memory.',
+      'Repeat the call after some keys have expired. To avoid the error, give keys an earlier expiry, return smaller results, or give the nodes more memory.',
   },
   COTERIE_E_CALL_MEMORY: {
     meaning:
-      'The data of the engines, or the answers that are kept for their callers, would exceed what the smallest node has memory for. Nothing has changed.',
+      'The engines\' data, or the results that are kept for their callers, would no longer fit on the node with the least memory. Nothing has changed.',
     remedy:
-      'Delete rows, which still works, or give that node a larger heap (--max-old-space-size) and container.',
+      'Delete rows, which is still possible, or give that node a larger heap (--max-old-space-size). If it runs in a container, raise the container\'s memory limit too.',
   },
   COTERIE_E_CALL_TIME_LIMIT: {
-    meaning: 'A command or query was stopped at its "handlerTimeout". With tables nothing has changed.',
-    remedy: 'Do less in one call: use an index, or continue in a timer. Move slow work into an action.',
+    meaning: 'A command or query was stopped because it exceeded its "handlerTimeout". If the engine uses tables, nothing has changed.',
+    remedy: 'Do less work in one call, for example by using an index or by continuing the work in a timer. Move slow work into an action.',
   },
   COTERIE_E_CALL_TIMEOUT: {
     meaning:
-      'A call got no answer in time. The message says what it has waited for, and "mayHaveTakenEffect" whether it may have changed the state.',
-    remedy: 'Check the cluster with "coterie status", or give "use" a longer timeout.',
+      'A call was not answered in time. The message says what the call was waiting for. The error\'s "mayHaveTakenEffect" property says whether the call may have changed the state.',
+    remedy: 'Check the cluster with "coterie status", or pass a longer timeout to "use".',
   },
   COTERIE_E_CALL_TOO_LARGE: {
     meaning:
-      'A row, an event or an answer, or all that one command writes, has more than 1,000,000 bytes. With tables nothing has changed.',
+      'A row, an event, a result, or the total of one command\'s writes exceeds 1,000,000 bytes. If the engine uses tables, nothing has changed.',
     remedy: 'Split the work into several calls, and read long lists in pages.',
   },
   COTERIE_E_CALL_UNANSWERED: {
     meaning:
-      'A command has taken effect once or not at all, and its answer is lost: the cluster has forgotten the caller, or had no room for the answer, or the nodes have different answers.',
-    remedy: 'Read the state before you repeat the command.',
+      'The result of a command is lost. The command has taken effect either once or not at all. This happens if the cluster has forgotten the caller, if it had no space to keep the result, or if the nodes hold different results.',
+    remedy: 'Before you repeat the command, read the state to find out whether it has taken effect.',
   },
   COTERIE_E_CALL_UNAVAILABLE: {
     meaning:
-      'A call hook that guards this node never returned, and was stopped. The node admits no calls without it.',
-    remedy: 'Call another node. "coterie status" names the plugin: fix or remove it, and restart this node.',
+      'A call hook that guards this node did not return and was stopped. The node accepts no calls without that hook.',
+    remedy: 'Send the call to another node. "coterie status" names the plugin that provides the hook. Fix or remove that plugin, and restart this node.',
   },
   COTERIE_E_CLOCK_SKEW: {
     meaning:
-      'The wall clock of a node differs from the time of the cluster, and is ignored. Or the time of an engine differs from the clocks of most nodes, because they were wrong once.',
+      'A node\'s system clock differs from the cluster\'s time, so the engines ignore that clock. The error also occurs if an engine\'s time differs from the clocks of most nodes because those clocks were wrong in the past.',
     remedy:
-      'Set the clock of that node, and run NTP on all. "coterie clock ENGINE" shows the clocks, and with --reset sets the time of the engine to them.',
+      'Correct the node\'s clock, and run NTP on all nodes. "coterie clock ENGINE" shows the clocks. Add --reset to set the engine\'s time from these clocks.',
   },
   COTERIE_E_SERVICE_START: {
     meaning:
-      'A service with "perProcess" could not be made or started in a process of actions. The attempt fails, and the next one makes a new instance.',
-    remedy: 'See the message. The server to which the service connects may be down.',
+      'A service with the option "perProcess" could not be created or started in a process that runs actions. The current attempt of the action fails, and the next attempt creates a new instance of the service.',
+    remedy: 'Read the message for the cause. If the service connects to a server, that server may be down.',
   },
   COTERIE_E_SERVICE_VALUE: {
     meaning:
-      'An action uses a service that stays in its node, with a value that cannot pass between their processes, such as a cursor or the method of an instance.',
+      'An action uses a service that runs in the node\'s process, and a value cannot be passed between that process and the action\'s process. Examples of such values are a cursor and a method of a class instance.',
     remedy: 'Provide the service with "perProcess: true", or pass plain data.',
   },
   COTERIE_E_STATE_UNUSABLE: {
     meaning:
-      'An engine cannot serialise, read or migrate its state: it is of a version that this code lacks, or contains something other than plain data.',
+      'An engine cannot serialise, read or migrate its state. Either the engine\'s code does not support the version of the state, or the state contains something other than plain data.',
     remedy:
-      'Install a version of the engine that knows the state, and keep functions and instances of classes out of it.',
+      'Install a version of the engine that supports the state\'s version. Do not store functions or class instances in the state.',
   },
   COTERIE_W_RESULT_FIELD: {
     meaning:
-      'An end user has got a field that the schema in "returns" would strip. That schema only checks a result, and never changes it.',
+      'An end user received a field that the schema in "returns" would strip. That schema only validates a result and never changes it.',
     remedy:
-      'Return only the fields that users may see. With a strict schema, such as z.strictObject, any other field fails the call.',
+      'Return only the fields that users may see. If you use a strict schema, such as z.strictObject, any additional field makes the call fail.',
   },
   COTERIE_W_SERVICE_VALUE: {
     meaning:
-      'An action has passed a value that a service in its node gets only in part, such as an instance without its class. In a test it means that the call would differ or fail in production.',
+      'An action passed a value to a service that runs in the node\'s process, and the service receives only part of the value. For example, a class instance arrives without its class. In a test, the warning means that the call would behave differently or fail in production.',
     remedy:
       'Provide the service with "perProcess: true", or pass plain data and callbacks whose results the service awaits.',
   },
   COTERIE_W_SIDE_EFFECT: {
     meaning:
-      'A command or a query has changed the cluster map, joined a process group or requested a lock. That is not rolled back if the command fails, and it happens again whenever the command runs again.',
+      'A command or a query has changed the cluster map, joined a process group or requested a lock. Such a side effect is not rolled back if the command fails, and it is repeated whenever the command runs again.',
     remedy: 'Move the call to an action, and start the action from the command with "after".',
   },
 });

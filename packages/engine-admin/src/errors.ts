@@ -2,16 +2,16 @@ import { declareErrors } from '@coterie/sdk';
 
 export const errors = declareErrors({
   COTERIE_E_APPLY: {
-    meaning: 'The configuration was refused, or not every node has confirmed that it has installed it.',
-    remedy: 'The message names each node and its reason, and says whether anything has changed.',
+    meaning: 'The configuration was refused, or some nodes did not confirm that they had installed it.',
+    remedy: 'Read the message. It lists each affected node with the reason, and says whether anything has changed.',
   },
   COTERIE_E_CLUSTER: {
-    meaning: 'The cluster cannot be created, joined or changed as asked.',
-    remedy: 'The message says what is in the way.',
+    meaning: 'The cluster cannot be created, joined or changed as requested.',
+    remedy: 'Fix the cause that the message names, and repeat the command.',
   },
   COTERIE_E_INVITATION: {
-    meaning: 'The invitation is wrong, expired or used, or the inviting node cannot be reached.',
-    remedy: 'Run "coterie cluster invite" on a node of the cluster, and open TCP 5405 to it.',
+    meaning: 'The invitation is invalid, has expired or has already been used, or the inviting node cannot be reached.',
+    remedy: 'Run "coterie cluster invite" on a node of the cluster, and make sure that TCP port 5405 of that node is reachable.',
   },
 });
 

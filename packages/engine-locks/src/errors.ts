@@ -3,17 +3,17 @@ import { declareErrors } from '@coterie/sdk';
 export const errors = declareErrors({
   COTERIE_E_LOCK_LOST: {
     meaning:
-      'A program has lost a lock before releasing it. The message has the reason. Another program may have the lock now.',
+      'A program lost a lock before it released the lock. The message gives the reason. Another program may now hold the lock.',
     remedy:
-      'Stop the work that needs the lock, and ask for the lock again. Let the resource check the fencing token, so that it rejects stale writes.',
+      'Stop the work that needs the lock, and request the lock again. Make the protected resource check the fencing token, so that it rejects stale writes.',
   },
   COTERIE_E_LOCK_ORPHAN: {
     meaning:
-      'An earlier program died with this lock, and it had asked that the lock stay in this case. So what the lock protects may be damaged.',
-    remedy: 'Check what the lock protects, then call "purge" with the name of the lock.',
+      'An earlier program died while it held this lock, and it had asked for the lock to be kept in that case. The resource that the lock protects may be damaged.',
+    remedy: 'Check the protected resource, and then call "purge" with the name of the lock.',
   },
   COTERIE_E_LOCK_TAKEN: {
-    meaning: '"coterie lock" did not run the program, because another program has the lock.',
+    meaning: '"coterie lock" did not run the program, because another program holds the lock.',
     remedy: 'Try again later, or allow more time with --wait.',
   },
 });

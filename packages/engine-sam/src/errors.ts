@@ -3,19 +3,19 @@ import { declareErrors } from '@coterie/sdk';
 export const errors = declareErrors({
   COTERIE_E_SAM_ORDER: {
     meaning:
-      'The setting "after" of a supervised program names an unknown program or a singleton, or leads into a cycle.',
-    remedy: 'In the section sam of corosync.conf, correct or remove that line.',
+      'The "after" setting of a supervised program names an unknown program or a singleton, or it makes programs wait for each other in a cycle.',
+    remedy: 'Correct or remove that setting in the sam section of corosync.conf.',
   },
   COTERIE_E_SAM_SINGLETON: {
     meaning:
-      'A supervised program has "singleton: yes", but this node lacks the locks or the keeper that this needs.',
-    remedy: 'Install what the message names, or remove the section of that program on this node.',
+      'A supervised program is configured with "singleton: yes", but this node lacks the locks engine or the keeper. A singleton needs both.',
+    remedy: 'Install the component that the message names, or remove the program\'s section on this node.',
   },
   COTERIE_W_SAM_FENCING: {
     meaning:
-      'The quorum settings let both sides of a partition be quorate, and each side then runs the singleton.',
+      'The quorum settings allow both sides of a partition to be quorate. Each side would then run the singleton.',
     remedy:
-      'Use corosync_votequorum with a third node or a quorum device with ffsplit, in place of what the message names. Otherwise the cluster needs fencing.',
+      'Replace the setting that the message names. Use corosync_votequorum, either with a third node or with a quorum device that uses the ffsplit algorithm. If you keep the setting, the cluster needs fencing.',
   },
 });
 

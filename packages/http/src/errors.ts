@@ -3,50 +3,50 @@ import { declareErrors } from '@coterie/sdk';
 export const errors = declareErrors({
   COTERIE_E_HTTP_REFUSED: {
     meaning:
-      'A node has refused an HTTP request before it reached the engine: its credential, origin, path, method, size or JSON is wrong. Nothing has changed.',
-    remedy: 'See the message, and the status in "statusCode".',
+      'A node refused an HTTP request before the request reached the engine, because its credential, origin, path, method, size or JSON was not acceptable. Nothing has changed.',
+    remedy: 'Read the message. The error\'s "statusCode" property contains the HTTP status.',
   },
   COTERIE_E_HTTP_UNAVAILABLE: {
     meaning:
-      'A node cannot serve an HTTP request now: it does not reach the engine, or is at one of its limits.',
+      'A node cannot currently serve an HTTP request. Either it cannot reach the engine, or it has reached one of its limits.',
     remedy:
-      'Repeat the request on another node, with the same idempotency key. The typed client does so by itself.',
+      'Repeat the request on another node, with the same idempotency key. The typed client does this automatically.',
   },
   COTERIE_E_HTTP_USER_CHANGED: {
     meaning:
-      "The token or the cookie of a remote client now stands for another user. So the former user's watches, listeners and unanswered calls have ended.",
+      'The token or cookie of a remote client now identifies a different user. The previous user\'s watches, listeners and unanswered calls have therefore ended.',
     remedy:
-      'Subscribe again for the new user. For a command, "mayHaveTakenEffect" says whether it may have run for the former one.',
+      'Subscribe again for the new user. For a command, the error\'s "mayHaveTakenEffect" property says whether the command may have run for the previous user.',
   },
   COTERIE_W_HTTP_KEYS: {
     meaning:
-      'The keys for JWTs cannot be fetched from their issuer. The known keys stay valid for 24 hours since the last fetch, and tokens with other keys get 503.',
-    remedy: 'See the message. The node tries again by itself, while requests come.',
+      'The node cannot fetch the keys for verifying JWTs from their issuer. The keys that it already knows stay valid for 24 hours after the last fetch. Requests whose token is signed with any other key receive status 503.',
+    remedy: 'Read the message for the cause. The node retries automatically as long as requests arrive.',
   },
   COTERIE_W_HTTP_AUTHENTICATE: {
     meaning:
-      'The function "authenticate" has thrown or has returned no valid identity, or the keys for JWTs cannot be fetched. Requests of end users fail meanwhile.',
-    remedy: 'See the message. To refuse a request, return undefined.',
+      'The "authenticate" function threw an error or returned an invalid identity, or the keys for verifying JWTs cannot be fetched. Requests from end users fail while the problem lasts.',
+    remedy: 'Read the message for the cause. To refuse a request, "authenticate" should return undefined.',
   },
   COTERIE_W_HTTP_CREDENTIALS: {
     meaning:
-      'A file that the section http names has become unusable. What it no longer lists validly is revoked. A certificate stays in use until a valid one replaces it.',
-    remedy: 'Correct what the message names. The daemon reads the files again by itself.',
+      'A file that the http section names has become unusable. Any credential for which the file no longer contains a valid entry is revoked. The current certificate stays in use until a valid certificate replaces it.',
+    remedy: 'Correct the file that the message names. The daemon reloads the files automatically.',
   },
   COTERIE_W_HTTP_GRANT: {
     meaning:
-      'A token is restricted to a name that no request can match, so the calls that the name was meant to allow get 403. The other names of the token work.',
+      'A token\'s list of permitted names contains a name that no request can match. The calls that this name was meant to allow receive status 403. The other names in the list still work.',
     remedy:
-      'Correct the name to ENGINE.METHOD or ENGINE.events.EVENT, as openapi.json lists them. There are no wildcards.',
+      'Change the name to the form ENGINE.METHOD or ENGINE.events.EVENT, as listed in openapi.json. Wildcards are not supported.',
   },
   COTERIE_W_HTTP_CLEARTEXT: {
     meaning: 'Other machines can reach the HTTP port, and tokens and data travel without encryption.',
-    remedy: 'Set tls_cert_file and tls_key_file in the section http, unless the network or a proxy encrypts.',
+    remedy: 'Set tls_cert_file and tls_key_file in the http section, unless the network or a proxy already encrypts the traffic.',
   },
   COTERIE_W_HTTP_START: {
     meaning:
-      'The daemon does not serve HTTP: it cannot listen, or a file or an engine that the section http names is missing or unusable. The node itself works.',
-    remedy: 'Correct what the message names. The daemon tries again by itself.',
+      'The daemon does not serve HTTP. Either it cannot listen on its address, or a file or an engine that the http section names is missing or unusable. The rest of the node works.',
+    remedy: 'Fix the cause that the message names. The daemon retries automatically.',
   },
 });
 

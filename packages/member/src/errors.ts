@@ -3,16 +3,16 @@ import { declareErrors } from '@coterie/sdk';
 /** The errors of `join`; docs/reference/errors.md is generated from this table too. */
 export const errors = declareErrors({
   COTERIE_E_MEMBER_ENDED: {
-    meaning: 'The member of this program has ended, or could not start. The message has the reason.',
-    remedy: 'Look at the reason. To take part again, call join again.',
+    meaning: 'This program\'s member has ended or could not start. The message gives the reason.',
+    remedy: 'Check the reason in the message. To rejoin the cluster, call join again.',
   },
   COTERIE_E_MEMBER_OPTIONS: {
-    meaning: 'The options of join are wrong. The message has all problems.',
+    meaning: 'The options that were passed to join are invalid. The message lists all problems.',
     remedy: 'Correct the options. docs/reference/configuration.md explains the settings.',
   },
   COTERIE_E_MEMBER_BUNDLED: {
     meaning:
-      'A bundler has copied the member into the program. The member needs its installed files: its thread, its engines and their native parts.',
+      'A bundler has copied the member\'s code into the program\'s bundle. The member must run from its installed packages, because it loads its thread, its engines and their native parts from separate files.',
     remedy: 'Mark the packages of Coterie as external, and ship node_modules with the bundle.',
   },
   COTERIE_E_MEMBER_PLATFORM: {
@@ -21,58 +21,58 @@ export const errors = declareErrors({
   },
   COTERIE_W_MEMBER_CODE: {
     meaning:
-      'The code of an engine has changed since the member started, for example by a hot reload, and the member still runs the earlier code. A second join in the same process shares that member.',
+      'The code of an engine has changed since the member started, for example through a hot reload, but the member still runs the earlier code. Calling join again in the same process reuses that member.',
     remedy: 'Restart the process, or close the member and join again.',
   },
   COTERIE_W_MEMBER_KEY: {
     meaning:
-      'The member has no key, or one that is easy to guess. Whoever reaches its port can join the cluster.',
+      'The member has no key, or its key is easy to guess. Anyone who can reach the member\'s port can join the cluster.',
     remedy:
       'Give all replicas the same random key, such as the output of "openssl rand -hex 32". On a trusted network, "key: false" turns the warning off.',
   },
   COTERIE_W_MEMBER_LEAVING: {
     meaning:
-      'The member is stopping, but has data that no other running replica has yet, or its turn among the voters that leave has not come in time.',
+      'The member is stopping, but it holds data that no other running replica has received yet. The warning also appears if the member timed out while it waited for its turn to leave, because voters leave one after another.',
     remedy:
-      'Start another replica to keep data that is not durable, or raise quorum.handover_timeout. A second Ctrl-C ends the program at once, unless it handles that signal.',
+      'To keep data that is not durable, start another replica or raise quorum.handover_timeout. A second Ctrl-C ends the program immediately, unless the program handles that signal itself.',
   },
   COTERIE_W_MEMBER_NAME: {
     meaning:
-      'The name of one member has several addresses. If these are replicas, each acts as that member, and each becomes leader (split brain).',
-    remedy: 'List each replica by a name of its own, or use the option "discover".',
+      'The host name of one member resolves to several addresses. If these addresses belong to different replicas, each replica acts as that member, and each becomes leader (split brain).',
+    remedy: 'List each replica under its own name, or use the "discover" option.',
   },
   COTERIE_W_MEMBER_OPTION: {
-    meaning: 'join does not know an option, or the transport or an engine cannot work with it.',
+    meaning: 'join does not recognise an option, or the transport or an engine does not support the option.',
     remedy:
-      'Correct its name. Settings of corosync.conf belong into "settings". For "secondaryKey", use a transport with that capability.',
+      'Check the name of the option. Put settings from corosync.conf under "settings". To use "secondaryKey", choose a transport that supports it.',
   },
   COTERIE_W_MEMBER_SLOW: {
     meaning:
-      "Handlers have blocked the member's thread. After longer delays, the other replicas continue without it.",
+      'A slow handler or a busy machine has delayed the member\'s thread. If the delays grow longer, the other replicas continue without this member.',
     remedy:
-      'If one of your engines keeps coming first, shorten its commands: the level info names the handler.',
+      'If the message repeatedly lists one of your engines first, make that engine\'s commands faster. At the log level info, the log names the slow handler.',
   },
   COTERIE_W_MEMBER_STALL: {
     meaning:
-      'The event loop of the program was blocked for longer than stallTimeout, so its locks were released.',
+      'The program\'s event loop was blocked for longer than stallTimeout, so the program\'s locks were released.',
     remedy: 'Move long computations to a worker thread, or raise stallTimeout.',
   },
   COTERIE_W_MEMBER_THREAD: {
     meaning:
-      "Under Vitest or Jest, the member's thread could not load an engine. So the node, its queries and its actions run in the test's thread, and stallTimeout has no effect.",
+      'Under Vitest or Jest, the member\'s thread could not load an engine. The node, its queries and its actions therefore run in the test\'s thread, and stallTimeout has no effect.',
     remedy:
       "Set thread: 'program' in tests to turn the warning off. To test with threads, import the compiled engine.",
   },
   COTERIE_W_MEMBER_TOKEN: {
     meaning:
-      'The ring has formed again without a change, beside a node that does not advertise its token timeout, as corosync does not. The timeouts may differ.',
-    remedy: 'Give the members the token timeout of that node: settings: { totem: { token } }.',
+      'The ring has formed again although its membership has not changed, and it contains a node that does not advertise its token timeout, such as a corosync node. That node\'s timeout may differ from this member\'s timeout.',
+    remedy: 'Configure every member with that node\'s token timeout, by passing settings: { totem: { token } } to join.',
   },
   COTERIE_W_MEMBER_WAITING: {
     meaning:
-      'The member has waited for some seconds: for quorum, for DNS or for a node id. The message has the cause.',
+      'The member has been waiting for several seconds for quorum, for DNS or for a node id. The message gives the cause.',
     remedy:
-      'Start the replicas that are missing. If they run, compare their keys and lists, and let the firewall pass their ports. discover also needs the next UDP port, whatever the transport is.',
+      'Start the missing replicas. If they are running, check that they use the same key and the same list of members, and that the firewall allows their ports. With any transport, the "discover" option also needs the UDP port that follows the member\'s port.',
   },
 });
 

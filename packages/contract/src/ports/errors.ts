@@ -4,34 +4,34 @@ import { declareErrors } from '../diagnostics/declared-errors.js';
 export const errors = declareErrors({
   COTERIE_E_ARGUMENT: {
     meaning:
-      'A function got an argument that it cannot use, such as a wrong definition, option or value. The error is a TypeError or a RangeError.',
+      'A function received an argument that it cannot use, such as an invalid definition, option or value. The error is a TypeError or a RangeError.',
     remedy: 'Correct the argument that the message names.',
   },
   COTERIE_E_OWNER_ENDED: {
-    meaning: 'The engine, the service or the attempt on whose behalf this work ran is ending.',
-    remedy: 'End the work. It has five seconds, and then loses its locks and other resources.',
+    meaning: 'The owner of this work is ending. The owner is the engine, the service or the attempt of an action on whose behalf the work runs.',
+    remedy: 'Stop the work. After five seconds, its locks and other resources are released.',
   },
   COTERIE_E_STATE_FOREIGN: {
     meaning:
-      'The state folder has durable data that this node must not use or overwrite: it belongs to another cluster or node, or no engine here would read it. The engine stays suspended, and the files stay as they are.',
+      'The state folder contains durable data that this node must not use or overwrite. Either the data belongs to another cluster or node, or no engine on this node would read it. The engine stays suspended, and the files remain unchanged.',
     remedy:
-      'Start the node with its own folder and plugins. If you do not need the data here, move the files that the message names out of the folder.',
+      'Start the node with the state folder and the plugins that belong to it. If you do not need the data on this node, move the files that the message names out of the folder.',
   },
   COTERIE_E_STATE_IO: {
     meaning:
-      'The files of an engine cannot be opened now, for example on a full or read-only disk. They are not damaged. The engine stays suspended and does not vote.',
-    remedy: 'Remove the cause that the message names. The node tries again by itself.',
+      'The node cannot currently open the files of an engine, for example because the disk is full or read-only. The files are not damaged. The engine stays suspended and does not vote.',
+    remedy: 'Fix the cause that the message names. The node retries automatically.',
   },
   COTERIE_E_STATE_INVARIANT: {
     meaning:
-      'Replication was about to take a step that its own rules forbid, such as dropping an acknowledged write. The engine is suspended on this node, whatever its `onFailure`, and its files are unchanged.',
+      'The replication protocol was about to break one of its own rules, for example by dropping an acknowledged write. The engine is suspended on this node regardless of its `onFailure` option, and its files are unchanged.',
     remedy:
       'This is a bug in Coterie. Copy the state folder of this node before you restart it, and report the error with the logs of all nodes.',
   },
   COTERIE_E_STATE_TOO_LARGE: {
     meaning:
-      'The data of an engine, on the disk or from the other nodes, does not fit into the memory of this node. The engine stays suspended here and does not vote, and the files stay as they are.',
-    remedy: 'Start the node with a larger heap (--max-old-space-size) and container.',
+      'An engine\'s data, which this node reads from its disk or receives from the other nodes, does not fit into this node\'s memory. The engine stays suspended on this node and does not vote. Its files remain unchanged.',
+    remedy: 'Start the node with a larger heap (--max-old-space-size). If it runs in a container, raise the container\'s memory limit too.',
   },
 });
 
