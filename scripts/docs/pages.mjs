@@ -115,10 +115,16 @@ function section({ path, description, settings }) {
  * ending.
  */
 const SHARED = [
-  ['This setting has no effect.', 'Accepted without effect'],
-  ['This setting has no effect on a single subsystem.', 'Without effect on a single subsystem'],
-  ['As in section logging, for this subsystem.', 'As in section logging, for this subsystem'],
-  ['As in section logging.', 'As in section logging'],
+  ['This setting has no effect.', 'These settings are accepted but have no effect'],
+  [
+    'This setting has no effect on a single subsystem.',
+    'These settings have no effect on a single subsystem',
+  ],
+  [
+    'Same as in the logging section, but only for this subsystem.',
+    'Same as in the logging section, but only for this subsystem',
+  ],
+  ['Same as in the logging section.', 'Same as in the logging section'],
 ];
 
 function list(settings) {

@@ -63,12 +63,12 @@ export abstract class DaemonCommand extends Command {
   static override baseFlags = {
     'run-dir': Flags.string({
       summary:
-        'Run folder of the daemon; default: $COTERIE_RUN_DIR, else that of the development cluster, else that of this machine',
+        "Run folder of the daemon; default: $COTERIE_RUN_DIR if set, then the development cluster's folder, then this machine's folder",
       helpGroup: 'DAEMON',
       helpValue: 'FOLDER',
     }),
     node: Flags.integer({
-      summary: 'Node of the development cluster of this project; default: the first running node',
+      summary: "Node of this project's development cluster to connect to; default: the first running node",
       min: 1,
       helpGroup: 'DAEMON',
       helpValue: 'ID',

@@ -23,7 +23,8 @@ export const errors = declareErrors({
   },
   COTERIE_E_CONFIG_SOURCE: {
     meaning: 'A setting comes from a file or an environment variable that is missing, empty or unreadable.',
-    remedy: 'Make the file readable for the user who runs the node, or set the variable for the node\'s process and restart the node.',
+    remedy:
+      "Make the file readable for the user who runs the node, or set the variable for the node's process and restart the node.",
   },
   COTERIE_E_CONFIG_UNSUPPORTED: {
     meaning: 'The configuration uses a feature of corosync that Coterie does not support.',
@@ -44,12 +45,13 @@ export const errors = declareErrors({
       'Correct the name or address of one of the nodes. If both nodes run on one machine, give them different values for ring0_port.',
   },
   COTERIE_W_CONFIG_ENCODING: {
-    meaning: 'A line contains special characters that are not encoded as UTF-8. The daemon reads them as Latin-1.',
+    meaning:
+      'A line contains special characters that are not encoded as UTF-8. The daemon reads them as Latin-1.',
     remedy: 'Save the file as UTF-8.',
   },
   COTERIE_W_CONFIG_KEY_EXPOSED: {
     meaning:
-      'Every user of this machine can read the cluster key. Anyone who knows the key can read and forge the cluster\'s packets.',
+      "Every user of this machine can read the cluster key. Anyone who knows the key can read and forge the cluster's packets.",
     remedy:
       'Run "chmod o= FILE" on the file that the message names. If you do not trust all users, also replace the key.',
   },
@@ -63,11 +65,11 @@ export const errors = declareErrors({
     meaning:
       "A host name in the nodelist resolves to a loopback address, which other machines cannot reach. Debian and Ubuntu write the host's own name into /etc/hosts as 127.0.1.1.",
     remedy:
-      'In /etc/hosts, map the name to the host\'s address on the cluster network, or use that address in the nodelist. Then restart the daemon.',
+      "In /etc/hosts, map the name to the host's address on the cluster network, or use that address in the nodelist. Then restart the daemon.",
   },
   COTERIE_W_CONFIG_OWN_ADDRESS: {
     meaning:
-      'None of this node\'s addresses is currently assigned to this host. A daemon would start, but it could not reach other nodes until one of the addresses appears.',
+      "None of this node's addresses is currently assigned to this host. A daemon would start, but it could not reach other nodes until one of the addresses appears.",
     remedy: 'Bring the interface up and assign the address to it, or correct the nodelist.',
   },
   COTERIE_W_CONFIG_PLAINTEXT: {
@@ -77,12 +79,16 @@ export const errors = declareErrors({
       'To encrypt the packets, use the knet transport with "crypto_cipher: aes256", "crypto_hash: sha256" and a key. If the network between the nodes is trusted, set "crypto_cipher: none".',
   },
   COTERIE_W_CONFIG_SECRET_EXPOSED: {
-    meaning: 'The configuration file contains a secret setting, and every user of this machine can read the file.',
-    remedy: 'Move the value into a file that only the daemon can read, and replace the setting with "NAME_file: PATH".',
+    meaning:
+      'The configuration file contains a secret setting, and every user of this machine can read the file.',
+    remedy:
+      'Move the value into a file that only the daemon can read, and replace the setting with "NAME_file: PATH".',
   },
   COTERIE_W_CONFIG_SOURCE: {
-    meaning: 'A setting comes from an environment variable that is not set for this command, so the command could not check the value.',
-    remedy: 'Make sure that the daemon\'s service sets the variable. To check the value, also set the variable when you run this command.',
+    meaning:
+      'A setting comes from an environment variable that is not set for this command, so the command could not check the value.',
+    remedy:
+      "Make sure that the daemon's service sets the variable. To check the value, also set the variable when you run this command.",
   },
   COTERIE_W_CONFIG_SUSPICIOUS: {
     meaning: 'A value is valid and takes effect, but it probably does not do what you intended.',

@@ -10,27 +10,27 @@ const nodelist = section({
         ring0_addr: host('IP address or host name of the node on link 0.'),
         ring0_port: whole(
           'uint16',
-          'Port of the node on link 0. Nodes with the same address need different ports. Default: mcastport of the link.',
+          "Port of the node on link 0. Nodes with the same address need different ports. Default: the link's mcastport.",
           {
             minimum: 1,
           },
         ),
         nodeid: whole(
           'uint32',
-          'Number of the node, which no other node has. With knet it is required, and at most 65535. Default: a number that is made from the IPv4 address.',
+          "A number that uniquely identifies the node. With knet, it is required and must not exceed 65535. Default: a number that is derived from the node's IPv4 address.",
         ),
         name: text('Name of the node. It is required if there are several links.'),
-        datacenterid: text('corosync-qdevice looks this setting up. Coterie does not use it.'),
+        datacenterid: text('corosync-qdevice reads this setting. Coterie does not use it.'),
         quorum_votes: whole('uint32', 'How many votes the node has.', { default: 1 }),
       },
       {
         patternProperties: {
           '^ring[1-7]_addr$': host(
-            'IP address or host name of the node on another link. It needs a transport with several links, such as knet.',
+            'IP address or host name of the node on one of the links 1 to 7. It requires a transport that supports several links, such as knet.',
           ),
           '^ring[1-7]_port$': whole(
             'uint16',
-            'Port of the node on that link. Default: mcastport of the link.',
+            "Port of the node on one of the links 1 to 7. Default: the link's mcastport.",
             { minimum: 1 },
           ),
         },
@@ -77,23 +77,29 @@ const onOff = ['yes', 'no', 'on', 'off'] as const;
 const logTarget: Record<string, SectionSchema> = {
   to_stderr: choice(
     onOff,
-    'Writes the log to standard error, if the daemon was started with -f. Default yes.',
+    'Writes the log to standard error, if the daemon was started with -f. Default: yes.',
   ),
-  to_logfile: choice(onOff, 'Writes the log to the file that logfile names. Default no.'),
-  to_syslog: choice(onOff, 'Writes the log to syslog. Default yes.'),
+  to_logfile: choice(onOff, 'Writes the log to the file that logfile names. Default: no.'),
+  to_syslog: choice(onOff, 'Writes the log to syslog. Default: yes.'),
   to_file: choice(onOff, 'Old name of to_logfile.'),
   logfile: text('Path of the log file.'),
   logfile_priority: caseless(
-    choice(priorities, 'The log file gets messages of this level and more severe ones. Default info.'),
+    choice(
+      priorities,
+      'The minimum severity of the messages that are written to the log file. Default: info.',
+    ),
   ),
-  syslog_facility: choice(facilities, 'Facility that syslog gets with each message. Default daemon.'),
+  syslog_facility: choice(
+    facilities,
+    'The syslog facility under which messages are logged. Default: daemon.',
+  ),
   syslog_priority: caseless(
-    choice(priorities, 'Syslog gets messages of this level and more severe ones. Default info.'),
+    choice(priorities, 'The minimum severity of the messages that are sent to syslog. Default: info.'),
   ),
   syslog_level: caseless(choice(priorities, 'Old name of syslog_priority.')),
   debug: choice(
     ['off', 'on', 'trace'],
-    'on: the log also has debug messages. trace: it has all messages. Default off.',
+    'With on, the log also contains debug messages. With trace, it contains all messages. Default: off.',
   ),
 };
 
@@ -112,7 +118,7 @@ const logging = section({
   ...logTarget,
   timestamp: choice(
     ['off', 'on', 'hires'],
-    'on: each line begins with the time. hires: the time has milliseconds.',
+    'With on, each line begins with a timestamp. With hires, the timestamp includes milliseconds.',
     'hires',
   ),
   fileline: unused(
@@ -132,23 +138,23 @@ const logging = section({
       {
         ...logTargetIn((key) =>
           forSubsystems.includes(key)
-            ? 'As in section logging, for this subsystem.'
+            ? 'Same as in the logging section, but only for this subsystem.'
             : 'This setting has no effect on a single subsystem.',
         ),
-        subsys: name('Name of the subsystem, as the log shows it: TOTEM, CPG and so on.'),
+        subsys: name('Name of the subsystem as it appears in the log, such as TOTEM or CPG.'),
         tags: unused(text('Functions that corosync 1 traces.'), 'it was for corosync 1'),
       },
       { required: ['subsys'] },
     ),
     {
       description:
-        'Settings for the messages of one subsystem. The priorities default to those of section logging.',
+        'Settings for the messages of one subsystem. The priorities default to the values in the logging section.',
     },
   ),
   logging_daemon: several(
     section(
       {
-        ...logTargetIn(() => 'As in section logging.'),
+        ...logTargetIn(() => 'Same as in the logging section.'),
         name: name('Name of the daemon.'),
         subsys: name('Name of the subsystem.'),
       },
@@ -156,7 +162,7 @@ const logging = section({
     ),
     {
       description:
-        'Settings for one daemon. With the name corosync, they count as if they were in section logging or, with a subsys, in logger_subsys. Settings for other daemons have no effect.',
+        'Logging settings for one daemon. If the name is corosync, the settings apply as if they were in the logging section, or in a logger_subsys section if subsys is set. Settings for other daemons have no effect.',
     },
   ),
 });
@@ -164,19 +170,19 @@ const logging = section({
 const system = section({
   qb_ipc_type: choice(
     ['native', 'shm', 'socket'],
-    "How programs that use corosync's C libraries exchange data with the daemon. native and shm: in shared memory. socket: over a socket.",
+    "How programs that use corosync's C libraries exchange data with the daemon. The values native and shm select shared memory, and socket selects a socket.",
     'native',
   ),
   sched_rr: choice(
     ['yes', 'no'],
-    'Whether the daemon runs before other programs: with the nice value -10, and with SCHED_RR within a budget. Default yes. It needs CAP_SYS_NICE, and a nice value that the daemon was started with takes precedence.',
+    'Whether the daemon takes priority over other programs. If yes, it sets its nice value to -10, and uses the real-time policy SCHED_RR for a limited share of the time. This requires CAP_SYS_NICE. If the daemon was started with a nice value, that value takes precedence. Default: yes.',
   ),
   priority: text(
-    'The nice value of the daemon, with sched_rr: no. max stands for the lowest one, and min for the highest.',
+    "The daemon's nice value, which applies if sched_rr is no. The value max selects the highest priority (the lowest nice value), and min selects the lowest priority.",
   ),
   move_to_root_cgroup: choice(
     ['yes', 'no', 'auto'],
-    'Whether the daemon moves to the root cgroup, because its own has no real-time budget. auto: only if SCHED_RR is refused. Default no, whereas corosync has auto.',
+    "Whether the daemon moves itself to the root cgroup. Use this if the daemon's own cgroup has no real-time budget. With auto, the daemon moves only if SCHED_RR is refused. Default: no, whereas corosync's default is auto.",
   ),
   allow_knet_handle_fallback: unused(
     choice(['yes', 'no'], 'Whether corosync starts if socket buffers are small.'),
@@ -185,12 +191,12 @@ const system = section({
   action_stop_timeout: {
     ...whole(
       'uint32',
-      'Milliseconds for which a stopping node lets its running jobs finish. It then aborts their signals, and gives them 3 s to clean up, or a quarter of this time if that is longer. Default 4000.',
+      'The time in milliseconds for which a stopping node lets its running jobs finish. The node then triggers their abort signals, and gives them 3 s to clean up, or a quarter of this setting if that is longer. Default: 4000.',
     ),
     maximum: 60_000,
   },
   state_dir: text(
-    'Folder where the daemon stores what it needs after a restart. Default: that of the systemd unit, else /var/lib/coterie if it runs as root, otherwise ~/.local/state/coterie.',
+    'The folder in which the daemon stores the data that must survive a restart. Default: the state folder of the systemd unit. Without such a folder, the default is /var/lib/coterie for root, and ~/.local/state/coterie for other users.',
   ),
 });
 
@@ -209,12 +215,12 @@ const resources = section({
   system: {
     type: 'object',
     additionalProperties: watched,
-    description: 'Limits for the machine. Coterie stores them and does not check them.',
+    description: 'Resource limits for the machine. Coterie stores them but does not enforce them.',
   },
   process: {
     type: 'object',
     additionalProperties: watched,
-    description: 'Limits for programs. Coterie stores them and does not check them.',
+    description: 'Resource limits for programs. Coterie stores them but does not enforce them.',
   },
 });
 
@@ -238,7 +244,8 @@ export const coreSchemas: ReadonlyMap<string, SectionSchema> = new Map([
       },
       {
         additionalProperties: false,
-        description: 'Who may connect to the daemon, besides root and the user of the daemon.',
+        description:
+          "The users and groups that may connect to the daemon. Root and the daemon's own user may always connect.",
       },
     ),
   ],
@@ -252,7 +259,7 @@ export const coreSchemas: ReadonlyMap<string, SectionSchema> = new Map([
       {
         additionalProperties: false,
         description:
-          'Who may connect to the daemon and look at everything, but change nothing. Users and groups that are also in section uidgid may change things. corosync accepts this section and ignores it.',
+          'The users and groups that have read-only access to the daemon. They may connect and read everything, but change nothing. A user or group that is also listed in the uidgid section may make changes. corosync accepts this section and ignores it.',
       },
     ),
   ],

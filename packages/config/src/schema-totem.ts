@@ -17,33 +17,33 @@ import {
 
 const timers: Record<string, SectionSchema> = {
   token: milliseconds(
-    'Token timeout: after this long without the token, it is declared lost, and the nodes form a new ring. Default 3000. For each node after the second, token_coefficient is added.',
+    'The token timeout. If a node does not receive the token for this long, it declares the token lost, and the nodes form a new ring. For each node after the second, token_coefficient is added to this value. Default: 3000.',
   ),
   token_coefficient: milliseconds(
-    'Time that is added to token for each node of the nodelist after the second.',
+    'The time that is added to the token timeout for each node in the nodelist after the second.',
     {
       default: 650,
     },
   ),
   token_warning: whole(
     'uint32',
-    'Logs a warning if the token has not arrived after this percentage of the token timeout. At most 100; 0: no warning.',
+    'The node logs a warning if the token has not arrived after this percentage of the token timeout. The maximum is 100, and 0 turns the warning off.',
     {
       default: 75,
     },
   ),
   token_retransmits_before_loss_const: whole(
     'uint32',
-    'Number of token retransmissions before the token is declared lost. This sets the defaults of token_retransmit and hold. Default 4.',
+    'Number of token retransmissions before the token is declared lost. The defaults of token_retransmit and hold are calculated from this value. Default: 4.',
   ),
   token_retransmit: milliseconds(
-    'A node retransmits the token if it receives nothing from the ring for this long. Default token / (token_retransmits_before_loss_const + 0.2).',
+    'A node retransmits the token if it receives nothing from the ring for this long. Default: token / (token_retransmits_before_loss_const + 0.2).',
   ),
   hold: milliseconds(
-    'How long the representative holds the token while the ring is idle, which saves network traffic. Default token_retransmit * 0.8 - 10.',
+    'How long the representative holds the token while the ring is idle, which saves network traffic. Default: token_retransmit * 0.8 - 10.',
   ),
   join: milliseconds(
-    'While the nodes form a ring, they retransmit their join messages at this interval. Default 50.',
+    'While the nodes form a ring, they retransmit their join messages at this interval. Default: 50.',
   ),
   send_join: milliseconds(
     'Maximum random delay (jitter) before a join message, which avoids bursts in large clusters.',
@@ -52,67 +52,67 @@ const timers: Record<string, SectionSchema> = {
     },
   ),
   consensus: milliseconds(
-    'Consensus timeout: nodes that have not agreed on the membership within this time are left out of the new ring. At least join. Default 1.2 * token.',
+    'The consensus timeout. Nodes that have not agreed on the membership within this time are left out of the new ring. The value must not be less than join. Default: 1.2 * token.',
   ),
   merge: milliseconds(
-    'An idle ring looks for other partitions at this interval, to merge with them. Default 200.',
+    'An idle ring looks for other partitions at this interval, to merge with them. Default: 200.',
   ),
   downcheck: milliseconds(
-    'The node checks at this interval whether its network interfaces are up. Default 1000.',
+    'The node checks at this interval whether its network interfaces are up. Default: 1000.',
   ),
   max_network_delay: milliseconds(
-    'Maximum one-way network latency. Only heartbeat_failures_allowed uses it. Default 50.',
+    'Maximum one-way network latency. This value is used only together with heartbeat_failures_allowed. Default: 50.',
   ),
 };
 
 const counts: Record<string, SectionSchema> = {
   fail_recv_const: whole(
     'uint32',
-    'A node leaves the ring if it still lacks a message after this many token rotations. Default 2500.',
+    'A node leaves the ring if it still lacks a message after this many token rotations. Default: 2500.',
   ),
   seqno_unchanged_const: whole(
     'uint32',
-    'After this many token rotations without a new message, the ring is idle: see hold. Between messages that are less than 10 ms apart, the token circulates up to 8 times as long. Between rarer ones, a fast ring of Coterie nodes is idle sooner, unless this is raised. Default 30.',
+    'The ring counts as idle after this many token rotations without a new message, and the representative then holds the token (see hold). While messages are less than 10 ms apart, the token keeps circulating for up to 8 times as many rotations. When messages are further apart, a fast ring that contains only Coterie nodes becomes idle sooner, unless you raise this value above its default. Default: 30.',
   ),
   heartbeat_failures_allowed: whole(
     'uint32',
-    'Above 0: the token is declared lost after this number * token_retransmit + max_network_delay, if that is less than token. 0: only token counts.',
+    'If this value is above 0, the token is declared lost after heartbeat_failures_allowed * token_retransmit + max_network_delay, provided that this time is shorter than the token timeout. With 0, only the token timeout applies.',
     {
       default: 0,
     },
   ),
   window_size: whole(
     'uint32',
-    'Flow control: how many packets all nodes together may send in one token rotation. Default 50; at most 16000.',
+    'The flow control window, which is the number of packets that all nodes together may send in one token rotation. The maximum is 16000. Default: 50.',
   ),
   max_messages: whole(
     'uint32',
-    'How many packets a node may send each time it has the token. Default 17, and more while no other node has any: window_size less 17.',
+    'The number of packets that a node may send each time it holds the token. Default: 17, or window_size minus 17 while no other node has messages to send.',
   ),
   miss_count_const: whole(
     'uint32',
-    'A node requests the retransmission of a missing message after this many token rotations. Default 5.',
+    'A node requests the retransmission of a missing message after this many token rotations. Default: 5.',
   ),
   failure_timeout: whole(
     'uint32',
-    'Milliseconds after which a silent node is evicted, at any size of the cluster. It takes effect with the next ring, if all its nodes have it; the largest value counts. Default 0: `token` plus `consensus`. corosync ignores it.',
+    'The time in milliseconds after which a silent node is evicted, regardless of the size of the cluster. The setting takes effect when the next ring forms, and only if all nodes of that ring have set it. If their values differ, the largest applies. corosync ignores this setting. Default: 0, which evicts a node after `token` plus `consensus`.',
   ),
   token_max: whole(
     'uint16',
-    'While nodes are paused repeatedly, they lengthen `token` together up to this many milliseconds, and `consensus` in proportion. It takes effect with the next ring, if all its nodes have it and none has `failure_timeout`. Default 0: the timeouts are fixed. Programs that join without timeouts of their own have 6400. corosync ignores it.',
+    'The maximum token timeout in milliseconds. While nodes are paused repeatedly, the ring members jointly lengthen `token` up to this value, and lengthen `consensus` in proportion. The setting takes effect when the next ring forms, and only if all nodes of that ring have set it and none has set `failure_timeout`. corosync ignores this setting. Default: 0, which keeps the timeouts fixed. Programs that call join without setting any timeouts use 6400.',
   ),
   quarantine: toggle(
     ['yes', 'no'],
     'no',
-    'yes: a node that keeps stalling the ring leaves it until it is well, unless its vote is needed. Pacemaker fences it then. Default no; members and generated files have yes. corosync ignores it.',
+    'If yes, a node that repeatedly stalls the ring leaves it until the fault has ended, unless the other nodes need its vote. Pacemaker fences a node that leaves in this way. corosync ignores this setting. Default: no, but members and generated configuration files use yes.',
   ),
   goodbye_delay: whole(
     'uint16',
-    'Milliseconds from the death of the daemon until its companion tells the other nodes. Programs that hold locks or resources on this node have that long to stop; the ring stalls and a new daemon waits meanwhile. Default 0. corosync ignores it.',
+    'The delay in milliseconds between the death of the daemon and the moment when its companion process, coterie-goodbye, notifies the other nodes. Programs that hold locks or resources on this node can use this time to stop. During the delay, the ring stalls and a newly started daemon waits. corosync ignores this setting. Default: 0.',
   ),
   accelerated_window: whole(
     'uint32',
-    'How many of the packets that a node sends each time it has the token may leave behind the token, so that the next node sends at the same time. Up to three always leave before it. 0: the token leaves last, as with corosync, which ignores this setting. Default max_messages. With miss_count_const 1 it is always 0.',
+    'The number of packets that a node may still send after it has passed the token on, so that the next node can start sending at the same time. Up to three packets are always sent before the token. With 0, the node sends the token after all its packets, as corosync does. corosync ignores this setting. If miss_count_const is 1, the value is always 0. Default: max_messages.',
   ),
 };
 
@@ -122,7 +122,7 @@ const INSTEAD_OF_RINGS = 'the links of transport knet take the place of redundan
 const rings: Record<string, SectionSchema> = {
   vsftype: unused(text('Membership filter of corosync 1.'), 'it was for corosync 1'),
   rrp_mode: text(
-    `dlm_controld reads this setting, and by default uses SCTP instead of TCP for any value but none. Coterie does not use it: ${INSTEAD_OF_RINGS}.`,
+    `Coterie does not use this setting, because ${INSTEAD_OF_RINGS}. dlm_controld reads it, and by default uses SCTP instead of TCP if the value is anything other than none.`,
   ),
   ...Object.fromEntries(
     [
@@ -135,7 +135,7 @@ const rings: Record<string, SectionSchema> = {
 const linkKeys: Record<string, SectionSchema> = {
   linknumber: whole(
     'uint8',
-    'The link that this section is about. udp, udpu and iba have only link 0. Default 0.',
+    'The number of the link that this section configures. The udp, udpu and iba transports support only link 0. Default: 0.',
     {
       maximum: 7,
     },
@@ -146,24 +146,24 @@ const linkKeys: Record<string, SectionSchema> = {
     'the addresses of the nodelist take its place',
   ),
   mcastaddr: text(
-    'Multicast address for transports udp and iba. Default: an address that is made from cluster_name.',
+    'Multicast address for the udp and iba transports. Default: an address that is derived from cluster_name.',
   ),
   broadcast: toggle(
     ['yes', 'no'],
     'no',
-    'yes: transport udp sends to 255.255.255.255 instead of mcastaddr. Default no.',
+    'If yes, the udp transport sends to 255.255.255.255 instead of mcastaddr. Default: no.',
   ),
   mcastport: whole(
     'uint16',
-    'Port of the link. Transport udp also uses the port below it. Default 5405 + linknumber.',
+    'Port of the link. The udp transport also uses the next lower port. Default: 5405 + linknumber.',
   ),
   ttl: whole(
     'uint8',
-    'TTL of multicast packets: with 1, they do not pass any router. Only transport udp has this setting. Default 1.',
+    'Time to live (TTL) of multicast packets. With 1, the packets do not pass any router. Only the udp transport uses this setting. Default: 1.',
   ),
   member: several(section({ memberaddr: text('Address of the node.') }, { additionalProperties: false }), {
     description:
-      'A node in files for old versions of corosync. This section has no effect: write a nodelist.',
+      'Old versions of corosync used this section to list a node. It has no effect in Coterie, so use a nodelist instead.',
   }),
 };
 
@@ -174,17 +174,19 @@ const totemKeys: Record<string, SectionSchema> = {
     description: 'Version of the file format. It must be 2.',
     'x-icmap': 'uint32',
   },
-  cluster_name: text('Name of the cluster. Transports udp and iba make their multicast address from it.'),
-  cluster_uuid: text('Identifier of the cluster for pcs. Coterie does not use it.'),
+  cluster_name: text(
+    'Name of the cluster. The udp and iba transports derive their multicast address from it.',
+  ),
+  cluster_uuid: text('An identifier that pcs assigns to the cluster. Coterie does not use it.'),
   config_version: whole64(
-    'A number that you raise with each change of the file. A node that joins with a lower number than another node stops. 0: the node never stops for this reason.',
+    'A version number that you increase whenever you change the file. A node stops if it joins the ring with a lower number than another node. A node whose value is 0 never stops for this reason.',
   ),
   transport: text(
-    'How the nodes exchange packets: knet, udpu, udp or the transport of another plugin. Default knet.',
+    'The transport over which the nodes exchange packets: knet, udpu, udp, or a transport from another plugin. Default: knet.',
   ),
   ip_version: choice(
     ['ipv4', 'ipv6', 'ipv4-6', 'ipv6-4'],
-    'IP version of the addresses. ipv4-6 and ipv6-4 allow both, and prefer the first one if a host name has both. Default ipv6-4; with udp ipv4.',
+    'IP version of the addresses. The values ipv4-6 and ipv6-4 allow both versions, and prefer the version named first if a host name resolves to both. Default: ipv6-4, or ipv4 with the udp transport.',
   ),
   crypto_model: unused(
     choice(['nss', 'openssl', 'gcrypt'], 'The library with which corosync encrypts.'),
@@ -192,51 +194,56 @@ const totemKeys: Record<string, SectionSchema> = {
   ),
   crypto_cipher: choice(
     ['none', 'aes128', 'aes192', 'aes256', 'aes-128-cbc', 'aes-192-cbc', 'aes-256-cbc'],
-    'The cipher that encrypts packets, with a transport that supports encryption, such as knet. aes-256-cbc is another name for aes256, and so on. Default none: any machine on the network can read them.',
+    'The cipher that encrypts packets. It requires a transport that supports encryption, such as knet. The names that end in -cbc are aliases, so aes-256-cbc means aes256. Default: none, which lets any machine on the network read the packets.',
   ),
   crypto_hash: choice(
     ['none', 'md5', 'sha1', 'sha256', 'sha384', 'sha512'],
-    'The HMAC hash that authenticates packets, with a transport that supports encryption. Default none: any machine on the network can send packets to the ring.',
+    'The HMAC hash that authenticates packets. It requires a transport that supports encryption. Default: none, which lets any machine on the network send packets to the ring.',
   ),
   secauth: toggle(
     ['on', 'off'],
     'off',
-    'on: the same as crypto_cipher aes256 and crypto_hash sha256. If one of these settings is there, it counts instead. Default off.',
+    'The value on is shorthand for "crypto_cipher: aes256" and "crypto_hash: sha256". If you also set crypto_cipher or crypto_hash, that setting takes precedence. Default: off.',
   ),
   keyfile: text(
-    'Path of the file with the key, which is the same on all nodes. Default /etc/corosync/authkey.',
+    'Path of the file that contains the cluster key. All nodes must use the same key. Default: /etc/corosync/authkey.',
   ),
-  key: text('The key itself, with at least 127 characters. It counts only if there is no keyfile.'),
+  key: text(
+    'The cluster key itself, which must be at least 127 characters long. It is used only if keyfile is not set.',
+  ),
   netmtu: wholeOr(
     AUTO,
     whole(
       'uint32',
-      'Largest packet of the ring, in bytes; at least 256. With udp and udpu, all nodes need the same value. knet fragments larger packets to fit the path MTU. auto: iba uses the largest size of its port. Default 1500; with knet about 62000.',
+      'Maximum size of a ring packet in bytes, at least 256. With udp and udpu, all nodes must use the same value. knet fragments packets that exceed the path MTU. With the value auto, the iba transport uses the largest size that its port supports. Default: 1500, or about 62000 with knet.',
     ),
   ),
   ip_dscp: text(
-    'Class of service (DSCP) by which routers can prefer the packets of knet, udpu and udp: 0 to 63, or a name such as ef, cs6 or af41. Default 0: the transport decides.',
+    'The class of service (DSCP) that lets routers prioritise the packets of knet, udpu and udp. Use a number from 0 to 63, or a name such as ef, cs6 or af41. Default: 0, which leaves the choice to the transport.',
   ),
   nodeid: {
-    ...whole('uint32', 'This setting has no effect: write nodeid into the section of the node.'),
+    ...whole(
+      'uint32',
+      "This setting has no effect here. Set nodeid in the node's section of the nodelist instead.",
+    ),
     'x-unused': 'nodelist.node.nodeid counts',
   },
   clear_node_high_bit: toggle(
     ['yes', 'no'],
     'no',
-    'yes: if the daemon makes a nodeid from an IPv4 address, it sets the highest bit to 0. Default no.',
+    'Whether the daemon clears the highest bit when it derives a nodeid from an IPv4 address. Default: no.',
   ),
   threads: { ...whole('uint32', 'This setting has no effect.'), 'x-unused': 'it was for corosync 2' },
   ...rings,
   block_unlisted_ips: toggle(
     ['yes', 'no'],
     'yes',
-    'yes: the node drops packets from addresses that are not in the nodelist. Default yes.',
+    'Whether the node drops packets from addresses that are not in the nodelist. Default: yes.',
   ),
   cancel_token_hold_on_retransmit: toggle(
     ['yes', 'no'],
     'no',
-    'yes: no node holds the token while retransmissions are pending. Default no.',
+    'If yes, no node holds the token while retransmissions are pending. Default: no.',
   ),
   interface: several(section(linkKeys), { description: 'Settings of a link.' }),
   ...timers,
@@ -254,7 +261,8 @@ export function totemSchemaFor(transport: TransportCapabilities): SectionSchema 
     { ...keys, interface: { ...keys['interface'], items: link } },
     {
       required: ['version'],
-      description: 'The ring: how its nodes reach each other, encrypt their packets and detect failures.',
+      description:
+        'Settings of the ring. They determine how the nodes reach each other, encrypt their packets and detect failures.',
     },
   );
 }

@@ -12,13 +12,14 @@ export const errors = declareErrors({
     remedy: 'Fix the cause that the message names, or remove the plugin.',
   },
   COTERIE_W_PLUGIN_PROVIDERS: {
-    meaning: 'Several plugins provide a service for the same token. Every plugin that injects the token receives the service from the provider that starts last.',
+    meaning:
+      'Several plugins provide a service for the same token. Every plugin that injects the token receives the service from the provider that starts last.',
     remedy:
       'Choose one provider in "providers". For a daemon, set it under the "coterie" key of the project\'s package.json. For a member, pass it as an option of join.',
   },
   COTERIE_W_PLUGIN_SCHEMA: {
     meaning:
-      'The configuration schema in a package lacks settings that the package\'s engines define. The node reads these settings from the code, but commands that do not run plugin code do not recognise them.',
+      "The configuration schema in a package lacks settings that the package's engines define. The node reads these settings from the code, but commands that do not run plugin code do not recognise them.",
     remedy: 'Build the package, run "coterie generate manifest" in its folder, and reinstall the package.',
   },
   COTERIE_W_PLUGIN_VERSION: {
@@ -32,7 +33,8 @@ export const errors = declareErrors({
     remedy: 'Change the key to the name of the package that you want to replace, or remove the entry.',
   },
   COTERIE_W_PACKAGE_JSON: {
-    meaning: 'A key or a plugin that is listed in a package.json has no effect. The node ignores it and starts.',
+    meaning:
+      'A key or a plugin that is listed in a package.json has no effect. The node ignores it and starts.',
     remedy:
       'Correct the entry that the message names. If a daemon\'s project deliberately lists plugins outside "dependencies", set coterie.plugins to "dependencies".',
   },
@@ -50,7 +52,7 @@ export const errors = declareErrors({
   },
   COTERIE_E_STATE_DIVERGED: {
     meaning:
-      'The nodes applied the same messages to an engine\'s replicated state, but the digests of their copies differ. This means that one of the engine\'s handlers is not deterministic.',
+      "The nodes applied the same messages to an engine's replicated state, but the digests of their copies differ. This means that one of the engine's handlers is not deterministic.",
     remedy:
       'Remove Math.random, Date.now and node-local data from the handlers. The lint rules and the testkit report the line at fault. When you restart a node, it adopts the state of the other nodes.',
   },
@@ -79,7 +81,7 @@ export const errors = declareErrors({
   },
   COTERIE_E_STATE_DISCARDED: {
     meaning:
-      'This node has discarded its state of an engine. Either an operator ran `coterie force`, or two partitions both wrote to in-memory state and the other partition\'s state was kept.',
+      "This node has discarded its state of an engine. Either an operator ran `coterie force`, or two partitions both wrote to in-memory state and the other partition's state was kept.",
     remedy:
       'Write the missing data again. The message names a copy of the discarded state in the state folder. If the name of the copy ends in `.backup`, `coterie restore` can read it. To prevent nodes from founding a second state, set `quorum.founding_timeout: 0`.',
   },

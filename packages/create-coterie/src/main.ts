@@ -9,9 +9,9 @@ const USAGE = `Usage: create-coterie [${KINDS.join('|')}] [NAME] [options]
 Scaffolds a Coterie engine, transport, daemon or service.
 
       --service N      service number of an engine, 1024 to 65535; default: derived from the name
-      --low-level      an engine with decorators and fixed layouts, as programs in C need it
+      --low-level      generate an engine with decorators and fixed layouts, as C programs require
       --directory DIR  output folder; default: named after the package
-      --no-encrypt     a daemon with unencrypted traffic and no key
+      --no-encrypt     generate a daemon with unencrypted traffic and no key
   -y, --yes            do not prompt
       --dry-run        list the files without writing them
   -h, --help           print this help and exit`;

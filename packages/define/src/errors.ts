@@ -15,7 +15,7 @@ export const errors = declareErrors({
     meaning:
       'A command or query threw an error, or returned a value that cannot be sent. The message and the data fields are copied from the original error. If the engine uses tables, nothing has changed. If it uses "state", the changes that the command made before the error remain.',
     remedy:
-      'Read the message. For a TypeError, ReferenceError or RangeError, the node\'s log contains the stack trace.',
+      "Read the message. For a TypeError, ReferenceError or RangeError, the node's log contains the stack trace.",
   },
   COTERIE_E_CALL_FATAL: {
     meaning:
@@ -30,8 +30,10 @@ export const errors = declareErrors({
       'If every end user may use the command, query or event, add its name to "expose" in the engine\'s definition. If a hook rejected the call, the message gives the hook\'s reason.',
   },
   COTERIE_E_CALL_FULL: {
-    meaning: 'The call would make the engine\'s rows, indexes and timers exceed its "maxBytes" limit. Nothing has changed.',
-    remedy: 'Delete rows, which is still possible when the engine is full, or deploy the engine with a larger "maxBytes".',
+    meaning:
+      'The call would make the engine\'s rows, indexes and timers exceed its "maxBytes" limit. Nothing has changed.',
+    remedy:
+      'Delete rows, which is still possible when the engine is full, or deploy the engine with a larger "maxBytes".',
   },
   COTERIE_E_CALL_INVALID: {
     meaning: 'The engine has no such command or query, or it refuses the arguments. Nothing has changed.',
@@ -46,13 +48,15 @@ export const errors = declareErrors({
   },
   COTERIE_E_CALL_MEMORY: {
     meaning:
-      'The engines\' data, or the results that are kept for their callers, would no longer fit on the node with the least memory. Nothing has changed.',
+      "The engines' data, or the results that are kept for their callers, would no longer fit on the node with the least memory. Nothing has changed.",
     remedy:
-      'Delete rows, which is still possible, or give that node a larger heap (--max-old-space-size). If it runs in a container, raise the container\'s memory limit too.',
+      "Delete rows, which is still possible, or give that node a larger heap (--max-old-space-size). If it runs in a container, raise the container's memory limit too.",
   },
   COTERIE_E_CALL_TIME_LIMIT: {
-    meaning: 'A command or query was stopped because it exceeded its "handlerTimeout". If the engine uses tables, nothing has changed.',
-    remedy: 'Do less work in one call, for example by using an index or by continuing the work in a timer. Move slow work into an action.',
+    meaning:
+      'A command or query was stopped because it exceeded its "handlerTimeout". If the engine uses tables, nothing has changed.',
+    remedy:
+      'Do less work in one call, for example by using an index or by continuing the work in a timer. Move slow work into an action.',
   },
   COTERIE_E_CALL_TIMEOUT: {
     meaning:
@@ -61,7 +65,7 @@ export const errors = declareErrors({
   },
   COTERIE_E_CALL_TOO_LARGE: {
     meaning:
-      'A row, an event, a result, or the total of one command\'s writes exceeds 1,000,000 bytes. If the engine uses tables, nothing has changed.',
+      "A row, an event, a result, or the total of one command's writes exceeds 1,000,000 bytes. If the engine uses tables, nothing has changed.",
     remedy: 'Split the work into several calls, and read long lists in pages.',
   },
   COTERIE_E_CALL_UNANSWERED: {
@@ -72,11 +76,12 @@ export const errors = declareErrors({
   COTERIE_E_CALL_UNAVAILABLE: {
     meaning:
       'A call hook that guards this node did not return and was stopped. The node accepts no calls without that hook.',
-    remedy: 'Send the call to another node. "coterie status" names the plugin that provides the hook. Fix or remove that plugin, and restart this node.',
+    remedy:
+      'Send the call to another node. "coterie status" names the plugin that provides the hook. Fix or remove that plugin, and restart this node.',
   },
   COTERIE_E_CLOCK_SKEW: {
     meaning:
-      'A node\'s system clock differs from the cluster\'s time, so the engines ignore that clock. The error also occurs if an engine\'s time differs from the clocks of most nodes because those clocks were wrong in the past.',
+      "A node's system clock differs from the cluster's time, so the engines ignore that clock. The error also occurs if an engine's time differs from the clocks of most nodes because those clocks were wrong in the past.",
     remedy:
       'Correct the node\'s clock, and run NTP on all nodes. "coterie clock ENGINE" shows the clocks. Add --reset to set the engine\'s time from these clocks.',
   },
@@ -87,14 +92,14 @@ export const errors = declareErrors({
   },
   COTERIE_E_SERVICE_VALUE: {
     meaning:
-      'An action uses a service that runs in the node\'s process, and a value cannot be passed between that process and the action\'s process. Examples of such values are a cursor and a method of a class instance.',
+      "An action uses a service that runs in the node's process, and a value cannot be passed between that process and the action's process. Examples of such values are a cursor and a method of a class instance.",
     remedy: 'Provide the service with "perProcess: true", or pass plain data.',
   },
   COTERIE_E_STATE_UNUSABLE: {
     meaning:
-      'An engine cannot serialise, read or migrate its state. Either the engine\'s code does not support the version of the state, or the state contains something other than plain data.',
+      "An engine cannot serialise, read or migrate its state. Either the engine's code does not support the version of the state, or the state contains something other than plain data.",
     remedy:
-      'Install a version of the engine that supports the state\'s version. Do not store functions or class instances in the state.',
+      "Install a version of the engine that supports the state's version. Do not store functions or class instances in the state.",
   },
   COTERIE_W_RESULT_FIELD: {
     meaning:
@@ -104,7 +109,7 @@ export const errors = declareErrors({
   },
   COTERIE_W_SERVICE_VALUE: {
     meaning:
-      'An action passed a value to a service that runs in the node\'s process, and the service receives only part of the value. For example, a class instance arrives without its class. In a test, the warning means that the call would behave differently or fail in production.',
+      "An action passed a value to a service that runs in the node's process, and the service receives only part of the value. For example, a class instance arrives without its class. In a test, the warning means that the call would behave differently or fail in production.",
     remedy:
       'Provide the service with "perProcess: true", or pass plain data and callbacks whose results the service awaits.',
   },

@@ -9,7 +9,7 @@ export const errors = declareErrors({
   COTERIE_E_SAM_SINGLETON: {
     meaning:
       'A supervised program is configured with "singleton: yes", but this node lacks the locks engine or the keeper. A singleton needs both.',
-    remedy: 'Install the component that the message names, or remove the program\'s section on this node.',
+    remedy: "Install the component that the message names, or remove the program's section on this node.",
   },
   COTERIE_W_SAM_FENCING: {
     meaning:

@@ -14,7 +14,7 @@ export const errors = declareErrors({
   },
   COTERIE_E_HTTP_USER_CHANGED: {
     meaning:
-      'The token or cookie of a remote client now identifies a different user. The previous user\'s watches, listeners and unanswered calls have therefore ended.',
+      "The token or cookie of a remote client now identifies a different user. The previous user's watches, listeners and unanswered calls have therefore ended.",
     remedy:
       'Subscribe again for the new user. For a command, the error\'s "mayHaveTakenEffect" property says whether the command may have run for the previous user.',
   },
@@ -35,13 +35,14 @@ export const errors = declareErrors({
   },
   COTERIE_W_HTTP_GRANT: {
     meaning:
-      'A token\'s list of permitted names contains a name that no request can match. The calls that this name was meant to allow receive status 403. The other names in the list still work.',
+      "A token's list of permitted names contains a name that no request can match. The calls that this name was meant to allow receive status 403. The other names in the list still work.",
     remedy:
       'Change the name to the form ENGINE.METHOD or ENGINE.events.EVENT, as listed in openapi.json. Wildcards are not supported.',
   },
   COTERIE_W_HTTP_CLEARTEXT: {
     meaning: 'Other machines can reach the HTTP port, and tokens and data travel without encryption.',
-    remedy: 'Set tls_cert_file and tls_key_file in the http section, unless the network or a proxy already encrypts the traffic.',
+    remedy:
+      'Set tls_cert_file and tls_key_file in the http section, unless the network or a proxy already encrypts the traffic.',
   },
   COTERIE_W_HTTP_START: {
     meaning:

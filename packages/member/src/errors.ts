@@ -3,7 +3,7 @@ import { declareErrors } from '@coterie/sdk';
 /** The errors of `join`; docs/reference/errors.md is generated from this table too. */
 export const errors = declareErrors({
   COTERIE_E_MEMBER_ENDED: {
-    meaning: 'This program\'s member has ended or could not start. The message gives the reason.',
+    meaning: "This program's member has ended or could not start. The message gives the reason.",
     remedy: 'Check the reason in the message. To rejoin the cluster, call join again.',
   },
   COTERIE_E_MEMBER_OPTIONS: {
@@ -12,7 +12,7 @@ export const errors = declareErrors({
   },
   COTERIE_E_MEMBER_BUNDLED: {
     meaning:
-      'A bundler has copied the member\'s code into the program\'s bundle. The member must run from its installed packages, because it loads its thread, its engines and their native parts from separate files.',
+      "A bundler has copied the member's code into the program's bundle. The member must run from its installed packages, because it loads its thread, its engines and their native parts from separate files.",
     remedy: 'Mark the packages of Coterie as external, and ship node_modules with the bundle.',
   },
   COTERIE_E_MEMBER_PLATFORM: {
@@ -26,7 +26,7 @@ export const errors = declareErrors({
   },
   COTERIE_W_MEMBER_KEY: {
     meaning:
-      'The member has no key, or its key is easy to guess. Anyone who can reach the member\'s port can join the cluster.',
+      "The member has no key, or its key is easy to guess. Anyone who can reach the member's port can join the cluster.",
     remedy:
       'Give all replicas the same random key, such as the output of "openssl rand -hex 32". On a trusted network, "key: false" turns the warning off.',
   },
@@ -48,25 +48,26 @@ export const errors = declareErrors({
   },
   COTERIE_W_MEMBER_SLOW: {
     meaning:
-      'A slow handler or a busy machine has delayed the member\'s thread. If the delays grow longer, the other replicas continue without this member.',
+      "A slow handler or a busy machine has delayed the member's thread. If the delays grow longer, the other replicas continue without this member.",
     remedy:
-      'If the message repeatedly lists one of your engines first, make that engine\'s commands faster. At the log level info, the log names the slow handler.',
+      "If the message repeatedly lists one of your engines first, make that engine's commands faster. At the log level info, the log names the slow handler.",
   },
   COTERIE_W_MEMBER_STALL: {
     meaning:
-      'The program\'s event loop was blocked for longer than stallTimeout, so the program\'s locks were released.',
+      "The program's event loop was blocked for longer than stallTimeout, so the program's locks were released.",
     remedy: 'Move long computations to a worker thread, or raise stallTimeout.',
   },
   COTERIE_W_MEMBER_THREAD: {
     meaning:
-      'Under Vitest or Jest, the member\'s thread could not load an engine. The node, its queries and its actions therefore run in the test\'s thread, and stallTimeout has no effect.',
+      "Under Vitest or Jest, the member's thread could not load an engine. The node, its queries and its actions therefore run in the test's thread, and stallTimeout has no effect.",
     remedy:
       "Set thread: 'program' in tests to turn the warning off. To test with threads, import the compiled engine.",
   },
   COTERIE_W_MEMBER_TOKEN: {
     meaning:
-      'The ring has formed again although its membership has not changed, and it contains a node that does not advertise its token timeout, such as a corosync node. That node\'s timeout may differ from this member\'s timeout.',
-    remedy: 'Configure every member with that node\'s token timeout, by passing settings: { totem: { token } } to join.',
+      "The ring has formed again although its membership has not changed, and it contains a node that does not advertise its token timeout, such as a corosync node. That node's timeout may differ from this member's timeout.",
+    remedy:
+      "Configure every member with that node's token timeout, by passing settings: { totem: { token } } to join.",
   },
   COTERIE_W_MEMBER_WAITING: {
     meaning:

@@ -54,7 +54,7 @@ export const catalogue: readonly Metric[] = [
   gauge(
     'coterie_config_version',
     [],
-    '`totem.config_version`, or 0; the same on all nodes',
+    'The value of `totem.config_version`, or 0 if it is not set; it should be the same on all nodes',
     ({ setting }, give) => give(Number(setting('totem.config_version'))),
   ),
   gauge(
@@ -67,7 +67,7 @@ export const catalogue: readonly Metric[] = [
   gauge(
     'coterie_ring_state',
     ['state'],
-    '1 for the present state: `operational`, or on the way to a new ring `gather`, `commit`, `recovery`',
+    '1 for the current state: `operational`, or `gather`, `commit` or `recovery` while a new ring forms',
     ({ observations }, give) => {
       for (const state of STATES) give(observations.state === state ? 1 : 0, state);
     },
@@ -81,7 +81,7 @@ export const catalogue: readonly Metric[] = [
       give(1, `${representative}`, `${sequence}`);
     },
   ),
-  gauge('coterie_quorate', [], '1: this partition has quorum', ({ observations }, give) =>
+  gauge('coterie_quorate', [], '1 if this partition has quorum', ({ observations }, give) =>
     give(observations.quorate ? 1 : 0),
   ),
   gauge(
@@ -114,13 +114,13 @@ export const catalogue: readonly Metric[] = [
   gauge(
     'coterie_synchronised',
     [],
-    '0: the nodes are synchronising, so clients have to wait',
+    '0 while the nodes are synchronising and clients have to wait; otherwise 1',
     ({ observations }, give) => give(observations.synchronised ? 1 : 0),
   ),
   gauge(
     'coterie_ring_stalled_seconds',
     [],
-    'Time without progress, once it has reached the token timeout; otherwise 0',
+    'Time for which the ring has made no progress; 0 until that time reaches the token timeout',
     ({ observations }, give) => give((observations.ringStall?.milliseconds ?? 0) / 1000),
   ),
   gauge(
@@ -134,7 +134,7 @@ export const catalogue: readonly Metric[] = [
   gauge(
     'coterie_node_sick',
     ['node_id', 'state'],
-    '1 for each node that is `quarantined`, or `flapping`: evicted three times in two minutes',
+    '1 for each node that is `quarantined` or `flapping` (evicted three times in two minutes)',
     ({ sick = [] }, give) => {
       for (const [nodeId, state] of sick) give(1, nodeId, state);
     },
@@ -142,7 +142,7 @@ export const catalogue: readonly Metric[] = [
   counter(
     'coterie_membership_changes_total',
     ['reason'],
-    'New rings, by the reason for which this node left the ring before',
+    'New rings, by the reason why this node left the previous ring',
     ({ changes }, give) => {
       for (const [reason, times] of changes) give(times, reason);
     },
@@ -173,7 +173,7 @@ export const catalogue: readonly Metric[] = [
   gauge(
     'coterie_gather_rounds',
     [],
-    'Attempts to form a ring since the last one that worked',
+    'Attempts to form a ring since the last successful attempt',
     ring('continuous_gather'),
   ),
   counter(
@@ -213,13 +213,13 @@ export const catalogue: readonly Metric[] = [
   gauge(
     'coterie_send_queue_free',
     [],
-    'Free space in the send queue, in packets; at 0, clients get backpressure',
+    'Free space in the send queue, in packets; at 0, the node applies backpressure to clients',
     (node, give) => give(count(node, 'stats.pg.msg_queue_avail')),
   ),
   gauge(
     'coterie_link_up',
     ['link', 'peer'],
-    '1: the link reaches the node with the id `peer`. A transport that reports no peers, such as udpu, has one series without a peer',
+    '1 if the link reaches the node with the id `peer`. A transport that reports no peers, such as udpu, publishes one series without a peer',
     ({ links }, give) => {
       for (const { link, up, peers } of links) {
         if (peers === undefined) give(up ? 1 : 0, `${link}`, '');
@@ -230,31 +230,31 @@ export const catalogue: readonly Metric[] = [
   gauge(
     'coterie_link_latency_seconds',
     ['link', 'peer'],
-    'Mean round-trip time of a link that is up; if the transport measures it, as knet does',
+    'Mean round-trip time of a link that is up. Present only if the transport measures it, as knet does',
     ofEachPath(({ latency }) => latency && latency / 1000),
   ),
   gauge(
     'coterie_link_min_latency_seconds',
     ['link', 'peer'],
-    'Shortest round-trip time of the last 8 seconds or 6 pings; follows a change faster than the mean; if the transport measures it, as knet does',
+    'Shortest round-trip time in the last 8 seconds or 6 pings, which reacts faster than the mean. Present only if the transport measures it, as knet does',
     ofEachPath(({ minLatency }) => minLatency && minLatency / 1000),
   ),
   gauge(
     'coterie_link_loss_ratio',
     ['link', 'peer'],
-    'Share of the recent pings that were lost; 0 unless the loss is sustained; if the transport measures it, as knet does',
+    'Fraction of the recent pings that were lost; 0 unless the loss is sustained. Present only if the transport measures it, as knet does',
     ofEachPath(({ latency, loss = 0 }) => (latency === undefined ? undefined : loss)),
   ),
   gauge(
     'coterie_link_mtu_bytes',
     ['link', 'peer'],
-    'Payload of a packet on the link, as in `coterie status`; packet loss can lower it; if the transport measures it, as knet does',
+    'Maximum payload of a packet on the link, as in `coterie status`; packet loss can lower it. Present only if the transport measures it, as knet does',
     ofEachPath(({ mtu }) => mtu),
   ),
   gauge(
     'coterie_broken_connection',
     ['from', 'to'],
-    'Always 1: the node with the id `to` does not hear the one with the id `from`. Absent while all connections work',
+    '1 if the node with the id `to` receives nothing from the node with the id `from`. Absent while all connections work',
     (node, give) => {
       for (const { nodeId: to } of node.nodelist.nodes)
         for (const from of node.setting(`runtime.ring.unheard.${to}`).split(' ').filter(Boolean))
@@ -294,7 +294,7 @@ export const catalogue: readonly Metric[] = [
   gauge(
     'coterie_engine_held',
     ['engine'],
-    '1: programs cannot use the engine now; `coterie status` says why',
+    '1 if programs cannot currently use the engine; `coterie status` says why',
     ({ engines }, give) => {
       for (const { name, serving } of engines) give(serving ? 0 : 1, name);
     },
@@ -302,7 +302,7 @@ export const catalogue: readonly Metric[] = [
   gauge(
     'coterie_engine_problem',
     ['engine', 'kind'],
-    '1: the replicated state of the engine needs an operator; `coterie status` says what to do',
+    "1 if the engine's replicated state needs an operator's attention; `coterie status` says what to do",
     ({ engines }, give) => {
       for (const { name, problems } of engines) for (const kind of new Set(problems)) give(1, name, kind);
     },
@@ -310,7 +310,7 @@ export const catalogue: readonly Metric[] = [
   gauge(
     'coterie_problem',
     ['source', 'kind'],
-    '1: an engine or another plugin is `full`, has `failing` or `stranded` work, or its `listener` is down; `coterie status` says more',
+    '1 if an engine or another plugin is `full`, has `failing` or `stranded` work, or its `listener` is down; `coterie status` gives details',
     ({ problems }, give) => {
       for (const [source, kind] of problems) give(1, source, kind);
     },
@@ -318,7 +318,7 @@ export const catalogue: readonly Metric[] = [
   counter(
     'coterie_refusals_total',
     ['source', 'limit'],
-    'Requests and connections that were refused for a limit; `coterie status` has the remedy',
+    'Requests and connections that were refused because a limit was reached; `coterie status` says what to do',
     ({ plugins }, give) => {
       for (const { plugin, name, value } of plugins) {
         const limit = REFUSALS.exec(name)?.[1];
@@ -329,7 +329,7 @@ export const catalogue: readonly Metric[] = [
   gauge(
     'coterie_program_state',
     ['program', 'state'],
-    '1: the program of the section `sam` is `running`, `standby`, `waiting for quorum`, `stopped` or `failed` on this node',
+    '1 for the current state of a program from the `sam` section on this node: `running`, `standby`, `waiting for quorum`, `stopped` or `failed`',
     ({ programs = [] }, give) => {
       for (const { name, state } of programs) give(1, name, state);
     },
@@ -346,7 +346,7 @@ export const catalogue: readonly Metric[] = [
   gauge(
     'coterie_ready',
     [],
-    '1: every replicated engine serves on this node, and no plugin makes it unready',
+    '1 if every replicated engine is serving on this node and no plugin marks the node as not ready',
     ({ engines, observations }, give) =>
       give(Number(!observations.unready?.length && engines.every(({ waiting }) => waiting === undefined))),
   ),
@@ -356,7 +356,7 @@ export const catalogue: readonly Metric[] = [
   counter(
     'coterie_clients_disconnected_total',
     ['reason'],
-    'Disconnects: the client has `left`, fell `behind` with its events, or the daemon has `closed` it',
+    'Disconnected clients, by reason: the client `left`, it fell `behind` with its events, or the daemon `closed` the connection',
     ({ observations }, give) => {
       for (const [reason, times] of Object.entries(observations.disconnected)) give(times, reason);
     },

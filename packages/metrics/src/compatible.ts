@@ -4,13 +4,13 @@ import { nodeName, type Reading } from './reading.js';
 
 /** The metrics of ha_cluster_exporter about corosync, for dashboards and alerts that use them. */
 export const compatible: readonly Metric[] = [
-  gauge('ha_cluster_corosync_quorate', [], '1: this partition has quorum', (node, give) =>
+  gauge('ha_cluster_corosync_quorate', [], '1 if this partition has quorum', (node, give) =>
     give(node.observations.quorate ? 1 : 0),
   ),
   gauge(
     'ha_cluster_corosync_quorum_votes',
     ['type'],
-    'Votes: `expected_votes`, `highest_expected`, `total_votes`, and those needed for `quorum`',
+    'Vote counts: `expected_votes`, `highest_expected`, `total_votes`, and `quorum` for the votes that quorum requires',
     ({ votes }, give) => {
       if (votes === undefined) return;
       give(votes.expected, 'expected_votes');
@@ -22,7 +22,7 @@ export const compatible: readonly Metric[] = [
   gauge(
     'ha_cluster_corosync_member_votes',
     ['node_id', 'node', 'local'],
-    'Votes of each node; those of a quorum device have node id 0',
+    'Votes of each node; a quorum device is listed with node id 0',
     (node, give) => {
       const { votes, nodelist } = node;
       for (const [nodeId, count] of votes?.members ?? [])
@@ -33,7 +33,7 @@ export const compatible: readonly Metric[] = [
   gauge(
     'ha_cluster_corosync_rings',
     ['ring_id', 'node_id', 'number', 'address'],
-    '1: the link works. 0: it is down, or does not reach a ring member',
+    '1 if the link works; 0 if it is down or does not reach a ring member',
     (node, give) => {
       const ring = formatRing(node.observations.view.ring);
       for (const link of node.links) {

@@ -67,20 +67,20 @@ export const engineCalls: readonly Metric[] = [
   counter(
     'coterie_commands_total',
     ['engine', 'command'],
-    'Commands of clients, and attempts of actions, that this node has run',
+    'Commands from clients and attempts of actions that this node has run',
     ofEachCall('count'),
   ),
   counter(
     'coterie_command_errors_total',
     ['engine', 'command'],
-    'Those of them that have failed',
+    'Commands from clients and attempts of actions that have failed on this node',
     ofEachCall('errors'),
   ),
   {
     type: 'histogram',
     name: 'coterie_command_duration_seconds',
     labels: ['engine', 'command'],
-    help: 'From the arrival of a command to its answer, or the time of an attempt',
+    help: "Time from the arrival of a command until its answer, or the duration of an action's attempt",
     each: (node) => calls(node).map(({ labels, numbers }) => [labels, durationsOf(numbers)]),
   },
   gauge('coterie_table_rows', ['engine', 'table'], 'Rows of an engine table', ({ plugins }, give) => {
@@ -92,19 +92,19 @@ export const engineCalls: readonly Metric[] = [
   gauge(
     'coterie_engine_data_bytes',
     ['engine'],
-    'What counts against `maxBytes` of an engine with tables',
+    'Size of the data that counts towards the `maxBytes` limit of an engine with tables',
     ofEachEngine('data.bytes'),
   ),
   gauge(
     'coterie_engine_data_limit_bytes',
     ['engine'],
-    'Its limit: `maxBytes`, or less if the smallest node lacks the memory',
+    "Limit for the engine's data: `maxBytes`, or less if the smallest node does not have enough memory",
     ofEachEngine('data.limit_bytes'),
   ),
   gauge(
     'coterie_engine_bookkeeping_bytes',
     ['engine', 'kind'],
-    'Idempotency keys with their answers (`key`), errors of failed work (`failure`), and clients (`caller`)',
+    'Memory used for idempotency keys and their results (`key`), errors of failed work (`failure`), and clients (`caller`)',
     ({ plugins }, give) => {
       for (const { plugin, name, value } of plugins) {
         const [, kind] = BOOKKEEPING.exec(name) ?? [];
@@ -115,7 +115,7 @@ export const engineCalls: readonly Metric[] = [
   gauge(
     'coterie_engine_key_limit_bytes',
     ['engine'],
-    'The room for idempotency keys',
+    'Limit for the memory that idempotency keys may use',
     ofEachEngine('data.key_limit_bytes'),
   ),
   gauge(
@@ -133,13 +133,13 @@ export const engineCalls: readonly Metric[] = [
   gauge(
     'coterie_oldest_due_job_seconds',
     ['engine', 'action'],
-    'How long the oldest of these jobs has been due',
+    'How long the oldest job that has not started has been due',
     ofEachBacklog('oldest_ms', 1000),
   ),
   gauge(
     'coterie_clock_error_seconds',
     ['engine', 'clock'],
-    "By how much a node's clock, or the `engine`'s time, is ahead of most clocks. Only present while it is wrong",
+    "How far a node's clock, or the time of the `engine`, is ahead of most clocks. Present only while it is wrong",
     ({ plugins }, give) => {
       for (const { plugin, name, value } of plugins) {
         const [, node = 'engine', direction] = CLOCK.exec(name) ?? [];

@@ -3,7 +3,7 @@ import { declareErrors } from '@coterie/sdk';
 export const errors = declareErrors({
   COTERIE_W_METRICS_ADDRESS: {
     meaning:
-      'This node\'s metrics cannot be scraped, because the daemon cannot listen on the address in the metrics section. The rest of the node works.',
+      "This node's metrics cannot be scraped, because the daemon cannot listen on the address in the metrics section. The rest of the node works.",
     remedy:
       'The daemon retries automatically. If another program uses the port, choose a different port in the "listen" setting, and run "coterie reload".',
   },

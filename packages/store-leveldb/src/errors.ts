@@ -9,7 +9,8 @@ export const errors = declareErrors({
   COTERIE_E_RESTORE: {
     meaning:
       'Nothing was restored. The possible causes are that a file is not a complete backup, that two files contain the same engine, or that the state folder is not empty or cannot be written.',
-    remedy: 'Stop the node, move its state folder aside, and specify a file that "coterie backup" has written.',
+    remedy:
+      'Stop the node, move its state folder aside, and specify a file that "coterie backup" has written.',
   },
 });
 

@@ -18,7 +18,8 @@ export const errors = declareErrors({
     remedy: 'Install the same version of both packages.',
   },
   COTERIE_E_KNET_SEALING: {
-    meaning: 'The environment variable COTERIE_KNET_SEALING is set to a value that is invalid or not supported on this machine.',
+    meaning:
+      'The environment variable COTERIE_KNET_SEALING is set to a value that is invalid or not supported on this machine.',
     remedy: 'Remove the variable, or set it to "node".',
   },
 });

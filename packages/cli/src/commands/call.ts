@@ -5,7 +5,7 @@ import { administering, definedEngine, textOf, usage } from '../engines/defined-
 export default class Call extends DaemonCommand {
   static override summary = 'Call a command or a query of an engine, and print the result';
   static override description =
-    'For engines made by defineEngine. An argument that is valid JSON is taken as such, and any other as a string: write \'"7"\' for the string 7. An integer that a double would round is refused. With --json, a Map becomes a list of pairs, a Set a list, a bigint a string, and bytes base64.';
+    'Works with engines that were created with defineEngine. Each argument is parsed as JSON if it is valid JSON, and is otherwise passed as a string. To pass the string 7, write \'"7"\'. The command refuses an integer that a JavaScript number cannot represent exactly. With --json, a Map in the result is printed as a list of pairs, a Set as a list, a bigint as a string, and bytes as base64.';
   static override usage =
     'call ENGINE METHOD [VALUES...] [--internal] [--node ID | --run-dir FOLDER] [--json]';
   static override examples = ['<%= config.bin %> call limiter take client-7 100 60000'];
@@ -16,7 +16,9 @@ export default class Call extends DaemonCommand {
     method: Args.string({ description: 'Name of a command or of a query', ignoreStdin: true }),
   };
   static override flags = {
-    internal: Flags.boolean({ summary: 'Run an internal command, as an administrator. The node logs it' }),
+    internal: Flags.boolean({
+      summary: 'Run an internal command as an administrator. The node logs the call',
+    }),
   };
 
   async run(): Promise<{ result: unknown }> {

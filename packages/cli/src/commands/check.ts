@@ -5,16 +5,16 @@ import { testkit } from '../testkit.js';
 export default class Check extends Command {
   static override summary = 'Check traces that coteried --trace has recorded';
   static override description =
-    'Merges the traces of the nodes of a cluster, and checks that the nodes agreed on each ring and delivered packets as extended virtual synchrony demands. Nodes without a trace are checked only through the traces of the others. Exit code 1: there are violations.';
+    "Merges the traces of a cluster's nodes. It checks that the nodes agreed on each ring, and that they delivered packets according to the rules of extended virtual synchrony. A node without a trace is checked only through the traces of the other nodes. The exit code is 1 if the command finds violations.";
   static override examples = ['<%= config.bin %> check node1.trace node2.trace node3.trace'];
   static override strict = false;
   static override enableJsonFlag = true;
   static override args = {
-    files: Args.string({ description: 'The traces: one or more files for each node', required: true }),
+    files: Args.string({ description: 'Trace files, one or more for each node', required: true }),
   };
   static override flags = {
     'at-rest': Flags.boolean({
-      summary: 'Also check that at the end all remaining nodes were idle on one ring',
+      summary: 'Also check that all remaining nodes were idle and in the same ring when the traces ended',
     }),
     window: Flags.integer({
       summary: 'Number of events to show with each violation',

@@ -6,14 +6,17 @@ import { inspecting } from '../engines/defined-engine.js';
 export default class Clock extends DaemonCommand {
   static override summary = "Compare an engine's time with the clocks of the nodes, or reset it to them";
   static override description =
-    'The time of an engine never goes back on its own, so it stays ahead after most clocks were wrong. Correct the clocks first. Without --reset, the command only says what a reset would do. Exit code 2: the reset was not made.';
+    "An engine's time never moves backwards automatically. If most clocks were once ahead, the engine's time therefore stays ahead until you reset it. Correct the clocks before you do so. Without --reset, the command only reports what a reset would do. The exit code is 2 if the reset was not made.";
   static override examples = ['<%= config.bin %> clock shop', '<%= config.bin %> clock shop --reset'];
   static override args = {
     engine: Args.string({ description: 'Name of the engine', required: true, ignoreStdin: true }),
   };
   static override flags = {
-    reset: Flags.boolean({ description: "Set the engine's time to the clocks; on a terminal it asks first" }),
-    yes: Flags.boolean({ char: 'y', description: 'Do not ask', dependsOn: ['reset'] }),
+    reset: Flags.boolean({
+      description:
+        "Set the engine's time from the clocks. On a terminal, the command asks for confirmation first",
+    }),
+    yes: Flags.boolean({ char: 'y', description: 'Do not ask for confirmation', dependsOn: ['reset'] }),
   };
 
   async run(): Promise<void> {

@@ -20,9 +20,9 @@ const LOG_LINES = 5;
 const RESTART_DELAY = 10_000;
 
 export default class Dev extends Command {
-  static override summary = 'Run a cluster on this machine and show it at work';
+  static override summary = 'Run a development cluster on this machine and show its activity';
   static override description =
-    "Each node is a daemon on 127.0.0.1, with the plugins of the project at or above the current folder, or without a project with those that came with this command. In the folder of a plugin, the daemons run that plugin. The sections of engines and services in the project's corosync.conf apply, except quorum, and sam only with --sam. With --watch, they run the engines that the modules of any other project define and export. The cluster stays up until Ctrl-C and leaves no process behind.";
+    "Each node is a daemon on 127.0.0.1. The daemons run the plugins of the project in or above the current folder. Outside a project, they run the plugins that come with this command, and in a plugin's folder they run that plugin. In any other project, --watch makes them run the engines that the project's modules define and export. The daemons use the sections for engines and services from the project's corosync.conf. They ignore the quorum section, and use the sam section only with --sam. The cluster runs until you press Ctrl-C, and leaves no processes behind.";
   static override examples = ['<%= config.bin %> dev', '<%= config.bin %> dev --watch my-engine'];
   static override args = {
     folder: Args.string({
@@ -31,12 +31,13 @@ export default class Dev extends Command {
   };
   static override flags = {
     watch: Flags.boolean({
-      summary: 'Rebuild and restart on each save, and show errors; installs missing dependencies',
+      summary:
+        'Install missing dependencies, then rebuild, restart and show any errors whenever you save a file',
       exclusive: ['exit-after-demo'],
     }),
     nodes: Flags.integer({ summary: 'Number of nodes', default: 3, min: 1, max: 16 }),
     'base-port': Flags.integer({
-      summary: 'Port of the first node; the other nodes get the next ports',
+      summary: 'Port of the first node; the other nodes use the following ports',
       min: 1,
       max: 65_500,
     }),
@@ -46,10 +47,11 @@ export default class Dev extends Command {
     links: Flags.integer({ summary: 'Number of links between two nodes', default: 1, min: 1, max: 8 }),
     encrypt: Flags.boolean({ summary: 'Encrypt the packets with a new key' }),
     sam: Flags.boolean({
-      summary: "Run the programs of the project's section sam: a singleton once, any other on each node",
+      summary:
+        "Run the programs in the project's sam section. A singleton runs on one node, and every other program runs on each node",
     }),
     demo: Flags.boolean({
-      summary: 'Show a process group and the loss of a node',
+      summary: 'Demonstrate a process group and the failure of a node',
       default: true,
       allowNo: true,
     }),

@@ -42,17 +42,18 @@ interface Result {
 export default class Doctor extends DaemonCommand {
   static override summary = 'Diagnose the plugins, configuration, machine and daemon, and suggest fixes';
   static override description =
-    'Checks the installed plugins, corosync.conf, the key, the state folder, this machine (MTU, multicast, socket buffers, shared memory, clock, firewall) and the daemon, and runs the checks that plugins bring. For a member, it checks the machine and the running node. Exit code 1: there are errors, such as a daemon that has died.';
+    'Checks the installed plugins, corosync.conf, the key, the state folder, the daemon and this machine (MTU, multicast, socket buffers, shared memory, clock and firewall). It also runs the checks that plugins provide. For a member, it checks the machine and the running node. The exit code is 1 if the command finds errors, such as a daemon that has died.';
   static override enableJsonFlag = true;
   static override flags = {
     config: Flags.string({
       char: 'c',
       summary:
-        'Configuration file; default: that of the project, of its development cluster, of the running daemon, or of this machine',
+        'Configuration file; default: the file of the project, its development cluster, the running daemon or this machine',
       helpValue: 'FILE',
     }),
     name: Flags.string({
-      summary: 'Node of the nodelist for which to check; default: the node with an address of this machine',
+      summary:
+        'Run the checks for this node of the nodelist; default: the node whose address belongs to this machine',
       helpValue: 'NODE',
     }),
     project: projectFlag(),

@@ -3,9 +3,9 @@ import { confirmed } from '../confirmed.js';
 import { TABLE_ARGS, administering } from '../engines/defined-engine.js';
 
 export default class DropTable extends DaemonCommand {
-  static override summary = 'Delete a table that no code declares any more, for good';
+  static override summary = "Permanently delete a table that the engine's code no longer declares";
   static override description =
-    'All nodes must run, with code that lacks the table. To keep its rows, export them first.';
+    "All nodes must be running, and none of them may run code that declares the table. To keep the table's rows, export them first.";
   static override examples = ['<%= config.bin %> drop-table shop carts'];
   static override args = TABLE_ARGS;
 

@@ -11,10 +11,10 @@ const STATISTICS = ['stats.', 'runtime.'];
 
 export default class Events extends DaemonCommand {
   static override summary = 'Print each event of the daemon as a line of JSON, until Ctrl-C';
-  static override description = `Each object has "at" (time) and "type":
-quorum    the members or the quorum changed: quorate, ring, members, joined, left
-database  a key changed that is not a statistic: kind (add, modify, delete), key, old, new
-shutdown  the daemon is asked to shut down: how. This command does not veto it`;
+  static override description = `Each object contains the time in "at", and one of these values in "type":
+quorum    the members or the quorum changed (fields: quorate, ring, members, joined, left)
+database  a key other than a statistic changed (fields: key, old, new, and kind: add, modify or delete)
+shutdown  the daemon is asked to shut down (field: how). This command does not veto it`;
   protected override readOnly = true;
 
   async run(): Promise<void> {

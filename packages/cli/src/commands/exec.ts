@@ -7,7 +7,7 @@ import { CoterieError } from '@coterie/sdk';
 export default class Exec extends DaemonCommand {
   static override summary = 'Run a program that talks to the chosen daemon';
   static override description =
-    'The program gets COTERIE_RUN_DIR, by which client libraries find the daemon. Exit code: that of the program; 127 if the program does not exist, 126 if it cannot run.';
+    "Sets COTERIE_RUN_DIR for the program, so that the client libraries find the daemon. The command exits with the program's exit code, with 127 if the program does not exist, or with 126 if it cannot be run.";
   static override usage = 'exec [--node ID | --run-dir FOLDER] -- PROGRAM [ARGUMENTS]';
   static override examples = ['<%= config.bin %> exec --node 2 -- node dist/example.js'];
   static override strict = false;

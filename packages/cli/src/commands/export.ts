@@ -9,7 +9,7 @@ import { TABLE_ARGS, administering, usage } from '../engines/defined-engine.js';
 export default class Export extends DaemonCommand {
   static override summary = 'Write the rows of a table as JSON Lines, from the cluster or from a backup';
   static override description =
-    'The rows are those of one moment, while the engine works. Each line is {"key": KEY, "row": ROW, "shape": N}, where N is the number of migrations that the row has had. What JSON lacks is written as {"$": TYPE, "v": VALUE}, with the types Date, bigint, number, undefined, Map, Set, Buffer and Uint8Array, and object for an object with a field "$".';
+    'Exports a consistent snapshot of the table while the engine keeps running. Each line has the form {"key": KEY, "row": ROW, "shape": N}, where N is the number of migrations that have been applied to the row. A value that JSON cannot represent is written as {"$": TYPE, "v": VALUE}. TYPE is Date, bigint, number, undefined, Map, Set, Buffer or Uint8Array. An object that itself contains a field named "$" is written with the type object.';
   static override examples = [
     'shop orders orders.jsonl',
     'shop orders | gzip > orders.jsonl.gz',
@@ -17,11 +17,12 @@ export default class Export extends DaemonCommand {
   ].map((words) => `<%= config.bin %> export ${words}`);
   static override args = {
     ...TABLE_ARGS,
-    file: Args.string({ description: 'A new file. Default: the standard output', ignoreStdin: true }),
+    file: Args.string({ description: 'File to create; default: standard output', ignoreStdin: true }),
   };
   static override flags = {
     backup: Flags.string({
-      summary: 'Read this file of "coterie backup", or - for the standard input. It needs no daemon',
+      summary:
+        'Read the rows from this backup file, or from standard input if FILE is -. No daemon is needed',
       helpValue: 'FILE',
     }),
   };

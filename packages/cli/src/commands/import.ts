@@ -10,9 +10,9 @@ import { TableImport } from '../data/table-import.js';
 import { TABLE_ARGS, administering, inspecting } from '../engines/defined-engine.js';
 
 export default class Import extends DaemonCommand {
-  static override summary = 'Add the rows of a file to a table, while the engine works';
+  static override summary = 'Add the rows from a file to a table while the engine is running';
   static override description =
-    'The file has objects {"key": KEY, "row": ROW}, as "coterie export" writes them: one after the other, or in one array. With --key, each object is a row, as other tools export them, and Extended JSON from mongoexport is converted. Rows with an earlier "shape" go through the migrations. They are written in many transactions, so after a fault or an interruption, run the same command again.';
+    'The file must contain objects of the form {"key": KEY, "row": ROW}, as "coterie export" writes them, either one after another or in a single array. To import data from other tools, use --key. Each object is then a row, and Extended JSON from mongoexport is converted. Rows with an earlier "shape" are migrated. The command writes the rows in many transactions, so if it fails or is interrupted, run the same command again.';
   static override examples = [
     'shop orders orders.jsonl --dry-run',
     'shop users users.jsonl --key _id',
@@ -21,18 +21,19 @@ export default class Import extends DaemonCommand {
   static override enableJsonFlag = true;
   static override args = {
     ...TABLE_ARGS,
-    file: Args.string({ description: 'Default: the standard input', ignoreStdin: true }),
+    file: Args.string({ description: 'File to read; default: standard input', ignoreStdin: true }),
   };
   static override flags = {
     key: Flags.string({
-      summary: 'Each object is a row, with its key in this field. Repeat it for a tuple',
+      summary:
+        'Treat each object as a row whose key is in this field. Repeat the flag for a key that consists of several fields',
       helpValue: 'FIELD',
       multiple: true,
       multipleNonGreedy: true,
     }),
     replace: Flags.boolean({ summary: 'Also overwrite rows that exist and differ', default: false }),
     'dry-run': Flags.boolean({
-      summary: 'Check all rows and count them, and change nothing',
+      summary: 'Check and count the rows without changing anything',
       default: false,
     }),
   };

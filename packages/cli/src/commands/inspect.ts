@@ -17,7 +17,7 @@ const MAX_PADDING = 50;
 
 export default class Inspect extends DaemonCommand {
   static override summary = 'Show the tables, rows, timers, backlog and failing actions of an engine';
-  static override description = `For engines with tables. It shows the copy of one node, also without quorum. A listing has the rows as they are stored, and a search has them in the shape of the node's code. ${VALUES_HELP} With --json, values are as in "coterie call".`;
+  static override description = `Works with engines that use tables. The command shows one node's copy of the data, even if that node has no quorum. A listing shows the rows as they are stored. A search shows them migrated to the shape that the node's code uses. ${VALUES_HELP} With --json, values are printed in the same way as by "coterie call".`;
   static override examples = [
     'shop',
     'shop orders --limit 10',
@@ -33,15 +33,18 @@ export default class Inspect extends DaemonCommand {
   static override flags = {
     key: Flags.string({ summary: 'Find the row with this key', exclusive: ['where'] }),
     where: Flags.string({
-      summary: 'Find rows by the first fields of an index',
+      summary: "Find rows by the values of an index's leading fields",
       helpValue: 'FIELD=VALUE',
       multiple: true,
       multipleNonGreedy: true,
     }),
     timers: Flags.boolean({ summary: 'List the scheduled commands and actions', exclusive: ['failing'] }),
     failing: Flags.boolean({ summary: 'List the actions whose last attempt has failed' }),
-    limit: Flags.integer({ summary: 'Items on a page', default: 50, min: 1, max: 1000 }),
-    after: Flags.string({ summary: 'Go on behind an earlier page', helpValue: 'CURSOR' }),
+    limit: Flags.integer({ summary: 'Number of items per page', default: 50, min: 1, max: 1000 }),
+    after: Flags.string({
+      summary: 'Continue after the page that returned this cursor',
+      helpValue: 'CURSOR',
+    }),
   };
   protected override readOnly = true;
 

@@ -11,7 +11,7 @@ const LONGEST = 4096;
 export default class Keygen extends Command {
   static override summary = 'Generate the key that encrypts the packets of a cluster';
   static override description =
-    'Only the owner can read the file. The command never overwrites a file. Keys of corosync-keygen work as well.';
+    "Only the file's owner can read the key. The command never overwrites a file. Keys that were generated with corosync-keygen also work.";
   static override enableJsonFlag = true;
   static override examples = ['<%= config.bin %> keygen', '<%= config.bin %> keygen ./authkey'];
   static override args = {

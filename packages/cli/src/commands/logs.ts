@@ -25,7 +25,7 @@ const colours: Partial<Record<Severity, (text: string) => string>> = {
 export default class Logs extends Command {
   static override summary = 'Show the recent log lines of all nodes, merged by time';
   static override description =
-    'The daemons keep their last lines in memory, whatever "logging" in corosync.conf does with them. So lines from before the start of a daemon are missing.';
+    "Each daemon keeps its most recent log lines in memory, regardless of the logging section in corosync.conf. The command reads only these lines, so it cannot show lines from before a daemon's last start.";
   static override enableJsonFlag = true;
   static override examples = [
     '<%= config.bin %> logs --follow',
@@ -35,7 +35,7 @@ export default class Logs extends Command {
     'run-dir': DaemonCommand.baseFlags['run-dir'],
     follow: Flags.boolean({ char: 'f', summary: 'Follow new lines until Ctrl-C' }),
     node: Flags.string({
-      summary: 'Only the lines of this node; can be repeated',
+      summary: 'Show only the lines from this node; can be repeated',
       helpValue: 'ID|NAME',
       multiple: true,
     }),

@@ -17,16 +17,18 @@ interface Shown {
 }
 
 export default class Plugins extends DaemonCommand {
-  static override summary = 'Show the plugins that the daemon runs, or those that are installed';
+  static override summary = 'Show the plugins that the daemon runs, or the plugins that are installed';
   static override description =
-    'With --installed, the command shows the plugins of the project at or above the current folder in start order, with their problems and what to do. It does not run them, so it knows their capabilities but not their tokens. --json also has their folders and import times. Exit code 1: a daemon would not start.';
+    "With --installed, the command lists the plugins of the project in or above the current folder in the order in which they start, together with any problems and how to fix them. It does not run the plugins, so it can show their capabilities but not their injection tokens. The output of --json also contains each plugin's folder and import time. The exit code is 1 if a daemon would not start.";
   static override usage = [
     'plugins [--node ID | --run-dir FOLDER] [--json]',
     'plugins --installed [--project FOLDER] [--json]',
   ];
   static override enableJsonFlag = true;
   static override flags = {
-    installed: Flags.boolean({ summary: 'Show the plugins of the project, not those of a daemon' }),
+    installed: Flags.boolean({
+      summary: 'Show the plugins that are installed in the project, instead of asking a daemon',
+    }),
     project: projectFlag({ dependsOn: ['installed'] }),
   };
   protected override readOnly = true;

@@ -35,11 +35,11 @@ const FOLDER = 'coterie-report';
 export default class Report extends DaemonCommand {
   static override summary = 'Collect diagnostics for a bug report into one archive, without keys and secrets';
   static override description =
-    'The file has the history of this node, those of the others and the logs of the nodes that respond, the configuration without secrets, the versions, and what "coterie doctor" and "coterie status" say. Review it before you share it: it has the names and addresses of your nodes.';
+    'The archive contains this node\'s history, the histories and logs of the nodes that respond, the configuration without its secrets, the version numbers, and the output of "coterie doctor" and "coterie status". Review the archive before you share it, because it contains the names and addresses of your nodes.';
   static override enableJsonFlag = true;
   static override examples = ['<%= config.bin %> report report.tar.gz'];
   static override args = {
-    file: Args.string({ description: 'The new file, a tar.gz', required: true }),
+    file: Args.string({ description: 'Archive to create, in tar.gz format', required: true }),
   };
   static override flags = {
     config: Flags.string({

@@ -6,7 +6,7 @@ import { TABLE_ARGS, administering, inspecting, usage } from '../engines/defined
 
 export default class SetRow extends DaemonCommand {
   static override summary = 'Replace a row of a table, in a transaction';
-  static override description = `Give the whole row, in the shape of the node's code. ${VALUES_HELP}`;
+  static override description = `Give the complete row, in the shape that the node's code uses. ${VALUES_HELP}`;
   static override examples = [`<%= config.bin %> set-row shop users 17 '{"email":"ada@example.org"}'`];
   static override args = {
     ...TABLE_ARGS,
@@ -14,7 +14,7 @@ export default class SetRow extends DaemonCommand {
     row: Args.string({ description: 'The new row', required: true, ignoreStdin: true }),
   };
   static override flags = {
-    create: Flags.boolean({ summary: 'Add the row if the table has none with this key', default: false }),
+    create: Flags.boolean({ summary: 'Add the row if no row with this key exists', default: false }),
   };
 
   async run(): Promise<void> {

@@ -9,7 +9,7 @@ const transports = ['udpu', 'knet'] as const;
 export default class Sim extends Command {
   static override summary = 'Run fault schedules on a simulated cluster, and look for violations';
   static override description =
-    'A random schedule (--seeds, or --from and --count) takes the cluster and its faults from a seed. The systematic schedules (--exhaustive) inject a fault at each event of small scenarios. Exit code 1: a schedule failed, or the campaign was interrupted.';
+    'A schedule describes a cluster and the faults that are injected into it. A random schedule (--seeds, or --from and --count) derives both from a seed. The systematic schedules (--exhaustive) run small scenarios, and inject a fault at each event. The exit code is 1 if a schedule failed or the run was interrupted.';
   static override usage = [
     'sim [--seeds FROM..TO | [--from SEED] [--count N]] [--exhaustive] [--results FILE] [--workers N] [--json]',
     'sim --replay SEED|NAME [--json]',
@@ -30,7 +30,8 @@ export default class Sim extends Command {
     }),
     exhaustive: Flags.boolean({ summary: 'Run the systematic schedules' }),
     transport: Flags.option({
-      summary: 'Run the schedules over this transport, with simulated sockets and faults of single links',
+      summary:
+        'Run the schedules over this transport, with simulated sockets and with faults on individual links',
       options: transports,
     })(),
     workers: Flags.integer({
@@ -40,7 +41,7 @@ export default class Sim extends Command {
       max: 256,
     }),
     results: Flags.string({
-      summary: 'Results file, from which the same command resumes an interrupted campaign',
+      summary: 'File in which results are saved, so that the same command can resume an interrupted run',
       helpValue: 'FILE',
     }),
     replay: Flags.string({
@@ -49,7 +50,7 @@ export default class Sim extends Command {
       exclusive: ['schedule', 'seeds', 'from', 'count', 'exhaustive', 'results', 'workers', 'transport'],
     }),
     schedule: Flags.string({
-      summary: 'Run the schedule of a file and print its trace',
+      summary: 'Run the schedule in this file and print its trace',
       helpValue: 'FILE',
       exclusive: ['replay', 'seeds', 'from', 'count', 'exhaustive', 'results', 'workers', 'transport'],
     }),

@@ -11,13 +11,13 @@ type Answer = Snapshot & { findings: Finding[] };
 
 export default class Status extends DaemonCommand {
   static override summary = 'Show the state of a node and its ring, problems first';
-  static override description = 'Exit code 2: the node is not quorate.';
+  static override description = 'The exit code is 2 if the node is not quorate.';
   static override enableJsonFlag = true;
   static override flags = {
     watch: Flags.boolean({
       char: 'w',
       summary:
-        'Show the state until Ctrl-C, with the latest membership changes; with --json a line at each change',
+        'Keep showing the state and the latest membership changes until Ctrl-C. With --json, print one line for each change',
     }),
   };
   protected override readOnly = true;

@@ -6,7 +6,7 @@ import { Top } from '../top/top.js';
 export default class TopCommand extends DaemonCommand {
   static override summary = 'Show the throughput of nodes and engines, until q or Ctrl-C';
   static override description =
-    'Keys: s sorts by name or puts the busiest first, p pauses, n shows the next node of a development cluster, q quits. RTT is the round-trip time; SLOW/s counts handlers that delay the token.';
+    'Press s to switch between sorting by name and by load, p to pause, n to show the next node of a development cluster, and q to quit. The column RTT shows the round-trip time, and SLOW/s counts the handlers that delay the token.';
   static override enableJsonFlag = true;
   static override flags = {
     interval: Flags.integer({

@@ -7,13 +7,17 @@ export abstract class ActionCommand extends DaemonCommand {
   static override args = {
     engine: Args.string({ description: 'Name of the engine', required: true, ignoreStdin: true }),
     timer: Args.string({
-      description: 'Its number in "coterie inspect ENGINE --failing" or "--timers"',
+      description:
+        'Number of the job or timer, as shown by "coterie inspect ENGINE" with --failing or --timers',
       ignoreStdin: true,
     }),
   };
   static override flags = {
-    all: Flags.boolean({ summary: 'All failed work', exclusive: ['name'] }),
-    name: Flags.string({ summary: 'All failed work with this name, or all of it if no member has its code' }),
+    all: Flags.boolean({ summary: 'Select all failed work', exclusive: ['name'] }),
+    name: Flags.string({
+      summary:
+        'Select all failed work with this name. If no ring member has code for this name, also select the work that has not failed',
+    }),
   };
 
   protected abstract readonly operation: 'retry' | 'drop';

@@ -2,11 +2,11 @@ import { askFor, generate, type Generated, type Kind, describe, type Choices } f
 import { Args, Command, Flags } from '@coterie/cli-kit';
 
 export const generatorArgs = {
-  name: Args.string({ description: 'Name of the npm package; prompted for if missing' }),
+  name: Args.string({ description: 'Name of the npm package; if you omit it, the command asks for it' }),
 };
 export const generatorFlags = {
   directory: Flags.string({
-    summary: 'Folder for the files; default: a folder with the name of the package',
+    summary: 'Folder in which to write the files; default: a folder named after the package',
     helpValue: 'FOLDER',
   }),
   yes: Flags.boolean({ char: 'y', summary: 'Do not prompt' }),

@@ -18,7 +18,8 @@ const EXIT_PLUGINS = 4;
 export const changeFlags = {
   project: projectFlag(),
   config: Flags.file({
-    summary: "Configuration to check the plugins with; default: the project's, or that of this machine",
+    summary:
+      "Configuration file against which the plugins are checked; default: the project's file, or else this machine's file",
     helpValue: 'FILE',
     exists: true,
   }),

@@ -9,7 +9,7 @@ export const errors = {
     remedy: 'Start coteried. If it is already running, set COTERIE_RUN_DIR to its run folder.',
   },
   COTERIE_E_CLIENT_ACCESS: {
-    meaning: 'This user does not have permission to open the daemon\'s client socket.',
+    meaning: "This user does not have permission to open the daemon's client socket.",
     remedy: 'Run the program as another user, or change the permissions of the run folder.',
   },
   COTERIE_E_CLIENT_CLOSED: {
@@ -32,7 +32,8 @@ export const errors = {
       'Use the same version of Coterie for the program and the daemon. Check that the socket belongs to coteried and not to another program.',
   },
   COTERIE_E_CLIENT_REFUSED: {
-    meaning: 'The daemon refused the connection. The message gives the reason as a name that begins with CS_ERR.',
+    meaning:
+      'The daemon refused the connection. The message gives the reason as a name that begins with CS_ERR.',
     remedy:
       'For CS_ERR_TRY_AGAIN, wait until the node has joined the ring. For CS_ERR_NOT_EXIST, install the engine. For CS_ERR_ACCESS, add the user who runs the program to a uidgid section of corosync.conf.',
   },
@@ -60,7 +61,8 @@ export const errors = {
     remedy: 'If the network between the nodes is trusted, add "crypto_cipher: none" to the totem section.',
   },
   COTERIE_E_CONFIG_CRYPTO_UNSUPPORTED: {
-    meaning: 'The configuration asks for encryption or authentication, but the selected transport supports neither.',
+    meaning:
+      'The configuration asks for encryption or authentication, but the selected transport supports neither.',
     remedy:
       'Set "transport: knet" in the totem section on every node. If the network between the nodes is trusted, you can instead turn off the setting that the message names.',
   },
@@ -77,7 +79,7 @@ export const errors = {
   COTERIE_E_CONFIG_LOCAL_NODE: {
     meaning: 'The daemon cannot tell which node of the nodelist it is.',
     remedy:
-      'Add this machine\'s name or one of its addresses to its node section, or start the daemon with --node ID.',
+      "Add this machine's name or one of its addresses to its node section, or start the daemon with --node ID.",
   },
   COTERIE_E_CONFIG_MISSING: {
     meaning: 'The configuration lacks a required setting.',
@@ -95,7 +97,7 @@ export const errors = {
   COTERIE_E_CONFIG_READ: {
     meaning: 'The daemon cannot read a configuration file.',
     remedy:
-      'Check that the file named in the message exists and that the daemon\'s user may read it. To use another file, start the daemon with -c FILE.',
+      "Check that the file named in the message exists and that the daemon's user may read it. To use another file, start the daemon with -c FILE.",
   },
   COTERIE_E_CONFIG_RELOAD_ADDRESS: {
     meaning:
@@ -104,20 +106,24 @@ export const errors = {
       'If the node has several links, change the address of one link at a time. Otherwise remove the node from the nodelist, reload, add it with its new address, and reload again.',
   },
   COTERIE_E_CONFIG_RELOAD_LOCAL: {
-    meaning: 'The new configuration would turn this daemon into a different node. The daemon keeps the old configuration.',
-    remedy: 'Restore the node\'s previous nodeid, or restart the daemon.',
+    meaning:
+      'The new configuration would turn this daemon into a different node. The daemon keeps the old configuration.',
+    remedy: "Restore the node's previous nodeid, or restart the daemon.",
   },
   COTERIE_E_CONFIG_SYNTAX: {
     meaning: 'The daemon does not understand a line of the configuration.',
-    remedy: 'Correct the line. A line must have the form "section {", "key: value" or "}", or be a comment that starts with #.',
+    remedy:
+      'Correct the line. A line must have the form "section {", "key: value" or "}", or be a comment that starts with #.',
   },
   COTERIE_E_CONFIG_TIMER: {
-    meaning: 'A timer or limit of the ring protocol is out of range, or it contradicts another timer or limit.',
+    meaning:
+      'A timer or limit of the ring protocol is out of range, or it contradicts another timer or limit.',
     remedy: 'Correct the setting that the message names, or remove it to use the default.',
   },
   COTERIE_E_CONFIG_TRANSPORT: {
     meaning: 'No installed plugin provides the transport that the configuration names.',
-    remedy: 'Install the plugin that provides the transport, or set totem.transport to an installed transport, such as udpu.',
+    remedy:
+      'Install the plugin that provides the transport, or set totem.transport to an installed transport, such as udpu.',
   },
   COTERIE_E_CONFIG_UNKNOWN_KEY: {
     meaning: 'A section of the configuration contains an unknown setting.',
@@ -152,7 +158,7 @@ export const errors = {
   },
   COTERIE_E_DEV_NODE: {
     meaning: 'A daemon of the development cluster stopped unexpectedly.',
-    remedy: 'Read the daemon\'s log. The message names the log file.',
+    remedy: "Read the daemon's log. The message names the log file.",
   },
   COTERIE_E_DEV_PORTS: {
     meaning: 'Other programs use the ports that the development cluster needs.',
@@ -164,14 +170,15 @@ export const errors = {
     remedy: 'Use that cluster, or stop it before you start another one.',
   },
   COTERIE_E_DEV_TIMEOUT: {
-    meaning: 'The development cluster did not reach the expected state in time. The message names that state.',
+    meaning:
+      'The development cluster did not reach the expected state in time. The message names that state.',
     remedy: 'Read the logs in .coterie/dev. If the machine was busy, try again.',
   },
   COTERIE_E_ENGINE_FAILED: {
     meaning:
       'An engine failed while it was handling an event that all nodes must handle in the same way. This engine is configured to stop the daemon after such a failure.',
     remedy:
-      'Find the engine\'s own error in the log, just before this error, and report it to the author of the engine.',
+      "Find the engine's own error in the log, just before this error, and report it to the author of the engine.",
   },
   COTERIE_E_GENERATE_EXISTS: {
     meaning: 'A file that the generator would write already exists. The generator wrote nothing.',
@@ -196,7 +203,7 @@ export const errors = {
       'Correct ring0_addr in the nodelist, or assign the address to the network interface of the RDMA device.',
   },
   COTERIE_E_IB_DEVICE: {
-    meaning: 'This node\'s ring0_addr does not belong to any RDMA device of this machine.',
+    meaning: "This node's ring0_addr does not belong to any RDMA device of this machine.",
     remedy:
       'Set ring0_addr to the address of an IPoIB interface, or of an Ethernet interface with a RoCE device. "rdma link" lists them. See docs/reference/infiniband.md.',
   },
@@ -241,7 +248,7 @@ export const errors = {
   },
   COTERIE_E_IB_RESOLVE: {
     meaning:
-      'This node\'s ring0_addr is a host name that does not resolve to an address of the IP version set in totem.ip_version.',
+      "This node's ring0_addr is a host name that does not resolve to an address of the IP version set in totem.ip_version.",
     remedy: 'Set ring0_addr to an IP address, add the name to /etc/hosts, or change totem.ip_version.',
   },
   COTERIE_E_INJECT_CONSTRUCTOR: {
@@ -274,11 +281,11 @@ export const errors = {
   },
   COTERIE_E_IPC_SOCKET: {
     meaning: 'The daemon could not open its client socket, or the socket was deleted.',
-    remedy: 'Check that the run folder named in the message exists and belongs to the daemon\'s user.',
+    remedy: "Check that the run folder named in the message exists and belongs to the daemon's user.",
   },
   COTERIE_E_LOG_FILE: {
     meaning: 'The daemon could not open its log file.',
-    remedy: 'Correct logging.logfile in corosync.conf, or change the permissions of the log file\'s folder.',
+    remedy: "Correct logging.logfile in corosync.conf, or change the permissions of the log file's folder.",
   },
   COTERIE_E_MANIFEST: {
     meaning: 'A plugin\'s manifest, which is the "coterie" key in its package.json, contains an error.',
@@ -315,7 +322,7 @@ export const errors = {
     remedy: 'Reinstall the plugin. If the error persists, report it to the author of the plugin.',
   },
   COTERIE_E_PLUGIN_MISMATCH: {
-    meaning: 'The manifest of a plugin does not match the plugin\'s code.',
+    meaning: "The manifest of a plugin does not match the plugin's code.",
     remedy:
       'Make the manifest in package.json agree with the code. The manifest\'s "services" must list the engines that are passed to definePlugin.',
   },
@@ -351,7 +358,8 @@ export const errors = {
   },
   COTERIE_E_PLUGIN_SDK_VERSION: {
     meaning: 'A plugin does not support the SDK version that this daemon provides.',
-    remedy: 'Install a version of the plugin that supports this SDK version, or install another version of the daemon.',
+    remedy:
+      'Install a version of the plugin that supports this SDK version, or install another version of the daemon.',
   },
   COTERIE_E_PLUGIN_TIMEOUT: {
     meaning: 'A plugin took too long to import, start or stop.',
@@ -375,10 +383,11 @@ export const errors = {
     meaning:
       'The configuration does not say how many votes the cluster has, or the total number of votes is too large.',
     remedy:
-      'Add a nodelist, or set quorum.expected_votes. Only the ratio between the nodes\' votes matters, so give each node a small number of votes.',
+      "Add a nodelist, or set quorum.expected_votes. Only the ratio between the nodes' votes matters, so give each node a small number of votes.",
   },
   COTERIE_E_QUORUM_PROVIDER: {
-    meaning: 'Either no installed engine implements the quorum provider that the configuration names, or two engines implement it.',
+    meaning:
+      'Either no installed engine implements the quorum provider that the configuration names, or two engines implement it.',
     remedy:
       'Set quorum.provider to corosync_votequorum, to corosync_ykd or to the provider of an installed plugin. If two plugins implement the same provider, remove one of them.',
   },
@@ -389,8 +398,10 @@ export const errors = {
       'Stop all nodes, delete the state file that the message names, and start the nodes again. If packets were forged, delete the state file on every node. Never delete a state file while other nodes are running, because the cluster could then use a ring number twice.',
   },
   COTERIE_E_SAM_CONFLICT: {
-    meaning: 'Two settings of supervised programs cannot be used together, or two programs have the same name.',
-    remedy: 'In the sam section of corosync.conf, change one of the two settings or names that the message mentions.',
+    meaning:
+      'Two settings of supervised programs cannot be used together, or two programs have the same name.',
+    remedy:
+      'In the sam section of corosync.conf, change one of the two settings or names that the message mentions.',
   },
   COTERIE_E_SAM_INTERVAL: {
     meaning: 'A program wants to report its health, but no interval is set for the reports.',
@@ -402,13 +413,12 @@ export const errors = {
   },
   COTERIE_E_SAM_REFUSED: {
     meaning: 'The supervisor refused a request of the program that it supervises.',
-    remedy: 'Correct the request. The message says whether it named a signal that does not exist or contained more than 1 MiB of data.',
+    remedy:
+      'Correct the request. The message says whether it named a signal that does not exist or contained more than 1 MiB of data.',
   },
   COTERIE_E_SDK_DUPLICATE: {
-    meaning:
-      'A plugin uses its own copy of the SDK, and that copy is incompatible with the daemon\'s SDK.',
-    remedy:
-      'Reinstall the plugin with "npm install --install-links", so that it uses the daemon\'s SDK.',
+    meaning: "A plugin uses its own copy of the SDK, and that copy is incompatible with the daemon's SDK.",
+    remedy: 'Reinstall the plugin with "npm install --install-links", so that it uses the daemon\'s SDK.',
   },
   COTERIE_E_SEND_TIMEOUT: {
     meaning: 'The cluster did not deliver a message to its process group in time.',
@@ -453,7 +463,8 @@ export const errors = {
       'Fix the cause that the message names. To use a port below 1024, the daemon needs the capability CAP_NET_BIND_SERVICE.',
   },
   COTERIE_E_UDP_MCASTADDR: {
-    meaning: 'The udp transport has no usable multicast or broadcast address, which it needs to send one packet to all nodes.',
+    meaning:
+      'The udp transport has no usable multicast or broadcast address, which it needs to send one packet to all nodes.',
     remedy:
       'Set totem.interface.mcastaddr to a multicast address of the same IP version as ring0_addr, or set totem.cluster_name. "broadcast: yes" works only with IPv4.',
   },
@@ -464,7 +475,7 @@ export const errors = {
   },
   COTERIE_E_UDP_RESOLVE: {
     meaning:
-      'This node\'s ring0_addr is a host name that does not resolve to an address of the IP version set in totem.ip_version.',
+      "This node's ring0_addr is a host name that does not resolve to an address of the IP version set in totem.ip_version.",
     remedy: 'Set ring0_addr to an IP address, add the name to /etc/hosts, or change totem.ip_version.',
   },
   COTERIE_E_UDP_SOCKETS: {
@@ -494,7 +505,7 @@ export const errors = {
   },
   COTERIE_W_ENGINE_HELD: {
     meaning:
-      'An engine is suspended on this node, so it receives no messages and serves no programs. Either the other nodes use a different version of the engine\'s messages, or the engine failed.',
+      "An engine is suspended on this node, so it receives no messages and serves no programs. Either the other nodes use a different version of the engine's messages, or the engine failed.",
     remedy:
       'If the message names versions, install a version of the engine that is compatible with the version on the other nodes. If the engine failed, look for its error in the log. Then restart the daemon, unless the log says that the engine is being restarted.',
   },
@@ -508,7 +519,7 @@ export const errors = {
     meaning:
       "Another daemon on this machine, coteried or corosync, already serves programs that use corosync's C libraries. This daemon does not serve them.",
     remedy:
-      'Stop the other daemon and restart this daemon, or run each daemon in its own network namespace. Programs that use Coterie\'s client socket are not affected.',
+      "Stop the other daemon and restart this daemon, or run each daemon in its own network namespace. Programs that use Coterie's client socket are not affected.",
   },
   COTERIE_W_QB_UNAVAILABLE: {
     meaning:

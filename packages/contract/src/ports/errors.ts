@@ -8,7 +8,8 @@ export const errors = declareErrors({
     remedy: 'Correct the argument that the message names.',
   },
   COTERIE_E_OWNER_ENDED: {
-    meaning: 'The owner of this work is ending. The owner is the engine, the service or the attempt of an action on whose behalf the work runs.',
+    meaning:
+      'The owner of this work is ending. The owner is the engine, the service or the attempt of an action on whose behalf the work runs.',
     remedy: 'Stop the work. After five seconds, its locks and other resources are released.',
   },
   COTERIE_E_STATE_FOREIGN: {
@@ -30,8 +31,9 @@ export const errors = declareErrors({
   },
   COTERIE_E_STATE_TOO_LARGE: {
     meaning:
-      'An engine\'s data, which this node reads from its disk or receives from the other nodes, does not fit into this node\'s memory. The engine stays suspended on this node and does not vote. Its files remain unchanged.',
-    remedy: 'Start the node with a larger heap (--max-old-space-size). If it runs in a container, raise the container\'s memory limit too.',
+      "An engine's data, which this node reads from its disk or receives from the other nodes, does not fit into this node's memory. The engine stays suspended on this node and does not vote. Its files remain unchanged.",
+    remedy:
+      "Start the node with a larger heap (--max-old-space-size). If it runs in a container, raise the container's memory limit too.",
   },
 });
 

@@ -8,15 +8,15 @@ import { projectOf } from './project.js';
 export const USAGE = `Usage: coteried [options]
 
   -f, --foreground       stay in the foreground
-  -c, --config FILE      configuration (default /etc/corosync/corosync.conf)
+  -c, --config FILE      configuration file (default /etc/corosync/corosync.conf)
   -t, --test             check the configuration and the plugins, and exit
-      --node ID|NAME     be this node of the nodelist, where the host does not tell
-      --run-dir DIR      client socket and pid file
-      --state-dir DIR    what must survive a restart
-      --trace FILE       append a line for each event of the ring, for coterie check
-      --project DIR      folder of the package.json that names the plugins
+      --node ID|NAME     run as this node of the nodelist, if the host does not identify it
+      --run-dir DIR      folder for the client socket and the pid file
+      --state-dir DIR    folder for the data that must survive a restart
+      --trace FILE       append each ring event to FILE, as input for "coterie check"
+      --project DIR      folder of the package.json that lists the plugins
   -v, --version          print the version and exit
-  -h, --help             print this and exit`;
+  -h, --help             print this help and exit`;
 
 export interface CommandLine extends Place {
   readonly action: 'run' | 'test' | 'version' | 'help';

@@ -35,7 +35,7 @@ export abstract class DatabaseCommand extends DaemonCommand {
     ...DaemonCommand.baseFlags,
     map: Flags.option({
       summary:
-        'Part of the database: icmap (all but the statistics), stats, or cluster (what all nodes share)',
+        'Part of the database: icmap (everything except the statistics), stats (the statistics), or cluster (the keys that all nodes share)',
       options: maps,
       default: 'icmap' as const,
     })(),

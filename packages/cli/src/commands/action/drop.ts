@@ -2,9 +2,9 @@ import { Flags } from '@coterie/cli-kit';
 import { ActionCommand } from '../../engines/action-command.js';
 
 export default class Drop extends ActionCommand {
-  static override summary = 'Delete jobs, or failed timers and cron runs, of an engine for good';
+  static override summary = "Permanently delete an engine's jobs, failed timers or failed cron runs";
   static override description =
-    'A number selects one job, whether it is waiting, running or has failed, or one failed timer. With a number or --pending, the signal of a running attempt aborts.';
+    'Give a number to select one failed timer, or one job that is waiting, running or has failed. If you delete a running job by its number or with --pending, the abort signal of its current attempt is triggered.';
   static override examples = ['17', '--all', '--name charge', '--name charge --pending'].map(
     (rest) => `<%= config.bin %> action drop shop ${rest}`,
   );

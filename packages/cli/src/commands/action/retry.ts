@@ -1,7 +1,7 @@
 import { ActionCommand } from '../../engines/action-command.js';
 
 export default class Retry extends ActionCommand {
-  static override summary = 'Run failed timers, cron runs or actions of an engine again now';
+  static override summary = "Retry an engine's failed timers, cron runs or actions now";
   static override examples = ['17', '--all', '--name charge'].map(
     (rest) => `<%= config.bin %> action retry shop ${rest}`,
   );

@@ -7,12 +7,15 @@ import { planOf, pluginProject } from '../../plugins/project.js';
 export default class ConfigApply extends DaemonCommand {
   static override summary = 'Check a corosync.conf on all nodes, and install it on all of them or on none';
   static override description =
-    'Shows the difference to the file of this node, raises totem.config_version, keeps the old file as corosync.conf.previous, and reloads. A node that is down gets the file when it returns. Exit code 1: the file was refused, or a node has not confirmed it.';
+    "Shows how the file differs from this node's current file. The command then increases totem.config_version, installs the file, keeps the old file as corosync.conf.previous, and reloads the configuration. A node that is down receives the file when it returns. The exit code is 1 if the file was refused or if a node did not confirm the installation.";
   static override enableJsonFlag = true;
   static override args = { file: Args.string({ description: 'The new file', required: true }) };
   static override flags = {
     'dry-run': Flags.boolean({ summary: 'Only check the file and show the difference' }),
-    force: Flags.boolean({ summary: 'Install it even without quorum, or if it would cost quorum' }),
+    force: Flags.boolean({
+      summary:
+        'Install the file even if the cluster has no quorum, or would lose quorum because of the change',
+    }),
     'override-owner': Flags.boolean({ summary: 'Write the file even where pcs or Proxmox VE manages it' }),
   };
 

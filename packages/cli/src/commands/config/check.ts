@@ -15,13 +15,15 @@ interface CheckResult {
 export default class ConfigCheck extends Command {
   static override summary = 'List all problems of a corosync.conf';
   static override description =
-    'Checks the file as "coteried -t" of this project would, and so runs the code of its plugins. A plugin whose own code throws or exits, as without its environment, is only a warning; one that cannot be loaded is an error. Exit code 1: the file or a plugin has errors.';
+    "Checks the file in the same way as this project's \"coteried -t\", which means that it runs the code of the project's plugins. A plugin that cannot be loaded is an error. If a plugin's own code throws or exits, for example because its environment variables are missing, the command only prints a warning. The exit code is 1 if the file or a plugin has errors.";
   static override enableJsonFlag = true;
-  static override args = { file: Args.string({ description: 'The file', required: true }) };
+  static override args = {
+    file: Args.string({ description: 'Configuration file to check', required: true }),
+  };
   static override flags = {
     node: Flags.string({
       summary:
-        'Node of the nodelist for which to check the file; default: the node with an address of this machine',
+        'Check the file for this node of the nodelist; default: the node whose address belongs to this machine',
       helpValue: 'NODE',
     }),
     project: projectFlag(),

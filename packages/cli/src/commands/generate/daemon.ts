@@ -5,7 +5,7 @@ import { GenerateCommand, generatorArgs, generatorFlags } from '../../generate/c
 export default class GenerateDaemon extends GenerateCommand {
   static override summary = 'Create the project of a daemon';
   static override description =
-    'Writes a project whose dependencies are the plugins of the daemon, with a corosync.conf, a cluster key and a systemd unit. It never overwrites a file.';
+    "Writes a project that lists the daemon's plugins as its dependencies, together with a corosync.conf, a cluster key and a systemd unit. The command never overwrites a file.";
   static override examples = ['<%= config.bin %> generate daemon my-daemon'];
   static override args = generatorArgs;
   static override flags = {

@@ -5,13 +5,14 @@ import { GenerateCommand, generatorArgs, generatorFlags } from '../../generate/c
 export default class GenerateEngine extends GenerateCommand {
   static override summary = 'Create an engine of your own';
   static override description =
-    'Writes a package with an engine in one file, and its tests on a simulated cluster. It builds, lints and passes its tests without changes. The command never overwrites a file.';
+    'Writes a package that contains an engine in a single file, and tests that run on a simulated cluster. The package builds, lints and passes its tests without changes. The command never overwrites a file.';
   static override examples = ['<%= config.bin %> generate engine my-engine --service 1027'];
   static override args = generatorArgs;
   static override flags = {
     ...generatorFlags,
     'low-level': Flags.boolean({
-      summary: 'Use decorators, fixed layouts and a client of its own, as programs in C need them',
+      summary:
+        'Generate an engine with decorators, fixed message layouts and its own client, as C programs require',
     }),
     service: Flags.integer({
       summary: 'Service number, 1024 to 65535; default: derived from the name',

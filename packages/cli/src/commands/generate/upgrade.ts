@@ -5,9 +5,9 @@ import { reviewUnitFiles, upgradeProject } from 'create-coterie';
 import { checkPackageJson } from '../../plugins/package-json.js';
 
 export default class GenerateUpgrade extends Command {
-  static override summary = 'Move a generated project to the release of this command';
+  static override summary = "Upgrade a generated project to this command's release of Coterie";
   static override description =
-    "Replaces Coterie's tarballs in vendor/ and their lines in package.json, and installs them. Other dependencies keep their locked versions. Run the command of the new release, and not that of the project.";
+    "Replaces Coterie's tarballs in vendor/, updates their entries in package.json, and installs them. Other dependencies keep their locked versions. Run the coterie command from the new release, not the command that is installed in the project.";
   static override examples = ['npx --package ./coterie-0.1.4.tgz <%= config.bin %> generate upgrade'];
   static override args = {
     folder: Args.string({ description: 'Folder of the project; default: the current project' }),

@@ -7,7 +7,7 @@ import { ChangeCommand, changeFlags } from '../../plugins/change-command.js';
 export default class AddPlugins extends ChangeCommand {
   static override summary = 'Install or upgrade plugins, and check them';
   static override description =
-    'Changes the project at or above the current folder, or /etc/coterie/plugins for the system package. Its package manager runs in a copy, which replaces the installation only if it passes the checks of "coteried -t". A project with the package coterie also gets aliases in vendor/, through which plugins import its SDK. Restart the node afterwards. Exit code 1: the installation has failed or a daemon would not start, and nothing has changed.';
+    'Changes the project in or above the current folder, or /etc/coterie/plugins if Coterie is installed as a system package. The command runs the package manager in a copy of the project, and the copy replaces the installation only if it passes the checks of "coteried -t". If the project depends on the coterie package, the command also writes aliases to vendor/, through which plugins import that package\'s SDK. Restart the node afterwards. The exit code is 1 if the installation failed or a daemon would not start. In that case, nothing has changed.';
   static override examples = [
     '<%= config.bin %> plugins add @acme/tracing',
     '<%= config.bin %> plugins add ./stock-0.1.0.tgz',
@@ -15,11 +15,17 @@ export default class AddPlugins extends ChangeCommand {
   ];
   static override strict = false;
   static override args = {
-    plugins: Args.string({ description: 'Names, with or without a version, or tarballs', required: true }),
+    plugins: Args.string({
+      description: 'Package names, with or without a version, or tarballs',
+      required: true,
+    }),
   };
   static override flags = {
     ...changeFlags,
-    replace: Flags.string({ summary: 'Plugin that the first added one replaces', helpValue: 'PACKAGE' }),
+    replace: Flags.string({
+      summary: 'Existing plugin that the first of the added plugins replaces',
+      helpValue: 'PACKAGE',
+    }),
   };
   protected readonly isRepair = false;
 

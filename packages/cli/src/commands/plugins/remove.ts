@@ -5,9 +5,9 @@ import { ChangeCommand, changeFlags } from '../../plugins/change-command.js';
 const STORE = '@coterie/store-leveldb';
 
 export default class RemovePlugins extends ChangeCommand {
-  static override summary = 'Remove plugins, and check the others';
+  static override summary = 'Remove plugins, and check the remaining plugins';
   static override description =
-    'Works like "plugins add", and also deletes the entries of "replace" and "providers" that choose these plugins. Their stored data stays. Restart the node afterwards. Exit code 1: nothing has changed, or the plugins had errors before and still have some.';
+    'Works like "plugins add". It also deletes the entries of "replace" and "providers" that select the removed plugins. The data that these plugins have stored is kept. Restart the node afterwards. The exit code is 1 if nothing was changed, or if the plugins already had errors and some errors remain.';
   static override examples = ['<%= config.bin %> plugins remove @acme/tracing'];
   static override strict = false;
   static override args = { plugins: Args.string({ description: 'Names of packages', required: true }) };

@@ -11,7 +11,7 @@ export default class Kill extends DaemonCommand {
   };
   static override flags = {
     reason: Flags.string({
-      summary: 'Reason for the log of that node, at most 255 bytes',
+      summary: 'Reason that the stopped node writes to its log, at most 255 bytes',
       default: 'asked to by an administrator',
     }),
   };

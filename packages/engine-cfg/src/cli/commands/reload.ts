@@ -3,8 +3,7 @@ import { CsError } from '@coterie/sdk';
 import { CfgClient, type ReloadResult } from '../../client.js';
 
 export default class Reload extends DaemonCommand {
-  static override summary =
-    'Reload corosync.conf on every node; if one file has an error, no node changes anything';
+  static override summary = "Reload corosync.conf on every node, unless any node's file contains an error";
   static override enableJsonFlag = true;
 
   async run(): Promise<ReloadResult> {

@@ -3,9 +3,9 @@ import { CsError } from '@coterie/sdk';
 import { CfgClient } from '../../client.js';
 
 export default class RotateKey extends DaemonCommand {
-  static override summary = 'Give all nodes a new key, while the cluster works';
+  static override summary = 'Give all nodes a new key while the cluster keeps running';
   static override description =
-    'All nodes must be in the ring. Each replaces its key file, and reloads corosync.conf. The command returns when the old key is refused.';
+    'All nodes must be in the ring. Each node replaces its key file and reloads corosync.conf. The command returns when the nodes no longer accept the old key.';
 
   async run(): Promise<void> {
     const { flags } = await this.parse(RotateKey);

@@ -8,7 +8,7 @@ interface GroupListing {
 
 export default class Groups extends DaemonCommand {
   static override summary = 'Show the process groups of the ring and their members';
-  static override description = 'A member is shown as its node id and process id, as in 2:4711.';
+  static override description = 'A group member is shown as its node id and process id, for example 2:4711.';
   static override enableJsonFlag = true;
   protected override readOnly = true;
 

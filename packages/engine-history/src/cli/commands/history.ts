@@ -22,7 +22,7 @@ interface Span {
 export default class History extends DaemonCommand {
   static override summary = "List the changes of a node's membership, quorum and links";
   static override description =
-    'Reads the files in the state folder, so the daemon need not run. "coterie why" explains a change.';
+    'Reads the files in the state folder, so the daemon does not need to be running. To find out why a change happened, use "coterie why".';
   static override enableJsonFlag = true;
   static override examples = [
     '<%= config.bin %> history --since 12h',
@@ -30,14 +30,17 @@ export default class History extends DaemonCommand {
     '<%= config.bin %> history ./copy',
   ];
   static override args = {
-    path: Args.string({ description: 'A copy of the state folder, or a file of it, of any node' }),
+    path: Args.string({ description: "A copy of any node's state folder, or one file from that folder" }),
   };
   static override flags = {
     all: Flags.boolean({
       summary: 'Ask the daemon for the histories of all nodes, and list them in one timeline',
     }),
-    since: timeFlag({ summary: 'Only what came later: "2026-12-24 02:00", or 90m, 12h, 3d ago' }),
-    until: timeFlag({ summary: 'Only what came earlier' }),
+    since: timeFlag({
+      summary:
+        'Show only changes after this time. Give a date and time such as "2026-12-24 02:00", or an age such as 90m, 12h or 3d',
+    }),
+    until: timeFlag({ summary: 'Show only changes before this time' }),
     'state-dir': stateDir,
   };
   protected override readOnly = true;

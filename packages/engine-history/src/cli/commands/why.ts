@@ -15,16 +15,16 @@ const MANY = 5;
 export default class Why extends DaemonCommand {
   static override summary = 'Explain why the membership changed';
   static override description =
-    'Explains the last change that this node has seen, and asks all nodes for their histories. If the daemon does not run, the command reads the state folder of this node. For nodes that cannot be asked, give copies of their state folders.';
+    "Explains the most recent membership change that this node has seen, using the histories of all nodes. If the daemon is not running, the command reads this node's state folder. For nodes that cannot be reached, pass copies of their state folders as arguments.";
   static override strict = false;
   static override enableJsonFlag = true;
   static override examples = ['<%= config.bin %> why', '<%= config.bin %> why ./node-2 ./node-3 --ring 1.2c'];
   static override args = {
-    files: Args.string({ description: 'Copies of the state folders of other nodes, or files of them' }),
+    files: Args.string({ description: "Copies of other nodes' state folders, or files from those folders" }),
   };
   static override flags = {
     ring: Flags.string({
-      summary: 'Explain the change that made this ring; "coterie history" names them',
+      summary: 'Explain the change that formed this ring; "coterie history" lists the rings',
       helpValue: 'RING',
     }),
     'state-dir': stateDir,

@@ -14,7 +14,7 @@ const POLL_INTERVAL_MS = 50;
 
 export default class Lock extends DaemonCommand {
   static override summary = 'Run a program while holding a cluster-wide lock';
-  static override description = `The program runs on one node at a time, or with --shared beside others that share the lock. It finds the fencing token of the lock in COTERIE_LOCK_FENCE. If the lock is lost, because this node is partitioned from the cluster or its daemon exits, the program and all processes that it has started get SIGTERM, and SIGKILL ${KILL_TIMEOUT / 1000} seconds later. If the daemon hangs, they get both signals before another node can get the lock. If this command is killed, they get SIGKILL before the lock is released. Exit code: that of the program; ${NOT_LOCKED} if it did not get the lock, 127 if the program does not exist, 126 if it cannot run.`;
+  static override description = `The program runs on only one node at a time. With --shared, it can run at the same time as other programs that share the lock. The environment variable COTERIE_LOCK_FENCE contains the lock's fencing token. The lock is lost if this node is partitioned from the cluster or its daemon exits. The program and all processes that it has started then receive SIGTERM, followed by SIGKILL ${KILL_TIMEOUT / 1000} seconds later. If the daemon hangs, they receive both signals before another node can acquire the lock. If this command is killed, they receive SIGKILL before the lock is released. The command exits with the program's exit code, with ${NOT_LOCKED} if it did not acquire the lock, with 127 if the program does not exist, or with 126 if it cannot be run.`;
   static override usage = 'lock NAME [FLAGS] -- PROGRAM [ARGUMENTS]';
   static override examples = [
     '<%= config.bin %> lock invoices -- ./print.sh',
@@ -35,7 +35,7 @@ export default class Lock extends DaemonCommand {
     }),
     'worker-delay': Flags.integer({
       summary:
-        'Time in which the program may end its workers after SIGTERM, SIGINT or SIGQUIT, before they get that signal too; 0 also sends them SIGHUP; default: no limit',
+        'Time that the program is given to stop its worker processes after SIGTERM, SIGINT or SIGQUIT, before they also receive that signal. With 0, the workers also receive SIGHUP; default: no limit',
       min: 0,
       helpValue: 'SECONDS',
     }),

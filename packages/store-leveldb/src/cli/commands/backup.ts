@@ -9,7 +9,7 @@ import { backup } from '../../client.js';
 export default class Backup extends DaemonCommand {
   static override summary = 'Write an online backup of the durable state of all engines to a file';
   static override description =
-    'Only the owner can read the file. The command never overwrites a file. A backup to the standard output passes through $TMPDIR.';
+    "Only the file's owner can read the backup. The command never overwrites a file. If you write the backup to standard output, it is first stored temporarily in $TMPDIR.";
   static override enableJsonFlag = true;
   static override examples = [
     '<%= config.bin %> backup monday.backup',
@@ -17,7 +17,7 @@ export default class Backup extends DaemonCommand {
   ];
   static override args = {
     file: Args.string({
-      description: 'The new file, or - for the standard output',
+      description: 'File to create, or - for standard output',
       required: true,
       ignoreStdin: true,
     }),

@@ -8,7 +8,7 @@ import { restore, type Restored, type RestoreOptions } from '../../index.js';
 export default class Restore extends Command {
   static override summary = 'Restore a backup into the empty state folder of a stopped node';
   static override description =
-    'For a new cluster that runs, use "coterie cluster restore". Otherwise stop all nodes, move their state folders aside, restore the same files on each of them, and start them. Several files must have different engines.';
+    'To restore into a new cluster that is already running, use "coterie cluster restore" instead. Otherwise stop all nodes, move their state folders aside, restore the same files on each node, and start the nodes again. If you give several files, no two of them may contain the same engine.';
   static override usage = 'restore FILES... FOLDER [--owner USER] [--json]';
   static override enableJsonFlag = true;
   static override strict = false;
@@ -23,14 +23,14 @@ export default class Restore extends Command {
       ignoreStdin: true,
     }),
     folder: Args.string({
-      description: 'The state folder, empty or missing',
+      description: 'The state folder, which must be empty or not yet exist',
       ignoreStdin: true,
     }),
   };
   static override flags = {
     owner: Flags.string({
       description:
-        'The user of the node, or UID:GID. Default for root: the owner of the folder, or else of its parent',
+        'User who runs the node, as a name or as UID:GID. Default when you run the command as root: the owner of the folder, or else the owner of its parent',
       helpValue: 'USER',
     }),
   };

@@ -13,7 +13,7 @@ const KEY_SIZE = 256;
 
 export default class Create extends Command {
   static override summary = 'Make this machine the first node of an encrypted cluster, and invite the others';
-  static override description = `Writes ${CONF} and a new key, starts the daemon, and prints a command for each other machine.`;
+  static override description = `Writes ${CONF} and a new key, and starts the daemon. It then prints one command for each of the other machines, which you run there to join the cluster.`;
   static override enableJsonFlag = true;
   static override examples = [
     '<%= config.bin %> cluster create',
@@ -21,13 +21,18 @@ export default class Create extends Command {
   ];
   static override flags = {
     name: Flags.string({ summary: 'Name of the cluster', default: 'coterie' }),
-    nodes: Flags.integer({ summary: 'Number of machines, with this one', default: 3, min: 1, max: 384 }),
+    nodes: Flags.integer({
+      summary: 'Number of machines, including this machine',
+      default: 3,
+      min: 1,
+      max: 384,
+    }),
     address: Flags.string({
-      summary: 'IP address of this node, once for each link; default: its only address',
+      summary: "IP address of this node; repeat the flag for each link; default: the machine's only address",
       multiple: true,
     }),
     force: Flags.boolean({
-      summary: 'Replace the configuration, key and state of this machine, and keep copies',
+      summary: "Replace this machine's configuration, key and state, and keep copies of the old files",
     }),
     ...invitationFlags,
   };

@@ -17,7 +17,7 @@ const TIMEOUT = 600_000;
 export default class Join extends Command {
   static override summary = 'Make this machine a node of the cluster that has invited it';
   static override description =
-    'Gets the configuration and the key over TLS, and starts the daemon. If the command is interrupted, repeat it.';
+    'Fetches the configuration and the key from the inviting node over TLS, and starts the daemon. If the command is interrupted, run it again.';
   static override usage = 'cluster join [TOKEN] [--address ADDRESS]... [--force] [--json]';
   static override enableJsonFlag = true;
   /** A token that was wrapped comes as several words. */
@@ -25,16 +25,19 @@ export default class Join extends Command {
   static override args = {
     token: Args.string({
       description:
-        'From "coterie cluster create" or "coterie cluster invite"; default: standard input, which other users cannot see',
+        'Token printed by "coterie cluster create" or "coterie cluster invite". If you omit it, the command reads it from standard input, where other users cannot see it',
       ignoreStdin: true,
     }),
   };
   static override flags = {
     address: Flags.string({
-      summary: 'IP address of this node, once for each link; default: the one that reaches the inviting node',
+      summary:
+        'IP address of this node; repeat the flag for each link; default: the address from which the inviting node is reached',
       multiple: true,
     }),
-    force: Flags.boolean({ summary: 'Replace the configuration and key of this machine, and keep copies' }),
+    force: Flags.boolean({
+      summary: "Replace this machine's configuration and key, and keep copies of the old files",
+    }),
   };
 
   async run(): Promise<{ node: number; file: string; service: string }> {

@@ -9,7 +9,7 @@ interface Removed {
 export default class Remove extends DaemonCommand {
   static override summary = 'Stop other nodes, and remove them from the configuration of all nodes';
   static override description =
-    'A node first loses its vote, so the others keep quorum and the replicated state. If the command is interrupted, repeat it.';
+    "The command first takes away a node's vote, so that the remaining nodes keep quorum and the replicated state. If the command is interrupted, run it again.";
   static override usage = 'cluster remove NODES... [--json] [--run-dir FOLDER] [--node ID]';
   static override enableJsonFlag = true;
   static override strict = false;

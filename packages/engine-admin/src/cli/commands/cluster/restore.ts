@@ -11,14 +11,15 @@ import { Service } from '../../cluster/service.js';
 export default class Restore extends Command {
   static override summary = 'Restore a backup into a new, empty cluster';
   static override description =
-    'Run it on one node, while all nodes are in the ring. It restarts the daemon of this node, and the others take over its state.';
+    'Run this command on one node while all nodes are in the ring. It restarts the daemon on that node, and the other nodes then adopt the restored state.';
   static override usage = 'cluster restore FILES... [--json]';
   static override enableJsonFlag = true;
   static override strict = false;
   static override examples = ['<%= config.bin %> cluster restore monday.backup'];
   static override args = {
     file: Args.string({
-      description: 'Files of "coterie backup" with different engines, or - for the standard input',
+      description:
+        'Files written by "coterie backup", or - for standard input. No two files may contain the same engine',
       required: true,
       ignoreStdin: true,
     }),

@@ -3,7 +3,7 @@ import { DatabaseCommand, explainRefusal, missing } from '../../database-command
 
 export default class DbDelete extends DatabaseCommand {
   static override summary = 'Delete a key of the database';
-  static override args = { key: Args.string({ description: 'The full key', required: true }) };
+  static override args = { key: Args.string({ description: 'Full name of the key', required: true }) };
   static override enableJsonFlag = true;
 
   async run(): Promise<{ key: string }> {

@@ -4,7 +4,7 @@ import { plainValue, showValue, type TypeName } from '../../value.js';
 
 export default class DbGet extends DatabaseCommand {
   static override summary = 'Print the value of a key of the database';
-  static override args = { key: Args.string({ description: 'The full key', required: true }) };
+  static override args = { key: Args.string({ description: 'Full name of the key', required: true }) };
   static override enableJsonFlag = true;
   protected override readonly onlyReads = true;
   protected override readOnly = true;

@@ -6,13 +6,13 @@ import { parseValue, plainValue, typeName, typeNames, type TypeName } from '../.
 export default class DbSet extends DatabaseCommand {
   static override summary = 'Set a key of the database';
   static override description =
-    'All nodes share the keys below "cluster."; the command returns when this node has the new value. Write integers as decimals or 0x..., and binaries as hexadecimal digits.';
+    'Keys that begin with "cluster." are shared by all nodes. The command returns when the new value has been applied on this node. Write integers in decimal or with the prefix 0x, and binary values as hexadecimal digits.';
   static override examples = [
     '<%= config.bin %> db set cluster.app.limit 250 --type u8',
     '<%= config.bin %> db set cluster.app.limit 200 --if 250',
   ];
   static override args = {
-    key: Args.string({ description: 'The full key', required: true }),
+    key: Args.string({ description: 'Full name of the key', required: true }),
     value: Args.string({ description: 'The new value', required: true }),
   };
   static override flags = {

@@ -14,7 +14,7 @@ import { CpgClient, type GroupEvent, type Process } from '../../../client/index.
 export default class CpgListen extends DaemonCommand {
   static override summary = 'Join a process group, and print its messages and members until Ctrl-C';
   static override description =
-    'Each line is a message after its sender, or a change of the members. A member is shown as its node id and process id, as in 2:4711.';
+    "Each line shows either a sender and its message, or a change in the group's membership. A group member is shown as its node id and process id, for example 2:4711.";
   static override examples = ['<%= config.bin %> cpg listen chat'];
   static override args = { group: Args.string({ description: 'Name of the group', required: true }) };
   static override flags = { times };

@@ -6,7 +6,7 @@ import { CpgClient, type Group } from '../../../client/index.js';
 export default class CpgSend extends DaemonCommand {
   static override summary = 'Join a process group, send it a message, and leave';
   static override description =
-    'Without MESSAGE, the command sends its standard input, byte for byte. It exits when the message has been delivered locally: then every member has it or will get it, in the same order.';
+    'If you omit MESSAGE, the command sends its standard input unchanged. The command exits when the message has been delivered on this node. At that point, every group member has received the message or will receive it, in the same order.';
   static override examples = [
     '<%= config.bin %> cpg send chat hello',
     '<%= config.bin %> cpg send chat <file',

@@ -5,7 +5,7 @@ import { nodeVotes } from '../../node-votes.js';
 
 export default class QuorumExplain extends DaemonCommand {
   static override summary = 'Explain why this node is quorate or not, and what would change that';
-  static override description = 'Exit code 2: the node is not quorate.';
+  static override description = 'The exit code is 2 if the node is not quorate.';
   static override enableJsonFlag = true;
   protected override readOnly = true;
 

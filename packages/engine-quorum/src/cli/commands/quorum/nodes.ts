@@ -4,7 +4,7 @@ import { nodeVotes, type NodeVotes } from '../../node-votes.js';
 
 export default class QuorumNodes extends DaemonCommand {
   static override summary = 'Show the votes of every node';
-  static override description = 'Exit code 2: the node is not quorate.';
+  static override description = 'The exit code is 2 if the node is not quorate.';
   static override enableJsonFlag = true;
   protected override readOnly = true;
 

@@ -3,7 +3,7 @@ import { readRing, type RingStatus } from '../../read-ring.js';
 
 export default class QuorumStatus extends DaemonCommand {
   static override summary = 'Show whether this node is quorate, and the votes';
-  static override description = 'Exit code 2: the node is not quorate.';
+  static override description = 'The exit code is 2 if the node is not quorate.';
   static override enableJsonFlag = true;
   protected override readOnly = true;
 

@@ -10,7 +10,7 @@ type Listing = Omit<ProgramEntry, 'pollPeriod' | 'lastUpdated'> & {
 export default class SamList extends DaemonCommand {
   static override summary = 'Show the supervised programs of a node';
   static override description =
-    'The list has the programs of the sam section in corosync.conf, those of "coterie sam run", and those that use the client library or libsam.';
+    'Lists the programs in the sam section of corosync.conf, the programs started with "coterie sam run", and the programs that use the client library or libsam.';
   static override enableJsonFlag = true;
   protected override readOnly = true;
 

@@ -4,7 +4,7 @@ import { SamClient } from '../../../client/index.js';
 import { ID_ARGS, MAX_ID } from '../../program-id.js';
 
 export default class SamRestart extends DaemonCommand {
-  static override summary = "Stop a program of the daemon's configuration, and start it again";
+  static override summary = 'Stop a program that is configured in corosync.conf, and start it again';
   static override args = ID_ARGS;
 
   async run(): Promise<void> {

@@ -9,14 +9,14 @@ const milliseconds = (summary: string, fallback: number, min = 0) =>
 export default class SamRun extends DaemonCommand {
   static override summary = 'Run a program, and restart it when it fails';
   static override description =
-    'A program fails if it exits with an exit code other than 0 or, with --health pipe, if it writes nothing to descriptor 3 for too long. Exit code: that of the last run; 127 if the program does not exist, 126 if it cannot run. Ctrl-C ends the program and all processes that it has started.';
+    "A program counts as failed if it exits with a code other than 0. With --health pipe, it also counts as failed if it writes nothing to file descriptor 3 within the heartbeat timeout. Ctrl-C stops the program and all processes that it has started. The command exits with the exit code of the program's last run, with 127 if the program does not exist, or with 126 if it cannot be run.";
   static override usage = 'sam run [FLAGS] -- PROGRAM [ARGUMENTS]';
   static override examples = ['<%= config.bin %> sam run --requires-quorum -- /usr/bin/myserver --port 80'];
   static override strict = false;
   static override flags = {
-    name: Flags.string({ summary: 'Name of the program in "coterie sam list"; default: that of its file' }),
+    name: Flags.string({ summary: 'Name of the program in "coterie sam list"; default: its file name' }),
     policy: Flags.option({ options: ['restart', 'quit', 'always'] as const, default: 'restart' as const })({
-      summary: 'What to do after a failure; always also restarts after the exit code 0',
+      summary: 'What to do after a failure. The value "always" also restarts the program after exit code 0',
     }),
     'requires-quorum': Flags.boolean({ summary: 'Run the program only while this node is quorate' }),
     health: Flags.option({ options: ['exit', 'pipe'] as const, default: 'exit' as const })({
@@ -27,9 +27,13 @@ export default class SamRun extends DaemonCommand {
       summary: 'Signal for a graceful shutdown',
       default: defaultTerms.warnSignal,
     }),
-    'kill-timeout': milliseconds('Grace period between that signal and SIGKILL', defaultTerms.killTimeout),
+    'kill-timeout': milliseconds(
+      'Grace period between the signal of --warn-signal and SIGKILL',
+      defaultTerms.killTimeout,
+    ),
     'worker-delay': Flags.integer({
-      summary: 'Time before workers get that signal too; default: 80 % of the grace period',
+      summary:
+        "Time before the program's worker processes also receive the signal of --warn-signal; default: 80 % of the grace period",
       min: 0,
       helpValue: 'MS',
     }),

@@ -4,7 +4,7 @@ import { SamClient } from '../../../client/index.js';
 import { ID_ARGS, MAX_ID } from '../../program-id.js';
 
 export default class SamStart extends DaemonCommand {
-  static override summary = "Start a program of the daemon's configuration that has stopped";
+  static override summary = 'Start a stopped program that is configured in corosync.conf';
   static override args = ID_ARGS;
 
   async run(): Promise<void> {

@@ -7,7 +7,7 @@ export default class SamStop extends DaemonCommand {
   static override summary =
     'Stop a supervised program and all processes that it has started, and wait until they have exited';
   static override description =
-    'A program of the configuration starts again with the daemon. A singleton moves to a node on which it is not stopped. A program that has already failed is only removed from the list. This command cannot stop programs that use libsam.';
+    'A program that is configured in corosync.conf starts again when the daemon restarts. A singleton moves to a node on which it has not been stopped. If the program has already failed, the command only removes it from the list. This command cannot stop programs that use libsam.';
   static override args = ID_ARGS;
 
   async run(): Promise<void> {
