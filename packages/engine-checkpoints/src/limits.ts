@@ -6,7 +6,7 @@ export const RESPONSE_LIMITS: readonly ResponseLimit[] = [
     name: 'space',
     error: CsError.NO_SPACE,
     what: 'A change of a shared table was refused: the table, the memory for all tables, or the disks are full.',
-    hint: 'Delete entries, or raise the limits of the table or "memory" in the section checkpoints.',
+    hint: 'Delete entries, raise the table\'s limits, or raise "memory" in the checkpoints section.',
   },
   {
     name: 'value_size',
@@ -18,12 +18,12 @@ export const RESPONSE_LIMITS: readonly ResponseLimit[] = [
     name: 'name_size',
     error: CsError.NAME_TOO_LONG,
     what: `A name or key of a shared table was too long: they have at most ${MAX_NAME} and ${MAX_KEY} bytes.`,
-    hint: 'Shorten it. The table may have a lower limit for keys.',
+    hint: 'Shorten the name or key. The table may set a lower limit for its keys.',
   },
   {
     name: 'lists',
     error: CsError.NO_RESOURCES,
     what: 'A program has too many open listings of shared tables.',
-    hint: 'Make it finish or end each listing.',
+    hint: 'Make the program finish or close each listing.',
   },
 ];

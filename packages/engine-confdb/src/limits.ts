@@ -5,7 +5,7 @@ export const RESPONSE_LIMITS: readonly ResponseLimit[] = [
     name: 'handles',
     error: CsError.NO_RESOURCES,
     what: 'A program has too many open iterators, searches or trackers of the database.',
-    hint: 'Make it close those that it no longer needs.',
+    hint: 'Make the program close the handles that it no longer needs.',
   },
 ];
 

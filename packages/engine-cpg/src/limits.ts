@@ -15,13 +15,13 @@ export const RESPONSE_LIMITS: readonly ResponseLimit[] = [
     error: CsError.NO_RESOURCES,
     response: ClientResponse.ITERATION_INITIALIZE,
     what: 'A program has too many open iterations over process groups.',
-    hint: 'Make it finalise each iteration.',
+    hint: 'Make the program finalise each iteration.',
   },
   {
     name: 'message_size',
     error: CsError.TOO_BIG,
     what: `A zero-copy message of over ${MAX_MESSAGE} bytes was refused.`,
-    hint: 'Send it with cpg_mcast_joined.',
+    hint: 'Send the message with cpg_mcast_joined.',
   },
   {
     name: 'name_size',

@@ -7,7 +7,7 @@ export const RESPONSE_LIMITS: readonly ResponseLimit[] = [
     error: CsError.NO_RESOURCES,
     response: LockRequest.claim,
     what: `A lock was refused: a program may hold or wait for ${MOST_OF_A_PROGRAM}, and the cluster for ${MOST_CLAIMS}.`,
-    hint: 'Release locks sooner, or use coarser ones.',
+    hint: 'Release locks sooner, or use fewer locks that each protect more data.',
   },
   {
     name: 'watches',

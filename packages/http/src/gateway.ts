@@ -106,7 +106,7 @@ export class Gateway {
     this.origins = new Origins(origins);
     this.authenticator = new Authenticator(credentials, this.origins, warn);
     this.grants = new Grants(this.authenticator);
-    const hint = 'Known keys stay valid for 24 hours. Check the issuer, and the network to it.';
+    const hint = 'Known keys stay valid for 24 hours. Check the issuer and the network connection to it.';
     this.stopReporting = onKeyOutage((outage) => {
       if (outage !== undefined) warn(`COTERIE_W_HTTP_KEYS: ${oneLine(outage)}`);
       report?.(outage === undefined ? undefined : { what: `HTTP: ${oneLine(outage)}.`, hint });

@@ -11,9 +11,10 @@ import {
 
 const BATCH_MS = 1000;
 const MORE_MEMORY =
-  'Give the node more memory, or raise "memory" in the section http or in the options of member.http.';
+  'Give the node more memory, or raise "memory" in the http section or in the options of member.http.';
 const MORE_NODES = 'Spread the clients over more nodes.';
-const ONE_USER = 'Other users are served. Make the client hold less at a time.';
+const ONE_USER =
+  "Other users are not affected. Make this user's client keep fewer calls, streams or subscriptions open at a time.";
 
 export const BODY_SIZE: Limit = {
   name: 'body_size',
@@ -50,7 +51,7 @@ export function connectionLimit(connections: number): Limit {
   return {
     name: 'connections',
     what: `A connection was closed, because the node takes ${connections}.`,
-    hint: 'Raise the limit of open files, and the memory of the node or "memory" in the section http. Or add nodes.',
+    hint: 'Raise the limit on open files, and either give the node more memory or raise "memory" in the http section. Alternatively, add nodes.',
   };
 }
 

@@ -105,7 +105,7 @@ export class MetricsFrontEnd implements FrontEnd {
   private setFault(fault: string | undefined): void {
     this.fault = fault;
     const hint =
-      'Free the address, or change "listen" in the section metrics. The node tries again by itself.';
+      'Free the address, or change "listen" in the metrics section. The node retries automatically.';
     reportProblem(
       this.ports.database,
       'metrics',

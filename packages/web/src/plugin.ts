@@ -10,7 +10,7 @@ if (choice !== 'yes' && choice !== 'no')
 
 const FORGOTTEN = {
   what: 'The engine web has durable data in the state folder, but COTERIE_WEB_DURABLE is not set to yes.',
-  hint: 'Start the daemon with COTERIE_WEB_DURABLE=yes, and put that into its unit.',
+  hint: 'Start the daemon with COTERIE_WEB_DURABLE=yes, and set that variable in its systemd unit.',
 };
 
 /** The executive suspends an engine whose store would be ignored, and cannot know of the variable. */

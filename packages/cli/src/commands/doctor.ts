@@ -171,7 +171,8 @@ function whyUnread(error: CoterieError, runDir: string): Finding {
   const { code, message } = error;
   const what = `${message} [${code}]`;
   const warning = (hint: string): Finding => ({ severity: 'warning', what, hint });
-  if (lacksPlugin(error)) return warning('Install it, and this command examines the running daemon too.');
+  if (lacksPlugin(error))
+    return warning('Install that plugin so that this command can also examine the running daemon.');
   if (OF_A_RUNNING_DAEMON.includes(code)) return { severity: 'error', what, hint: remedyOf(code) };
   if (code !== 'COTERIE_E_CLIENT_ABSENT') return warning(remedyOf(code));
   return checkDeadDaemon(runDir, unitOf(runDir), thisMachine) ?? warning('Start coteried on this machine.');

@@ -27,7 +27,7 @@ export function checkAddons(plugins: readonly PluginStatus[], machine: Machine):
     .map(({ packageName, directory }) => ({
       severity: 'warning',
       what: `${packageName} has no native addon for ${machine.platform} in ${directory}.`,
-      hint: `Its README says what is missing without it. To build it, run: npm --prefix ${directory} run build:native`,
+      hint: `The package's README says which features need the addon. To build the addon, run: npm --prefix ${directory} run build:native`,
     }));
 }
 
@@ -68,7 +68,7 @@ export function checkBuffers(machine: Machine): Finding[] {
     if (!(limit > 0) || limit >= SOCKET_BUFFER) return [];
     return oneWarning(
       `net.core.${name} limits socket buffers to ${limit} bytes, so packets are lost under load.`,
-      `sysctl -w net.core.${name}=${SOCKET_BUFFER} raises the limit until the next boot, a line in /etc/sysctl.d permanently. A daemon with CAP_NET_ADMIN does not need that.`,
+      `To raise the limit until the next boot, run "sysctl -w net.core.${name}=${SOCKET_BUFFER}". To make the change permanent, add the setting to a file in /etc/sysctl.d. A daemon with CAP_NET_ADMIN does not need this.`,
     );
   });
 }
@@ -78,7 +78,7 @@ export function checkSharedMemory(machine: Machine): Finding[] {
   if (free === undefined || free >= SHARED_MEMORY) return [];
   return oneError(
     `/dev/shm is full (${free} bytes are free): programs that use corosync's libraries, such as Pacemaker, cannot connect.`,
-    'Delete what fills it ("du -sh /dev/shm/*"), or enlarge it: mount -o remount,size=1G /dev/shm',
+    'Find the large files with "du -sh /dev/shm/*" and delete them, or enlarge /dev/shm with: mount -o remount,size=1G /dev/shm',
   );
 }
 
@@ -87,7 +87,7 @@ export function checkLockedCode(failure: string | undefined): Finding[] {
   if (failure === undefined) return [];
   return oneWarning(
     `The daemon has not locked its code in memory (${failure}): when memory is short it waits for the disk, and may be evicted.`,
-    'Set LimitMEMLOCK=infinity in its unit, or give it CAP_IPC_LOCK (Docker: --cap-add IPC_LOCK), and restart it.',
+    'Set LimitMEMLOCK=infinity in the systemd unit, or give the daemon CAP_IPC_LOCK (Docker: --cap-add IPC_LOCK). Then restart the daemon.',
   );
 }
 
@@ -96,7 +96,7 @@ export function checkRealtime(refusal: string | undefined): Finding[] {
   if (refusal === undefined) return [];
   return oneWarning(
     `The daemon has no real-time priority (${refusal}): on a busy host it delays the token, and may be evicted. [COTERIE_W_REALTIME]`,
-    'Set LimitRTPRIO=2 in its unit, or give it CAP_SYS_NICE (Docker: --cap-add SYS_NICE), and restart it. If its cgroup has no real-time budget, set system.move_to_root_cgroup.',
+    'Set LimitRTPRIO=2 in the systemd unit, or give the daemon CAP_SYS_NICE (Docker: --cap-add SYS_NICE). Then restart the daemon. If its cgroup has no real-time budget, set system.move_to_root_cgroup.',
   );
 }
 

@@ -32,7 +32,7 @@ export async function checkClusterPlugins(
   const incomplete: Finding = {
     severity: 'warning',
     what: `The comparison of plugins leaves out ${namedNodes(unknown)}: ${why}.`,
-    hint: 'Run "coterie plugins" there. A node answers only if it runs @coterie/engine-history.',
+    hint: 'Run "coterie plugins" on each of these nodes. A node answers only if it runs @coterie/engine-history.',
   };
   return [...missingPlugins(known), ...(unknown.length > 0 ? [incomplete] : [])];
 }
@@ -50,7 +50,7 @@ export function missingPlugins(nodes: ReadonlyMap<NodeId, Plugins>): Finding[] {
     if (lacking.length === 0) return [];
     return oneWarning(
       `The plugin ${name} (${packageName}) is missing on ${namedNodes(lacking)}, but runs on ${namedNodes(having)}.`,
-      'Unless that is intended, install it there and restart. A call hook guards only the nodes that run it.',
+      'Unless this is intended, install the plugin where it is missing and restart those nodes. A call hook guards only the nodes that run it.',
     );
   });
 }

@@ -46,7 +46,7 @@ function shared(device: string, links: readonly number[]): Finding[] {
   if (links.length < 2 || device === 'lo') return [];
   return oneWarning(
     `Links ${links.join(', ')} use the same interface, ${device}: if it fails, all of them fail.`,
-    'Give each link a network with an interface, a cable and a switch of its own.',
+    'Put each link on a separate network, with its own interface, cable and switch.',
   );
 }
 
@@ -55,6 +55,6 @@ function tooLong(device: string, links: readonly number[], wanted: number, machi
   if (!(mtu > 0) || wanted <= mtu) return [];
   return oneError(
     `totem.knet_mtu is ${wanted}, but ${device} with link ${links.join(', ')} carries only ${mtu} bytes: larger packets are dropped.`,
-    `Remove knet_mtu, and the daemon discovers the path MTU of each link; or run: ip link set ${device} mtu ${wanted}`,
+    `Remove knet_mtu so that the daemon discovers the path MTU of each link, or run: ip link set ${device} mtu ${wanted}`,
   );
 }

@@ -4,7 +4,7 @@ import type { PluginPlan } from '@coterie/core';
 import { projectAround } from '@coterie/core/project';
 
 export const projectFlag = Flags.custom({
-  summary: 'Folder of the package.json that lists the plugins',
+  summary: 'Folder whose package.json lists the plugins',
   helpValue: 'FOLDER',
 });
 

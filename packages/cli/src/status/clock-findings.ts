@@ -12,12 +12,12 @@ export function clockFindings({ clocks = [] }: Snapshot): Finding[] {
         ? {
             severity: 'warning',
             what: `The time of the engine ${engine} is ${by} the clocks of most nodes.`,
-            hint: `Check those clocks. If they are right, run: coterie clock ${engine} --reset`,
+            hint: `Check the clocks of the nodes. If they are correct, run: coterie clock ${engine} --reset`,
           }
         : {
             severity: 'warning',
             what: `The clock of node ${node} is ${by} the time of the cluster.`,
-            hint: `Engines ignore it while most clocks are right. Set it, and run NTP there. "coterie clock ${engine}" shows all clocks.`,
+            hint: `Engines ignore this clock as long as most clocks are correct. Correct the clock, and run NTP on that node. "coterie clock ${engine}" shows all clocks.`,
           };
     });
 }

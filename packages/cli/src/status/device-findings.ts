@@ -24,6 +24,6 @@ export function deviceFindings({ votes, device }: Snapshot): Finding[] {
   if (withoutDevice.length === 0) return [];
   return oneWarning(
     `The quorum device casts no vote on node${withoutDevice.length > 1 ? 's' : ''} ${withoutDevice.join(', ')}.`,
-    'Run "coterie status" there.',
+    'Run "coterie status" on each of these nodes to see why.',
   );
 }

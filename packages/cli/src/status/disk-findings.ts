@@ -15,7 +15,7 @@ export function diskFindings(now: Snapshot): Finding[] {
     return {
       severity: isOwn || !now.quorate ? 'error' : 'warning',
       what: `The disk of node ${node}${isOwn ? ' (this node)' : ''} does not answer, so ${effect}.`,
-      hint: 'Check the device and the file system of its state folder, and its kernel log. The node returns when the disk does.',
+      hint: 'On that node, check the kernel log, and the device and file system that hold the state folder. The node rejoins when its disk responds again.',
     };
   });
 }

@@ -8,12 +8,12 @@ export function engineFindings({ bugs = [] }: Snapshot): Finding[] {
       ? {
           severity: 'error',
           what: `The replicated state of the engine ${engine} has diverged: nodes ${text}.`,
-          hint: 'A handler is not deterministic: look for Math.random, Date.now and local data. A node that you restart takes the state of the others.',
+          hint: 'A handler is not deterministic. Look for Math.random, Date.now and node-local data. When you restart a node, it adopts the state of the other nodes.',
         }
       : {
           severity: 'warning',
           what: `The engine ${engine} has failed on this node: ${text}.`,
-          hint: 'The log has the stack trace, for the author of the engine. This warning stays until the daemon restarts.',
+          hint: 'The log contains the stack trace. Send it to the author of the engine. This warning stays until the daemon restarts.',
         },
   );
 }

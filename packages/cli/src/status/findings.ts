@@ -41,7 +41,7 @@ export function findings(now: Snapshot): Finding[] {
     found.push({
       severity: 'error',
       what: 'This node cannot form a ring: it is stuck in the gather state.',
-      hint: 'Check the network interface and the firewall: the ring needs its port in both directions.',
+      hint: "Check the network interface and the firewall. The ring's port must be open in both directions.",
     });
   }
   for (const { engine, reason } of now.aside) {
@@ -49,7 +49,7 @@ export function findings(now: Snapshot): Finding[] {
     found.push({
       severity: 'error',
       what: `The engine ${engine} is suspended on this node: ${reason}.`,
-      hint: 'Programs cannot connect to it here. The log says more. Fix the cause or install the version of the other nodes, then restart the daemon.',
+      hint: 'Programs cannot use the engine on this node. The log gives details. Fix the cause, or install the version that the other nodes run, and then restart the daemon.',
     });
   }
   found.push(
@@ -76,7 +76,7 @@ export function findings(now: Snapshot): Finding[] {
     found.push({
       severity: 'warning',
       what: `Node ${nodeId} (${address}) is in the ring but not in this node's nodelist.`,
-      hint: 'Add it to corosync.conf on every node, or stop it.',
+      hint: 'Add that node to corosync.conf on every node, or stop it.',
     });
   }
   found.push(...deviceFindings(now), ...versionFindings(now), ...clockFindings(now));
@@ -96,14 +96,14 @@ function differenceFindings({ differences }: Snapshot): Finding[] {
     found.push({
       severity: 'warning',
       what: `The corosync.conf files of the nodes differ: ${differences.files}.`,
-      hint: 'Install one file on all nodes with "coterie config apply FILE", or make them agree and run "coterie reload".',
+      hint: 'Install one file on all nodes with "coterie config apply FILE", or make the files identical and run "coterie reload".',
     });
   }
   if (differences?.running !== undefined) {
     found.push({
       severity: 'warning',
       what: `The nodes run with different settings: ${differences.running}.`,
-      hint: 'The files agree. Run "coterie reload"; it names the settings that need a restart.',
+      hint: 'The files are identical. Run "coterie reload", which also lists the settings that need a restart.',
     });
   }
   return found;
@@ -123,15 +123,16 @@ function notQuorate(now: Snapshot, absent: readonly NodeStatus[]): Finding {
 
 function howToBecomeQuorate(now: Snapshot, absent: readonly NodeStatus[]): string {
   const { votes } = now;
-  if (isIsolated(now)) return 'Repair the link of this node first: the other nodes may be working.';
-  if (quarantinedNodes(now).some((id) => id === now.node)) return 'Repair this node: the others are working.';
+  if (isIsolated(now)) return "Repair this node's link first. The other nodes may still be working.";
+  if (quarantinedNodes(now).some((id) => id === now.node))
+    return 'Repair this node. The other nodes are working.';
   if (now.hungDisks !== undefined) return 'Repair the disk first.';
   if (absent.length === 0)
     return 'All nodes are in the ring: check expected_votes and quorum_votes in corosync.conf.';
   if (nodesWithOtherKey(now).length > 0) return 'Give all nodes the same key first.';
   if (votes?.flags.includes('waitForAll') && votes.total >= votes.needed)
-    return `With wait_for_all, it first needs all nodes at the same time: start ${names(absent)}.`;
-  return `Start ${names(absent)}, or check the network between them and this node. If they are lost for good, run: coterie force`;
+    return `With wait_for_all, all nodes must first be present at the same time. Start ${names(absent)}.`;
+  return `Start ${names(absent)}, or check the network between them and this node. If they are permanently lost, run: coterie force`;
 }
 
 function names(nodes: readonly NodeStatus[]): string {

@@ -58,7 +58,7 @@ function onLoopback({ links, nodes, node }: Snapshot): Finding[] {
     .map(({ link, address }) => ({
       severity: 'warning',
       what: `Link ${link} of this node is at the loopback address ${address}, which other machines cannot reach.`,
-      hint: `Correct ring${link}_addr of this node, or the address of that name in /etc/hosts. Then restart the daemon.`,
+      hint: `Correct this node's ring${link}_addr, or the entry for that host name in /etc/hosts. Then restart the daemon.`,
     }));
 }
 
@@ -70,7 +70,7 @@ function closed({ link, address, reason = 'no reason given' }: LinkStatus, { lin
     what: `${which} at ${address} is down: ${reason}.`,
     hint: alone
       ? 'This node is isolated. Check its own interface, cable and switch port. The daemon keeps retrying.'
-      : 'The other links still work. Check the interface, cable and switch of this one. The daemon keeps retrying.',
+      : 'The other links still work. Check the interface, cable and switch of this link. The daemon keeps retrying.',
   };
 }
 
@@ -89,7 +89,7 @@ function otherKeys(others: readonly number[], { nodes, node, embedded }: Snapsho
       : `The key of ${some}${namedNodes(others)} differs from that of this node: they cannot decrypt each other's packets.`,
     // After an interrupted rotation, it is the majority that has not read its key files yet.
     hint: embedded
-      ? 'Give all replicas the same key. To rotate it, first give all of them the new one as secondaryKey.'
+      ? 'Give all replicas the same key. To rotate the key, first give all replicas the new key as secondaryKey.'
       : 'Give all nodes the same key file, crypto_cipher and crypto_hash, then run on every node: coterie reload',
   };
 }
@@ -113,7 +113,7 @@ function pathsDown(
   return {
     severity: 'warning',
     what: `Link ${link} to ${namedNodes(peers(down))} is down: ${down[0]?.reason ?? 'no reason given'}.`,
-    hint: `${others ? 'The other links still work. ' : ''}Check ${all ? 'the interface and cable here, and the switch' : 'the interface, the cable and the firewall there'}.`,
+    hint: `${others ? 'The other links still work. ' : ''}Check ${all ? "this node's interface and cable, and the switch" : 'the interface, the cable and the firewall at the other end'}.`,
   };
 }
 
@@ -124,7 +124,7 @@ function lossy(link: number, paths: readonly Path[]): Finding[] {
   const rates = losing.map(({ peer, loss = 0 }) => `${Math.round(100 * loss)} % to node ${peer}`);
   return oneWarning(
     `Link ${link} loses packets: of the recent pings, ${rates.join(', ')}.`,
-    'Check the interfaces, cables and switch ports at both ends. If only one node reports loss to all others, begin there.',
+    'Check the interfaces, cables and switch ports at both ends. If only one node reports packet loss to all other nodes, start with that node.',
   );
 }
 

@@ -17,7 +17,8 @@ const KNOWN_HERE = 'diverged';
 const SUSPENSIONS = ['failed', 'conflict', 'foreign', 'unreadable'];
 /** For this node, `programFindings` says more. */
 const OWN_PROGRAMS = 'runtime.problem.sam.program_failing';
-const PEER_HINT = 'Run "coterie status" on that node for the remedy. Do not stop another node until then.';
+const PEER_HINT =
+  'Run "coterie status" on that node to see what to do. Do not stop another node until the problem is fixed.';
 
 export function pluginProblems(keys: ReadonlyMap<string, DatabaseValue>): PluginProblem[] {
   return [...keys].flatMap(([key, { value }]): PluginProblem[] => {

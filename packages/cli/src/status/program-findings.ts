@@ -19,12 +19,12 @@ function hint({ name, pause, failures, supervisor }: FailingProgram): string {
   const restarted = pause !== undefined || failures !== undefined;
   if (supervisor !== undefined) {
     return restarted
-      ? `Its supervisor, process ${supervisor}, restarts it and has its output. To stop both, run: coterie sam stop ${supervisor}`
+      ? `Its supervisor, process ${supervisor}, restarts it and receives its output. To stop both, run: coterie sam stop ${supervisor}`
       : `Its supervisor, process ${supervisor}, no longer restarts it. To remove this record, run: coterie sam stop ${supervisor}`;
   }
   if (!restarted)
     return `The daemon no longer restarts it. Check the log, then run: coterie sam start ${name}`;
   return pause === undefined
-    ? 'The daemon has restarted it. The log has its output.'
-    : `The daemon restarts it after ${pause / 1000} s. The log has its output.`;
+    ? 'The daemon has restarted it. The log contains the program's output.'
+    : `The daemon restarts it after ${pause / 1000} s. The log contains the program's output.`;
 }

@@ -1,7 +1,7 @@
 import type { Finding } from '@coterie/cli-kit';
 import type { Snapshot } from './snapshot.js';
 
-const CAUSES = 'Check its network for packet loss, and its machine for pauses.';
+const CAUSES = "Check that node's network for packet loss, and its machine for pauses.";
 
 /** Names the nodes that are quarantined, or that the ring evicts again and again. */
 export function sickFindings(now: Snapshot): Finding[] {
@@ -11,7 +11,7 @@ export function sickFindings(now: Snapshot): Finding[] {
     what: `Node ${node}${node === own ? ' (this node)' : ''} is ${state}: ${evidence}.`,
     hint:
       state === 'quarantined'
-        ? `${CAUSES} It rejoins within a minute of the repair, and at once if the others need its vote.`
+        ? `${CAUSES} The node rejoins within a minute after the fault ends, or immediately if the other nodes need its vote.`
         : `Each eviction stalls all nodes. ${CAUSES}${quarantineAdvice(now)}`,
   }));
 }
@@ -26,14 +26,14 @@ export function degradationFindings({ lossy = [], slowPercent, links, starved }:
     found.push({
       severity: 'warning',
       what: `The network loses packets: of the recent pings, ${rates.join(', ')}.`,
-      hint: 'Check the interfaces, cables and switch ports at both ends. If only one node reports loss to all others, begin there.',
+      hint: 'Check the interfaces, cables and switch ports at both ends. If only one node reports packet loss to all other nodes, start with that node.',
     });
   }
   if (slowPercent !== undefined && starved === undefined) {
     found.push({
       severity: 'warning',
       what: `The ring is slow: it has delayed messages for ${slowPercent} % of the last 20 s.`,
-      hint: 'The token passes every node. Look for a saturated or lossy link, and for a node that lacks CPU time.',
+      hint: 'The token passes through every node. Look for a saturated or lossy link, and for a node that lacks CPU time.',
     });
   }
   return found;
@@ -47,5 +47,5 @@ export function quarantinedNodes({ sick = [] }: Snapshot): number[] {
 function quarantineAdvice({ quarantine, nodes }: Snapshot): string {
   return quarantine || nodes.length < 3
     ? ''
-    : ' With totem.quarantine, a node that keeps stalling the ring stays out until it is well.';
+    : ' If you enable totem.quarantine, a node that keeps stalling the ring stays out until its fault has ended.';
 }

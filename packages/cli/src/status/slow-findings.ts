@@ -29,7 +29,7 @@ export function slowFindings({ slow = [], nodes, node: own }: Snapshot): Finding
     .map(({ node, latency }) => ({
       severity: 'warning',
       what: `Node ${node}${node === own ? ' (this node)' : ''} is slow: its round trips to most members take ${latency} ms or more.`,
-      hint: 'The token passes it, so it delays the messages of all nodes. Check its network for delay or congestion, and its CPU load.',
+      hint: "The token passes through every node, so one slow node delays the messages of all nodes. Check that node's network for delay or congestion, and its CPU load.",
     }));
 }
 

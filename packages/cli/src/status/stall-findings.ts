@@ -2,13 +2,14 @@ import type { Finding } from '@coterie/cli-kit';
 import type { Snapshot } from './snapshot.js';
 
 const LARGE_PACKETS =
-  'Packets are lost. If only large ones are, compare the MTU of the interfaces and switches';
-const LOSS = 'Pings are lost too, so packets of any size are: check the interfaces, cables and switch ports.';
+  'Packets are being lost. If only large packets are lost, compare the MTU of the interfaces and switches';
+const LOSS =
+  'Pings are also being lost, so the loss affects packets of any size. Check the interfaces, cables and switch ports.';
 
 const hints: Readonly<Record<string, string>> = {
-  receive: `${LARGE_PACKETS}, and with transport udp check multicast.`,
-  send: `${LARGE_PACKETS}, and check the offloads of that node's interface.`,
-  synchronisation: 'Clients are blocked until it has finished. Check the log of that node.',
+  receive: `${LARGE_PACKETS}. With the udp transport, also check multicast.`,
+  send: `${LARGE_PACKETS}. Also check the offload settings of that node's interface.`,
+  synchronisation: 'Clients are blocked until synchronisation has finished. Check the log of that node.',
   'flow-control': 'Check that window_size and max_messages are the same on all nodes.',
 };
 
@@ -19,7 +20,7 @@ export function stallFindings({ stall, withdrawn, links }: Snapshot): Finding[] 
     found.push({
       severity: 'error',
       what: `This node has left the ring, because the ring stalled with it: ${withdrawn}.`,
-      hint: 'It rejoins automatically; the log says when. Restart the daemon to rejoin at once.',
+      hint: 'The node rejoins automatically, and the log says when. To rejoin immediately, restart the daemon.',
     });
   }
   if (stall !== undefined) {

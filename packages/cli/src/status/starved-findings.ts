@@ -6,13 +6,13 @@ export function starvedFindings({ starved = [], lengthenedToken, node: own }: Sn
   const found = starved.map(({ node, percent }): Finding => ({
     severity: 'warning',
     what: `Node ${node}${node === own ? ' (this node)' : ''} is starved of CPU time: it was paused for ${percent} % of the time or more.`,
-    hint: 'The token passes it, so it delays the messages of all nodes. Raise or remove its CPU limit, or take load off its machine.',
+    hint: "The token passes through every node, so one slow node delays the messages of all nodes. Raise or remove that node's CPU limit, or take load off its machine.",
   }));
   if (lengthenedToken !== undefined) {
     found.push({
       severity: 'warning',
       what: `The members have lengthened the token timeout to ${lengthenedToken} ms, because some were paused repeatedly.`,
-      hint: 'A failover takes longer meanwhile. They shorten it a minute or two after the last pause.',
+      hint: 'A failover takes longer while the timeout is lengthened. The members shorten the timeout again a minute or two after the last pause.',
     });
   }
   return found;

@@ -4,18 +4,21 @@ import type { Snapshot } from './snapshot.js';
 /** By the kind of a problem. Failed and diverged engines have findings of their own. */
 const REMEDIES: Readonly<Record<string, string>> = {
   missing:
-    'This node is no copy of its data. Do not restart another node without the engine, unless you retire it.',
-  foreign: 'The files are untouched. The engine starts by itself when they are out of the way.',
-  conflict: 'Start any absent nodes. Then, on each node whose state you give up, run: coterie force',
-  unreadable: 'The files are untouched. Remove the cause, and the engine starts by itself.',
-  unwritable: 'Remove the cause, and the node writes again by itself. Do not stop another node until then.',
+    "This node holds no replica of the engine's data. Do not restart another node without the engine, unless you are retiring the engine.",
+  foreign:
+    'The files are untouched. The engine starts automatically after you move them out of the state folder.',
+  conflict: 'Start any absent nodes. Then, on each node whose state you want to discard, run: coterie force',
+  unreadable: 'The files are untouched. The engine starts automatically after you fix the cause.',
+  unwritable:
+    'Fix the cause, and the node resumes writing automatically. Do not stop another node until then.',
 };
 
 /** By `runtime.state.code`. */
 const WAITS: Readonly<Record<string, string>> = {
   absentNodes:
     'Writes are refused until these nodes are back. If they are permanently lost, run: coterie force',
-  lostFiles: 'Put their folders back, or restore a backup. To go on with what is left, run: coterie force',
+  lostFiles:
+    'Put the state folders of these nodes back, or restore a backup. To continue with the remaining data, run: coterie force',
 };
 
 /** Returns whether {@link stateFindings} says why this engine is suspended. */
@@ -44,14 +47,14 @@ export function stateFindings(now: Snapshot): Finding[] {
     found.push({
       severity: waitingCode in WAITS ? 'error' : 'warning',
       what: `Not ready: ${waiting}.`,
-      hint: WAITS[waitingCode] ?? 'Wait until this node is ready before you stop another one.',
+      hint: WAITS[waitingCode] ?? 'Wait until this node is ready before you stop another node.',
     });
   }
   if (now.unwritable !== undefined) {
     found.push({
       severity: 'error',
       what: `The daemon ${now.unwritable}.`,
-      hint: 'Check the permissions of the folder, and whether its file system is mounted read-only. The daemon needs it for new rings, and for its next start.',
+      hint: 'Check the permissions of the folder, and whether its file system is mounted read-only. The daemon needs the folder to form new rings and to start again.',
     });
   }
   if (discarded !== undefined) {

@@ -14,7 +14,7 @@ export const USAGE = `Usage: coteried [options]
       --run-dir DIR      folder for the client socket and the pid file
       --state-dir DIR    folder for the data that must survive a restart
       --trace FILE       append each ring event to FILE, as input for "coterie check"
-      --project DIR      folder of the package.json that lists the plugins
+      --project DIR      folder whose package.json lists the plugins
   -v, --version          print the version and exit
   -h, --help             print this help and exit`;
 

@@ -32,7 +32,7 @@ export function guardOf(
   const show = (failure: string): void =>
     reportProblem(database, name, 'failure', {
       what: `The plugin ${name} has failed: ${failure.replace(/\.$/, '')}.`,
-      hint: 'The log has the stack trace, for the author of the plugin. This warning stays until the node restarts.',
+      hint: 'The log contains the stack trace. Send it to the author of the plugin. This warning stays until the node restarts.',
     });
   const guard = new Guard(logs(name), counter('failures'), counter('slow_handlers'), () => undefined, show);
   if (supervisor === undefined || !isSupervised(plugin)) return guard;

@@ -5,7 +5,8 @@ export const MAX_CONNECTIONS_OF_A_USER = 64;
 /** An administrator's diagnostic tools may exceed both limits by this many connections. */
 export const RESERVED_CONNECTIONS = 32;
 
-const CLOSE_CLIENTS = 'Let programs share and close their clients. "coterie db tree stats.ipcs" lists them.';
+const CLOSE_CLIENTS =
+  'Make programs reuse their clients and close unused clients. "coterie db tree stats.ipcs" lists the connections.';
 
 export const CONNECTIONS: Limit = {
   name: 'connections',
@@ -22,5 +23,5 @@ export const USER_CONNECTIONS: Limit = {
 export const UNREAD_EVENTS: Limit = {
   name: 'unread_events',
   what: 'A program was disconnected, because it left too many events unread.',
-  hint: 'The log has its process id. Make it read faster, or send less.',
+  hint: "The log contains the program's process id. Make the program read its events faster, or send it fewer events.",
 };

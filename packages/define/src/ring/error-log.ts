@@ -42,7 +42,7 @@ export class ErrorLog {
     ports.Logger.error(`${where} threw: ${abridged(String(text))}`, { code: 'COTERIE_E_CALL_FAILED' });
     reportProblem(ports.Database, engine, 'threw', {
       what: `A handler of the engine ${engine} has a bug: ${where} threw ${name ? `${name}: ` : ''}${message}`,
-      hint: `The engine works. The log has the stack trace, for its author. This warning ends ${SHOWN_MS / 60_000} minutes after the last such error.`,
+      hint: `The engine keeps working. The log contains the stack trace for the engine's author. This warning ends ${SHOWN_MS / 60_000} minutes after the last such error.`,
     });
     this.expiry.start(SHOWN_MS);
   };

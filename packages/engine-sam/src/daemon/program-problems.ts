@@ -10,19 +10,19 @@ const MAX_NAMES = 10;
 const PROBLEMS = {
   singleton_down: {
     what: 'A singleton runs on no node',
-    hint: '"coterie sam list" on each node says why, and "coterie sam start NAME" there starts it. With "policy: always" and "retry_after", it returns by itself.',
+    hint: 'Run "coterie sam list" on each node to see why, and "coterie sam start NAME" to start the program on that node. With "policy: always" and "retry_after", the program restarts automatically.',
   },
   no_standby: {
     what: 'A singleton has no standby, so it cannot move',
-    hint: '"coterie sam list" on the other nodes says why. They need its section, and after a stop or a failure "coterie sam start NAME".',
+    hint: 'Run "coterie sam list" on the other nodes to see why. Their configuration must contain the program\'s section. If the program was stopped or has failed there, run "coterie sam start NAME".',
   },
   singleton_conflict: {
     what: 'A singleton of other nodes also runs here, without its lock',
-    hint: 'Add "singleton: yes" to its section on that node, and run "coterie reload".',
+    hint: 'Add "singleton: yes" to the program's section on that node, and run "coterie reload".',
   },
   program_failing: {
     what: 'A program keeps failing',
-    hint: '"coterie status" on that node has the cause.',
+    hint: 'Run "coterie status" on that node to see the cause.',
   },
 } as const satisfies Record<string, Problem>;
 

@@ -105,7 +105,7 @@ export class HttpFrontEnd implements FrontEnd {
 
   private setFault(reason: string | undefined): void {
     this.fault = reason;
-    const hint = 'Remove the cause, or correct the section http. The node tries again by itself.';
+    const hint = 'Fix the cause, or correct the http section. The node retries automatically.';
     const problem = reason ? { what: `The node cannot serve HTTP: ${reason}.`, hint } : undefined;
     reportProblem(this.database, 'http', 'listener', problem);
   }

@@ -201,7 +201,7 @@ export class ActionPool {
     else retry.failed(failure);
     const problem = {
       what: `The actions of the engine ${name} run in the thread of the ring, because another process cannot load them: ${failure}`,
-      hint: 'There, an action that computes delays all nodes. Allow child processes, and define the engine once, at the top level of a module that any process can import.',
+      hint: 'In that thread, a CPU-intensive action delays all nodes. Allow child processes, and define the engine once, at the top level of a module that any process can import.',
     };
     reportProblem(this.ports.Database, name, 'actions', failure === undefined ? undefined : problem);
   }

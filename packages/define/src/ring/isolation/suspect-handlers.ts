@@ -69,7 +69,7 @@ export class SuspectHandlers {
     this.refresh.start(REFRESH_MS);
     reportProblem(this.ports.Database, this.engine, 'fatal', {
       what: `The engine ${this.engine} has handlers that can end or block a node: ${names.sort().join(', ')}.`,
-      hint: 'Look for an allocation that an argument controls, or for native code. For an hour, each call of them runs in a child process first, which is slow.',
+      hint: 'Look for native code, or for an allocation whose size depends on an argument. For the next hour, each call of these handlers is first tried in a child process, which is slow.',
     });
   }
 }

@@ -11,12 +11,12 @@ export function fullProblem(engine: string, { data, memory, keys }: Quota): Prob
     {
       limit: data,
       name: `its maxBytes, ${data.bytes}`,
-      hint: `Delete rows, or deploy a larger maxBytes. ${inspect}`,
+      hint: `Delete rows, or deploy the engine with a larger maxBytes. ${inspect}`,
     },
     memory && {
       limit: memory,
       name: `the memory of node ${memory.node}`,
-      hint: `Delete rows, or give that node a larger heap (--max-old-space-size) and container. ${inspect}`,
+      hint: `Delete rows, or give that node a larger heap (--max-old-space-size) and a higher container memory limit. ${inspect}`,
     },
     {
       limit: keys,

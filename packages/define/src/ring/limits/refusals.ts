@@ -4,14 +4,14 @@ import { decodeAnswer, isFailure, type Failure } from '../../wire/answers.js';
 
 export const WATCHES: Limit = {
   name: 'watches',
-  what: 'The engine has refused a live query: it takes 100,000 on a node, with 32 MiB of arguments.',
+  what: 'The engine has refused a live query, because a node allows at most 100,000 live queries with 32 MiB of arguments in total.',
   hint: 'End the watches that are no longer needed, or spread them over more nodes.',
 };
 
 export const QUEUED_CALLS: Limit = {
   name: 'queued_calls',
-  what: 'The engine has too many waiting calls, so its clients had to send theirs again.',
-  hint: 'Make fewer calls at a time, or smaller or quicker ones.',
+  what: 'The engine has too many waiting calls, so its clients had to send their calls again.',
+  hint: 'Make fewer concurrent calls, or make the calls smaller or faster.',
 };
 
 /** The texts are fixed, because the message of a failure may quote its caller's data. */

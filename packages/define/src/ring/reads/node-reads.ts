@@ -202,7 +202,7 @@ export class NodeReads {
     const failure = this.threads!.find((lane) => lane.failure !== undefined)?.failure;
     const problem = {
       what: `The queries of the engine ${name} run in the thread of the ring, because another thread cannot load them: ${failure}`,
-      hint: 'There, a slow query delays all nodes. Define the engine once, at the top level of a module that any thread can import.',
+      hint: 'In that thread, a slow query delays all nodes. Define the engine once, at the top level of a module that any thread can import.',
     };
     reportProblem(this.ports.Database, name, 'queries', failure === undefined ? undefined : problem);
     this.distribute(jobs);

@@ -61,7 +61,7 @@ export class SchemaReport {
     if (task === undefined) return undefined;
     return {
       what: `In the engine ${engine}, ${titleOf(task)} is stuck: ${task.backfill.error}`,
-      hint: 'It continues when you have corrected the code, or the row: see "coterie set-row" and "coterie delete-row".',
+      hint: 'The work continues after you correct the code or the row. To change a row, use "coterie set-row" or "coterie delete-row".',
     };
   }
 

@@ -45,7 +45,7 @@ export class WorkReport {
     const { action, error } = JSON.parse(text) as ActionFailure;
     return {
       what: `The engine ${engine} has failed work, such as ${action}: ${error}`,
-      hint: `"coterie inspect ${engine} --failing" lists it. Mend the cause, then run "coterie action retry ${engine} --all", or drop it.`,
+      hint: `"coterie inspect ${engine} --failing" lists the failed work. Fix the cause and run "coterie action retry ${engine} --all", or delete the work with "coterie action drop".`,
     };
   }
 
@@ -57,7 +57,7 @@ export class WorkReport {
     if (names.length === 0) return undefined;
     return {
       what: `The engine ${engine} has scheduled work for which no member has code: ${names.slice(0, MAX_NAMES_SHOWN).join(', ')}.`,
-      hint: `Deploy code with that name again, or give the work up: coterie action drop ${engine} --name ${names[0]}`,
+      hint: `Deploy code with that name again, or delete the work with: coterie action drop ${engine} --name ${names[0]}`,
     };
   }
 }
