@@ -73,7 +73,7 @@ describe('The checks of doctor', () => {
   it('find small socket buffers, and say what to type', () => {
     const files = { '/proc/sys/net/core/rmem_max': '212992', '/proc/sys/net/core/wmem_max': '4194304' };
     const [found, ...others] = checkBuffers(machine(files));
-    assert.match(found!.hint, /^sysctl -w net\.core\.rmem_max=2097152/);
+    assert.match(found!.hint, /run "sysctl -w net\.core\.rmem_max=2097152/);
     assert.deepEqual(others, []);
   });
 

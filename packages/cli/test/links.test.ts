@@ -172,7 +172,7 @@ describe('The findings of status about links', () => {
     assert.deepEqual(wrong({ path: only(1, [3], { reason }) }), [`Link 1 to node 3 is down: ${reason}.`]);
     const all = findings(seen({ path: only(1, [2, 3], { reason }) }));
     assert.equal(all[0]?.what, `Link 1 to nodes 2, 3 is down: ${reason}.`);
-    assert.match(all[0].hint, /The other links still work.* interface and cable here/);
+    assert.match(all[0].hint, /The other links still work.* this node's interface and cable/);
   });
 
   it('leave out the links to a node that is not in the ring', () => {

@@ -157,7 +157,11 @@ describe('The findings of status', () => {
   });
 
   it('name each problem of replicated state once, with its own remedy', () => {
-    const remedies = { conflict: /coterie force/, unreadable: /starts by itself/, foreign: /out of the way/ };
+    const remedies = {
+      conflict: /coterie force/,
+      unreadable: /after you fix the cause/,
+      foreign: /out of the state folder/,
+    };
     for (const [kind, remedy] of Object.entries(remedies)) {
       const troubled = new Map(keys)
         .set('runtime.services.board.held', value.string('the cause'))
@@ -230,8 +234,8 @@ describe('The findings of status', () => {
         ({ what, hint }) => `${what} ${hint.split('.')[0]}`,
       ),
       [
-        'The program program-2 keeps failing: it crashed (2 consecutive failures). Its supervisor, process 2, restarts it and has its output',
-        'The program program-3 keeps failing: it crashed. Its supervisor, process 3, restarts it and has its output',
+        'The program program-2 keeps failing: it crashed (2 consecutive failures). Its supervisor, process 2, restarts it and receives its output',
+        'The program program-3 keeps failing: it crashed. Its supervisor, process 3, restarts it and receives its output',
         'The program program-4 keeps failing: it has failed. Its supervisor, process 4, no longer restarts it',
         'The program program-web keeps failing: it crashed (5 consecutive failures). The daemon has restarted it',
       ],
@@ -276,7 +280,7 @@ describe('The findings of status', () => {
 
   it('explain that wait_for_all needs all nodes', () => {
     const waiting = { ...seen([1, 3], 3, ['waitForAll']), quorate: false };
-    assert.match(findings(waiting)[0]?.hint ?? '', /wait_for_all.* start node-2/);
+    assert.match(findings(waiting)[0]?.hint ?? '', /wait_for_all.* Start node-2/);
   });
 
   it('point to the configured votes if all nodes are there without quorum', () => {

@@ -76,7 +76,7 @@ describeWith([program('setpriv'), memoryCgroups], 'the limits of a node', functi
         );
         assert.match(
           await deployment.coterie(1, 'status'),
-          /limit of 1024 connections.*close their clients.*3 of 3 nodes/,
+          /limit of 1024 connections.*close unused clients.*3 of 3 nodes/,
         );
         assert.match(
           await deployment.coterie(1, 'db', 'tree', 'stats.ipcs'),

@@ -25,6 +25,6 @@ function hint({ name, pause, failures, supervisor }: FailingProgram): string {
   if (!restarted)
     return `The daemon no longer restarts it. Check the log, then run: coterie sam start ${name}`;
   return pause === undefined
-    ? 'The daemon has restarted it. The log contains the program's output.'
+    ? "The daemon has restarted it. The log contains the program's output."
     : `The daemon restarts it after ${pause / 1000} s. The log contains the program's output.`;
 }

@@ -135,7 +135,7 @@ export const errors = {
   },
   COTERIE_E_DATABASE_KEY: {
     meaning: 'The name of a database key is not valid.',
-    remedy: 'Use a name of 3 to 255 characters. The allowed characters are A-Z a-z 0-9 . _ - / :',
+    remedy: 'Use 3 to 255 of the characters A-Z a-z 0-9 . _ - / :',
   },
   COTERIE_E_DATABASE_VALUE: {
     meaning: 'A value does not fit the type of its database key.',

@@ -67,7 +67,7 @@ export function lossOf(decision: EpochDecision): string | undefined {
   if (reason === 'founded' && decision.missed.length > decision.absent.length)
     return `discovery has given up ${named(decision.missed)}, which may have held the only copy of its state: it starts with an empty state`;
   if (reason === 'continued' && mayHaveMissedEpochs(decision))
-    return `discovery has given up replicas that may have held later writes: ${startOf(decision)}`;
+    return `discovery has given up replicas that may have had later writes: ${startOf(decision)}`;
   if (reason === 'reset' && decision.some(Flag.used))
     return `no member has its latest state: ${startOf(decision)}`;
   if (reason !== 'forced' && source?.origin !== Origin.partialDisk) return undefined;
@@ -118,7 +118,7 @@ export function whyDiscarded(own: Report, winner: Report, changedInMinority: boo
 
 function startOf({ source }: EpochDecision): string {
   if (source === undefined) return 'it starts with an empty state';
-  return `it continues from ${source.id.epoch === 0 ? 'the backup' : `epoch ${source.id.epoch}`}`;
+  return `it goes on from ${source.id.epoch === 0 ? 'the backup' : `epoch ${source.id.epoch}`}`;
 }
 
 function named(nodes: readonly NodeId[]): string {

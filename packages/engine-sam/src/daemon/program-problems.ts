@@ -18,7 +18,7 @@ const PROBLEMS = {
   },
   singleton_conflict: {
     what: 'A singleton of other nodes also runs here, without its lock',
-    hint: 'Add "singleton: yes" to the program's section on that node, and run "coterie reload".',
+    hint: 'Add "singleton: yes" to the program\'s section on that node, and run "coterie reload".',
   },
   program_failing: {
     what: 'A program keeps failing',

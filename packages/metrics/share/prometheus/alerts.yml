@@ -12,7 +12,7 @@ groups:
           severity: critical
         annotations:
           summary: 'No daemon of cluster {{ $labels.job }} responds.'
-          description: 'All daemons are dead or hang, or Prometheus cannot reach them. Type "coterie status" on a node.'
+          description: 'All daemons are dead or hang, or Prometheus cannot reach them. Run "coterie status" on a node.'
 
       - alert: NotQuorate
         expr: coterie_quorate == 0
@@ -21,7 +21,7 @@ groups:
           severity: critical
         annotations:
           summary: '{{ $labels.instance }} of cluster {{ $labels.job }} has no quorum: services must not run there.'
-          description: 'Type "coterie quorum explain" on the node.'
+          description: 'Run "coterie quorum explain" on the node.'
 
       - alert: RingStalled
         expr: coterie_ring_stalled_seconds > 0
@@ -39,7 +39,7 @@ groups:
           severity: warning
         annotations:
           summary: 'Node {{ $labels.node_id }} of cluster {{ $labels.job }} keeps stalling the ring, and is {{ $labels.state }}.'
-          description: '"coterie status" has the evidence. Check that node for packet loss and pauses.'
+          description: '"coterie status" shows the evidence. Check that node for packet loss and pauses.'
 
       - alert: NodeMissing
         expr: max by (job) (coterie_nodelist_nodes - coterie_ring_members) > 0
@@ -74,7 +74,7 @@ groups:
           severity: critical
         annotations:
           summary: 'The members of cluster {{ $labels.job }} form one ring after another.'
-          description: 'coterie_membership_changes_total has the reasons. Often one link loses packets, or one node is paused.'
+          description: 'coterie_membership_changes_total shows the reasons. Often one link loses packets, or one node is paused.'
 
       - alert: TokenNearlyLost
         expr: |
@@ -107,7 +107,7 @@ groups:
           severity: warning
         annotations:
           summary: 'Link {{ $labels.link }} from {{ $labels.instance }} to node {{ $labels.peer }} is down.'
-          description: 'The other links still work. Check the interface, the cable and the firewall there.'
+          description: 'The other links still work. Check the interface, the cable and the firewall at the other end.'
 
       - alert: LinkLosesPackets
         expr: coterie_link_loss_ratio > 0
@@ -143,7 +143,7 @@ groups:
           severity: critical
         annotations:
           summary: 'The engine {{ $labels.engine }} on {{ $labels.instance }} needs an operator: {{ $labels.kind }}.'
-          description: 'This node may be no copy of its data. "coterie status" on the node says what to do.'
+          description: 'This node may hold no replica of the data of the engine. "coterie status" on the node says what to do.'
 
       - alert: NotReady
         expr: coterie_ready == 0
@@ -161,7 +161,7 @@ groups:
           severity: warning
         annotations:
           summary: 'The engine {{ $labels.engine }} on {{ $labels.instance }} throws errors.'
-          description: 'The log of the daemon has them.'
+          description: 'The log of the daemon contains the errors.'
 
       - alert: ActionsFailing
         expr: max by (job, engine) (coterie_failing_actions) > 0
@@ -170,7 +170,7 @@ groups:
           severity: warning
         annotations:
           summary: 'Timers, cron jobs or actions of the engine {{ $labels.engine }} keep failing.'
-          description: '"coterie inspect {{ $labels.engine }} --failing" has their errors.'
+          description: '"coterie inspect {{ $labels.engine }} --failing" shows their errors.'
 
       - alert: EngineNearlyFull
         expr: max by (job, source) (coterie_problem{kind="full"}) == 1
@@ -179,7 +179,7 @@ groups:
           severity: warning
         annotations:
           summary: 'The engine {{ $labels.source }} is over 80 % full.'
-          description: 'At its limit it refuses to grow. "coterie status" says which limit, and what to do.'
+          description: 'At its limit, the engine refuses new data. "coterie status" names the limit and says what to do.'
 
       - alert: WebBudgetFull
         expr: max by (job, kind) (coterie_problem{source="web", kind=~"limit_(sessions|hits)_.+"}) == 1
@@ -188,7 +188,7 @@ groups:
           severity: warning
         annotations:
           summary: 'A budget of the web adapters of cluster {{ $labels.job }} is over 80 % full: {{ $labels.kind }}.'
-          description: 'When that of the sessions is full, logins fail. "coterie status" says what to do.'
+          description: 'When the session budget is full, logins fail. "coterie status" says what to do.'
 
       - alert: WorkStranded
         expr: max by (job, source) (coterie_problem{kind="stranded"}) == 1
@@ -244,7 +244,7 @@ groups:
           severity: warning
         annotations:
           summary: 'The program {{ $labels.program }} keeps failing on {{ $labels.instance }}.'
-          description: '"coterie status" on the node has the cause.'
+          description: '"coterie status" on the node shows the cause.'
 
       - alert: ClientsBehind
         expr: increase(coterie_clients_disconnected_total{reason="behind"}[5m]) > 0
@@ -261,4 +261,4 @@ groups:
           severity: warning
         annotations:
           summary: 'The nodes of cluster {{ $labels.job }} have different versions of corosync.conf.'
-          description: 'Copy the newest file to all nodes, then type "coterie reload" on one of them.'
+          description: 'Copy the newest file to all nodes, then run "coterie reload" on one of them.'
