@@ -72,7 +72,7 @@ const counts: Record<string, SectionSchema> = {
   ),
   seqno_unchanged_const: whole(
     'uint32',
-    'The ring counts as idle after this many token rotations without a new message, and the representative then holds the token (see hold). While messages are less than 10 ms apart, the token keeps circulating for up to 8 times as many rotations. When messages are further apart, a fast ring that contains only Coterie nodes becomes idle sooner, unless you raise this value above its default. Default: 30.',
+    'The ring counts as idle after this many token rotations without a new message, and the representative then holds the token (see hold). While messages are less than token_linger apart, the token keeps circulating for up to 8 times as many rotations. When messages are further apart, a fast ring that contains only Coterie nodes becomes idle sooner, unless you raise this value above its default. Default: 30.',
   ),
   heartbeat_failures_allowed: whole(
     'uint32',
@@ -103,7 +103,7 @@ const counts: Record<string, SectionSchema> = {
   ),
   token_linger: whole(
     'uint16',
-    "While messages are less than this many milliseconds apart, the idle token keeps circulating, for up to 8 times `seqno_unchanged_const` rotations. That lowers the latency of the next message, and costs CPU time on every node. The value of the ring's representative applies, so set it on all nodes. Default 10; members use 1, unless they set `seqno_unchanged_const`. corosync ignores it.",
+    "While messages are less than this many milliseconds apart, the token keeps circulating between them instead of being held. This shortens the wait of the next message, but costs CPU time on every node. Only the representative's value takes effect, so use the same value on all nodes. corosync ignores this setting. Default: 10. Programs that call join use 1, unless they set `seqno_unchanged_const`.",
   ),
   quarantine: toggle(
     ['yes', 'no'],

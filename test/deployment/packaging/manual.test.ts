@@ -57,10 +57,10 @@ describeWith([program('mandoc'), program('groff')], 'The manual', function () {
       shown(readFileSync(join(folder, 'usr/share/man', page), 'utf8')),
     ) as [string, string];
     assert.match(settings, /SECTION TOTEM/);
-    assert.match(settings, /expected_votes How many votes the whole cluster has\./);
-    assert.match(daemon, /--state-dir DIR what must survive a restart/);
+    assert.match(settings, /expected_votes The total number of votes in the cluster\./);
+    assert.match(daemon, /--state-dir DIR folder for the data that must survive a restart/);
     assert.match(daemon, /SIGHUP The daemon reopens its log file/);
-    assert.match(daemon, /3 The configuration has errors\./);
+    assert.match(daemon, /3 The configuration contains errors\./);
   });
 
   it('prints any text as it is', async () => {

@@ -25,7 +25,12 @@ async function measure(
     packets.push(outcome.packetsPerRequest);
     lost += outcome.lost;
   }
-  return { p99: quantile(waits, 0.99), failover: quantile(failovers, 0.5), lost, packets: quantile(packets, 0.5) };
+  return {
+    p99: quantile(waits, 0.99),
+    failover: quantile(failovers, 0.5),
+    lost,
+    packets: quantile(packets, 0.5),
+  };
 }
 
 describe('members whose requests arrive at random times', function () {
