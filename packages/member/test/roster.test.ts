@@ -307,11 +307,40 @@ describe('the roster of one replica', () => {
     });
 
     it('a silent voter, but neither a silent spare nor a released id', () => {
+      const ring = (): void => hear(1, { quorate: [1, 3] });
+      ring();
       hear(4, { claims: [claim(FIRST_SPARE, 4), claim(3), claim(1), claim(2, 2, { released: true })] });
-      run(PEER_TIMEOUT_MS);
+      roster.phase = 'waits';
+      step();
+      run(PEER_TIMEOUT_MS, ring);
       assert.deepEqual(listing(), [`1 ${at(1)}`, `3 ${at(3)}`, `${FIRST_SPARE} ${at(4)}`]);
-      run(1);
+      run(1, ring);
       assert.deepEqual(listing(), [`1 ${at(1)}`, `3 ${at(3)}`]);
+    });
+
+    describe('a silent spare', () => {
+      const OTHER = FIRST_SPARE + 1;
+      const isListed = (): boolean => roster.addresses(now).has(OTHER);
+      const runHearing = (ms: number, ...hosts: number[]): void =>
+        run(ms, () => hosts.forEach((host) => hear(host)));
+
+      it('for as long as it hears only a minority of the voters, and for five seconds after that', () => {
+        becomeSpare();
+        hear(4, { claims: [claim(OTHER, 4)] });
+        runHearing(3 * PEER_TIMEOUT_MS, 1);
+        assert.equal(isListed(), true);
+        runHearing(PEER_TIMEOUT_MS, 1, 2);
+        assert.equal(isListed(), true);
+        runHearing(1, 1, 2);
+        assert.equal(isListed(), false);
+      });
+
+      it('for only five seconds if it is a voter itself and hears a second one, even if no ring is ready', () => {
+        becomeVoter(2);
+        hear(4, { claims: [claim(OTHER, 4)] });
+        runHearing(PEER_TIMEOUT_MS + 1, 1);
+        assert.equal(isListed(), false);
+      });
     });
 
     it('an address once: for the process that has reported from it, and a spare that moves up as a spare', () => {

@@ -48,6 +48,8 @@ export class Roster {
   private listeningSince: number;
   /** When this replica last knew of a ring with quorum. */
   private quorumAt = -Infinity;
+  /** When this replica last heard fewer than half of the voters, which suggests that it was cut off itself. */
+  private cutOffAt = -Infinity;
 
   constructor(
     private readonly replica: string,
@@ -85,10 +87,13 @@ export class Roster {
 
   /** The address of each id whose holder may still run. */
   addresses(now: number): ReadonlyMap<NodeId, string> {
+    // A replica that returns can join a ring before it hears any report. If it had dropped the spares that it could not
+    // hear, its engines would continue without the writes of those spares.
+    const keepsSpares = now - this.cutOffAt <= PEER_TIMEOUT_MS;
     const present = [...this.claims.values()].filter((claim) =>
       claim.replica === this.replica
         ? claim.id === this.id
-        : !this.hasEnded(claim, now) && (claim.id <= this.size || !this.isSilent(claim, now)),
+        : !this.hasEnded(claim, now) && (claim.id <= this.size || keepsSpares || !this.isSilent(claim, now)),
     );
     // A spare that moves up is listed as a spare until it vacates that id, and a former holder may have had the same
     // address.
@@ -120,6 +125,7 @@ export class Roster {
     if (now - this.lastStep > REPORT_TTL_MS || (hasQuorum && !this.hadQuorum(now))) this.listeningSince = now;
     this.lastStep = now;
     if (hasQuorum) this.quorumAt = now;
+    else if (2 * this.votersHeard(now) < this.size) this.cutOffAt = now;
     if (this.phase !== 'stays') {
       this.giveBack(this.wanted);
       this.wanted = undefined;
@@ -213,6 +219,13 @@ export class Roster {
   /** Returns whether quorum was reported recently. No replica reports it while a ring forms, which is no loss of quorum. */
   private hadQuorum(now: number): boolean {
     return now - this.quorumAt <= PEER_TIMEOUT_MS;
+  }
+
+  /** Counts the voters that answer, including this replica. */
+  private votersHeard(now: number): number {
+    const heard = [this.replica, ...this.present(now).map(({ replica }) => replica)];
+    return [...this.claims.values()].filter(({ id, replica }) => id <= this.size && heard.includes(replica))
+      .length;
   }
 
   private vacancy(now: number): NodeId | undefined {
