@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
-import { basename, join } from 'node:path';
+import { basename, join, normalize } from 'node:path';
 import { ROOT } from '@coterie/test-support';
 import { files, text } from '@coterie/test-support/sources';
 
@@ -19,6 +19,16 @@ describe('The repository', function () {
       .map((path) => join(path, '..', 'README.md'))
       .filter((path) => !existsSync(join(ROOT, path)));
     assert.deepEqual(silent, []);
+  });
+
+  it("packs the schema of each plugin's settings", () => {
+    type Package = { files?: string[]; coterie?: { config?: string } };
+    const unpacked = files(/^(packages|examples)\/[^/]+\/package\.json$/).filter((path) => {
+      const { files: packed, coterie: { config } = {} } = JSON.parse(text(path)) as Package;
+      // npm packs everything if a package has no list.
+      return config !== undefined && packed !== undefined && !packed.includes(normalize(config));
+    });
+    assert.deepEqual(unpacked, [], 'add the file that "coterie.config" names to "files"');
   });
 
   it('has every package in the build', () => {

@@ -3,8 +3,8 @@ import type { Readable } from 'node:stream';
 import { setImmediate } from 'node:timers/promises';
 import type { PortStream } from './port-stream.js';
 
-/** The time that a program has to notice the loss of its locks, as when its node ends. */
-const LOCK_DELAY_MS = 200;
+/** The time that a program has to notice the loss of its locks, as when its node ends. It equals the lock engine's delay. */
+export const LOCK_DELAY_MS = 200;
 
 /** The clients that use a node in another process. */
 export class Relays {

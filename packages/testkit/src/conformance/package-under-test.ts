@@ -14,7 +14,7 @@ import {
   type PluginProblem,
 } from '@coterie/core';
 import { parseJson } from '@coterie/core/internal';
-import type { SimulatedPlugin } from '../simulation/plugins.js';
+import { simulated, type SimulatedPlugin } from '../simulation/plugins.js';
 
 /** Engines that every simulated cluster has: a plugin may require them, and may not take what is theirs. */
 const CLASSIC = ['@coterie/engine-confdb', '@coterie/engine-cpg', '@coterie/engine-quorum'];
@@ -74,15 +74,7 @@ function asExported(entry: string): string {
  */
 export async function pluginIn(folder: string | URL, context?: PluginContext): Promise<SimulatedPlugin> {
   const { found, loaded } = await packageUnderTest(folder, context);
-  const { name, services } = found.manifest;
-  const [{ wire } = { wire: undefined }] = services;
-  return {
-    name,
-    plugin: loaded.plugin,
-    ...(wire === undefined ? {} : { wire }),
-    ...(services.length > 1 && { wires: Object.fromEntries(services.map((each) => [each.name, each.wire])) }),
-    ...(found.schema === undefined ? {} : { schema: found.schema }),
-  };
+  return simulated(found.manifest, loaded.plugin, found.schema);
 }
 
 interface PackageJson {

@@ -1,4 +1,3 @@
-import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import type { LoadedPlugin, SectionSchema } from '@coterie/core';
@@ -8,7 +7,7 @@ import { plugin as locks } from '@coterie/engine-locks';
 import { plugin as quorum } from '@coterie/engine-quorum';
 import { type Plugin } from '@coterie/sdk';
 import { engineIdentity } from '@coterie/sdk/host';
-import type { Manifest } from '@coterie/sdk/manifest';
+import { validateManifest, type Manifest } from '@coterie/sdk/manifest';
 
 /** A plugin that the nodes of a simulated cluster run. */
 export interface SimulatedPlugin {
@@ -25,13 +24,13 @@ export interface SimulatedPlugin {
 
 /** The engines that every cluster of this project has. */
 export const classicPlugins: readonly SimulatedPlugin[] = [
-  { name: 'cpg', plugin: cpg },
-  { name: 'confdb', plugin: confdb, wire: { min: 1, max: 2 } },
-  { name: 'quorum', plugin: quorum, schema: schemaOf('@coterie/engine-quorum') },
+  builtIn('cpg', cpg),
+  builtIn('confdb', confdb),
+  builtIn('quorum', quorum),
 ];
 
 /** The plugin that an engine needs to inject `Locks`. */
-export const locksPlugin: SimulatedPlugin = { name: 'locks', plugin: locks, wire: { min: 1, max: 2 } };
+export const locksPlugin: SimulatedPlugin = builtIn('locks', locks);
 
 /** A plugin with the name of a classic one replaces that. */
 export function withClassicPlugins(plugins: readonly SimulatedPlugin[]): readonly SimulatedPlugin[] {
@@ -60,7 +59,24 @@ export function loaded({ name, plugin, wire, wires }: Omit<SimulatedPlugin, 'sch
   return { manifest, packageName: name, version: '0.0.0', plugin };
 }
 
-function schemaOf(packageName: string): SectionSchema {
-  const manifest = createRequire(import.meta.url).resolve(`${packageName}/package.json`);
-  return JSON.parse(readFileSync(join(dirname(manifest), 'config.schema.json'), 'utf8')) as SectionSchema;
+/** Describes a plugin with the name and the wire versions in its manifest. */
+export function simulated(
+  { name, services }: Manifest,
+  plugin: Plugin,
+  schema?: SectionSchema,
+): SimulatedPlugin {
+  return {
+    name,
+    plugin,
+    ...(services[0] && { wire: services[0].wire }),
+    ...(services.length > 1 && { wires: Object.fromEntries(services.map((each) => [each.name, each.wire])) }),
+    ...(schema && { schema }),
+  };
+}
+
+function builtIn(name: string, plugin: Plugin): SimulatedPlugin {
+  const require = createRequire(import.meta.url);
+  const path = require.resolve(`@coterie/engine-${name}/package.json`);
+  const { manifest } = validateManifest(require(path).coterie) as { manifest: Manifest };
+  return simulated(manifest, plugin, manifest.config && require(join(dirname(path), manifest.config)));
 }
