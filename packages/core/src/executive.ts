@@ -120,7 +120,7 @@ export class Executive {
   /** Like {@link leave}, after an error from which the executive cannot recover. The ending is a `failure`. */
   fail(error: unknown): Promise<Ending> {
     this.log.error(
-      `the daemon has to stop: ${error instanceof Error ? (error.stack ?? error.message) : String(error)}`,
+      `the node has to stop: ${error instanceof Error ? (error.stack ?? error.message) : String(error)}`,
     );
     this.stopWaiting?.();
     return this.stop({
@@ -268,7 +268,7 @@ export class Executive {
     // The last request of a session, such as the release of a lock, may still be in the send queue.
     const hadSessions = engines.all.some(({ followers }) => followers.some((each) => each.hasSessions));
     state.open = false;
-    clientRouter.closeAll('the daemon is leaving');
+    clientRouter.closeAll('the node is leaving');
     engines.leaving();
     if (!wait || (!hadSessions && engineRouter.messagesSent === before) || state.synchronising) return;
     await new Promise<void>((resolve) => {

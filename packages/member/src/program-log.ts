@@ -47,9 +47,7 @@ export class ProgramLog {
     const isOfExecutive = code === SLOW_HANDLER_CODE || subsystem === 'main' || subsystem === 'ipc';
     this.log(
       isRoutine || isKnownWait ? 'info' : level,
-      isOfExecutive
-        ? message.replaceAll('the daemon', 'the member').replaceAll(/\bcmap\b/g, 'confdb')
-        : message,
+      isOfExecutive ? message.replaceAll(/\bcmap\b/g, 'confdb') : message,
     );
     if (code === READY_CODE) this.forgetWaits();
     else if (code === SLOW_HANDLER_CODE)

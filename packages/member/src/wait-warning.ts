@@ -15,7 +15,7 @@ export class WaitWarning {
     const now = performance.now();
     if (now - this.since < (what === this.last ? WARNING_INTERVAL_MS : FIRST_WARNING_MS)) return;
     [this.since, this.last] = [now, what];
-    this.log('warn', `COTERIE_W_MEMBER_WAITING: waits for ${what.replaceAll('the daemon', 'the member')}`);
+    this.log('warn', `COTERIE_W_MEMBER_WAITING: waits for ${what}`);
   }
 
   reset(): void {

@@ -56,5 +56,5 @@ async function leaveWithTrackers(): Promise<void> {
   watcher.client.read(Infinity);
   c.leave(1);
   assert.ok(await c.runUntil(() => c.nodes.length === 1, 5000), 'node 1 still runs');
-  assert.equal(program!.client.closed, 'the daemon is leaving');
+  assert.equal(program!.client.closed, 'the node is leaving');
 }

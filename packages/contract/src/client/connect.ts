@@ -163,7 +163,7 @@ function timedOut(
   const waited = `timed out after ${timeout / 1000} s`;
   if (awaited === 'daemon')
     return new CoterieError(error.code, `${waited}: ${error.message}`, { cause: error });
-  const what = `${waited} waiting for the daemon at ${at} to join its ring, or for a suspended engine there`;
+  const what = `${waited} waiting for the node at ${at} to join its ring, or for a suspended engine there`;
   const { reason } = error as Refusal;
   return new ServiceError(
     'COTERIE_E_CLIENT_REFUSED',

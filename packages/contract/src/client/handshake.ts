@@ -79,7 +79,7 @@ export async function shakeHands(
   try {
     const answer = await greet(inflow, reader, service, signal);
     if (answer === 'closed') {
-      const message = `the daemon at ${path} closed the connection during the handshake`;
+      const message = `the node at ${path} closed the connection during the handshake`;
       throw new CoterieError('COTERIE_E_CLIENT_LOST', message);
     }
     if (answer !== 'came') throw unreachable(answer.failure, path);
@@ -138,7 +138,7 @@ function readWelcome(reader: FrameReader, path: string, service: number): Infer<
   if (id !== HELLO_ID) throw nonsense(`its first frame has the id ${id}`);
   const error = view.getInt32(offset + ERROR_AT, true);
   if (error !== CsError.OK) {
-    const what = `the daemon at ${path} refuses connections to service ${service}`;
+    const what = `the node at ${path} refuses connections to service ${service}`;
     throw new Refusal(error, what, readReason(reader));
   }
   const welcome = Welcome.decode(view, offset + RESPONSE_HEADER, length - RESPONSE_HEADER);

@@ -49,9 +49,9 @@ export class HandlerWatch {
     if (last !== undefined && now - last < WARNING_INTERVAL_MS) return;
     this.warned.set(engine, now);
     const ms = Math.round(now - this.since);
-    engine.log.warn(
-      `${handler} blocked the daemon for ${ms} ms; it may take ${Math.round(this.budget())} ms`,
-      { code: SLOW_HANDLER_CODE, ms },
-    );
+    engine.log.warn(`${handler} blocked the node for ${ms} ms; it may take ${Math.round(this.budget())} ms`, {
+      code: SLOW_HANDLER_CODE,
+      ms,
+    });
   }
 }

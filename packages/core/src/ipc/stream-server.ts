@@ -62,7 +62,7 @@ export class StreamServer implements FrontEnd, ConnectionHost {
   }
 
   async stop(): Promise<void> {
-    for (const connection of [...this.connections]) connection.close('the daemon is leaving');
+    for (const connection of [...this.connections]) connection.close('the node is leaving');
     this.handshakes.stop();
     await this.ports.listener.close();
   }

@@ -18,10 +18,10 @@ describe('the watch over handlers', () => {
     run('delivery 0 (hear)', 250);
     run('request 1 (say)', 300);
     assert.equal(engine.slow.value, 2);
-    assert.deepEqual(lines(), ['delivery 0 (hear) blocked the daemon for 250 ms; it may take 100 ms']);
+    assert.deepEqual(lines(), ['delivery 0 (hear) blocked the node for 250 ms; it may take 100 ms']);
     await Promise.resolve();
     now += 60_000;
     run('request 1 (say)', 101);
-    assert.match(lines()[1] ?? '', /^request 1 \(say\) blocked the daemon for 101 ms/);
+    assert.match(lines()[1] ?? '', /^request 1 \(say\) blocked the node for 101 ms/);
   });
 });

@@ -116,7 +116,7 @@ describe('the checker of Q8', () => {
     assert.ok(await world.runUntil(() => other.verdict?.members.length === 1));
     assert.deepEqual(
       [node.alive, own.verdict?.quorate, own.client.closed],
-      [true, true, 'the daemon is leaving'],
+      [true, true, 'the node is leaving'],
     );
     assert.deepEqual(world.trace.finish(), []);
   });

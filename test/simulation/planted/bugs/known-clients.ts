@@ -23,7 +23,7 @@ export const knownClientBugs: readonly PlantedBug[] = [
     what: 'a daemon that leaves waits until its clients have gone',
     row: 'H4',
     file: 'core/dist/executive.js',
-    find: "clientRouter.closeAll('the daemon is leaving')",
+    find: "clientRouter.closeAll('the node is leaving')",
     replace:
       'while (clientRouter.size > 0) await new Promise((resolve) => this.ports.timers.timer(resolve).start(10))',
   },
