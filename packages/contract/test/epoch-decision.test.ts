@@ -383,7 +383,7 @@ describe('An epoch', () => {
 
   it('is not confirmed by a kept vote that has not been saved, or that another process casts by now', () => {
     const config = last({ members: [4], voters: [4] });
-    const moved = holderOf(config, Flag.quorate | Flag.discovers | Flag.moved, { wall: 4 });
+    const moved = holderOf(config, Flag.quorate | Flag.discovers | Flag.moved, { formerId: 4 });
     const writable = (other: number, flags: number, saver: number): boolean => {
       const byNode = { 1: moved, [other]: holderOf(config, Flag.discovers | flags) };
       return save(decide(byNode), [saver]).writable;

@@ -35,7 +35,7 @@ function decide(members: readonly number[], byNode: Record<number, Report>): Epo
 
 describe('the vote of a spare that has moved up', () => {
   const config = configOf([SPARE]);
-  const moved = reportOf(Flag.discovers | Flag.moved, config, { wall: SPARE });
+  const moved = reportOf(Flag.discovers | Flag.moved, config, { formerId: SPARE });
   const empty = reportOf(Flag.discovers);
 
   it('begins an epoch while a listed node is absent, which a learner does not', () => {

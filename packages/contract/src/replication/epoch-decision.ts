@@ -16,7 +16,7 @@ import {
   type StateVersion,
 } from './epoch.js';
 import { meetsEachMajority, most, mostVoters } from './majority.js';
-import { Flag, allHave, formerIdOf, has, longestList, type Report } from './report.js';
+import { Flag, allHave, has, longestList, type Report } from './report.js';
 
 /** Why a ring begins an epoch. `reset`: the latest state was in memory only, and is gone. */
 export type StartReason = 'founded' | 'continued' | 'reset' | 'forced';
@@ -64,7 +64,7 @@ export class EpochDecision {
     const own = configs.filter(({ id }) => version === undefined || sameHistory(id, version.id));
     const config = (this.config = best(own, compareConfigs));
     for (const [node, report] of this.reports) {
-      const [known, former] = [report.config[0]?.id, formerIdOf(report)];
+      const [known, former] = [report.config[0]?.id, report.formerId];
       if (!sameHistory(known, config?.id)) continue;
       if (has(report, Flag.votes)) this.voting.add(node);
       // An epoch that the member has missed may have admitted another process under its former id.

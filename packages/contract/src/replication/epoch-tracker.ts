@@ -488,7 +488,8 @@ export class EpochTracker implements Custodian, Ballots {
     if (text === this.sent) return true;
     const report: Report = {
       ...{ ring, incarnation, flags, saved, listed },
-      wall: node.formerId ?? Math.max(0, Math.floor(custody.wall())),
+      wall: Math.max(0, Math.floor(custody.wall())),
+      formerId: node.formerId,
       version: node.version ? [node.version] : [],
       config: node.config ? [node.config] : [],
       // For a state in memory, the log only breaks a tie between two sides that were quorate at once.

@@ -1,4 +1,4 @@
-import type { Infer } from '../codec/codec.js';
+import type { Codec, Infer } from '../codec/codec.js';
 import { list } from '../codec/list.js';
 import { safeU64, u32 } from '../codec/scalars.js';
 import { struct } from '../codec/struct.js';
@@ -8,7 +8,10 @@ import { EpochConfig, StateVersion, best, sameHistory, type EpochId } from './ep
 import { LogSummary } from './log-summary.js';
 import { Ring } from './sides.js';
 
-/** The flags of a report. Each describes the reporting member. */
+/**
+ * The flags of a report. Each describes the reporting member. Bit 30 is reserved: when the other bits have run out, it
+ * will announce a further message with more flags.
+ */
 export const Flag = {
   /** The member's quorum provider finds the ring quorate. */
   quorate: 1,
@@ -59,7 +62,7 @@ export const Flag = {
   discovers: 4194304,
   /** All replicas that discovery still lists are on the ring, so the member waits for no other. */
   allPresent: 8388608,
-  /** The member has moved to another id, and has kept the vote of its former one: see {@link formerIdOf}. */
+  /** The member has moved to another id, and has kept the vote of its former one. The report contains that id. */
   moved: 16777216,
   /** The member's release compares the histories of a rollout by their epochs. That needs the flag from all members. */
   comparesEpochs: 33554432,
@@ -69,19 +72,18 @@ export const Flag = {
 
 export const REPORT = 0xfff8;
 
-/**
- * What a member multicasts in each synchronisation, and again when something changes. Only the first report on a ring
- * has the log.
- */
-export const Report = extended(
+const Encoded = extended(
   struct({
     ring: Ring,
     incarnation: u32,
     flags: u32,
     /** The last configuration step of this ring's epoch that the member has saved. */
     saved: u32,
-    /** The member's wall clock in milliseconds since 1970, used if a history is founded now. See also {@link formerIdOf}. */
-    wall: safeU64,
+    /**
+     * Earlier releases accept no further field, so with `Flag.moved` the former id replaces the wall clock. Only a
+     * founding reads the clock, and a ring with a member that has moved founds nothing.
+     */
+    wallOrFormerId: safeU64,
     versionCount: u32,
     configCount: u32,
     listedCount: u32,
@@ -92,7 +94,29 @@ export const Report = extended(
   'log',
   LogSummary,
 );
-export type Report = Infer<typeof Report>;
+
+/**
+ * What a member multicasts in each synchronisation, and again when something changes. Only the first report on a ring
+ * has the log.
+ */
+export interface Report extends Omit<Infer<typeof Encoded>, 'wallOrFormerId'> {
+  /** The member's wall clock in milliseconds since 1970, used if a history is founded now. 0 with `Flag.moved`. */
+  readonly wall: number;
+  /** With `Flag.moved`, the id whose vote the member still casts. */
+  readonly formerId?: NodeId | undefined;
+}
+export const Report: Codec<Report> = {
+  size: (report) => Encoded.size({ ...report, wallOrFormerId: 0 }),
+  encode: (report, into, offset) =>
+    Encoded.encode({ ...report, wallOrFormerId: report.formerId ?? report.wall }, into, offset),
+  decode(from, offset, length) {
+    const result = Encoded.decode(from, offset, length);
+    if (!result.ok) return result;
+    const { wallOrFormerId, ...rest } = result.value;
+    const named = has(rest, Flag.moved) ? { wall: 0, formerId: wallOrFormerId } : { wall: wallOrFormerId };
+    return { ok: true, value: { ...rest, ...named } };
+  },
+};
 export type Reports = ReadonlyMap<NodeId, Report>;
 
 export function has(report: Pick<Report, 'flags'> | undefined, flag: number): boolean {
@@ -111,14 +135,6 @@ export function flagsOf(set: Readonly<Partial<Record<keyof typeof Flag, boolean>
   let flags = 0;
   for (const name in set) if (set[name as keyof typeof Flag]) flags |= Flag[name as keyof typeof Flag];
   return flags;
-}
-
-/**
- * Returns the former id of a member that has moved and still casts that id's vote. It reuses the field `wall`, because
- * earlier releases accept no further field. Only a founding reads the wall clock, and a ring with such a member founds nothing.
- */
-export function formerIdOf(report: Report): NodeId | undefined {
-  return has(report, Flag.moved) ? report.wall : undefined;
 }
 
 export function allHave(reports: Reports, flag: number): boolean {
