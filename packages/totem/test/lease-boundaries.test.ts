@@ -2,429 +2,558 @@ import assert from 'node:assert/strict';
 import type { NodeId } from '@coterie/contract';
 import type { TotemSettings } from '@coterie/totem';
 import type { Join } from '@coterie/totem/internal';
-import { LoneLease } from './lone-lease.js';
+import { CONSENSUS, expectCase, JOIN, LoneLease, SEND_JOIN, TOKEN } from './lone-lease.js';
 
 const THREE = [1, 2, 3];
 const FIVE = [1, 2, 3, 4, 5];
 
-/** Returns when the node evicts the members that it has lost. */
-function cutOff(node: LoneLease): number | undefined {
-  return node.at(2000).cutOffAt[0];
+// All times are milliseconds. Unless a test says otherwise, the token was last here at 0.
+/** The interval at which a node without the token checks its lease. */
+const CHECK = TOKEN / 30;
+/** A node ends its own lease this many checks before the others may evict it. */
+const MARGIN_CHECKS = 3;
+const MARGIN = MARGIN_CHECKS * CHECK;
+/** The time for which a visit of the token protects a member from eviction. */
+const LEASE = TOKEN + CONSENSUS;
+/** When the token counts as lost, so that a membership round begins. */
+const LOST = TOKEN;
+/** When the node ends its own lease. */
+const END = LEASE - MARGIN;
+/** A time shortly before `END`, which leaves too little time to receive joins. */
+const LATE = END - 2 * CHECK;
+/** A time in the middle of a round, at which something arrives. */
+const MEANWHILE = LOST + 10 * CHECK;
+/** The time without a join after which a node counts as silent. */
+const SILENCE = 4 * JOIN + SEND_JOIN;
+/** The longest delay of a timer that does not count as a pause. */
+const LONGEST_DELAY = TOKEN / 2;
+/** A time by which every lease in these tests has ended. */
+const MUCH_LATER = 3 * LEASE;
+
+/** Returns the time of the first check at or after `time`, in a round that began at `start`. */
+function firstCheck(start: number, time: number): number {
+  return start + Math.ceil((time - start) / CHECK) * CHECK;
 }
 
-/** Returns for how many milliseconds the node awaits the leases of others. */
+/** Returns when the node evicts the members that it has lost, or undefined if it never does. */
+function cutOff(node: LoneLease): number | undefined {
+  return node.at(MUCH_LATER).cutOffAt[0];
+}
+
+/** Returns for how many milliseconds the node waits for the leases of other nodes. */
 function waits(node: LoneLease): number {
   const from = node.now;
-  while (node.lease.awaitsLeases && node.now < 2000) node.at(node.now + 1);
+  while (node.lease.awaitsLeases && node.now < MUCH_LATER) node.at(node.now + 1);
   return node.now - from;
 }
 
-/** A node whose members do not answer renewals. */
-function besideCorosync(settings?: Partial<TotemSettings>): LoneLease {
+/** Returns a node with a member that does not answer renewals. */
+function withCorosync(settings?: Partial<TotemSettings>): LoneLease {
   const node = new LoneLease(THREE, settings);
   node.r.peers.ignoresRenewals.record(2, true);
   return node;
 }
 
-/** A node that keeps its own lease, and has gathered since 300. */
+/** Returns a node that has just lost the token, and whose members grant all its renewals. */
 function gathering(members: readonly NodeId[] = THREE): LoneLease {
   const node = new LoneLease(members);
   node.granting = members;
-  return node.gather(300);
+  return node.gather(LOST);
 }
 
 function withoutProvider(): LoneLease {
   return Object.assign(new LoneLease(), { quorum: undefined });
 }
 
-describe("The end of a node's own lease", () => {
-  it('is three checks before the token and consensus timeouts, and the next check resigns, once', () => {
-    const node = new LoneLease().gather(300).at(879);
-    assert.deepEqual([node.cutOffAt, node.r.membership.failed, node.resignations], [[870], [2, 3], []]);
-    assert.deepEqual(node.at(880).resignations, [[1]]);
-    assert.deepEqual(node.at(2000).resignations, [[1]]);
-    assert.equal(cutOff(new LoneLease(THREE, { join: 5 }).gather(300)), 885);
+describe("A node's own lease", () => {
+  it('ends a margin before the token and consensus timeouts have passed, and the node resigns at the next check', () => {
+    const node = new LoneLease().gather(LOST).at(END + CHECK - 1);
+    expectCase('the evictions', [node.cutOffAt, node.r.membership.failed], [[END], [2, 3]]);
+    expectCase('resignations before the next check', node.resignations, []);
+    expectCase('resignations at the next check', node.at(END + CHECK).resignations, [[1]]);
+    expectCase('resignations much later', node.at(MUCH_LATER).resignations, [[1]]);
   });
 
-  it('counts from the last visit but one of the token of one ring', () => {
-    assert.equal(cutOff(new LoneLease().visit(100).visit(200).gather(300)), 970);
-    assert.equal(cutOff(new LoneLease(THREE, {}, 1).gather(300)), 310);
-    assert.equal(cutOff(new LoneLease().visit(100).install(THREE).visit(200).gather(300)), 870);
+  it('has a smaller margin if the join timeout is shorter than the interval of checks', () => {
+    const join = CHECK / 2;
+    assert.equal(cutOff(new LoneLease(THREE, { join }).gather(LOST)), LEASE - MARGIN_CHECKS * join);
   });
 
-  it('does not come without a quorum provider, in a ring of one, or once a ring is installed', () => {
-    assert.deepEqual(withoutProvider().gather(300).at(2000).renewals, []);
-    assert.deepEqual(new LoneLease([1]).meet(1, 2).gather(300).at(2000).renewals, []);
-    assert.equal(cutOff(new LoneLease([1, 2]).gather(300)), 870);
-    assert.equal(cutOff(new LoneLease().gather(300).install(THREE)), undefined);
+  it("counts from the last visit but one of the same ring's token", () => {
+    const [first, second] = [100, 200];
+    expectCase('two visits', cutOff(new LoneLease().visit(first).visit(second).gather(LOST)), first + END);
+    expectCase('only one visit', cutOff(new LoneLease(THREE, {}, 1).gather(LOST)), LOST + CHECK);
+    const changed = new LoneLease().visit(first).install(THREE).visit(second);
+    expectCase('a new ring between the two visits', cutOff(changed.gather(LOST)), END);
   });
 
-  it('is put off by the grants of a majority, until three checks before the last one ends', () => {
+  it('does not apply without a quorum provider, in a ring of one, or after a ring has been installed', () => {
+    const renewals = (node: LoneLease): unknown => node.gather(LOST).at(MUCH_LATER).renewals;
+    expectCase('renewals without a provider', renewals(withoutProvider()), []);
+    expectCase('renewals in a ring of one', renewals(new LoneLease([1]).meet(1, 2)), []);
+    expectCase('the end in a ring of two', cutOff(new LoneLease([1, 2]).gather(LOST)), END);
+    expectCase('the end after a new ring', cutOff(new LoneLease().gather(LOST).install(THREE)), undefined);
+  });
+
+  it('is extended by the grants of a majority, until a margin before the last grant expires', () => {
+    const lastGrant = LEASE + 5 * JOIN;
     const node = new LoneLease();
     node.granting = [2];
-    node.gather(300).at(1000).granting = [];
-    assert.equal(cutOff(node), 1000 + 600 - 30);
+    node.gather(LOST).at(lastGrant).granting = [];
+    assert.equal(cutOff(node), lastGrant + CONSENSUS - MARGIN);
   });
 
-  it('makes the node ask the others for grants as soon as one would outlast it', () => {
-    const first = (time: number): unknown => new LoneLease().gather(time).at(280).renewals;
-    const at = (time: number): unknown => [2, 3].map((to) => ({ to, at: time }));
-    assert.deepEqual([first(260), first(271)], [at(280), at(271)]);
-    assert.deepEqual(besideCorosync().gather(300).at(2000).renewals, []);
+  it('makes the node ask for grants as soon as a grant would outlast it', () => {
+    const even = END - CONSENSUS;
+    const renewals = (start: number): unknown => new LoneLease().gather(start).at(even + CHECK).renewals;
+    const sentAt = (at: number): unknown => [2, 3].map((to) => ({ to, at }));
+    expectCase('a round that begins earlier', renewals(even - CHECK), sentAt(even + CHECK));
+    expectCase('a round that begins just after that time', renewals(even + 1), sentAt(even + 1));
+    expectCase('a ring with corosync', withCorosync().gather(LOST).at(MUCH_LATER).renewals, []);
   });
 
-  it('is not put off by the grants of an earlier round, or those from before quorum became impossible', () => {
-    const expired = ({ lease, now }: LoneLease): readonly NodeId[] => lease.renewals.expired([2], now);
-    assert.deepEqual(expired(gathering()), []);
-    assert.deepEqual(expired(gathering().install(THREE)), [2]);
-    assert.deepEqual(expired(gathering(FIVE).fail(3, 4, 5).at(310)), [2]);
+  it('is not extended by grants from an earlier round, or from before quorum became impossible', () => {
+    const hasGrant = ({ lease, now }: LoneLease): boolean => lease.renewals.expired([2], now).length === 0;
+    expectCase('in the same round', hasGrant(gathering()), true);
+    expectCase('after a new ring', hasGrant(gathering().install(THREE)), false);
+    const minority = gathering(FIVE).fail(3, 4, 5);
+    expectCase('after a check without possible quorum', hasGrant(minority.at(LOST + CHECK)), false);
   });
 
-  it('beside corosync follows the last join, by the longer of the two timeouts with their margins', () => {
-    const after = (consensus: number): number | undefined => {
-      const node = besideCorosync({ consensus }).gather(300).at(400);
-      node.r.peers.joinedAt.record(2, 400);
+  it('counts from the last join in a ring with corosync, by the longer of the two timeouts with their margins', () => {
+    const end = (consensus: number): number | undefined => {
+      const node = withCorosync({ consensus }).gather(LOST).at(MEANWHILE);
+      node.r.peers.joinedAt.record(2, MEANWHILE);
       return cutOff(node);
     };
-    assert.deepEqual([after(600), after(300)], [400 + 600 - 30, 400 + 300 + 30]);
+    expectCase('a long consensus timeout', end(CONSENSUS), MEANWHILE + CONSENSUS - MARGIN);
+    expectCase('a short consensus timeout', end(TOKEN), MEANWHILE + TOKEN + MARGIN);
   });
 
-  it('beside corosync waits for two joins at the start of a round, and does not come during recovery', () => {
-    const late = (node: LoneLease): number | undefined => cutOff(node.visit(850).gather(860));
-    assert.deepEqual([late(besideCorosync()), late(new LoneLease())], [910, 870]);
-    const recovering = (node: LoneLease): number | undefined => {
-      node.gather(300).r.state = 'recovery';
+  it('lasts for two joins after the start of a round in a ring with corosync', () => {
+    const start = END - CHECK;
+    const end = (node: LoneLease): number | undefined => cutOff(node.visit(LATE).gather(start));
+    expectCase('with corosync', end(withCorosync()), firstCheck(start, start + 2 * JOIN + SEND_JOIN));
+    expectCase('without corosync', end(new LoneLease()), END);
+  });
+
+  it('does not end during recovery in a ring with corosync', () => {
+    const end = (node: LoneLease): number | undefined => {
+      node.gather(LOST).r.state = 'recovery';
       return cutOff(node);
     };
-    assert.deepEqual([recovering(besideCorosync()), recovering(new LoneLease())], [undefined, 870]);
+    expectCase('with corosync', end(withCorosync()), undefined);
+    expectCase('without corosync', end(new LoneLease()), END);
   });
 
-  it('after its resignation follows the last join too, because the node asks for no grants', () => {
-    const resigned = (): LoneLease => gathering().fail(2, 3).at(320).meet(1, 2, 3);
-    const node = resigned().at(800);
-    node.r.peers.joinedAt.record(2, 800);
-    assert.deepEqual([node.resignations, cutOff(node), cutOff(resigned())], [[[1]], 800 + 600 - 30, 870]);
+  it('also counts from the last join after the node has resigned, because the node then asks for no grants', () => {
+    const resigned = (): LoneLease =>
+      gathering()
+        .fail(2, 3)
+        .at(LOST + 2 * CHECK)
+        .meet(1, 2, 3);
+    const node = resigned().at(LATE);
+    node.r.peers.joinedAt.record(2, LATE);
+    expectCase('the resignations', node.resignations, [[1]]);
+    expectCase('the end after a join', cutOff(node), LATE + CONSENSUS - MARGIN);
+    expectCase('the end without a join', cutOff(resigned()), END);
     const recovering = resigned();
     recovering.r.state = 'recovery';
-    assert.equal(cutOff(recovering), undefined);
+    expectCase('the end during recovery', cutOff(recovering), undefined);
   });
 
-  it('makes a token stale that comes after its timeout, on the same ring and with a provider', () => {
+  it('makes a token overdue that arrives after the token timeout, on the same ring and with a provider', () => {
+    const visit = 100;
     const isOverdue = (node: LoneLease, time: number): boolean => node.at(time).lease.tokenIsOverdue;
-    assert.deepEqual(
-      [400, 401].map((time) => isOverdue(new LoneLease().visit(100), time)),
-      [false, true],
-    );
-    assert.equal(isOverdue(new LoneLease().install(THREE), 401), false);
-    assert.equal(isOverdue(withoutProvider(), 401), false);
+    expectCase('at the timeout', isOverdue(new LoneLease().visit(visit), visit + TOKEN), false);
+    expectCase('after the timeout', isOverdue(new LoneLease().visit(visit), visit + TOKEN + 1), true);
+    expectCase('on a new ring', isOverdue(new LoneLease().install(THREE), TOKEN + 1), false);
+    expectCase('without a provider', isOverdue(withoutProvider(), TOKEN + 1), false);
   });
 });
 
 describe('A node that was paused for over half the token timeout', () => {
-  it('gets the consensus timeout anew if its lease leaves no time to receive joins', () =>
-    assert.deepEqual(
-      [785, 786].map((time) => cutOff(new LoneLease().gather(time))),
-      [875, 786 + 600],
-    ));
+  /** The last time at which the lease leaves enough time to receive joins. */
+  const IN_TIME = END - SILENCE;
 
-  it('notices that by a late token timeout', () =>
-    assert.deepEqual(
-      [850, 851].map((time) => cutOff(new LoneLease().visit(400).gather(time))),
-      [870, 1451],
-    ));
-
-  it('notices that by a late check', () => {
-    const until = (time: number): number | undefined =>
-      cutOff(new LoneLease().gather(300).at(700).pause(time));
-    assert.deepEqual([until(850), until(851)], [870, 1451]);
+  it('waits for the whole consensus timeout if its lease leaves no time to receive joins', () => {
+    expectCase('just enough time', cutOff(new LoneLease().gather(IN_TIME)), firstCheck(IN_TIME, END));
+    expectCase('too little time', cutOff(new LoneLease().gather(IN_TIME + 1)), IN_TIME + 1 + CONSENSUS);
   });
 
-  it('notices that in a further attempt before its check has run', () => {
-    const again = (time: number): number | undefined =>
+  /** Each way lets the node resume at the given time, after a timer that was due at `DUE`. */
+  const DUE = LATE - LONGEST_DELAY;
+  const ways: Record<string, (resumesAt: number) => LoneLease> = {
+    'from a late token timeout': (time) => new LoneLease().visit(DUE - TOKEN).gather(time),
+    'from a late check': (time) => new LoneLease().gather(LOST).at(DUE).pause(time),
+    'in a further attempt to form a ring, before its check has run': (time) =>
+      new LoneLease()
+        .gather(LOST)
+        .at(DUE)
+        .pause(time + 1)
+        .gather(time),
+  };
+  for (const [way, resume] of Object.entries(ways))
+    it(`notices the pause ${way}`, () => {
+      expectCase('a delay that is no pause', cutOff(resume(LATE)), END);
+      expectCase('the shortest pause', cutOff(resume(LATE + 1)), LATE + 1 + CONSENSUS);
+    });
+
+  it('keeps the additional time through further attempts, but not beyond the next ring', () => {
+    const resumedAt = IN_TIME + 1;
+    const resumed = (): LoneLease => new LoneLease().gather(resumedAt);
+    expectCase('a further attempt', cutOff(resumed().gather(resumedAt + CHECK)), resumedAt + CONSENSUS);
+    expectCase(
+      'a new ring',
       cutOff(
-        new LoneLease()
-          .gather(300)
-          .at(700)
-          .pause(time + 1)
-          .gather(time),
-      );
-    assert.deepEqual([again(850), again(851)], [870, 1451]);
-  });
-
-  it('keeps that time through further attempts, but not beyond the next ring', () => {
-    assert.equal(cutOff(new LoneLease().gather(786).gather(796)), 1386);
-    assert.equal(cutOff(new LoneLease().gather(786).install(THREE).visit(800).gather(860)), 870);
+        resumed()
+          .install(THREE)
+          .visit(LATE)
+          .gather(END - CHECK),
+      ),
+      END,
+    );
   });
 });
 
 describe('A node resigns', () => {
-  it('at the second of two checks in a row that find quorum impossible', () => {
-    const node = gathering().fail(2, 3).at(310).meet(1, 2).at(320).fail(2);
-    assert.deepEqual(node.at(339).resignations, []);
-    assert.deepEqual(node.at(340).resignations, [[1]]);
+  /** Returns the time of a check in the round that `gathering` begins. */
+  const check = (number: number): number => LOST + number * CHECK;
+
+  it('at the second of two consecutive checks that find quorum impossible', () => {
+    // Quorum is impossible at the first check, possible at the second, and impossible from the third on.
+    const node = gathering().fail(2, 3).at(check(1)).meet(1, 2).at(check(2)).fail(2);
+    expectCase('before the fourth check', node.at(check(4) - 1).resignations, []);
+    expectCase('at the fourth check', node.at(check(4)).resignations, [[1]]);
   });
 
-  it('not for having declared itself failed', () =>
-    assert.deepEqual(gathering().fail(1, 3).at(400).resignations, []));
+  it('for a lack of votes, but not merely because it has declared itself failed', () =>
+    assert.deepEqual(gathering().fail(1, 3).at(MEANWHILE).resignations, []));
 
   it('again after the next ring, by the same rule', () => {
-    const node = gathering().fail(2, 3).at(320).install(THREE).gather().fail(2, 3);
-    assert.deepEqual([node.at(330).resignations.length, node.at(340).resignations.length], [1, 2]);
+    const node = gathering().fail(2, 3).at(check(2)).install(THREE).gather().fail(2, 3);
+    expectCase('at the first check of the second round', node.at(check(3)).resignations.length, 1);
+    expectCase('at the second check of the second round', node.at(check(4)).resignations.length, 2);
   });
 
-  it("by the provider's answer for the current round, which it asks once", () => {
+  it("according to the provider's answer for the current round, for which it asks once", () => {
     const node = new LoneLease();
     let [asked, isPossible] = [0, true];
     node.quorum!.possible = () => ++asked > 0 && isPossible;
-    node.gather().at(100).install(THREE);
+    node
+      .gather()
+      .at(10 * CHECK)
+      .install(THREE);
     isPossible = false;
-    assert.deepEqual([node.gather().at(120).resignations, asked], [[THREE], 2]);
+    expectCase('the resignations', node.gather().at(12 * CHECK).resignations, [THREE]);
+    expectCase('the questions in two rounds', asked, 2);
   });
 
-  it('when it leaves, even with enough votes, and then checks no more', () => {
-    const node = new LoneLease().gather(300);
+  it('when it leaves, even with enough votes, and then stops its checks', () => {
+    const node = new LoneLease().gather(LOST);
     node.lease.relinquish();
-    assert.deepEqual([node.resignations, cutOff(node)], [[[1]], undefined]);
+    expectCase('the resignations', node.resignations, [[1]]);
+    expectCase('the end of its lease', cutOff(node), undefined);
     assert.doesNotThrow(() => withoutProvider().lease.relinquish());
   });
 
-  it('at once when it is declared failed in a round, and the rest cannot be quorate', () => {
-    const after = (node: LoneLease): unknown => {
+  it('immediately if it is declared failed during a round, and the remaining nodes cannot be quorate', () => {
+    const declared = (node: LoneLease): unknown => {
       node.lease.declaredFailed(2, [2, 3]);
       return node.resignations;
     };
-    assert.deepEqual(after(gathering().fail(2, 3)), [[1]]);
-    assert.deepEqual(after(gathering().fail(2)), []);
-    assert.deepEqual(after(new LoneLease().fail(2, 3)), []);
+    expectCase('a minority remains', declared(gathering().fail(2, 3)), [[1]]);
+    expectCase('a majority remains', declared(gathering().fail(2)), []);
+    expectCase('outside a round', declared(new LoneLease().fail(2, 3)), []);
   });
 });
 
+/** The ring sequence of a `LoneLease`, and those of three later rings. */
+const [OWN_RING, NEXT_RING, SECOND_RING, THIRD_RING] = [8, 12, 16, 20];
+
 describe('A node that receives packets of another ring', () => {
   type Packet = readonly [from: NodeId, sequence: number];
+  const MAJORITY: Packet[] = [
+    [2, NEXT_RING],
+    [3, NEXT_RING],
+  ];
 
   function resigns(node: LoneLease, ...packets: Packet[]): boolean {
     for (const [from, sequence] of packets) node.lease.foreignPacketReceived(from, 2, sequence);
     return node.resignations.length > 0;
   }
 
-  /** Node 2 has proposed a ring of nodes 2 and 3. */
+  /** Lets a node propose a ring of nodes 2 and 3. */
   function leftOut(node: LoneLease = gathering(), by: NodeId = 2): LoneLease {
     node.lease.declaredFailed(by, [2, 3]);
     return node;
   }
 
   it('resigns if a majority of the members is on one such ring, and then asks for no grants', () => {
-    assert.equal(resigns(gathering(), [2, 12], [3, 16]), false);
+    expectCase('two different rings', resigns(gathering(), [2, NEXT_RING], [3, SECOND_RING]), false);
     const node = gathering();
-    resigns(node, [2, 12], [3, 12]);
+    resigns(node, ...MAJORITY);
     node.renewals.length = 0;
-    assert.deepEqual([node.resignations, node.at(400).renewals], [[[1]], []]);
+    expectCase('resignations with one ring', node.resignations, [[1]]);
+    expectCase('later renewals', node.at(MEANWHILE).renewals, []);
   });
 
-  it('stays if the others cannot be quorate, or it can be without them', () => {
-    assert.equal(resigns(gathering(FIVE).fail(4, 5), [2, 12], [3, 12]), false);
-    assert.equal(resigns(gathering().meet(1, 2, 3, 4), [2, 12], [3, 12]), false);
+  it('does not resign if the other ring cannot be quorate, or if its own ring still can', () => {
+    expectCase('two of five have moved on', resigns(gathering(FIVE).fail(4, 5), ...MAJORITY), false);
+    expectCase('a new node has come', resigns(gathering().meet(1, 2, 3, 4), ...MAJORITY), false);
   });
 
-  it('counts the nodes of the proposal that left it out, unless they have refused that', () => {
-    assert.equal(resigns(leftOut(), [2, 12]), true);
+  it('counts the nodes of the proposal that left it out, unless they have refused that proposal', () => {
+    expectCase('node 3 has not refused', resigns(leftOut(), [2, NEXT_RING]), true);
     const node = leftOut();
     node.r.peers.failed.record(3, new Set([2]));
-    assert.equal(resigns(node, [2, 12]), false);
+    expectCase('node 3 has declared node 2 failed', resigns(node, [2, NEXT_RING]), false);
   });
 
-  it('judges only the first packet of each ring from a member', () => {
+  it("judges only a member's first packet of each ring", () => {
     const node = gathering();
-    assert.deepEqual([resigns(node, [2, 12]), resigns(leftOut(node), [2, 12])], [false, false]);
-    assert.equal(resigns(node, [2, 16]), true);
+    expectCase('a packet before the proposal', resigns(node, [2, NEXT_RING]), false);
+    expectCase('the same ring after the proposal', resigns(leftOut(node), [2, NEXT_RING]), false);
+    expectCase('a further ring', resigns(node, [2, SECOND_RING]), true);
   });
 
-  it('ignores packets outside a round, its own ones, and those of strangers', () => {
-    assert.equal(resigns(new LoneLease(), [2, 12], [3, 12]), false);
-    assert.equal(resigns(leftOut(gathering(), 1), [1, 12]), false);
-    assert.equal(resigns(leftOut(gathering(), 4), [4, 12]), false);
+  it('ignores packets outside a round, its own packets, and packets from nodes that are not members', () => {
+    expectCase('outside a round', resigns(new LoneLease(), ...MAJORITY), false);
+    expectCase('its own packet', resigns(leftOut(gathering(), 1), [1, NEXT_RING]), false);
+    expectCase('not a member', resigns(leftOut(gathering(), 4), [4, NEXT_RING]), false);
   });
 
-  it('ignores a ring that is older than its own, and not later than the one that it has lost', () => {
-    const of = (own: number, sequence: number): boolean => {
+  it('ignores a ring that is older than its current ring, and not later than the ring that it has lost', () => {
+    const cases: [label: string, current: number, foreign: number, resigns: boolean][] = [
+      ['older than both', OWN_RING, OWN_RING - 1, false],
+      ['as old as the current ring', OWN_RING, OWN_RING, true],
+      ['as old as the lost ring, after a commit', SECOND_RING, OWN_RING, false],
+      ['later than the lost ring, after a commit', SECOND_RING, OWN_RING + 1, true],
+    ];
+    for (const [label, current, foreign, expected] of cases) {
       const node = leftOut();
-      node.r.ring = { representative: 1, sequence: own };
-      return resigns(node, [2, sequence]);
-    };
-    assert.deepEqual([of(8, 7), of(8, 8), of(16, 8), of(16, 9)], [false, true, false, true]);
+      node.r.ring = { representative: 1, sequence: current };
+      expectCase(label, resigns(node, [2, foreign]), expected);
+    }
   });
 
   it('forgets the packets and proposals of a round when a ring is installed', () => {
     const node = gathering();
-    resigns(node, [3, 20]);
-    assert.equal(resigns(leftOut(node).install(THREE).gather(), [2, 20]), false);
+    resigns(node, [3, THIRD_RING]);
+    assert.equal(resigns(leftOut(node).install(THREE).gather(), [2, THIRD_RING]), false);
   });
 
-  it('beside corosync counts the silent members too once its lease has ended, unless the sender is evicted', () => {
-    const at = (time: number, node: LoneLease = besideCorosync()): boolean => {
-      node.gather(305).at(time).r.peers.joinedAt.record(2, time);
-      return resigns(node, [2, 12]);
+  it('also counts the silent members once its lease has ended in a ring with corosync, unless the sender is evicted', () => {
+    const resignsAt = (time: number, node: LoneLease): boolean => {
+      // With this start, no check falls on the end of the lease, so only the packet can make the node resign.
+      node
+        .gather(LOST + CHECK / 2)
+        .at(time)
+        .r.peers.joinedAt.record(2, time);
+      return resigns(node, [2, NEXT_RING]);
     };
-    assert.deepEqual([at(869), at(870)], [false, true]);
-    assert.deepEqual([at(870, besideCorosync().fail(2)), at(870, new LoneLease())], [false, false]);
+    expectCase('before the end', resignsAt(END - 1, withCorosync()), false);
+    expectCase('at the end', resignsAt(END, withCorosync()), true);
+    expectCase('the sender is evicted', resignsAt(END, withCorosync().fail(2)), false);
+    expectCase('without corosync', resignsAt(END, new LoneLease()), false);
     const five = new LoneLease(FIVE);
     five.r.peers.ignoresRenewals.record(2, true);
-    for (const id of [4, 5]) five.r.peers.joinedAt.record(id, 870);
-    assert.equal(at(870, five), false);
+    for (const id of [4, 5]) five.r.peers.joinedAt.record(id, END);
+    expectCase('a majority still sends joins', resignsAt(END, five), false);
   });
 });
 
 describe("Another member's lease", () => {
-  it('protects it for the token and consensus timeouts, or for longer ones from before', () => {
-    const { lease, r } = new LoneLease().visit(50).at(100);
-    assert.deepEqual([lease.protects([2, 4]), lease.protects([4])], [850, 0]);
-    r.failureTimeout.formerLeaseEnd = 2000;
-    assert.deepEqual([lease.protects([2]), withoutProvider().lease.protects([2])], [1900, 0]);
+  it('protects it for the token and consensus timeouts, or until longer timeouts from before a reload have ended', () => {
+    const [visit, now] = [50, 100];
+    const { lease, r } = new LoneLease().visit(visit).at(now);
+    expectCase('a member among the nodes', lease.protects([2, 4]), visit + LEASE - now);
+    expectCase('no member among the nodes', lease.protects([4]), 0);
+    r.failureTimeout.formerLeaseEnd = MUCH_LATER;
+    expectCase('longer timeouts before', lease.protects([2]), MUCH_LATER - now);
+    expectCase('without a provider', withoutProvider().lease.protects([2]), 0);
   });
 
   it('is extended by a join for the consensus timeout, unless that member has declared a node failed', () => {
-    const node = gathering().at(310);
-    for (const id of [2, 3, 4]) node.r.peers.joinedAt.record(id, 310);
+    const node = gathering().at(MEANWHILE);
+    for (const id of [2, 3, 4]) node.r.peers.joinedAt.record(id, MEANWHILE);
     node.r.peers.failed.record(3, new Set([2]));
-    assert.deepEqual(
-      [2, 3, 4].map((id) => node.at(909).lease.isExtended(id)),
-      [true, false, false],
-    );
-    assert.equal(node.at(910).lease.isExtended(2), false);
+    const { lease } = node.at(MEANWHILE + CONSENSUS - 1);
+    expectCase('just before the timeout', lease.isExtended(2), true);
+    expectCase('a member with a failed list', lease.isExtended(3), false);
+    expectCase('not a member', lease.isExtended(4), false);
+    expectCase('at the timeout', node.at(MEANWHILE + CONSENSUS).lease.isExtended(2), false);
   });
 
-  it('is extended in a round until longer timeouts from before have ended', () => {
+  it('is extended during a round until longer timeouts from before a reload have ended', () => {
     const node = new LoneLease();
-    node.r.failureTimeout.formerLeaseEnd = 400;
-    assert.equal(node.lease.isExtended(2), false);
-    node.gather(300);
-    assert.deepEqual(
-      [399, 400].map((time) => node.at(time).lease.isExtended(2)),
-      [true, false],
+    node.r.failureTimeout.formerLeaseEnd = MEANWHILE;
+    expectCase('outside a round', node.lease.isExtended(2), false);
+    expectCase(
+      'just before their end',
+      node
+        .gather(LOST)
+        .at(MEANWHILE - 1)
+        .lease.isExtended(2),
+      true,
     );
+    expectCase('at their end', node.at(MEANWHILE).lease.isExtended(2), false);
   });
 
-  it('is awaited after an early eviction, by a ring that could be quorate without that member', () => {
-    const evicting = (): LoneLease => new LoneLease().gather(300).at(870).install([1]);
-    assert.deepEqual(
-      [[1], [1, 2], THREE].map((nodes) => waits(evicting().meet(...nodes))),
-      [0, 30, 0],
-    );
-    assert.deepEqual([evicting().lease.holdsBack, evicting().meet(1, 2).lease.holdsBack], [false, true]);
+  it('delays a ring that could be quorate without that member, if the member was evicted early', () => {
+    const meeting = (...nodes: NodeId[]): LoneLease =>
+      new LoneLease()
+        .gather(LOST)
+        .at(END)
+        .install([1])
+        .meet(...nodes);
+    expectCase('a ring without quorum', waits(meeting(1)), 0);
+    expectCase('a quorate ring without node 3', waits(meeting(1, 2)), MARGIN);
+    expectCase('a ring with all members', waits(meeting(1, 2, 3)), 0);
+    expectCase('holds back a ring without quorum', meeting(1).lease.holdsBack, false);
+    expectCase('holds back a quorate ring', meeting(1, 2).lease.holdsBack, true);
   });
 
-  it('is awaited after an adopted eviction only if quorum was impossible in that round', () => {
+  it('delays a ring after an adopted eviction only if quorum was impossible in that round', () => {
     const adopting = (node: LoneLease): LoneLease => {
       node.fail(3).lease.adopted([3]);
       return node;
     };
-    assert.equal(waits(adopting(gathering())), 0);
-    assert.equal(waits(adopting(gathering().fail(2)).meet(1, 2)), 600);
-    assert.equal(waits(adopting(gathering()).fail(2).install([1]).meet(1, 2)), 600);
-    assert.equal(waits(adopting(gathering()).install([1, 2]).fail(2).install([1]).meet(1, 2)), 0);
+    const alone = (node: LoneLease): LoneLease => node.fail(2).install([1]).meet(1, 2);
+    expectCase('always possible', waits(adopting(gathering())), 0);
+    expectCase('impossible at the adoption', waits(adopting(gathering().fail(2)).meet(1, 2)), LEASE - LOST);
+    expectCase('impossible later in the round', waits(alone(adopting(gathering()))), LEASE - LOST);
+    expectCase('impossible in the next round', waits(alone(adopting(gathering()).install([1, 2]))), 0);
   });
 
-  it('is awaited together with later evictions, unless it has ended by then', () => {
-    const second = (time: number, ...nodes: NodeId[]): number => {
+  it('is merged with the leases of members that are evicted later, unless it has ended by then', () => {
+    // The lease of node 3 ends at `LEASE`. That of node 2 counts from a later visit of the token.
+    const visit = 200;
+    const afterEvicting2 = (time: number, ring: NodeId[]): number => {
       const node = gathering().fail(2, 3);
       node.lease.adopted([3]);
-      node.at(time).r.token.lastAt = 200;
+      node.at(time).r.token.lastAt = visit;
       node.lease.adopted([2]);
-      return waits(node.install([1]).meet(...nodes));
+      return waits(node.install([1]).meet(...ring));
     };
-    assert.deepEqual([second(899, 1, 2), second(900, 1, 2), second(900, 1, 3)], [201, 0, 200]);
+    expectCase(
+      'a ring without node 3, whose lease had not ended',
+      afterEvicting2(LEASE - 1, [1, 2]),
+      visit + 1,
+    );
+    expectCase('a ring without node 3, whose lease had ended', afterEvicting2(LEASE, [1, 2]), 0);
+    expectCase('a ring without node 2', afterEvicting2(LEASE, [1, 3]), visit);
   });
 
-  it('delays the ring of a node that is quorate alone by half a join timeout', () => {
+  it('delays the ring of a node that is quorate alone by half the join timeout', () => {
+    /** Returns whether the node holds its ring back just before, and at, the end of that delay. */
     const holds = (node: LoneLease, tieBreakers: readonly NodeId[], evicted: NodeId[]): boolean[] => {
       node.quorum!.possible = (nodes) => nodes.some((id) => tieBreakers.includes(id));
       node
-        .at(300)
+        .at(LOST)
         .fail(...evicted)
         .lease.evicted(evicted);
-      return [309, 310].map((time) => node.at(time).lease.holdsBack);
+      return [LOST + JOIN / 2 - 1, LOST + JOIN / 2].map((time) => node.at(time).lease.holdsBack);
     };
-    assert.deepEqual(holds(gathering(), [1], [2, 3]), [true, false]);
-    assert.deepEqual(holds(gathering(), [1], [3]), [false, false]);
-    assert.deepEqual(holds(gathering(), [], [2, 3]), [false, false]);
-    assert.deepEqual(holds(gathering(), [1, 2], [2, 3]), [false, false]);
-    assert.deepEqual(holds(new LoneLease(), [1], [2, 3]), [false, false]);
+    const NEVER = [false, false];
+    expectCase('alone and quorate', holds(gathering(), [1], [2, 3]), [true, false]);
+    expectCase('not alone', holds(gathering(), [1], [3]), NEVER);
+    expectCase('not quorate', holds(gathering(), [], [2, 3]), NEVER);
+    expectCase('the evicted nodes are quorate too', holds(gathering(), [1, 2], [2, 3]), NEVER);
+    expectCase('outside a round', holds(new LoneLease(), [1], [2, 3]), NEVER);
   });
 });
 
-describe('The resignation of an evicted node', () => {
-  /** Node 3 sends a join. */
+describe('A node that has evicted node 3 waits for its resignation', () => {
+  /** Lets node 3 send a join. */
   function joined(node: LoneLease, said: Partial<Join> = {}): LoneLease {
-    const join = { nodeId: 3, systemFrom: 3, proc: node.r.membership.proc, failed: [], ringSequence: 8 };
-    node.lease.joinReceived({ ...join, ...said });
+    const { proc } = node.r.membership;
+    node.lease.joinReceived({ nodeId: 3, systemFrom: 3, proc, failed: [], ringSequence: OWN_RING, ...said });
     return node;
   }
   const after = (said: Partial<Join>): number => waits(joined(gathering(FIVE), said).fail(3));
 
-  it('is awaited for the consensus timeout after its last join, if that counts this node', () => {
-    assert.deepEqual(
-      [after({}), after({ proc: [3] }), after({ failed: [2], unheard: [4, 5] })],
-      [600, 600, 600],
+  it('for the consensus timeout after its last join, if that join counts on this node', () => {
+    expectCase('an ordinary join', after({}), CONSENSUS);
+    expectCase('a join that names only its sender', after({ proc: [3] }), CONSENSUS);
+    expectCase('a join with failed and unheard nodes', after({ failed: [2], unheard: [4, 5] }), CONSENSUS);
+    expectCase('a second join', waits(joined(joined(gathering()).at(MEANWHILE)).fail(3)), CONSENSUS);
+    expectCase('no eviction', waits(joined(gathering())), 0);
+    const node = Object.assign(joined(gathering()).fail(3), { quorum: undefined });
+    expectCase('the provider is gone', waits(node), CONSENSUS);
+  });
+
+  it('for the margin if its join shows that it is about to lose quorum', () => {
+    expectCase('it has declared a majority failed', after({ failed: [2, 4, 5] }), MARGIN);
+    expectCase(
+      'it has evicted this node, and hears a minority',
+      after({ failed: [1], unheard: [4, 5] }),
+      MARGIN,
     );
-    assert.equal(waits(joined(joined(gathering()).at(400)).fail(3)), 600);
-    assert.equal(waits(joined(gathering())), 0);
-    assert.equal(waits(Object.assign(joined(gathering()).fail(3), { quorum: undefined })), 600);
   });
 
-  it('is awaited for the margin if its join shows that it is about to lose quorum', () =>
-    assert.deepEqual([after({ failed: [2, 4, 5] }), after({ failed: [1], unheard: [4, 5] })], [30, 30]));
-
-  it('is not awaited if it leaves, or does without this node', () =>
-    assert.deepEqual([after({ nodeId: 0 }), after({ failed: [3] }), after({ failed: [1] })], [0, 0, 0]));
-
-  it('is brought forward by its later joins, but never put off', () => {
-    const evicted = (): LoneLease => joined(gathering()).fail(3).at(400);
-    assert.deepEqual([waits(joined(evicted())), waits(joined(evicted(), { failed: [1, 2] }))], [500, 30]);
-    assert.equal(waits(joined(gathering().fail(3))), 0);
+  it('unless node 3 leaves, or continues without this node', () => {
+    expectCase('it leaves', after({ nodeId: 0 }), 0);
+    expectCase('it has declared itself failed', after({ failed: [3] }), 0);
+    expectCase('it has declared this node failed', after({ failed: [1] }), 0);
   });
 
-  it('is awaited after a join or a keepalive only from a member, and in a round', () => {
+  it('for a time that joins after the eviction can shorten, but never extend', () => {
+    const evicted = (): LoneLease => joined(gathering()).fail(3).at(MEANWHILE);
+    expectCase('an ordinary join', waits(joined(evicted())), LOST + CONSENSUS - MEANWHILE);
+    expectCase('a join without quorum', waits(joined(evicted(), { failed: [1, 2] })), MARGIN);
+    expectCase('a first join', waits(joined(gathering().fail(3))), 0);
+  });
+
+  it('after a join or a keepalive only if node 3 was a member, and only during a round', () => {
     const keptAlive = (node: LoneLease): LoneLease => {
       node.lease.keepaliveReceived(3);
       return node;
     };
-    for (const heard of [joined, keptAlive]) {
-      const nodes = [gathering(), gathering([1, 2, 4]), new LoneLease()];
-      assert.deepEqual(
-        nodes.map((node) => waits(heard(node).fail(3))),
-        [600, 0, 0],
-      );
+    for (const [packet, heard] of Object.entries({ join: joined, keepalive: keptAlive })) {
+      expectCase(`a ${packet} of a member`, waits(heard(gathering()).fail(3)), CONSENSUS);
+      expectCase(`a ${packet} of another node`, waits(heard(gathering([1, 2, 4])).fail(3)), 0);
+      expectCase(`a ${packet} outside a round`, waits(heard(new LoneLease()).fail(3)), 0);
     }
   });
 
-  it('is awaited for as long as its grant says, which it gets neither once evicted nor without a disk', () => {
+  it('for the length of its grant, which it refuses after the eviction and while its own disk hangs', () => {
     const asked = (node: LoneLease): unknown => {
-      node.at(100).lease.renewalReceived(3, { value: 0, milliseconds: 0 });
-      return [node.grants, waits(node.fail(3))];
+      node.at(100).lease.renewalReceived(3, { askedAt: 0, milliseconds: 0 });
+      return { grants: node.grants, waits: waits(node.fail(3)) };
     };
-    assert.deepEqual(asked(new LoneLease()), [[{ to: 3, milliseconds: 600 }], 600]);
-    assert.deepEqual(asked(new LoneLease().fail(3)), [[], 0]);
+    const REFUSED = { grants: [], waits: 0 };
+    expectCase('a member', asked(new LoneLease()), {
+      grants: [{ to: 3, milliseconds: CONSENSUS }],
+      waits: CONSENSUS,
+    });
+    expectCase('an evicted node', asked(new LoneLease().fail(3)), REFUSED);
     const hung = new LoneLease();
     hung.r.absence.awaitsDisk = true;
-    assert.deepEqual(asked(hung), [[], 0]);
+    expectCase('a hung disk', asked(hung), REFUSED);
   });
 
-  it('is awaited beyond the next ring, unless it is a member of that', () => {
-    assert.equal(waits(joined(gathering()).install([1]).meet(1, 2)), 600);
-    assert.equal(waits(joined(gathering()).install(THREE).fail(3)), 0);
+  it('beyond the next ring, unless node 3 is a member of that ring', () => {
+    expectCase('a ring without node 3', waits(joined(gathering()).install([1]).meet(1, 2)), CONSENSUS);
+    expectCase('a ring with node 3', waits(joined(gathering()).install(THREE).fail(3)), 0);
   });
 
-  it('is proven by a later ring of its own, which ends the wait if no other is awaited', () => {
-    const installs = (node: LoneLease, sequence: number = 9): boolean[] => [
-      node.lease.foreignRingInstalled(3, sequence),
-      node.lease.awaitsLeases,
-    ];
-    assert.deepEqual(installs(joined(gathering()).fail(3), 8), [false, true]);
-    assert.deepEqual(installs(joined(gathering()).fail(3)), [true, false]);
-    assert.deepEqual(installs(joined(gathering())), [false, false]);
-    assert.deepEqual(installs(joined(gathering().fail(3))), [false, false]);
-    assert.deepEqual(installs(joined(joined(gathering(FIVE)), { systemFrom: 4 }).fail(3, 4)), [false, true]);
-    const after = (time: number): boolean => installs(joined(gathering()).at(time).install([1, 2]))[0]!;
-    assert.deepEqual([after(899), after(900)], [true, false]);
+  it('until node 3 installs a later ring, which ends the wait if no other resignation is pending', () => {
+    const installs = (node: LoneLease, sequence: number = OWN_RING + 1) => ({
+      endsWait: node.lease.foreignRingInstalled(3, sequence),
+      stillWaits: node.lease.awaitsLeases,
+    });
+    const ENDED = { endsWait: true, stillWaits: false };
+    const WAITING = { endsWait: false, stillWaits: true };
+    const NO_WAIT = { endsWait: false, stillWaits: false };
+    expectCase('a ring that is not later', installs(joined(gathering()).fail(3), OWN_RING), WAITING);
+    expectCase('a later ring', installs(joined(gathering()).fail(3)), ENDED);
+    expectCase('no eviction', installs(joined(gathering())), NO_WAIT);
+    expectCase('no join before the eviction', installs(joined(gathering().fail(3))), NO_WAIT);
+    const both = joined(joined(gathering(FIVE)), { systemFrom: 4 }).fail(3, 4);
+    expectCase('node 4 has not resigned', installs(both), WAITING);
+    const afterOwnRing = (time: number): unknown => installs(joined(gathering()).at(time).install([1, 2]));
+    expectCase('its own ring just before the deadline', afterOwnRing(LOST + CONSENSUS - 1), ENDED);
+    expectCase('its own ring at the deadline', afterOwnRing(LOST + CONSENSUS), NO_WAIT);
   });
 });

@@ -91,9 +91,9 @@ describe('A lease', () => {
     const { ring } = trial;
     trial.stall((_, to, bytes) => to === 1 && noticeIn(bytes) === Notice.grant);
     ring.run(ring.failover - 500);
-    for (const value of [ring.now + 60_000, NaN]) {
+    for (const askedAt of [ring.now + 60_000, NaN]) {
       const bytes = new Uint8Array(TIMED_NOTICE_SIZE);
-      encodeTimedNotice(Notice.grant, 2, { value, milliseconds: 60_000 }, viewOf(bytes), 0);
+      encodeTimedNotice(Notice.grant, 2, { askedAt, milliseconds: 60_000 }, viewOf(bytes), 0);
       ring.world.nodes.get(1)!.receive(bytes, 2);
     }
     assert.ok(trial.resigns(500));

@@ -1,11 +1,22 @@
+import assert from 'node:assert/strict';
 import { SlabPool, type NodeId, type QuorumForecast } from '@coterie/contract';
 import { EventQueue, SimulatedProcess } from '@coterie/testkit/simulation';
 import type { TotemPorts, TotemSettings, TotemUpcalls } from '@coterie/totem';
 import { decodeTimedNotice, Notice, noticeOf, RingContext, type Transitions } from '@coterie/totem/internal';
+import type { LeaseNotice } from '../dist/wire/timed-notice.js';
 import { defaults } from './simulation.js';
 
-/** With these, a lease is checked every 10 ms, and lasts for 300 + 600 ms, less a margin of 30 ms. */
-const TIMEOUTS = { token: 300, consensus: 600, join: 20, sendJoin: 5 };
+/** The timeouts of a {@link LoneLease}. All times are milliseconds. */
+export const TOKEN = 300;
+export const CONSENSUS = 600;
+export const JOIN = 20;
+export const SEND_JOIN = 5;
+const TIMEOUTS = { token: TOKEN, consensus: CONSENSUS, join: JOIN, sendJoin: SEND_JOIN };
+
+/** Asserts the result of one case. A failure shows the label together with both values. */
+export function expectCase(label: string, actual: unknown, expected: unknown): void {
+  assert.deepEqual({ [label]: actual }, { [label]: expected });
+}
 
 /** The state of node 1 on ring 8, without the protocol: the test tells its lease what happens. Time begins at 0. */
 export class LoneLease {
@@ -35,11 +46,12 @@ export class LoneLease {
     };
     const transport: Pick<TotemPorts['transport'], 'unicast'> = {
       unicast: (to, { view }, offset, length) => {
-        const { value, milliseconds } = decodeTimedNotice(view, offset, length)!;
+        const { askedAt, milliseconds } = decodeTimedNotice(view, offset, length) as LeaseNotice;
         if (noticeOf(view, offset, length) === Notice.grant) this.grants.push({ to, milliseconds });
         else {
-          this.renewals.push({ to, at: value });
-          if (this.granting.includes(to)) this.lease.renewals.grantReceived(to, { value, milliseconds: 600 });
+          this.renewals.push({ to, at: askedAt });
+          if (this.granting.includes(to))
+            this.lease.renewals.grantReceived(to, { askedAt, milliseconds: CONSENSUS });
         }
         return true;
       },

@@ -26,8 +26,11 @@ export const extensions: readonly Uint8Array[] = [1, 2, 3].flatMap((from) => {
     encoded((view) => encodeNotice(Notice.keepalive, from, view, 0)),
     encoded((view) => encodePing(Notice.ping, from, { ...ping, accusations }, view, 0)),
     encoded((view) => encodePing(Notice.pong, from, { ...ping, accusations: [] }, view, 0)),
-    ...[Notice.renewal, Notice.grant, Notice.reservation].map((notice) =>
-      encoded((view) => encodeTimedNotice(notice, from, { value: 1029, milliseconds: 480 }, view, 0)),
+    ...[Notice.renewal, Notice.grant].map((notice) =>
+      encoded((view) => encodeTimedNotice(notice, from, { askedAt: 1029, milliseconds: 480 }, view, 0)),
+    ),
+    encoded((view) =>
+      encodeTimedNotice(Notice.reservation, from, { sequence: 1029, milliseconds: 480 }, view, 0),
     ),
     encoded((view) => encodeDirectAck(ack, view, 0)),
     encoded((view) => encodeGapReport(head, { stable: 2, has: true }, view, 0)),

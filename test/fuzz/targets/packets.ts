@@ -92,7 +92,7 @@ function decode(packet: Uint8Array): string {
       if (notice === Notice.ping || notice === Notice.pong) return ping(view);
       if (notice === Notice.renewal || notice === Notice.grant || notice === Notice.reservation) {
         const fields = decodeTimedNotice(view, 0, length);
-        assert.ok(fields === undefined || Number.isFinite(fields.value));
+        assert.ok(fields === undefined || Object.values(fields).every(Number.isFinite));
         return fields === undefined ? 'notice_malformed' : 'timed notice';
       }
       const reason = decodeHoldCancel(view, 0, length, holdCancel);

@@ -149,9 +149,10 @@ export class Ring {
     } else if (TIMED_NOTICES.includes(notice)) {
       const fields = decodeTimedNotice(view, offset, length);
       if (fields === undefined) r.counters.drop('notice_malformed');
-      else if (notice === Notice.renewal) r.lease.renewalReceived(from, fields);
-      else if (notice === Notice.grant) r.lease.renewals.grantReceived(from, fields);
-      else if (notice === Notice.deferral) r.disk.deferralReceived(from, fields);
+      else if ('askedAt' in fields) {
+        if (notice === Notice.renewal) r.lease.renewalReceived(from, fields);
+        else r.lease.renewals.grantReceived(from, fields);
+      } else if (notice === Notice.deferral) r.disk.deferralReceived(from, fields);
       else r.disk.reservationReceived(from, fields);
     } else return false;
     return true;

@@ -134,7 +134,7 @@ const accusation = record({
   outages: fc.nat({ max: 0xffff }),
 });
 const timedNotices = record({
-  value: fc.double({ noNaN: true, noDefaultInfinity: true }),
+  askedAt: fc.double({ noNaN: true, noDefaultInfinity: true }),
   milliseconds: u32,
 });
 

@@ -1,6 +1,6 @@
 import type { NodeId, RingId, Timer } from '@coterie/contract';
 import { encodeNotice, Notice, NOTICE_SIZE } from '../../wire/notice.js';
-import { encodeTimedNotice, TIMED_NOTICE_SIZE, type TimedNotice } from '../../wire/timed-notice.js';
+import { encodeTimedNotice, TIMED_NOTICE_SIZE, type DiskNotice } from '../../wire/timed-notice.js';
 import { nodeSet, union, without, type NodeSet } from '../node-set.js';
 import { RING_SEQUENCE_STEP } from '../ring-sequences.js';
 import { broadcastLeave, ownJoin, sendJoin, type Sending } from '../send-join.js';
@@ -91,7 +91,7 @@ export class DiskWait {
     return now < this.repliesDueAt || members.some((id) => now < (peers.reservesUntil.get(id) ?? -Infinity));
   }
 
-  reservationReceived(from: NodeId, { value: sequence, milliseconds }: TimedNotice): void {
+  reservationReceived(from: NodeId, { sequence, milliseconds }: DiskNotice): void {
     const { me, ring, firstSequence, membership, peers, ports, settings } = this.r;
     if (from === me) return;
     if (membership.members.includes(from)) {
@@ -102,7 +102,7 @@ export class DiskWait {
   }
 
   /** Resigns if this node has started since the sender's ring was formed, and has a ring that could be quorate too. */
-  deferralReceived(from: NodeId, { value: sequence, milliseconds }: TimedNotice): void {
+  deferralReceived(from: NodeId, { sequence, milliseconds }: DiskNotice): void {
     const { r } = this;
     const { members } = r.membership;
     if (sequence >= r.firstSequence || members.includes(from) || isUnlisted(r.settings, from)) return;
@@ -138,7 +138,7 @@ export class DiskWait {
     if (r.state !== 'operational' || r.membership.members.length === 1 || !r.sequences.isJump(expected))
       return;
     const milliseconds = this.holds(expected + RING_SEQUENCE_STEP) ? 0 : Math.max(0, this.untilHung);
-    this.send(Notice.reservation, { value: expected, milliseconds });
+    this.send(Notice.reservation, { sequence: expected, milliseconds });
   }
 
   private sendDeferral(): void {
@@ -147,10 +147,10 @@ export class DiskWait {
     const wasPaused = ports.clock.now() - joins.pausedAt < settings.token + settings.consensus;
     if (wasPaused || (state === 'operational' && lease.tokenIsOverdue)) return;
     if (upcalls.isQuorate?.() !== true) return;
-    this.send(Notice.deferral, { value: oldRing.sequence, milliseconds: NOTICE_LIFETIME_MS });
+    this.send(Notice.deferral, { sequence: oldRing.sequence, milliseconds: NOTICE_LIFETIME_MS });
   }
 
-  private send(notice: Notice, fields: TimedNotice): void {
+  private send(notice: Notice, fields: DiskNotice): void {
     const { r } = this;
     r.arena.reserve(TIMED_NOTICE_SIZE);
     r.broadcast(encodeTimedNotice(notice, r.me, fields, r.arena.slab.view, r.arena.offset));

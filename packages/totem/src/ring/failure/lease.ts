@@ -1,6 +1,6 @@
 import type { NodeId, QuorumForecast, RingId, Timer } from '@coterie/contract';
 import type { Join } from '../../wire/join.js';
-import type { TimedNotice } from '../../wire/timed-notice.js';
+import type { LeaseNotice } from '../../wire/timed-notice.js';
 import { isSubset, nodeSet, union, without, type NodeSet } from '../node-set.js';
 import type { FailureContext } from './context.js';
 import { Renewals, type RenewalContext } from './renewals.js';
@@ -222,7 +222,7 @@ export class Lease {
   }
 
   /** Grants a renewal in any state, unless the next ring of this node would lack the sender. */
-  renewalReceived(from: NodeId, renewal: TimedNotice): void {
+  renewalReceived(from: NodeId, renewal: LeaseNotice): void {
     const { absence, failureTimeout, ports } = this.r;
     if (absence.awaitsDisk || !this.alive.includes(from)) return;
     this.resignations.set(from, ports.clock.now() + failureTimeout.longestConsensus);

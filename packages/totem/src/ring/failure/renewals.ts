@@ -1,6 +1,6 @@
 import type { NodeId } from '@coterie/contract';
 import { Notice } from '../../wire/notice.js';
-import { encodeTimedNotice, TIMED_NOTICE_SIZE, type TimedNotice } from '../../wire/timed-notice.js';
+import { encodeTimedNotice, TIMED_NOTICE_SIZE, type LeaseNotice } from '../../wire/timed-notice.js';
 import type { NodeSet } from '../node-set.js';
 import type { FailureContext } from './context.js';
 import { INTERVAL_PER_NODE_MS } from './pings.js';
@@ -43,14 +43,14 @@ export class Renewals {
     this.lastAt = now;
     for (const id of nodes)
       if (now - (this.grants.get(id)?.askedAt ?? -Infinity) >= interval)
-        this.send(id, Notice.renewal, { value: now, milliseconds: 0 });
+        this.send(id, Notice.renewal, { askedAt: now, milliseconds: 0 });
   }
 
-  grant(to: NodeId, renewal: TimedNotice, milliseconds: number): void {
-    this.send(to, Notice.grant, { value: renewal.value, milliseconds });
+  grant(to: NodeId, renewal: LeaseNotice, milliseconds: number): void {
+    this.send(to, Notice.grant, { askedAt: renewal.askedAt, milliseconds });
   }
 
-  grantReceived(from: NodeId, { value: askedAt, milliseconds }: TimedNotice): void {
+  grantReceived(from: NodeId, { askedAt, milliseconds }: LeaseNotice): void {
     const { membership, failureTimeout } = this.r;
     const earliest = this.grants.get(from)?.askedAt ?? this.firstAt;
     if (askedAt < earliest || askedAt > this.lastAt || !membership.proc.includes(from)) return;
@@ -69,7 +69,7 @@ export class Renewals {
     this.firstAt = Infinity;
   }
 
-  private send(to: NodeId, notice: Notice, fields: TimedNotice): void {
+  private send(to: NodeId, notice: Notice, fields: LeaseNotice): void {
     const { me, arena, ports } = this.r;
     arena.reserve(TIMED_NOTICE_SIZE);
     const { slab, offset } = arena;
