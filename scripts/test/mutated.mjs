@@ -24,6 +24,8 @@ export const MUTATED = {
   'packages/store-leveldb/src/database.ts': ['database'],
   // Leases
   'packages/totem/src/ring/failure/lease.ts': ['lease-boundaries'],
+  'packages/totem/src/ring/failure/renewals.ts': ['renewals', 'lease-boundaries'],
+  'packages/totem/src/ring/failure/disk-wait.ts': ['disk-wait', 'hung-disk'],
   'packages/engine-sam/src/lease.ts': ['singleton'],
   // Locks and fencing tokens
   'packages/engine-locks/src/lock-table.ts': ['lock-table'],
