@@ -44,3 +44,13 @@ jobs:
         env:
           COTERIE_VARIANTS: ${{ contains(matrix.suites, 'slow') && 'all' || '' }}
           COTERIE_CAMPAIGN_SECONDS: ${{ contains(matrix.suites, 'slow') && '30' || '' }}
+  # The prebuilt package bundles its dependencies, so users cannot replace one that has a security advisory.
+  audit:
+    runs-on: ubuntu-latest
+    timeout-minutes: 10
+    container: node:24-bookworm
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - run: npm audit --omit=dev
