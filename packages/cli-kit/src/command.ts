@@ -63,7 +63,7 @@ export abstract class DaemonCommand extends Command {
   static override baseFlags = {
     'run-dir': Flags.string({
       summary:
-        "Run folder of the daemon; default: $COTERIE_RUN_DIR if set, then the development cluster's folder, then this machine's folder",
+        "Run folder of the daemon; default: $COTERIE_RUN_DIR if set, otherwise the folder of a running development cluster, otherwise the folder of this machine's node, such as /run/coterie",
       helpGroup: 'DAEMON',
       helpValue: 'FOLDER',
     }),

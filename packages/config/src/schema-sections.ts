@@ -175,7 +175,7 @@ const system = section({
   ),
   sched_rr: choice(
     ['yes', 'no'],
-    'Whether the daemon takes priority over other programs. If yes, it sets its nice value to -10, and uses the real-time policy SCHED_RR for a limited share of the time. This requires CAP_SYS_NICE. If the daemon was started with a nice value, that value takes precedence. Default: yes.',
+    'Whether the daemon takes priority over other programs. If yes, it sets its nice value to -10, and runs under the real-time policy SCHED_RR. Under heavy load, the daemon uses SCHED_RR for only about a quarter of the time, so that it cannot starve other programs. This requires CAP_SYS_NICE. If the daemon was started with a nice value, that value takes precedence. Default: yes.',
   ),
   priority: text(
     "The daemon's nice value, which applies if sched_rr is no. The value max selects the highest priority (the lowest nice value), and min selects the lowest priority.",
@@ -191,7 +191,7 @@ const system = section({
   action_stop_timeout: {
     ...whole(
       'uint32',
-      'The time in milliseconds for which a stopping node lets its running jobs finish. The node then triggers their abort signals, and gives them 3 s to clean up, or a quarter of this setting if that is longer. Default: 4000.',
+      'The time in milliseconds for which a stopping node lets its running jobs finish. The node then triggers their abort signals, and waits for them to clean up. It waits for 3 s or a quarter of this setting, whichever is longer. Default: 4000.',
     ),
     maximum: 60_000,
   },

@@ -72,7 +72,7 @@ const counts: Record<string, SectionSchema> = {
   ),
   seqno_unchanged_const: whole(
     'uint32',
-    'The ring counts as idle after this many token rotations without a new message, and the representative then holds the token (see hold). While messages are less than token_linger apart, the token keeps circulating for up to 8 times as many rotations. When messages are further apart, a fast ring that contains only Coterie nodes becomes idle sooner, unless you raise this value above its default. Default: 30.',
+    'The ring counts as idle after this many token rotations without a new message, and the representative then holds the token (see hold). Coterie adapts this number to the traffic. While messages are less than token_linger apart, the token keeps circulating for up to 8 times as many rotations. When messages are further apart, the ring can become idle after fewer rotations than this setting specifies. That requires a ring of only Coterie nodes in which a rotation takes less than 5 ms. A value above the default turns the early idling off. Default: 30.',
   ),
   heartbeat_failures_allowed: whole(
     'uint32',
@@ -87,7 +87,7 @@ const counts: Record<string, SectionSchema> = {
   ),
   max_messages: whole(
     'uint32',
-    'The number of packets that a node may send each time it holds the token. Default: 17, or window_size minus 17 while no other node has messages to send.',
+    'The number of packets that a node may send each time it holds the token. A value that you set always applies. If you set none, the limit is 17, but a node may send more while no other node has messages to send. It may then send up to window_size minus 17 packets, as long as that many packets of size netmtu fit into 256,000 bytes.',
   ),
   miss_count_const: whole(
     'uint32',
@@ -99,7 +99,7 @@ const counts: Record<string, SectionSchema> = {
   ),
   token_max: whole(
     'uint16',
-    'The maximum token timeout in milliseconds. While nodes are paused repeatedly, the ring members jointly lengthen `token` up to this value, and lengthen `consensus` in proportion. The setting takes effect when the next ring forms, and only if all nodes of that ring have set it and none has set `failure_timeout`. corosync ignores this setting. Default: 0, which keeps the timeouts fixed. Programs that call join without setting any timeouts use 6400.',
+    "The maximum token timeout in milliseconds. A busy machine or a CPU limit can pause a node's process. While such pauses keep occurring, the ring members jointly lengthen `token` up to this value, and lengthen `consensus` in proportion. The setting takes effect when the next ring forms, and only if all nodes of that ring have set it and none has set `failure_timeout`. corosync ignores this setting. Default: 0, which keeps the timeouts fixed. For a member (a node inside your program), the default is 6400 unless the program sets timeouts of its own.",
   ),
   token_linger: whole(
     'uint16',
@@ -108,7 +108,7 @@ const counts: Record<string, SectionSchema> = {
   quarantine: toggle(
     ['yes', 'no'],
     'no',
-    'If yes, a node that repeatedly stalls the ring leaves it until the fault has ended, unless the other nodes need its vote. Pacemaker fences a node that leaves in this way. corosync ignores this setting. Default: no, but members and generated configuration files use yes.',
+    'If yes, a node that repeatedly stalls the ring, for example through packet loss or pauses, leaves the ring. It stays out until it works properly again, unless the other nodes need its vote. Pacemaker fences a node that leaves in this way. corosync ignores this setting. Default: no, but members (nodes inside your program) and generated configuration files use yes.',
   ),
   goodbye_delay: whole(
     'uint16',
@@ -116,7 +116,7 @@ const counts: Record<string, SectionSchema> = {
   ),
   accelerated_window: whole(
     'uint32',
-    'The number of packets that a node may still send after it has passed the token on, so that the next node can start sending at the same time. Up to three packets are always sent before the token. With 0, the node sends the token after all its packets, as corosync does. corosync ignores this setting. If miss_count_const is 1, the value is always 0. Default: max_messages.',
+    'The number of packets that a node may still send after it has passed the token on, so that the next node can start sending at the same time. If the node has no more than three packets to send, it sends all of them before the token. With 0, the node sends the token after all its packets, as corosync does. corosync ignores this setting. If miss_count_const is 1, the value is always 0. Default: max_messages.',
   ),
 };
 
@@ -183,7 +183,7 @@ const totemKeys: Record<string, SectionSchema> = {
   ),
   cluster_uuid: text('An identifier that pcs assigns to the cluster. Coterie does not use it.'),
   config_version: whole64(
-    'A version number that you increase whenever you change the file. A node stops if it joins the ring with a lower number than another node. A node whose value is 0 never stops for this reason.',
+    "A version number that you increase whenever you change the file. When a node joins the ring, it stops if its own version number is lower than another node's. A node whose value is 0 never stops for this reason.",
   ),
   transport: text(
     'The transport over which the nodes exchange packets: knet, udpu, udp, or a transport from another plugin. Default: knet.',

@@ -3,7 +3,7 @@ import { declareErrors } from '@coterie/contract';
 export const errors = declareErrors({
   COTERIE_E_PLUGIN_CHOICE: {
     meaning:
-      'An entry of "replace" or "providers" names a package that is not an installed plugin, or that does not provide the token.',
+      'The options "replace" and "providers" select which plugins a node uses. Either an entry in one of them names a package that is not an installed plugin, or an entry in "providers" selects a plugin for an injection token that the plugin does not provide.',
     remedy:
       'Install the package, or correct the entry. For a daemon, the entry is under the "coterie" key of the project\'s package.json. For a member, it is in the options of join.',
   },
@@ -36,7 +36,7 @@ export const errors = declareErrors({
     meaning:
       'A key or a plugin that is listed in a package.json has no effect. The node ignores it and starts.',
     remedy:
-      'Correct the entry that the message names. If a daemon\'s project deliberately lists plugins outside "dependencies", set coterie.plugins to "dependencies".',
+      'Correct the entry that the message names. A daemon runs only the plugins in "dependencies". If you deliberately keep other plugins in a section such as "devDependencies", you can turn off the warning by setting coterie.plugins to "dependencies" in package.json.',
   },
   COTERIE_W_LIMIT: {
     meaning:
@@ -69,13 +69,13 @@ export const errors = declareErrors({
   },
   COTERIE_W_STATE_WAITS: {
     meaning:
-      'The ring has quorum, but absent nodes may hold a more recent state of an engine. The engine refuses writes until the nodes that the message names return with their engines and files.',
+      'The ring has quorum, but it cannot be sure that it holds the latest state of an engine, because some nodes are absent or lack the engine or its files. The engine refuses writes until the nodes that the message names return with their engines and files.',
     remedy:
       'Start these nodes. If they are permanently lost, run `coterie force`, which discards the writes that only these nodes held.',
   },
   COTERIE_W_STATE_LOST: {
     meaning:
-      'An engine continues without its latest state. Either all nodes that held the state in memory have restarted or have been given up by discovery, or an operator has run `coterie force`.',
+      'An engine continues without its latest state. This happens when an operator runs `coterie force`. It also happens when every node that held the state in memory is gone. A node is gone if it has restarted, or if members that use the "discover" option have stopped waiting for it.',
     remedy:
       'Restart only one node at a time, and wait until it is ready before you restart the next. If the state must survive a stop of all nodes, make it durable.',
   },
@@ -83,7 +83,7 @@ export const errors = declareErrors({
     meaning:
       "This node has discarded its state of an engine. Either an operator ran `coterie force`, or two partitions both wrote to in-memory state and the other partition's state was kept.",
     remedy:
-      'Write the missing data again. The message names a copy of the discarded state in the state folder. If the name of the copy ends in `.backup`, `coterie restore` can read it. To prevent nodes from founding a second state, set `quorum.founding_timeout: 0`.',
+      'Write the missing data again. The message names a copy of the discarded state in the state folder. If the name of the copy ends in `.backup`, `coterie restore` can read it. Two states can arise if some nodes stop waiting for the absent nodes and create a new, empty state. To prevent this, set `quorum.founding_timeout: 0`.',
   },
   COTERIE_W_STATE_HANDOVER: {
     meaning:

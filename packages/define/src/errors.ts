@@ -8,18 +8,18 @@ export const errors = declareErrors({
   },
   COTERIE_E_CALL_BLOCKED: {
     meaning:
-      'The call would have had to wait, for example for an index, but the client has the option "failWhenBlocked". The call did not run.',
+      'The call would have had to wait, for example until a new index has been built, but the client has the option "failWhenBlocked". The call did not run.',
     remedy: 'Repeat the call on a client that does not have this option.',
   },
   COTERIE_E_CALL_FAILED: {
     meaning:
-      'A command or query threw an error, or returned a value that cannot be sent. The message and the data fields are copied from the original error. If the engine uses tables, nothing has changed. If it uses "state", the changes that the command made before the error remain.',
+      'A command or query threw an error, or returned a value that cannot be sent. The message and the data fields are copied from the original error. If the engine uses tables, nothing has changed. If the engine is defined with the "state" option instead of tables, the changes that the command made before the error remain.',
     remedy:
       "Read the message. For a TypeError, ReferenceError or RangeError, the node's log contains the stack trace.",
   },
   COTERIE_E_CALL_FATAL: {
     meaning:
-      'The call was suspected of crashing a node, so it was tried in a child process, and that process crashed too. The error also occurs if a query crashes its thread, for example by running out of memory. Nothing has changed.',
+      'The call crashed a child process in which the engine was trying it out. The engine tries a call in this way if the call may have crashed a node earlier. The error also occurs if a query crashes its thread, for example by running out of memory. Nothing has changed.',
     remedy:
       'Do not repeat the call. Find out what the handler allocates or calls when it receives these arguments, and use a schema to limit the arguments.',
   },
@@ -38,7 +38,7 @@ export const errors = declareErrors({
   COTERIE_E_CALL_INVALID: {
     meaning: 'The engine has no such command or query, or it refuses the arguments. Nothing has changed.',
     remedy:
-      'Correct the call. During a rollout, new commands and fields work only on the nodes that run the new code. If the engine uses "state", they work only after every node runs the new code.',
+      'Correct the call. During a rollout, new commands and fields work only on the nodes that run the new code. If the engine is defined with the "state" option instead of tables, they work only after every node runs the new code.',
   },
   COTERIE_E_CALL_KEYS_FULL: {
     meaning:
@@ -70,7 +70,7 @@ export const errors = declareErrors({
   },
   COTERIE_E_CALL_UNANSWERED: {
     meaning:
-      'The result of a command is lost. The command has taken effect either once or not at all. This happens if the cluster has forgotten the caller, if it had no space to keep the result, or if the nodes hold different results.',
+      "The result of a command is lost. The command has taken effect either once or not at all. There are three possible causes: the client was disconnected for so long that the engine discarded its record of the client's calls; the engine had no space to keep the result; or the nodes hold different results.",
     remedy: 'Before you repeat the command, read the state to find out whether it has taken effect.',
   },
   COTERIE_E_CALL_UNAVAILABLE: {
@@ -81,7 +81,7 @@ export const errors = declareErrors({
   },
   COTERIE_E_CLOCK_SKEW: {
     meaning:
-      "A node's system clock differs from the cluster's time, so the engines ignore that clock. The error also occurs if an engine's time differs from the clocks of most nodes because those clocks were wrong in the past.",
+      "Each engine keeps its own time, which follows the system clocks of most nodes. This code is reported in two cases. In the first, one node's clock differs from the other clocks, and the engines ignore it. In the second, most clocks were wrong in the past, and an engine's time still differs from the corrected clocks.",
     remedy:
       'Correct the node\'s clock, and run NTP on all nodes. "coterie clock ENGINE" shows the clocks. Add --reset to set the engine\'s time from these clocks.',
   },
@@ -92,7 +92,7 @@ export const errors = declareErrors({
   },
   COTERIE_E_SERVICE_VALUE: {
     meaning:
-      "An action uses a service that runs in the node's process, and a value cannot be passed between that process and the action's process. Examples of such values are a cursor and a method of a class instance.",
+      "An action uses a service that runs in the node's process, and a value cannot be passed between that process and the action's process. Examples of such values are a database cursor and a method of a class instance.",
     remedy: 'Provide the service with "perProcess: true", or pass plain data.',
   },
   COTERIE_E_STATE_UNUSABLE: {
@@ -103,7 +103,7 @@ export const errors = declareErrors({
   },
   COTERIE_W_RESULT_FIELD: {
     meaning:
-      'An end user received a field that the schema in "returns" would strip. That schema only validates a result and never changes it.',
+      'An end user received a result with a field that is not declared in "returns", the schema for the results of that command or query. Coterie uses this schema only to validate a result. It does not remove undeclared fields, even if the schema library normally does.',
     remedy:
       'Return only the fields that users may see. If you use a strict schema, such as z.strictObject, any additional field makes the call fail.',
   },
@@ -111,7 +111,7 @@ export const errors = declareErrors({
     meaning:
       "An action passed a value to a service that runs in the node's process, and the service receives only part of the value. For example, a class instance arrives without its class. In a test, the warning means that the call would behave differently or fail in production.",
     remedy:
-      'Provide the service with "perProcess: true", or pass plain data and callbacks whose results the service awaits.',
+      'Set "perProcess: true" where you provide the service, so that it runs in the action\'s process. Alternatively, pass only plain data and callbacks. A callback then returns a promise, which the service must await.',
   },
   COTERIE_W_SIDE_EFFECT: {
     meaning:

@@ -9,7 +9,7 @@ export const errors = declareErrors({
   },
   COTERIE_E_LOCK_ORPHAN: {
     meaning:
-      'An earlier program died while it held this lock, and it had asked for the lock to be kept in that case. The resource that the lock protects may be damaged.',
+      'An earlier program acquired this lock with the option that keeps the lock if its holder dies. That program then died without releasing the lock. The resource that the lock protects may be damaged.',
     remedy: 'Check the protected resource, and then call "purge" with the name of the lock.',
   },
   COTERIE_E_LOCK_TAKEN: {

@@ -30,12 +30,12 @@ export const errors = declareErrors({
   },
   COTERIE_W_HTTP_CREDENTIALS: {
     meaning:
-      'A file that the http section names has become unusable. Any credential for which the file no longer contains a valid entry is revoked. The current certificate stays in use until a valid certificate replaces it.',
+      'A file that the http section names has become unusable. If the file lists tokens or keys, the node accepts only the entries that are still valid, and revokes the rest. If it is a TLS file, the current certificate stays in use until a valid certificate replaces it.',
     remedy: 'Correct the file that the message names. The daemon reloads the files automatically.',
   },
   COTERIE_W_HTTP_GRANT: {
     meaning:
-      "A token's list of permitted names contains a name that no request can match. The calls that this name was meant to allow receive status 403. The other names in the list still work.",
+      'In a token file, a token can be followed by the names of the commands, queries and events that it may use. One of these names cannot match any request. The calls that this name was meant to allow receive status 403. The other names in the list still work.',
     remedy:
       'Change the name to the form ENGINE.METHOD or ENGINE.events.EVENT, as listed in openapi.json. Wildcards are not supported.',
   },

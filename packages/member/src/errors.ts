@@ -34,11 +34,11 @@ export const errors = declareErrors({
     meaning:
       'The member is stopping, but it holds data that no other running replica has received yet. The warning also appears if the member timed out while it waited for its turn to leave, because voters leave one after another.',
     remedy:
-      'To keep data that is not durable, start another replica or raise quorum.handover_timeout. A second Ctrl-C ends the program immediately, unless the program handles that signal itself.',
+      'Start another replica so that data that is not durable survives. To give the member more time, raise quorum.handover_timeout. A second Ctrl-C ends the program immediately, unless the program handles that signal itself.',
   },
   COTERIE_W_MEMBER_NAME: {
     meaning:
-      'The host name of one member resolves to several addresses. If these addresses belong to different replicas, each replica acts as that member, and each becomes leader (split brain).',
+      'The host name of one member resolves to several addresses. If these addresses belong to different replicas (running copies of your program), all of them claim to be that one member. Each replica then considers itself the leader, which is a split brain.',
     remedy: 'List each replica under its own name, or use the "discover" option.',
   },
   COTERIE_W_MEMBER_OPTION: {
@@ -50,7 +50,7 @@ export const errors = declareErrors({
     meaning:
       "A slow handler or a busy machine has delayed the member's thread. If the delays grow longer, the other replicas continue without this member.",
     remedy:
-      "If the message repeatedly lists one of your engines first, make that engine's commands faster. At the log level info, the log names the slow handler.",
+      "The message lists where the delays occurred, beginning with the longest. If one of your engines is repeatedly first in that list, make that engine's commands faster. At the log level info, the log names the slow handler.",
   },
   COTERIE_W_MEMBER_STALL: {
     meaning:
@@ -65,7 +65,7 @@ export const errors = declareErrors({
   },
   COTERIE_W_MEMBER_TOKEN: {
     meaning:
-      "The ring has formed again although its membership has not changed, and it contains a node that does not advertise its token timeout, such as a corosync node. That node's timeout may differ from this member's timeout.",
+      'A new ring has formed although no node joined or left. This can happen if the nodes use different token timeouts. The member cannot compare the timeouts, because one node of the ring does not advertise its timeout. For example, corosync nodes do not.',
     remedy:
       "Configure every member with that node's token timeout, by passing settings: { totem: { token } } to join.",
   },
@@ -73,7 +73,7 @@ export const errors = declareErrors({
     meaning:
       'The member has been waiting for several seconds for quorum, for DNS or for a node id. The message gives the cause.',
     remedy:
-      'Start the missing replicas. If they are running, check that they use the same key and the same list of members, and that the firewall allows their ports. With any transport, the "discover" option also needs the UDP port that follows the member\'s port.',
+      'Start the missing replicas. If they are running, check that they use the same key and the same list of members, and that the firewall allows their ports. If you use the "discover" option, also allow the member\'s port number plus one. Discovery always uses UDP on that port.',
   },
 });
 

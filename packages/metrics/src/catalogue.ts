@@ -154,7 +154,7 @@ export const catalogue: readonly Metric[] = [
   ),
   histogram(
     'coterie_token_rotation_seconds',
-    'Token rotation time; an idle ring holds the token',
+    'Token rotation time. It is longer while the ring is idle, because a node then holds the token',
     ({ rotations }) => rotations,
   ),
   gauge('coterie_token_age_seconds', [], 'Time since the token was last received', (node, give) =>
@@ -236,7 +236,7 @@ export const catalogue: readonly Metric[] = [
   gauge(
     'coterie_link_min_latency_seconds',
     ['link', 'peer'],
-    'Shortest round-trip time in the last 8 seconds or 6 pings, which reacts faster than the mean. Present only if the transport measures it, as knet does',
+    'Shortest round-trip time in the last 8 seconds or the last 6 pings, whichever takes longer. It reacts faster than the mean. Present only if the transport measures it, as knet does',
     ofEachPath(({ minLatency }) => minLatency && minLatency / 1000),
   ),
   gauge(
@@ -310,7 +310,7 @@ export const catalogue: readonly Metric[] = [
   gauge(
     'coterie_problem',
     ['source', 'kind'],
-    '1 if an engine or another plugin is `full`, has `failing` or `stranded` work, or its `listener` is down; `coterie status` gives details',
+    '1 for each problem of a plugin, such as `full` (at its limit), `failing` (work fails), `stranded` (no node has the code for some work) or `listener` (it cannot serve its port); see `coterie status`',
     ({ problems }, give) => {
       for (const [source, kind] of problems) give(1, source, kind);
     },

@@ -33,7 +33,7 @@ export const compatible: readonly Metric[] = [
   gauge(
     'ha_cluster_corosync_rings',
     ['ring_id', 'node_id', 'number', 'address'],
-    '1 if the link works; 0 if it is down or does not reach a ring member',
+    '1 if the link works; 0 if it is down or if at least one ring member cannot be reached over it',
     (node, give) => {
       const ring = formatRing(node.observations.view.ring);
       for (const link of node.links) {

@@ -67,13 +67,13 @@ export const engineCalls: readonly Metric[] = [
   counter(
     'coterie_commands_total',
     ['engine', 'command'],
-    'Commands from clients and attempts of actions that this node has run',
+    "Calls that this node has run. A call is a client's command or one attempt of an action",
     ofEachCall('count'),
   ),
   counter(
     'coterie_command_errors_total',
     ['engine', 'command'],
-    'Commands from clients and attempts of actions that have failed on this node',
+    "Calls that have failed on this node. A call is a client's command or one attempt of an action",
     ofEachCall('errors'),
   ),
   {
@@ -104,7 +104,7 @@ export const engineCalls: readonly Metric[] = [
   gauge(
     'coterie_engine_bookkeeping_bytes',
     ['engine', 'kind'],
-    'Memory used for idempotency keys and their results (`key`), errors of failed work (`failure`), and clients (`caller`)',
+    'Memory used for bookkeeping. `key`: results that are kept so that a repeated command runs only once; `failure`: errors of failed timers or jobs; `caller`: records of clients',
     ({ plugins }, give) => {
       for (const { plugin, name, value } of plugins) {
         const [, kind] = BOOKKEEPING.exec(name) ?? [];
@@ -139,7 +139,7 @@ export const engineCalls: readonly Metric[] = [
   gauge(
     'coterie_clock_error_seconds',
     ['engine', 'clock'],
-    "How far a node's clock, or the time of the `engine`, is ahead of most clocks. Present only while it is wrong",
+    'How far a wrong clock is ahead of most clocks; negative if it is behind. The label `clock` is a node id, or `engine` for the time that the engine keeps. Absent for correct clocks',
     ({ plugins }, give) => {
       for (const { plugin, name, value } of plugins) {
         const [, node = 'engine', direction] = CLOCK.exec(name) ?? [];

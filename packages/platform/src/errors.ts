@@ -11,7 +11,7 @@ export const errors = declareErrors({
     meaning:
       'The operating system refused to give the daemon real-time priority (SCHED_RR), or to move it to the root cgroup. On a busy host, a daemon without real-time priority delays the token, and may be evicted and fenced.',
     remedy:
-      "In the daemon's systemd unit, grant CAP_SYS_NICE or set LimitRTPRIO=2, and do not enable RestrictRealtime. If the daemon's cgroup has no real-time budget, enable system.move_to_root_cgroup, and set ProtectControlGroups=no in the unit. To run without real-time priority, set system.sched_rr to no.",
+      "Give the daemon CAP_SYS_NICE, or set LimitRTPRIO=2 in its systemd unit. Do not enable RestrictRealtime in the unit. If the daemon's cgroup has no real-time budget, enable system.move_to_root_cgroup, and set ProtectControlGroups=no in the unit. To run without real-time priority, set system.sched_rr to no.",
   },
 });
 

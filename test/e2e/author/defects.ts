@@ -53,7 +53,7 @@ export const defects: readonly Defect[] = [
     code: 'COTERIE_E_MANIFEST',
   },
   {
-    title: 'has the name of a section of the daemon',
+    title: 'has the same name as a built-in section of corosync.conf',
     odd: { manifest: { name: 'totem' } },
     code: 'COTERIE_E_PLUGIN_NAME',
   },
@@ -75,12 +75,12 @@ export const defects: readonly Defect[] = [
     code: 'COTERIE_E_SDK_DUPLICATE',
   },
   {
-    title: 'was not built: its entry is missing',
+    title: 'was not built, so its entry module is missing',
     odd: { files: { 'dist/plugin.js': null } },
     code: 'COTERIE_E_PLUGIN_ENTRY',
   },
   {
-    title: 'has its entry outside of its package',
+    title: 'has its entry module outside its package',
     odd: { files: { 'dist/plugin.js': '-> ../../../package.json' } },
     code: 'COTERIE_E_PLUGIN_ENTRY',
   },

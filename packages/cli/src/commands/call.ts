@@ -17,7 +17,8 @@ export default class Call extends DaemonCommand {
   };
   static override flags = {
     internal: Flags.boolean({
-      summary: 'Run an internal command as an administrator. The node logs the call',
+      summary:
+        'Run a command from the "internal" section of the engine\'s definition, which clients cannot call. You must be root or the user who runs the node. The node logs the call',
     }),
   };
 

@@ -5,7 +5,7 @@ import { testkit } from '../testkit.js';
 export default class Check extends Command {
   static override summary = 'Check traces that coteried --trace has recorded';
   static override description =
-    "Merges the traces of a cluster's nodes. It checks that the nodes agreed on each ring, and that they delivered packets according to the rules of extended virtual synchrony. A node without a trace is checked only through the traces of the other nodes. The exit code is 1 if the command finds violations.";
+    "Merges the traces of a cluster's nodes. It checks that the nodes agreed on each ring, and that they delivered packets in a consistent order, also across changes of the ring (a guarantee known as extended virtual synchrony). A node without a trace is checked only through the traces of the other nodes. The exit code is 1 if the command finds violations.";
   static override examples = ['<%= config.bin %> check node1.trace node2.trace node3.trace'];
   static override strict = false;
   static override enableJsonFlag = true;

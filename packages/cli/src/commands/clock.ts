@@ -4,9 +4,9 @@ import { clockLines, resetLines } from '../engines/clock-lines.js';
 import { inspecting } from '../engines/defined-engine.js';
 
 export default class Clock extends DaemonCommand {
-  static override summary = "Compare an engine's time with the clocks of the nodes, or reset it to them";
+  static override summary = "Compare an engine's time with the clocks of the nodes, or reset that time";
   static override description =
-    "An engine's time never moves backwards automatically. If most clocks were once ahead, the engine's time therefore stays ahead until you reset it. Correct the clocks before you do so. Without --reset, the command only reports what a reset would do. The exit code is 2 if the reset was not made.";
+    "Each engine keeps its own time, which follows the clocks of most nodes but never moves backwards automatically. If most clocks were once ahead, the engine's time therefore stays ahead until you reset it. Correct the clocks before you do so. Without --reset, the command only reports what a reset would do. The exit code is 2 if you passed --reset but the time was not reset.";
   static override examples = ['<%= config.bin %> clock shop', '<%= config.bin %> clock shop --reset'];
   static override args = {
     engine: Args.string({ description: 'Name of the engine', required: true, ignoreStdin: true }),

@@ -14,7 +14,7 @@ const LOOPBACK = '127.0.0.1';
 export default class Dashboard extends DaemonCommand {
   static override summary = 'Show the cluster in a web browser, until Ctrl-C';
   static override description =
-    'The page shows the ring and its links, membership changes, traffic charts, the engines with their programs and data, and the database. The dashboard is read-only. It refuses any local user whom the daemon would refuse. To view it from another machine, run this command on that machine: ssh -L 8405:127.0.0.1:8405 NODE';
+    'The page shows the ring and its links, membership changes, traffic charts, the engines with their programs and data, and the database. The dashboard is read-only. It refuses any local user whom the daemon would refuse. To view it from another machine, open an SSH tunnel from that machine: ssh -L 8405:127.0.0.1:8405 NODE';
   static override flags = {
     port: Flags.integer({
       summary: 'TCP port to listen on; 0 selects any free port',

@@ -22,7 +22,7 @@ const RESTART_DELAY = 10_000;
 export default class Dev extends Command {
   static override summary = 'Run a development cluster on this machine and show its activity';
   static override description =
-    "Each node is a daemon on 127.0.0.1. The daemons run the plugins of the project in or above the current folder. Outside a project, they run the plugins that come with this command, and in a plugin's folder they run that plugin. In any other project, --watch makes them run the engines that the project's modules define and export. The daemons use the sections for engines and services from the project's corosync.conf. They ignore the quorum section, and use the sam section only with --sam. The cluster runs until you press Ctrl-C, and leaves no processes behind.";
+    "Each node is a daemon on 127.0.0.1. What the daemons run depends on the project in or above the current folder. If the project is a daemon, they run its plugins. If it is a plugin, they run that plugin. If it is an ordinary program, they run the engines that its modules define and export, but only if you pass --watch. Outside a project, they run the plugins that are installed together with the coterie command. The daemons use the sections for engines and services from the project's corosync.conf. They ignore the quorum section, and use the sam section only with --sam. The cluster runs until you press Ctrl-C, and leaves no processes behind.";
   static override examples = ['<%= config.bin %> dev', '<%= config.bin %> dev --watch my-engine'];
   static override args = {
     folder: Args.string({

@@ -48,7 +48,7 @@ export default class Doctor extends DaemonCommand {
     config: Flags.string({
       char: 'c',
       summary:
-        'Configuration file; default: the file of the project, its development cluster, the running daemon or this machine',
+        "Configuration file. By default, the command uses the first of these that exists: the project's file, the development cluster's file, the running daemon's file, and this machine's file in /etc",
       helpValue: 'FILE',
     }),
     name: Flags.string({

@@ -9,7 +9,7 @@ import { TABLE_ARGS, administering, usage } from '../engines/defined-engine.js';
 export default class Export extends DaemonCommand {
   static override summary = 'Write the rows of a table as JSON Lines, from the cluster or from a backup';
   static override description =
-    'Exports a consistent snapshot of the table while the engine keeps running. Each line has the form {"key": KEY, "row": ROW, "shape": N}, where N is the number of migrations that have been applied to the row. A value that JSON cannot represent is written as {"$": TYPE, "v": VALUE}. TYPE is Date, bigint, number, undefined, Map, Set, Buffer or Uint8Array. An object that itself contains a field named "$" is written with the type object.';
+    'Exports a consistent snapshot of the table while the engine keeps running. Each line has the form {"key": KEY, "row": ROW, "shape": N}, where N is the number of migrations that have been applied to the row. A value that JSON cannot represent is written as {"$": TYPE, "v": VALUE}. TYPE is "Date", "bigint", "number", "undefined", "Map", "Set", "Buffer", "Uint8Array" or "object". The last is used for an object that has a field named "$" of its own.';
   static override examples = [
     'shop orders orders.jsonl',
     'shop orders | gzip > orders.jsonl.gz',

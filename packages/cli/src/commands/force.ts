@@ -17,7 +17,7 @@ export default class Force extends DaemonCommand {
   static override summary =
     'Give up data that is permanently lost or in conflict, so that replicated state is writable again';
   static override description =
-    "The command first reports which data it would discard, and on a terminal it asks for confirmation. If the ring is waiting for absent nodes, it continues with the most recent state that its members hold, so make sure that the absent nodes are really down. If this node's history conflicts with the history of other nodes, this node keeps its own state as a backup and adopts their state. The exit code is 2 if the ring has no quorum or is still waiting.";
+    'The command first reports which data it would discard, and on a terminal it asks for confirmation. If the ring is waiting for absent nodes, it continues with the most recent state that its members hold, so make sure that the absent nodes are really down. If this node and other nodes have accepted conflicting writes, this node keeps its own state as a backup and adopts their state. The exit code is 2 if the ring has no quorum or is still waiting.';
   static override flags = {
     yes: Flags.boolean({ char: 'y', description: 'Do not ask for confirmation' }),
     'dry-run': Flags.boolean({ description: 'Only report which data would be discarded' }),

@@ -17,7 +17,7 @@ const MAX_PADDING = 50;
 
 export default class Inspect extends DaemonCommand {
   static override summary = 'Show the tables, rows, timers, backlog and failing actions of an engine';
-  static override description = `Works with engines that use tables. The command shows one node's copy of the data, even if that node has no quorum. A listing shows the rows as they are stored. A search shows them migrated to the shape that the node's code uses. ${VALUES_HELP} With --json, values are printed in the same way as by "coterie call".`;
+  static override description = `Works with engines that use tables. The command shows one node's copy of the data, even if that node has no quorum. If you list a whole table, the rows appear as they are stored. If you search with --key or --where, the command first applies any pending migrations to the rows that it shows. ${VALUES_HELP} With --json, values are printed in the same way as by "coterie call".`;
   static override examples = [
     'shop',
     'shop orders --limit 10',

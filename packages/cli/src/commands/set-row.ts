@@ -6,7 +6,7 @@ import { TABLE_ARGS, administering, inspecting, usage } from '../engines/defined
 
 export default class SetRow extends DaemonCommand {
   static override summary = 'Replace a row of a table, in a transaction';
-  static override description = `Give the complete row, in the shape that the node's code uses. ${VALUES_HELP}`;
+  static override description = `Give the complete row, with the fields that the node's current code expects after all migrations. ${VALUES_HELP}`;
   static override examples = [`<%= config.bin %> set-row shop users 17 '{"email":"ada@example.org"}'`];
   static override args = {
     ...TABLE_ARGS,

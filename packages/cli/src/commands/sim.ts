@@ -9,7 +9,7 @@ const transports = ['udpu', 'knet'] as const;
 export default class Sim extends Command {
   static override summary = 'Run fault schedules on a simulated cluster, and look for violations';
   static override description =
-    'A schedule describes a cluster and the faults that are injected into it. A random schedule (--seeds, or --from and --count) derives both from a seed. The systematic schedules (--exhaustive) run small scenarios, and inject a fault at each event. The exit code is 1 if a schedule failed or the run was interrupted.';
+    'A schedule describes a cluster and the faults that are injected into it. In a random schedule, a seed determines the cluster and the faults. Select the seeds with --seeds, or with --from and --count. The systematic schedules (--exhaustive) run small scenarios, and inject a fault at each event. The exit code is 1 if a schedule failed or the run was interrupted.';
   static override usage = [
     'sim [--seeds FROM..TO | [--from SEED] [--count N]] [--exhaustive] [--results FILE] [--workers N] [--json]',
     'sim --replay SEED|NAME [--json]',

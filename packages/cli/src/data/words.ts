@@ -2,7 +2,7 @@ import { withTypes } from '@coterie/sdk/portable';
 import { usage } from '../engines/defined-engine.js';
 
 export const VALUES_HELP =
-  'Each value is parsed as JSON if it is valid JSON, and is otherwise treated as a string. For the string 7, write \'"7"\'. For a Date, use the notation of "coterie export": \'{"$":"Date","v":"2030-01-31T12:00Z"}\'.';
+  'Each key or value that you pass on the command line is parsed as JSON if it is valid JSON, and is otherwise treated as a string. For the string 7, write \'"7"\'. For a Date, use the notation of "coterie export": \'{"$":"Date","v":"2030-01-31T12:00Z"}\'.';
 
 /** A key, a row or a field that a user has typed. @throws CoterieError COTERIE_E_USAGE */
 export async function valueOfWord(word: string): Promise<unknown> {

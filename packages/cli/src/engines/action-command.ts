@@ -16,7 +16,7 @@ export abstract class ActionCommand extends DaemonCommand {
     all: Flags.boolean({ summary: 'Select all failed work', exclusive: ['name'] }),
     name: Flags.string({
       summary:
-        'Select all failed work with this name. If no ring member has code for this name, also select the work that has not failed',
+        'Select all failed work of the command or action with this name. If no ring member defines that command or action any more, also select its work that has not failed',
     }),
   };
 

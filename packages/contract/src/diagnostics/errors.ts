@@ -189,8 +189,9 @@ export const errors = {
     remedy: 'Choose a name like my-engine or @acme/my-engine, and a number from 1024 to 65535.',
   },
   COTERIE_E_GROUP_JOINED: {
-    meaning: 'Two parts of a program joined the same process group of the ring on one node.',
-    remedy: 'Use a different group name for each part.',
+    meaning:
+      "Code on this node tried to join one of the ring's process groups, which are named channels for messages. The node has already joined that group, and can join each group only once.",
+    remedy: 'Use a different group name in each place where the code joins a group.',
   },
   COTERIE_E_IB_ADDON: {
     meaning: 'The native part of @coterie/transport-ib does not load on this machine.',
@@ -393,9 +394,9 @@ export const errors = {
   },
   COTERIE_E_RING_ID: {
     meaning:
-      'The ring number in the state file is so high that it cannot be increased. Either the file is damaged, or somebody has sent forged packets.',
+      'Each node stores the number of its latest ring in the file ringid_NODEID in its state folder. The stored number is so high that it cannot be increased. Either the file is damaged, or somebody has sent forged packets.',
     remedy:
-      'Stop all nodes, delete the state file that the message names, and start the nodes again. If packets were forged, delete the state file on every node. Never delete a state file while other nodes are running, because the cluster could then use a ring number twice.',
+      'Stop all nodes, and delete the file that the message names. If packets were forged, delete the corresponding file on every node. Then start the nodes again. Never delete such a file while other nodes are running, because the cluster could then use a ring number twice.',
   },
   COTERIE_E_SAM_CONFLICT: {
     meaning:
@@ -405,7 +406,8 @@ export const errors = {
   },
   COTERIE_E_SAM_INTERVAL: {
     meaning: 'A program wants to report its health, but no interval is set for the reports.',
-    remedy: 'Pass an interval to register or supervise. With "coterie sam run", add --health pipe.',
+    remedy:
+      'Pass an interval when you call the function "register" or "supervise". With "coterie sam run", add --health pipe.',
   },
   COTERIE_E_SAM_LOST: {
     meaning: 'The process that supervised this program has ended. The program ends too.',
@@ -427,7 +429,7 @@ export const errors = {
   },
   COTERIE_E_SIM_RESULTS: {
     meaning:
-      'The simulation cannot add its results to this file. Either the file is not writable, or its results come from different code or a different transport.',
+      'The simulation cannot add its results to this file. Either the file cannot be parsed or written, or its results come from different code or a different transport.',
     remedy: 'Specify another file, or move the existing file away.',
   },
   COTERIE_E_SIM_SCHEDULE: {

@@ -10,7 +10,8 @@ export const errors = declareErrors({
   COTERIE_E_OWNER_ENDED: {
     meaning:
       'The owner of this work is ending. The owner is the engine, the service or the attempt of an action on whose behalf the work runs.',
-    remedy: 'Stop the work. After five seconds, its locks and other resources are released.',
+    remedy:
+      "Stop the work. The owner's locks and other resources are released at most five seconds after its abort signal is triggered.",
   },
   COTERIE_E_STATE_FOREIGN: {
     meaning:

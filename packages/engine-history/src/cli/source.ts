@@ -13,7 +13,7 @@ const SYSTEM = '/var/lib/coterie';
 /** The flag of commands that read the history of this machine's node, whether or not its daemon runs. */
 export const stateDir = Flags.string({
   summary:
-    "State folder of the node; default: the folder of this project's development cluster, or else this machine's folder",
+    "State folder of the node; default: the folder of this project's development cluster, or else the folder of this machine's daemon, such as /var/lib/coterie",
   helpValue: 'FOLDER',
 });
 

@@ -12,7 +12,7 @@ export default class GenerateEngine extends GenerateCommand {
     ...generatorFlags,
     'low-level': Flags.boolean({
       summary:
-        'Generate an engine with decorators, fixed message layouts and its own client, as C programs require',
+        'Generate an engine with decorators, fixed message layouts and its own client. Use this if C programs must call the engine, because they need fixed layouts',
     }),
     service: Flags.integer({
       summary: 'Service number, 1024 to 65535; default: derived from the name',

@@ -7,7 +7,7 @@ const STORE = '@coterie/store-leveldb';
 export default class RemovePlugins extends ChangeCommand {
   static override summary = 'Remove plugins, and check the remaining plugins';
   static override description =
-    'Works like "plugins add". It also deletes the entries of "replace" and "providers" that select the removed plugins. The data that these plugins have stored is kept. Restart the node afterwards. The exit code is 1 if nothing was changed, or if the plugins already had errors and some errors remain.';
+    'Works like "plugins add". If the settings coterie.replace or coterie.providers in package.json select a removed plugin, the command deletes those entries too. The data that these plugins have stored is kept. Restart the node afterwards. The exit code is 1 if nothing was changed. If the project\'s plugins have errors both before and after the removal, the command removes the plugins but also exits with 1.';
   static override examples = ['<%= config.bin %> plugins remove @acme/tracing'];
   static override strict = false;
   static override args = { plugins: Args.string({ description: 'Names of packages', required: true }) };

@@ -4,7 +4,7 @@ import { decodeAnswer, isFailure, type Failure } from '../../wire/answers.js';
 
 export const WATCHES: Limit = {
   name: 'watches',
-  what: 'The engine has refused a live query, because a node allows at most 100,000 live queries with 32 MiB of arguments in total.',
+  what: 'The engine has refused a live query, because it allows at most 100,000 live queries on each node, with 32 MiB of arguments in total.',
   hint: 'End the watches that are no longer needed, or spread them over more nodes.',
 };
 

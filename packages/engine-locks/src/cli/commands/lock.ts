@@ -35,7 +35,7 @@ export default class Lock extends DaemonCommand {
     }),
     'worker-delay': Flags.integer({
       summary:
-        'Time that the program is given to stop its worker processes after SIGTERM, SIGINT or SIGQUIT, before they also receive that signal. With 0, the workers also receive SIGHUP; default: no limit',
+        'Time that the program is given to stop its worker processes after SIGTERM, SIGINT or SIGQUIT, before they also receive that signal. By default, there is no limit. SIGHUP is passed on to the workers only if this time is 0',
       min: 0,
       helpValue: 'SECONDS',
     }),

@@ -9,7 +9,7 @@ interface Removed {
 export default class Remove extends DaemonCommand {
   static override summary = 'Stop other nodes, and remove them from the configuration of all nodes';
   static override description =
-    "The command first takes away a node's vote, so that the remaining nodes keep quorum and the replicated state. If the command is interrupted, run it again.";
+    "Before the command stops a running node, it takes away the node's vote. The remaining nodes then no longer depend on that node, so they keep quorum and can continue to use the replicated state. If the command is interrupted, run it again.";
   static override usage = 'cluster remove NODES... [--json] [--run-dir FOLDER] [--node ID]';
   static override enableJsonFlag = true;
   static override strict = false;

@@ -10,7 +10,8 @@ export default class SamMove extends DaemonCommand {
   static override args = ID_ARGS;
   static override flags = {
     to: Flags.integer({
-      summary: 'Id of the target node; default: the next standby',
+      summary:
+        'Id of the target node, which must be a standby (a node that is waiting to take the program over); default: the standby with the next higher node id, or else the lowest',
       min: 1,
       max: 2 ** 32 - 1,
       helpValue: 'NODE',
