@@ -10,7 +10,8 @@ import { paint } from './paint.js';
 import { machineService } from './service.js';
 
 /**
- * Called if the first nodes of a development cluster do not run: with these nodes, and the node that answers instead.
+ * Called when a command skips nodes of a development cluster because they are not running. It receives the ids of the
+ * skipped nodes and the id of the node that the command uses instead.
  */
 export type OnSkipped = (nodes: readonly number[], instead: number) => void;
 

@@ -3,15 +3,15 @@ import { Flags } from '@oclif/core';
 import { paint } from './paint.js';
 
 /**
- * The flag that controls timestamps in commands that print events. Without a terminal, a program may be reading the
- * lines, and it does not expect a time.
+ * The flag that controls timestamps in commands that print events. By default, timestamps are printed only on a
+ * terminal, because a program that reads the output does not expect them.
  */
 export const times = Flags.boolean({
   summary: 'Print the time in front of each line; default: only on a terminal',
   allowNo: true,
 });
 
-/** Prints a line for each event: as JSON with the time as `at`, or as text. */
+/** Prints one line for each event, either as text or as a JSON object whose field `at` holds the time. */
 export class EventLines {
   constructor(
     private readonly json: boolean,

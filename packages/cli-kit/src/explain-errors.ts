@@ -2,8 +2,9 @@ import { CoterieError, csErrorName } from '@coterie/sdk';
 import { ServiceError } from '@coterie/sdk/client';
 
 /**
- * Waits for the answer of a service, and explains its errors to the user.
- * @param explanations keyed by CS_ERR; an error without an explanation is rethrown unchanged
+ * Waits for a service's response, and replaces a `ServiceError` with a `CoterieError` that explains the failure to the
+ * user.
+ * @param explanations the messages, keyed by CS_ERR number. An error without an explanation is rethrown unchanged.
  */
 export async function explainErrors<T>(
   answer: Promise<T>,

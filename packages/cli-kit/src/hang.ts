@@ -11,7 +11,10 @@ const TIMEOUT = 7;
 /** No engine has this number. So a daemon that works refuses the probe at once, even while its ring is stalled. */
 const NO_SERVICE = 0xffff;
 
-/** A request that probes the daemon. Any outcome shows that it is not hung. */
+/**
+ * Sends a request that tests whether the daemon responds. The daemon counts as responsive whether the promise resolves
+ * or rejects.
+ */
 export type Probe = (signal: AbortSignal) => Promise<unknown>;
 
 /**
@@ -41,8 +44,9 @@ export function whenHung(runDir: string, signal: AbortSignal, probe?: Probe): Pr
 }
 
 /**
- * Waits for `work`, whose signal aborts if the daemon hangs.
- * @throws CoterieError COTERIE_E_CLIENT_TIMEOUT
+ * Runs `work` and returns its result, while probing the daemon. If the daemon stops responding, the signal passed to
+ * `work` is aborted.
+ * @throws CoterieError COTERIE_E_CLIENT_TIMEOUT if the daemon stops responding
  */
 export async function unlessHung<T>(
   runDir: string,

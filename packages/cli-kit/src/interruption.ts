@@ -1,6 +1,7 @@
 /**
- * Returns a signal that aborts when the user or the system asks this process to end. A second request ends it at once.
- * @param other another signal that aborts the returned one
+ * Returns a signal that aborts when this process receives SIGINT, SIGTERM or SIGHUP. If the process receives the same
+ * signal a second time, it ends immediately.
+ * @param other an additional signal that also aborts the returned signal
  */
 export function interruption(other?: AbortSignal): AbortSignal {
   const controller = new AbortController();

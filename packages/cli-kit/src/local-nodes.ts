@@ -40,8 +40,8 @@ export function runningMembers(): readonly LocalNode[] {
 }
 
 /**
- * Whether the process of the node with this run folder is alive. The pid file alone does not tell: a killed daemon
- * leaves it behind, and a starting one has not written it yet.
+ * Returns whether the process of the node that uses this run folder is alive. The existence of the pid file does not
+ * prove that, because a killed daemon leaves the file behind, and a starting daemon has not written it yet.
  */
 export function isRunning(runDir: string): boolean {
   const pid = pidOf(runDir);

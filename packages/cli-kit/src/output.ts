@@ -1,6 +1,9 @@
 const closed = new AbortController();
 
-/** Aborts when the reader of the output has gone, as in `coterie events | head -1`. Only the next write notices that. */
+/**
+ * A signal that aborts when the reader of standard output has closed the pipe, as in `coterie events | head -1`. The
+ * closed pipe is detected only on the next write.
+ */
 export const readerGone: AbortSignal = closed.signal;
 
 process.stdout.on('error', ({ code }: NodeJS.ErrnoException) => {

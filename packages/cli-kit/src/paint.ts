@@ -19,8 +19,9 @@ export const paint = {
 };
 
 /**
- * Lines of cells, each column as wide as its widest cell. The last column is not padded.
- * @param numbers the first column that is aligned to the right, as are those after it
+ * Formats rows of cells as the lines of a table. Each column is as wide as its widest cell, and no padding follows the
+ * last column.
+ * @param numbers the index of the first right-aligned column. All later columns are right-aligned too.
  */
 export function columns(rows: readonly (readonly string[])[], indent = '  ', numbers = Infinity): string[] {
   const widths: number[] = [];

@@ -3,13 +3,13 @@ import { dirname, join } from 'node:path';
 import { CoterieError } from '@coterie/sdk';
 import { makeFolderSync, attempt } from '@coterie/sdk/internal';
 
-/** A running development cluster, as its file `cluster.json` describes it to other commands. */
+/** A running development cluster. Other commands read this description from the cluster's file `cluster.json`. */
 export interface RunningCluster {
   /** The process id of `coterie dev`. */
   readonly pid: number;
-  /** The folder with the run folders of the daemons. It exists while the cluster runs. */
+  /** The folder that contains the run folders of the daemons. It exists while the cluster is running. */
   readonly runs: string;
-  /** The corosync.conf of all nodes. */
+  /** The path of the corosync.conf that all nodes share. */
   readonly configuration: string;
   readonly nodes: readonly { readonly nodeId: number; readonly runDir: string }[];
 }
@@ -27,7 +27,10 @@ export function projectAt(from: string): string {
   }
 }
 
-/** The development cluster that runs for the project at or above `from`. */
+/**
+ * Returns the running development cluster of the project in the folder `from` or in one of its parent folders. Returns
+ * undefined if there is none.
+ */
 export function runningCluster(from: string): RunningCluster | undefined {
   for (let folder = from; ; folder = dirname(folder)) {
     const cluster = read(join(workFolder(folder), 'cluster.json'));

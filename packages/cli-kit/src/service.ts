@@ -6,23 +6,23 @@ import { SYSTEM_RUN_DIR } from '@coterie/sdk/client';
 import { confSections, confValue, parseConf } from '@coterie/sdk/host';
 import { attempt } from '@coterie/sdk/internal';
 
-/** Where the system's daemon has its files. */
+/** The systemd unit and the file locations of the daemon that is installed as a system service. */
 export interface Service {
-  /** The systemd unit that runs it. */
+  /** The name of the systemd unit that runs the daemon. */
   readonly unit: string;
-  /** Its corosync.conf. */
+  /** The path of the daemon's corosync.conf. */
   readonly configuration: string;
   readonly stateDir: string;
   readonly runDir: string;
 }
 
 /**
- * The host that {@link machineService} asks. A method returns undefined if there is no such file, or systemd does not
- * run.
+ * The interface through which {@link machineService} inspects the machine. `read` returns undefined if the file does
+ * not exist, and `show` returns undefined if systemd is not running.
  */
 export interface ServiceHost {
   read(path: string): string | undefined;
-  /** The output of `systemctl show`. */
+  /** Returns the output of `systemctl show` for a unit. */
   show(unit: string): string | undefined;
 }
 
@@ -39,7 +39,10 @@ const UNITS = [
   { name: 'coterie.service', file: 'coterie.service' },
 ] as const;
 
-/** Finds the system's daemon, whether it runs or not. Returns undefined if none is installed as a service. */
+/**
+ * Finds the daemon that is installed as a system service, whether or not it is running. Returns undefined if there is
+ * none.
+ */
 export function machineService(host: ServiceHost = thisHost): Service | undefined {
   const declared = UNITS.flatMap(({ name, file }) => {
     const text =

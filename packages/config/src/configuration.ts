@@ -124,7 +124,7 @@ export interface SourceFile {
   readonly readableByOthers?: boolean;
 }
 
-/** The settings of a section, by their names in corosync.conf. A list holds subsections. */
+/** The settings of a section, keyed by their names in corosync.conf. An array value holds subsections. */
 export interface Settings {
   readonly [key: string]: string | number | boolean | readonly Settings[];
 }

@@ -4,12 +4,12 @@ import { createAjv, precompiled } from './plugin/schema-validators.js';
 import { invalidArgument } from './portable/invalid-argument.js';
 
 /**
- * JSON text (UTF-8), for values of tables and for engines whose clients are not written in C. It takes all remaining
- * bytes.
- *
- * @param schema a JSON Schema (draft 2020-12) that values must fit. It is compiled once, here. Default: any JSON value.
- * @param validators a file in which a build may have precompiled the schema, which saves loading ajv
- * @throws Error for an invalid schema. Encoding throws a TypeError for a value that JSON cannot express.
+ * Creates a field that encodes its value as JSON text in UTF-8. Use it for the values of tables, and for engines whose
+ * clients are not written in C. The field takes all remaining bytes of the message.
+ * @param schema a JSON Schema (draft 2020-12) that values must match. It is compiled once, during this call. By
+ * default, any JSON value is accepted.
+ * @param validators the URL of a file that may contain the schema in precompiled form, which avoids loading ajv
+ * @throws Error if the schema is invalid. Encoding throws a TypeError for a value that JSON cannot represent.
  */
 export function json<T = unknown>(schema?: object, validators?: URL): Field<T> {
   const violation = schema === undefined ? undefined : compile(schema, validators);

@@ -15,31 +15,42 @@ export interface ManifestService {
   readonly wire: { readonly min: number; readonly max: number };
 }
 
-/** The `coterie` key of a plugin's package.json, checked, with defaults filled in. */
+/** A plugin's manifest: the `coterie` key of its package.json, validated and with defaults filled in. */
 export interface Manifest {
   readonly manifest: 1;
   readonly kind: 'engine' | 'transport' | 'ipc' | 'service';
   readonly name: string;
-  /** The module that exports `plugin`: a path relative to the package. */
+  /** The path of the module that exports `plugin`, relative to the package. */
   readonly entry: string;
-  /** The versions of @coterie/sdk that the plugin works with. */
+  /** The range of `@coterie/sdk` versions that the plugin works with, such as `^1.2.0`. */
   readonly sdk: string;
   readonly services: readonly ManifestService[];
-  /** Names that `totem.transport` can select. */
+  /** The names of the plugin's transports, which `totem.transport` can select. */
   readonly transports: readonly string[];
-  /** The capabilities of each transport. Absent if the manifest writes `transports` as a list of names. */
+  /**
+   * The capabilities of each transport, keyed by its name. Absent if `transports` in the manifest is a plain list of
+   * names.
+   */
   readonly transportCapabilities?: Readonly<Record<string, TransportCapabilities>>;
-  /** Capabilities, as `name@major`. */
+  /** The capabilities that the plugin provides, each in the form `name@major`. */
   readonly provides: readonly string[];
   readonly requires: readonly string[];
   readonly optional: readonly string[];
-  /** The JSON Schema of the plugin's section of corosync.conf: a path relative to the package. */
+  /** The path of the JSON Schema for the plugin's section of corosync.conf, relative to the package. */
   readonly config: string | undefined;
-  /** The folder with the plugin's commands for `coterie`: a path relative to the package. No daemon loads it. */
+  /**
+   * The path of the folder that contains the plugin's `coterie` subcommands, relative to the package. The daemon never
+   * loads these commands.
+   */
   readonly commands?: string;
-  /** The module that exports `check` for `coterie doctor`: a path relative to the package. No daemon loads it. */
+  /**
+   * The path of the module that exports `check` for `coterie doctor`, relative to the package. The daemon never loads
+   * this module.
+   */
   readonly doctor?: string;
-  /** The name of the folder that the plugin keeps in the state folder. `coteried -t` warns if it cannot be written. */
+  /**
+   * The name of the plugin's own subfolder of the state folder. `coteried -t` warns if this subfolder is not writable.
+   */
   readonly folder?: string;
 }
 
@@ -105,7 +116,10 @@ const service = {
   description: 'a service like { "number": 1027, "wire": { "min": 1, "max": 1 } }',
 };
 
-/** The JSON Schema (2020-12) of the `coterie` key, for editors and tools; {@link validateManifest} checks more. */
+/**
+ * The JSON Schema (draft 2020-12) of the `coterie` key, for editors and tools. {@link validateManifest} performs
+ * additional checks that a schema cannot express.
+ */
 export const manifestSchema = {
   $schema: 'https://json-schema.org/draft/2020-12/schema',
   type: 'object',
@@ -205,7 +219,10 @@ const options = {
 const validators = new URL('validators.cjs', import.meta.url);
 let fits: ValidateFunction<Written> | undefined;
 
-/** Checks the `coterie` key of a package.json. Each problem is a sentence that names the key at fault. */
+/**
+ * Validates the `coterie` key of a package.json. Returns either the manifest or a list of problems. Each problem is a
+ * sentence that names the invalid key.
+ */
 export function validateManifest(
   json: unknown,
 ): { readonly manifest: Manifest } | { readonly problems: readonly string[] } {

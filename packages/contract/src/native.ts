@@ -9,11 +9,12 @@ interface NodeGypBuild {
 }
 
 /**
- * Loads the native part of a package that depends on node-gyp-build. Its folder `native` has the sources with their
- * binding.gyp, and the prebuilt files for some platforms in `prebuilds`. A local build in that folder takes precedence.
- *
- * @param home the folder of the package; the URL ends with a slash
- * @throws Error that says which part does not load, why, and how to build it
+ * Loads the native addon of a package that depends on node-gyp-build. The package's folder `native` contains the
+ * sources and their binding.gyp, and `native/prebuilds` contains prebuilt binaries for some platforms. A local build in
+ * `native` takes precedence over a prebuilt binary.
+ * @param home the URL of the package's folder, which must end with a slash
+ * @throws Error if the addon cannot be loaded. The message names the package, gives the reason, and says how to build
+ * the addon.
  */
 export function loadNative<Exports>(home: URL): Exports {
   // Bun aborts the process at the first call of libuv, which these parts use.

@@ -3,9 +3,12 @@ import { argumentOutOfRange } from '../portable/invalid-argument.js';
 import { checkBytes, checkText } from './check.js';
 import { type Counted, type Field, Fault, isFault, bytesOf, field, fixed } from './field.js';
 
-/** Exactly `length` bytes. The decoded value is a view of the message, not a copy. */
+/** Creates a field of exactly `length` bytes. The decoded value is a view of the message, not a copy. */
 export function bytes(length: number): Field<Uint8Array>;
-/** Bytes whose length is in the earlier field `by`. Encoding fills in that field. */
+/**
+ * Creates a field of bytes whose length is stored in an earlier field, which `by` names. Encoding fills in the length
+ * automatically.
+ */
 export function bytes<By extends string>(by: By): Counted<Uint8Array, By>;
 export function bytes(length: number | string): Field<Uint8Array> {
   return typeof length === 'number' ? fixedBytes(length) : countedBytes(length);
@@ -37,7 +40,10 @@ function countedBytes(by: string): Field<Uint8Array> {
   });
 }
 
-/** All remaining bytes, as a view: the last field of a struct, or a whole body. */
+/**
+ * A field that takes all remaining bytes. The decoded value is a view of the message, not a copy. Use it as the last
+ * field of a struct, or as a whole message body.
+ */
 export const rest: Field<Uint8Array> = field({
   align: 1,
   least: 0,
@@ -47,13 +53,15 @@ export const rest: Field<Uint8Array> = field({
   encode: copy,
   read: (from, at, end) => view(from, at, end - at),
 });
-/** A body of plain bytes. The same as {@link rest}. */
+/** The codec for a message body of plain bytes. It is an alias of {@link rest}. */
 export const raw = rest;
 
 /**
- * A length, then room for `capacity` bytes; encoding fills unused ones with zeros. `boundedBytes(slot(u32), 128)` is
- * corosync's `mar_cpg_name_t`, `boundedBytes(slot(u16), 256)` its `mar_name_t`, `boundedBytes(u16, 256)` its
- * `cs_name_t`.
+ * Creates a field that consists of a length, followed by room for `capacity` bytes. Encoding fills the unused bytes
+ * with zeros. These fields correspond to corosync's types:
+ * - `boundedBytes(slot(u32), 128)` is `mar_cpg_name_t`.
+ * - `boundedBytes(slot(u16), 256)` is `mar_name_t`.
+ * - `boundedBytes(u16, 256)` is `cs_name_t`.
  */
 export function boundedBytes(length: Field<number>, capacity: number): Field<Uint8Array> {
   const width = length.least + capacity;
@@ -77,7 +85,7 @@ export function boundedBytes(length: Field<number>, capacity: number): Field<Uin
   });
 }
 
-/** {@link boundedBytes} as UTF-8 text. */
+/** Creates a field with the layout of {@link boundedBytes} whose value is a string, encoded as UTF-8. */
 export function boundedString(length: Field<number>, capacity: number): Field<string> {
   const inner = boundedBytes(length, capacity);
   return fixed(inner.align, inner.least, {
@@ -95,7 +103,9 @@ export function boundedString(length: Field<number>, capacity: number): Field<st
   });
 }
 
-/** C's `char[capacity]` with UTF-8 text of at most `capacity - 1` bytes, padded with NULs. */
+/**
+ * Creates a field for a C `char[capacity]`. It holds at most `capacity - 1` bytes of UTF-8 text, padded with NUL bytes.
+ */
 export function cstring(capacity: number): Field<string> {
   return fixed(1, capacity, {
     check: checkText,

@@ -4,13 +4,15 @@ export type Decoded<T> =
   | { readonly ok: false; readonly reason: string };
 
 /**
- * Turns values into bytes and back. All integers are little-endian. Decoding checks every length before it reads, and
+ * Converts values to bytes and back. All integers are little-endian. Decoding checks every length before it reads, and
  * never throws.
  */
 export interface Codec<T> {
-  /** The number of bytes that encoding `value` takes. */
+  /** Returns the size of the encoded `value` in bytes. */
   size(value: T): number;
-  /** Writes `size(value)` bytes at `offset`, with zeros as padding. Returns the offset after them. */
+  /**
+   * Writes `size(value)` bytes at `offset`, using zeros as padding. Returns the offset that follows the written bytes.
+   */
   encode(value: T, into: DataView, offset: number): number;
   /** Reads a value from `length` bytes at `offset`. It ignores bytes that remain after the value. */
   decode(from: DataView, offset: number, length: number): Decoded<T>;

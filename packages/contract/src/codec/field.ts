@@ -2,7 +2,7 @@ import type { Codec, Decoded } from './codec.js';
 
 const BRAND = Symbol.for('@coterie/sdk/Fault@1');
 
-/** The reason why bytes are invalid. `path` names the field at fault within the outermost struct. */
+/** Describes why bytes are invalid. `path` names the invalid field, relative to the outermost struct. */
 export class Fault {
   readonly [BRAND] = true;
 
@@ -11,7 +11,10 @@ export class Fault {
     readonly path = '',
   ) {}
 
-  /** Prefixes the path with a field name. Structs from other copies of the SDK call this on this copy's fields. */
+  /**
+   * Returns a fault whose path is prefixed with a field name. Structs from other copies of the SDK call this method
+   * when they contain fields from this copy.
+   */
   within(name: string): Fault {
     return within(this, name);
   }
@@ -40,25 +43,29 @@ export interface Field<T> extends Codec<T> {
   /** The minimum size of the field in bytes. */
   readonly least: number;
   /**
-   * `fixed`: the field takes `least` bytes. `varies`: its own bytes tell how many. `rest`: it takes all remaining
-   * bytes.
+   * How the size of the field is determined:
+   * - `fixed`: the field always takes `least` bytes.
+   * - `varies`: the size depends on the encoded data.
+   * - `rest`: the field takes all remaining bytes.
    */
   readonly extent: 'fixed' | 'varies' | 'rest';
   /** The name of the earlier field that holds the number of items. */
   readonly by?: string;
   /**
-   * Reads a value from the bytes between `at` and `end`. The caller has checked that there are `least` or more.
-   * `count` is the value of the field {@link by}.
+   * Reads a value from the bytes between `at` and `end`. The caller has already checked that at least `least` bytes are
+   * available. `count` is the value of the field that {@link by} names.
    */
   read(from: DataView, at: number, end: number, count: number): T | Fault;
   /**
-   * Returns why `value` would not survive encoding and decoding. Returns undefined if it would, or if `encode` throws
-   * for it. Clients check every value that a program writes.
+   * Returns a fault if `value` would not survive encoding and decoding unchanged. Returns undefined if it would
+   * survive, or if `encode` rejects it by throwing. Clients run this check on every value that a program writes.
    */
   check?(value: unknown): Fault | undefined;
 }
 
-/** A field whose number of items is in the earlier field `By`. The decoded value omits that field. */
+/**
+ * A field whose number of items is stored in an earlier field named `By`. The decoded struct omits that earlier field.
+ */
 export interface Counted<T, By extends string> extends Field<T> {
   readonly by: By;
 }

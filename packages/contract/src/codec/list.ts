@@ -2,9 +2,15 @@ import { argumentOutOfRange, invalidArgument } from '../portable/invalid-argumen
 import { checkItems } from './check.js';
 import { type Counted, type Field, Fault, isFault, bytesOf, field, fixed, roundUp, within } from './field.js';
 
-/** An array with room for `capacity` items. Encoding fills unused ones with zeros; decoding returns all of them. */
+/**
+ * Creates a fixed-size array with room for `capacity` items. Encoding fills the unused items with zeros, and decoding
+ * returns all `capacity` items.
+ */
 export function array<T>(item: Field<T>, capacity: number): Field<readonly T[]>;
-/** An array with room for `capacity` items. The earlier field `by` holds the number of items in use. */
+/**
+ * Creates a fixed-size array with room for `capacity` items. An earlier field, which `by` names, holds the number of
+ * items in use.
+ */
 export function array<T, By extends string>(
   item: Field<T>,
   capacity: number,
@@ -31,9 +37,15 @@ export function array<T>(item: Field<T>, capacity: number, by?: string): Field<r
   });
 }
 
-/** Items up to the end of the body: the last field of a struct, or a whole body. */
+/**
+ * Creates a list whose items continue to the end of the message body. Use it as the last field of a struct, or as a
+ * whole body.
+ */
 export function list<T>(item: Field<T>): Field<readonly T[]>;
-/** A list whose length is in the earlier field `by`. Encoding fills in that field. */
+/**
+ * Creates a list whose number of items is stored in an earlier field, which `by` names. Encoding fills in that number
+ * automatically.
+ */
 export function list<T, By extends string>(item: Field<T>, by: By): Counted<readonly T[], By>;
 export function list<T>(item: Field<T>, by?: string): Field<readonly T[]> {
   if (item.extent === 'rest') throw invalidArgument('an item of a list cannot take all that is left');

@@ -122,7 +122,10 @@ export const f64 = scalar<number>(
 
 const HIGH = 2 ** 32;
 
-/** A u64 as a number, for ring sequences and lengths. Decoding refuses a value above Number.MAX_SAFE_INTEGER. */
+/**
+ * An unsigned 64-bit integer whose value is a number instead of a bigint, for ring sequence numbers and lengths.
+ * Decoding fails for a value above `Number.MAX_SAFE_INTEGER`.
+ */
 export const safeU64 = scalar<number>(
   8,
   undefined,
@@ -137,7 +140,7 @@ export const safeU64 = scalar<number>(
   },
 );
 
-/** A scalar that takes 8 bytes, like corosync's `mar_uint32_t`. */
+/** Pads a scalar field to a size and alignment of 8 bytes, like corosync's `mar_uint32_t`. */
 export function slot<T>(inner: Field<T>): Field<T> {
   if (inner.extent !== 'fixed' || inner.least > 8) throw invalidArgument('a slot holds at most 8 bytes');
   const made = fixed<T>(8, 8, {
@@ -166,7 +169,7 @@ export interface Padding extends Field<undefined> {
   readonly padding: true;
 }
 
-/** `n` bytes of {@link Padding}. */
+/** Creates `n` bytes of {@link Padding}. */
 export function padding(n: number): Padding {
   const skipped = fixed<undefined>(1, n, {
     encode(_, into, offset) {
@@ -180,5 +183,5 @@ export function padding(n: number): Padding {
   return made;
 }
 
-/** An empty body. */
+/** The codec for an empty message body. */
 export const empty: Padding = padding(0);

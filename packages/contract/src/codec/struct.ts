@@ -10,33 +10,39 @@ type HiddenKeys<F> = {
   [K in keyof F]: F[K] extends { readonly by: infer By } ? By : F[K] extends Padding ? K : never;
 }[keyof F];
 
-/** The value of a struct: its fields, without padding and without the counts of its lists. */
+/**
+ * The type of a struct's value. It contains the struct's fields, except for padding and the fields that hold the
+ * lengths of lists.
+ */
 export type StructValue<F> = {
   readonly [K in Exclude<keyof F, HiddenKeys<F>>]: F[K] extends Field<infer T> ? T : never;
 };
 
 /**
- * A C struct with the layout of x86-64, little-endian: the offset of each field is a multiple of its alignment, and
- * the size a multiple of the largest alignment. Padding is zero.
+ * Creates the codec for a C struct with the little-endian layout of x86-64. The offset of each field is a multiple of
+ * the field's alignment, and the size of the struct is a multiple of the largest alignment. Padding bytes are zero.
  *
- * Fields of varying size (`list`, `bytes('count')`, `rest`) come after all others; `rest` and a list without a count
- * come last. As with C's flexible array members, the first one begins right after the fixed part, in its tail padding
- * if there is any. The size of the whole is `sizeof` the fixed part plus the bytes of the varying fields, so the part
- * of the padding that they have used is left over at the end.
+ * Fields of varying size (`list`, `bytes('count')` and `rest`) must follow all other fields. `rest`, or a list without
+ * a count, must be the last field.
  *
- * @throws TypeError for fields in a place where they cannot be. Encoding throws a RangeError for a value that does
- * not fit: the text is too long, or there are too many items.
+ * As with a flexible array member in C, the first varying field begins directly after the fixed fields, and so may
+ * occupy their tail padding. The total size is `sizeof` the fixed part plus the size of the varying fields. Any tail
+ * padding that the varying fields occupy is therefore added at the end.
+ * @throws TypeError if a field is in a position where it is not allowed. Encoding throws a RangeError if a value does
+ * not fit, because a text is too long or there are too many items.
  */
 export function struct<F extends Fields>(fields: F): Field<StructValue<F>> {
   return new Struct<StructValue<F>>(fields, 'natural', 1);
 }
 
-/** A {@link struct} that follows corosync's header of 16 or 24 bytes. Its size is a multiple of 8. */
+/**
+ * Creates a {@link struct} for the body that follows corosync's header of 16 or 24 bytes. Its size is a multiple of 8.
+ */
 export function message<F extends Fields>(fields: F): Field<StructValue<F>> {
   return new Struct<StructValue<F>>(fields, 'natural', 8);
 }
 
-/** A {@link struct} without padding (`__attribute__((packed))`). */
+/** Creates a {@link struct} without padding, like `__attribute__((packed))` in C. */
 export function packed<F extends Fields>(fields: F): Field<StructValue<F>> {
   return new Struct<StructValue<F>>(fields, 'packed', 1);
 }

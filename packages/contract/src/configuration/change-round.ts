@@ -6,9 +6,9 @@ const MAX_REPORT_LINES = 200;
 const MAX_LINE_CHARS = 400;
 
 /**
- * The coordinator's side of a change of the configuration on all nodes, such as a two-phase commit. It numbers the
- * rounds, collects one vote from each node in each phase, and limits the wait. The engine sends the messages, and
- * decides on the votes.
+ * Tracks a configuration change across all nodes, such as a two-phase commit, on the node that coordinates it. The
+ * class numbers the rounds, collects one vote from each node in each phase, and enforces a timeout. The engine that
+ * uses it sends the messages and evaluates the votes.
  */
 export class ChangeRound<Change, Phase extends string, Vote extends Pick<ReloadReport, 'errors'>> {
   private current: { readonly change: Change; phase?: Phase } | undefined;
@@ -17,12 +17,15 @@ export class ChangeRound<Change, Phase extends string, Vote extends Pick<ReloadR
   private readonly received = new Map<NodeId, Vote>();
   private readonly timer: Timer;
 
-  /** @param timedOut called when a phase times out with votes missing. The round stays open until {@link end}. */
+  /**
+   * @param timedOut called when a phase times out before all votes have arrived. The round stays open until you call
+   * {@link end}.
+   */
   constructor(timers: Timers, timedOut: () => void) {
     this.timer = timers.timer(timedOut);
   }
 
-  /** The change of the open round. Undefined if no round is open. */
+  /** The change that the open round is about, or undefined if no round is open. */
   get change(): Change | undefined {
     return this.current?.change;
   }
@@ -31,7 +34,9 @@ export class ChangeRound<Change, Phase extends string, Vote extends Pick<ReloadR
     return this.current?.phase;
   }
 
-  /** The number of the latest round, to put into its messages: a u32, from 1. */
+  /**
+   * The number of the latest round, an unsigned 32-bit integer that starts at 1. Include it in the round's messages.
+   */
   get number(): number {
     return this.count;
   }
@@ -46,19 +51,22 @@ export class ChangeRound<Change, Phase extends string, Vote extends Pick<ReloadR
     return new Map([...this.received].sort(([a], [b]) => a - b));
   }
 
-  /** The errors in this round's votes, each with its node. */
+  /** The errors that this round's votes report. Each error is prefixed with the id of its node. */
   get errors(): string[] {
     return [...this.votes].flatMap(([node, { errors }]) => errors.map((error) => `node ${node}: ${error}`));
   }
 
-  /** Opens the next round, replacing any open one. */
+  /** Opens the next round. If a round is still open, it is ended first. */
   begin(change: Change): void {
     this.end();
     this.count = (this.count % 0xffff_ffff) + 1;
     this.current = { change };
   }
 
-  /** Begins a phase of the open round. Without `expect`, it takes no votes and has no timeout. */
+  /**
+   * Begins a phase of the open round. `expect` specifies the nodes that must vote and the timeout. If it is omitted,
+   * the phase accepts no votes and never times out.
+   */
   enter(phase: Phase, expect?: { readonly nodes: readonly NodeId[]; readonly timeoutMs: number }): void {
     if (this.current === undefined) return;
     this.current.phase = phase;
@@ -67,7 +75,11 @@ export class ChangeRound<Change, Phase extends string, Vote extends Pick<ReloadR
     else this.timer.start(expect.timeoutMs);
   }
 
-  /** Counts a vote, unless it is for another round or phase, repeated, or from a node that was not asked. */
+  /**
+   * Records a vote. Returns `complete` if it was the last missing vote, and `counted` if others are still missing.
+   * Returns `ignored` if the vote belongs to another round or phase, is a duplicate, or comes from a node that was not
+   * asked.
+   */
   record(number: number, phase: Phase, from: NodeId, vote: Vote): 'ignored' | 'counted' | 'complete' {
     if (number !== this.count || phase !== this.phase || !this.awaited.delete(from)) return 'ignored';
     this.received.set(from, vote);
@@ -84,7 +96,7 @@ export class ChangeRound<Change, Phase extends string, Vote extends Pick<ReloadR
   }
 }
 
-/** Truncates a node's report so that it fits into its vote. */
+/** Truncates a node's reload report so that it fits into the message that carries the node's vote. */
 export function truncatedReport<Report extends Pick<ReloadReport, 'changed' | 'warnings' | 'errors'>>(
   report: Report,
 ): Report {

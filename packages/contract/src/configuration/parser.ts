@@ -1,22 +1,22 @@
 import { shown } from './shown.js';
 
-/** The settings of a section, by their names in corosync.conf. A list holds subsections. */
+/** The settings of a section, keyed by their names in corosync.conf. An array value holds subsections. */
 export interface ConfSettings {
   readonly [key: string]: string | number | boolean | readonly ConfSettings[];
 }
 
-/** The text of a corosync.conf, or the sections that a program gives instead. */
+/** The input of the parser: the text of a corosync.conf, or sections that a program supplies instead of a file. */
 export interface ConfSource {
   readonly text?: string;
   readonly sections?: Readonly<Record<string, ConfSettings>>;
   /** Whether the file was decoded as Latin-1, because it is not UTF-8. */
   readonly isLegacy?: boolean;
-  /** The sections that may have secrets. No message quotes their lines. */
+  /** The names of the sections that may contain secrets. Error messages never quote lines from these sections. */
   readonly secretSections?: readonly string[];
 }
 
 export interface ConfProblem {
-  /** The kind of problem. Only `latin-1` leaves the file usable. */
+  /** The kind of problem. The file is still usable after a `latin-1` problem, but not after the other kinds. */
   readonly kind: 'syntax' | 'utf-16' | 'latin-1';
   readonly line: number;
   readonly message: string;
@@ -26,16 +26,18 @@ export interface ConfEntry {
   readonly kind: 'entry';
   readonly key: string;
   readonly value: string;
-  /** The number of the line, from 1. */
+  /** The line number, starting at 1. */
   readonly line: number;
 }
 
 export interface ConfSection {
   readonly kind: 'section';
   readonly name: string;
-  /** The line of the opening brace, from 1. 0 for the root section, which is the whole file. */
+  /**
+   * The line number of the opening brace, starting at 1. It is 0 for the root section, which represents the whole file.
+   */
   readonly line: number;
-  /** The line of the closing brace. Absent if there is none. */
+  /** The line number of the closing brace. Absent if the section has no closing brace. */
   readonly endLine?: number;
   /** Entries and sections in the order of the file. */
   readonly items: (ConfEntry | ConfSection)[];
@@ -75,12 +77,15 @@ function isWide(text: string): boolean {
   return beginning.split('\0').length - 1 > beginning.length / 4;
 }
 
-/** The sections with this name. There may be several. */
+/** Returns all direct subsections of `parent` that have this name. */
 export function confSections(parent: ConfSection, name: string): ConfSection[] {
   return parent.items.filter((item): item is ConfSection => item.kind === 'section' && item.name === name);
 }
 
-/** Returns a setting's value in sections of one name. If it is set several times, the last value wins. */
+/**
+ * Returns the value of a setting in the given sections, which usually share one name, or undefined if it is not set. If
+ * it is set several times, the last value is returned.
+ */
 export function confValue(sections: readonly ConfSection[], key: string): string | undefined {
   const items = sections.flatMap((section) => section.items);
   return items.findLast((item): item is ConfEntry => item.kind === 'entry' && item.key === key)?.value;

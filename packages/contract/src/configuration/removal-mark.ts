@@ -2,7 +2,10 @@ import type { NodeId } from '../ring.js';
 
 const MARK = /^# This machine was node (\d+), and was removed from the cluster\.\s*$/;
 
-/** Returns the corosync.conf that a removed node is left with. */
+/**
+ * Appends a comment to the text of a corosync.conf that marks the node as removed from its cluster, and returns the new
+ * text.
+ */
 export function withRemovalMark(text: string, node: NodeId): string {
   return `${text.trimEnd()}\n# This machine was node ${node}, and was removed from the cluster.\n`;
 }

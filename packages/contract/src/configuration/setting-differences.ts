@@ -2,8 +2,9 @@ import type { AgreedSettings } from '../ports/config.js';
 import type { NodeId } from '../ring.js';
 
 /**
- * One line for each setting in which the nodes differ, such as `totem.token is 3000 on nodes 1, 2 but 5000 on node 3`.
- * A node that lacks a setting takes no part in its comparison.
+ * Returns one line for each setting that differs between the nodes, such as
+ * `totem.token is 3000 on nodes 1, 2 but 5000 on node 3`. A node that lacks a setting is left out of the comparison of
+ * that setting.
  */
 export function settingDifferences(nodes: ReadonlyMap<NodeId, AgreedSettings>): string[] {
   const holders = new Map<string, Map<string, NodeId[]>>();
@@ -24,7 +25,7 @@ export function settingDifferences(nodes: ReadonlyMap<NodeId, AgreedSettings>): 
     });
 }
 
-/** The ids of the nodelist. */
+/** Returns the ids of the nodes in the nodelist of these settings. */
 export function listedNodes(settings: AgreedSettings): NodeId[] {
   return (settings['nodelist'] ?? '').split(' ').filter(Boolean).map(Number);
 }

@@ -5,8 +5,9 @@ const INTERVAL_MS = 60_000;
 const MAX_TOPICS = 256;
 
 /**
- * Rate-limited warnings, for problems that may recur with every packet or request: one a minute for each topic. The
- * field `before` of a line counts the warnings that were suppressed since the previous one.
+ * Logs rate-limited warnings, for problems that may recur with every packet or request. At most one warning per minute
+ * is logged for each topic. The field `before` of a log line is the number of warnings that were suppressed since the
+ * previous line.
  */
 export class Complaints {
   /** The oldest first. */
@@ -17,7 +18,10 @@ export class Complaints {
     private readonly clock: Clock,
   ) {}
 
-  /** Logs a warning, unless the topic had one within the last minute. Returns whether it was logged. */
+  /**
+   * Logs a warning, unless a warning with the same topic was logged within the last minute. Returns whether the warning
+   * was logged.
+   */
   warn(message: string, topic = message): boolean {
     const now = this.clock.now();
     const last = this.topics.get(topic);

@@ -3,15 +3,15 @@ import type { ErrorCode } from './errors.js';
 const BRAND = Symbol.for('@coterie/sdk/CoterieError@1');
 
 /**
- * An error with a code of {@link errors} or of a package's own table. The message names the file, line, package or
- * node at fault.
+ * An error whose `code` is listed in {@link errors} or in a package's own table of codes. The message names the file,
+ * line, package or node that caused the error.
  */
 export class CoterieError extends Error {
   override readonly name = 'CoterieError';
   readonly [BRAND] = true;
   /**
-   * Set on the error of a request: whether the daemon may have carried it out, or still may. If false, nothing has
-   * changed.
+   * Whether the daemon may have carried out the failed request, or may still do so. If false, the request has changed
+   * nothing. Only errors of requests have this property.
    */
   declare readonly mayHaveTakenEffect?: boolean;
 

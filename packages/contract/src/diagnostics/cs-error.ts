@@ -1,4 +1,4 @@
-/** The error numbers that clients get (corosync: cs_error_t). */
+/** The error numbers that clients receive. They correspond to corosync's `cs_error_t`. */
 export const CsError = {
   OK: 1,
   LIBRARY: 2,
@@ -37,7 +37,10 @@ const names = new Map<number, string>(
   Object.entries(CsError).map(([name, code]) => [code, `CS_ERR_${name}`]),
 );
 
-/** The name of an error number, such as `CS_ERR_TRY_AGAIN` for 6. For an unknown number: the number itself. */
+/**
+ * Returns the name of an error number, such as `CS_ERR_TRY_AGAIN` for 6. For an unknown number, it returns `CS_ERR_`
+ * followed by the number.
+ */
 export function csErrorName(code: number): string {
   return code === CsError.OK ? 'CS_OK' : (names.get(code) ?? `CS_ERR_${code}`);
 }

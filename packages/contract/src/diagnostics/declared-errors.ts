@@ -1,6 +1,6 @@
 import { errors } from './errors.js';
 
-/** The meaning of a code, and what to do about it. */
+/** The meaning of an error code, and the remedy for the error. */
 export interface ErrorText {
   readonly meaning: string;
   readonly remedy: string;
@@ -14,15 +14,19 @@ const declared: Map<string, ErrorText> = ((globalThis as Record<symbol, unknown>
 )) as Map<string, ErrorText>;
 
 /**
- * Registers the error codes of a package, `NAME_E_…` for errors and `NAME_W_…` for warnings, and returns the table. A
- * code never changes its meaning. If a process has two versions of a package, the texts of the first one win.
+ * Registers the error codes of a package, and returns the table. Use codes of the form `NAME_E_…` for errors and
+ * `NAME_W_…` for warnings, and never change the meaning of a code. If a process loads two versions of a package, the
+ * texts that were registered first apply.
  */
 export function declareErrors<const Table extends Readonly<Record<string, ErrorText>>>(table: Table): Table {
   for (const [code, text] of Object.entries(table)) if (!declared.has(code)) declared.set(code, text);
   return table;
 }
 
-/** The text of a code of the SDK, or of one that a loaded package has declared. */
+/**
+ * Returns the meaning and the remedy of a code that the SDK or a loaded package has declared. Returns undefined for an
+ * unknown code.
+ */
 export function describeError(code: string): ErrorText | undefined {
   return declared.get(code);
 }

@@ -1,23 +1,27 @@
 import { value, type Database } from '../ports/database.js';
 
 /**
- * The prefix of the database keys `runtime.problem.SOURCE.KIND`. Each value is the problem, a line break, and the
- * remedy.
+ * The prefix of the database keys `runtime.problem.SOURCE.KIND`. Each value consists of the description of a problem, a
+ * line break, and the remedy.
  */
 export const PROBLEM_KEYS = 'runtime.problem.';
 const MAX_CHARS = 1000;
 
-/** Something that an operator should fix, described in whole sentences. */
+/**
+ * A problem that an operator should fix. `what` describes the problem and `hint` gives the remedy, both in full
+ * sentences.
+ */
 export interface Problem {
   readonly what: string;
   readonly hint: string;
 }
 
 /**
- * Shows a plugin's problem in `coterie status` on every node, and in the metric `coterie_problem`, until it is reported
- * as undefined. Equal texts from several nodes are shown once. Each text is truncated to 1,000 characters.
+ * Shows a plugin's problem in `coterie status` on every node, and in the metric `coterie_problem`. To clear the
+ * problem, call this function again with `problem` set to undefined. If several nodes report the same text, it is shown
+ * once. Each text is truncated to 1,000 characters.
  * @param source the name of the plugin
- * @param kind a word of a-z, 0-9 and `_`
+ * @param kind a name for the problem that consists of a-z, 0-9 and `_`
  */
 export function reportProblem(
   database: Database,

@@ -4,22 +4,30 @@
  */
 
 /**
- * Why a link, or the path to a peer over it, is down. `closed`: this node's end is not open. `noAddress`: the peer has
- * no address on the link. `unresolved`: its name does not resolve. `keyMismatch`: its packets fail to decrypt.
- * `noResponse`: it does not answer.
+ * The reason why a link, or the path to one peer over that link, is down:
+ * - `closed`: this node's end of the link is not open.
+ * - `noAddress`: the peer has no address on the link.
+ * - `unresolved`: the peer's host name does not resolve.
+ * - `keyMismatch`: the peer's packets cannot be decrypted.
+ * - `noResponse`: the peer does not answer.
  */
 export type LinkDownReason = 'closed' | 'noAddress' | 'unresolved' | 'keyMismatch' | 'noResponse';
 
 /**
- * Why an engine stops the daemon. `asked`: an authorised user requested it. `killed`: another node requested it.
- * `configVersion`: this node's configuration is outdated.
+ * The reason why an engine stops the daemon:
+ * - `asked`: an authorised user requested the stop.
+ * - `killed`: another node requested the stop.
+ * - `configVersion`: this node's configuration is outdated.
  */
 export type ShutdownReason = 'asked' | 'killed' | 'configVersion';
 
 /**
- * Why a daemon asks for a new ring. `forced`: a program has set `runtime.force_gather`. `resynchronise`: this node has
- * missed a part of a message. `shortenTimeouts`: the pauses for which the members had lengthened their timeouts have
- * ended.
+ * The reason why a daemon requests a new ring:
+ * - `interfaceChanged`: this node's network interface has changed.
+ * - `forced`: a program has set `runtime.force_gather`.
+ * - `engineRestarted`: an engine has failed and restarted.
+ * - `resynchronise`: this node has missed part of a message.
+ * - `shortenTimeouts`: the ring members lengthened their timeouts because of pauses, and the pauses have ended.
  */
 export type GatherRequest =
   | 'interfaceChanged'
@@ -29,8 +37,8 @@ export type GatherRequest =
   | 'shortenTimeouts';
 
 /**
- * Why a node enters the gather state. A suffix names the state that it was in; without one, that was the operational
- * state.
+ * The reason why a node enters the gather state, in which it begins to form a new ring. A suffix such as `InCommit`
+ * names the node's previous state. A reason without a suffix refers to the operational state.
  */
 export type GatherReason =
   | GatherRequest

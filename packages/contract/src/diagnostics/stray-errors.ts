@@ -1,31 +1,41 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { syncBuiltinESMExports } from 'node:module';
 
-/** Takes an unhandled rejection or an uncaught exception. */
+/** A function that handles an unhandled rejection or an uncaught exception. */
 export type Claimant = (error: unknown) => void;
 
-/** What the promises, timers and sockets that some code starts inherit from it. */
+/**
+ * The asynchronous context of a piece of code. The promises, timers and sockets that the code creates inherit this
+ * context.
+ */
 export interface CodeOrigin {
-  /** Gets their errors in place of their engine. */
+  /** Receives the uncaught errors of this context, which would otherwise be attributed to the engine. */
   readonly claimant?: Claimant;
 }
 
 const KEY = Symbol.for('@coterie/sdk/code-origin@1');
 
-/** Set by whoever intercepts such errors, at each call of an engine. All copies of the SDK share it. */
+/**
+ * Holds the origin of the code that is currently running. A host that intercepts uncaught errors sets it whenever it
+ * calls an engine. All copies of the SDK share this storage.
+ */
 export const codeOrigin = ((globalThis as { [KEY]?: AsyncLocalStorage<CodeOrigin> })[KEY] ??=
   new AsyncLocalStorage());
 
 /**
- * Runs code that cannot have harmed replicated state, and claims its uncaught errors. Where nobody intercepts errors,
- * it just runs.
+ * Calls `run`, and passes the uncaught errors of the asynchronous work that it starts to `claimant`. Use it only for
+ * code that cannot damage replicated state. If the host does not intercept uncaught errors, the function simply calls
+ * `run`.
  */
 export function claimingStrayErrors<T>(claimant: Claimant, run: () => T): T {
   const origin = codeOrigin.getStore();
   return origin === undefined ? run() : codeOrigin.run({ ...origin, claimant }, run);
 }
 
-/** Makes `process.exit` throw for a handler or an action, which must not end the process of others. */
+/**
+ * Makes `process.exit` throw when a handler or an action calls it, because that code must not end a process that it
+ * shares with other code.
+ */
 export function refuseExit(isHandler = (): boolean => codeOrigin.getStore()?.claimant !== undefined): void {
   const exit = process.exit.bind(process);
   process.exit = (...args) => {

@@ -7,7 +7,7 @@ import { HistoryPages } from './pages.js';
 import { recordLine } from './record.js';
 import type { HistoryStore } from './store.js';
 
-/** The folder with the history, in the state folder. */
+/** The name of the subfolder of the state folder that contains the node's history. */
 export const HISTORY_FOLDER = 'history';
 const MAX_FILES = 8;
 const ROTATE_AT_BYTES = 1024 * 1024;
@@ -19,8 +19,8 @@ const FLUSH_TIMEOUT_MS = 1000;
 const MAX_FILE_BYTES = 4 * ROTATE_AT_BYTES;
 
 /**
- * Writes the history to numbered files in the background, and removes the oldest. If the disk is full or slow, records
- * are dropped, and the next record written says how many.
+ * Writes the node's history to numbered files in the background, and deletes the oldest files. If the disk is full or
+ * slow, records are dropped, and a later `gap` record states how many are missing.
  */
 export class HistoryFiles implements HistoryStore {
   private readonly folder: string;
@@ -137,7 +137,7 @@ export class HistoryFiles implements HistoryStore {
   }
 }
 
-/** The numbers of the files of a history, the oldest first. */
+/** Returns the numbers of the history files among the given file names, oldest first. */
 export function historyFiles(names: readonly string[]): number[] {
   return names
     .flatMap((name) => /^([1-9]\d{0,14})\.jsonl$/.exec(name)?.[1] ?? [])

@@ -41,19 +41,28 @@ function codeIn<Code>(wording: Wording<Code>, text = ''): Code | undefined {
   return wording.find(([pattern]) => pattern.test(text))?.[1];
 }
 
-/** The code for an earlier release's `runtime.links.*.reason`. */
+/**
+ * Converts the text that an earlier release stored in `runtime.links.*.reason` to a reason code. Returns undefined if
+ * the text is not recognised.
+ */
 export function legacyLinkCode(text: string | undefined): LinkDownReason | undefined {
   return codeIn(links, text);
 }
 
-/** The code for an earlier release's `runtime.ring.changes.*.reason`. */
+/**
+ * Converts the text that an earlier release stored in `runtime.ring.changes.*.reason` to a reason code. Returns
+ * undefined if the text is not recognised.
+ */
 export function legacyGatherCode(text: string): GatherReason | undefined {
   return codeIn(gathers, text);
 }
 
 const wordings = { link: links, end: shutdowns, left: gathers, asked: gathers } as const;
 
-/** The record as this release would have written it. */
+/**
+ * Adds the reason code to a record of an earlier release, which stored the reason only as text. Other records are
+ * returned unchanged.
+ */
 export function withCode(record: HistoryRecord): HistoryRecord {
   if (!(record.kind in wordings) || !('why' in record) || 'code' in record) return record;
   const code = codeIn<string>(wordings[record.kind as keyof typeof wordings], record.why);

@@ -1,11 +1,11 @@
 import type { KeptLines, LinePage, LinesWanted } from '../ports/kept-lines.js';
 import { parseRecord } from './record.js';
 
-/** The files of a history. */
+/** Provides read access to the numbered files of a node's history. */
 export interface HistoryFolder {
-  /** The numbers of the files, the oldest first. */
+  /** Resolves with the numbers of the files, oldest first. */
   numbers(): Promise<readonly number[]>;
-  /** Reads a file. Resolves with undefined if it is gone. */
+  /** Reads a file. Resolves with undefined if the file no longer exists. */
   content(number: number): Promise<Buffer | undefined>;
 }
 
@@ -21,7 +21,7 @@ const DESCRIPTION = '"kind":"node"';
 /** A part of a file, by its offsets. */
 type Part = Omit<LinePage, 'head'>;
 
-/** Reads the history of a node a page at a time. A page is from one file. */
+/** Reads a node's history one page at a time. A page never spans more than one file. */
 export class HistoryPages implements KeptLines {
   constructor(private readonly folder: HistoryFolder) {}
 

@@ -5,10 +5,10 @@ import { parseRecord, type HistoryRecord } from './record.js';
 /** The smallest jump of a clock, in milliseconds, that counts as one. */
 const MIN_CLOCK_JUMP_MS = 1000;
 
-/** What a node has recorded, oldest first. */
+/** The parsed history of one node, with the oldest record first. */
 export interface NodeHistory {
   readonly node: NodeId;
-  /** Names of the nodes, by id. */
+  /** The names of the nodes, keyed by node id. */
   readonly names: Readonly<Record<string, string>>;
   readonly records: readonly HistoryRecord[];
   /** The number of lines that could not be read. */
@@ -16,10 +16,10 @@ export interface NodeHistory {
 }
 
 /**
- * Parses the lines of a history. If the machine's clock has stepped, the earlier records are shifted by that step, so
- * that their order and intervals stay correct. Returns undefined if the node cannot be identified.
- *
- * @param node the history's node, in case the lines that identify it are damaged
+ * Parses the lines of a node's history. If the machine's wall clock has jumped, the timestamps of earlier records are
+ * shifted by the same amount, so that their order and the intervals between them stay correct. Returns undefined if the
+ * node cannot be identified.
+ * @param node the id of the node that wrote the history, in case the lines that identify it are damaged
  */
 export function readHistory(text: string, node: NodeId): NodeHistory;
 export function readHistory(text: string): NodeHistory | undefined;

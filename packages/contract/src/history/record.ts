@@ -3,28 +3,37 @@ import type { GatherReason, LinkDownReason, ShutdownReason } from '../diagnostic
 import type { NodeId } from '../ring.js';
 import type { StallCause } from '../ports/node-events.js';
 
-/** The format version of the lines. A reader skips records that it does not know. */
+/** The version of the format of history lines. A reader skips records that it does not recognise. */
 export const FORMAT = 1;
 
 /** The longest text in a record: it may quote an error or a program. */
 const MAX_TEXT_CHARS = 500;
 
-/** What each kind of record has. A record in a file may lack a field that a later version has added. */
+/** The fields of each kind of record. A record in a file may lack a field that a later version has added. */
 const kinds = {
-  /** Whose history this is. Each file begins with it, and a reload repeats it. */
+  /**
+   * Identifies the node that wrote the history. Each file begins with this record, and a reload that changes its
+   * contents writes it again.
+   */
   node: {
     format: 'number',
     node: 'number',
     cluster: 'text',
-    /** By node id. */
+    /** The names of the nodes, keyed by node id. */
     names: 'texts',
-    /** The settings on which the members have to agree. */
+    /** The settings that must be the same on all ring members. */
     settings: 'texts',
   },
   start: {},
-  /** This node has left the operational state. `age` and `sentTo`: when the token came last, and who got it then. */
+  /**
+   * This node has left the operational state. `age` is the number of milliseconds since the token last arrived, and
+   * `sentTo` is the node to which this node then forwarded it.
+   */
   left: { ring: 'text', members: 'numbers', why: 'text', age: 'number', sentTo: 'number', resent: 'number' },
-  /** `heard` and `sent` count the joins since the ring before, `rounds` the attempts. `took` is in milliseconds. */
+  /**
+   * This node has installed a new ring. `heard` and `sent` count the join messages received and sent since the previous
+   * ring. `rounds` is the number of attempts to form the ring, and `took` is the duration in milliseconds.
+   */
   ring: {
     ring: 'text',
     members: 'numbers',
@@ -35,27 +44,33 @@ const kinds = {
     sent: 'number',
     heard: 'counts',
   },
-  /** This node has tried so often to form a ring, and still tries. The joins count as in `ring`. */
+  /**
+   * This node has made `rounds` attempts to form a ring, and is still trying. `heard` and `sent` count join messages,
+   * as in a `ring` record.
+   */
   search: { rounds: 'number', sent: 'number', heard: 'counts' },
-  /** `resent`: how often this node had to send a token of this ring again. */
+  /**
+   * The engines have synchronised. `resent` is the number of times that this node had to retransmit the token on this
+   * ring.
+   */
   synchronised: { took: 'number', resent: 'number' },
   quorum: { quorate: 'flag', why: 'text' },
-  /** `peer` 0: this node's own end of the link. */
+  /** The state of a link has changed. If `peer` is 0, the record concerns this node's own end of the link. */
   link: { link: 'number', peer: 'number', down: 'flag', why: 'text' },
-  /** The ring stands, but pings to these members are still lost. */
+  /** The ring has formed, but pings to these members are still being lost. */
   pings: { peers: 'numbers' },
-  /** The wall clock has stepped by this many milliseconds. */
+  /** The wall clock has jumped by `step` milliseconds. */
   clock: { step: 'number' },
-  /** The process did not run for this many milliseconds, which end now. */
+  /** The process did not run during the `time` milliseconds before this record. */
   stall: { time: 'number' },
-  /** The ring has waited this many milliseconds for the disk. */
+  /** The ring has waited `time` milliseconds for the disk. */
   disk: { time: 'number' },
-  /** Another node has said that it leaves. */
+  /** Another node has announced that it is leaving. */
   goodbye: { from: 'number' },
-  /** Something other than the network has made the members form a new ring. */
+  /** The members form a new ring for a reason other than a network event. */
   asked: { why: 'text' },
   end: { how: 'text', why: 'text' },
-  /** This many records are missing here. */
+  /** Marks a gap in the history. `records` is the number of records that are missing here. */
   gap: { records: 'number', why: 'text' },
 } as const;
 
@@ -68,17 +83,24 @@ interface Types {
   readonly texts: Readonly<Record<string, string>>;
 }
 
-/** The codes beside the text in `why`. They are not checked, because a later version may have more. */
+/**
+ * The machine-readable codes that accompany the text in `why`. They are not validated, because a later version may add
+ * codes.
+ */
 interface Codes {
   readonly left: { readonly code?: GatherReason | undefined };
-  /** `stall`: what the ring waited for when this node withdrew. `quarantined`: the node that has to stay out. */
+  /**
+   * `stall` is what the ring was waiting for when this node withdrew. `quarantined` is the node that must stay out of
+   * the ring.
+   */
   readonly asked: {
     readonly code?: GatherReason | undefined;
     readonly stall?: StallCause | undefined;
     readonly quarantined?: NodeId | undefined;
   };
   /**
-   * `crashed`: the daemon of that node has died, and its companion has sent the leave message. `disk`: its disk hangs.
+   * `crashed` means that the other node's daemon has died, and its companion process has sent the leave message. `disk`
+   * means that the other node's disk is not responding.
    */
   readonly goodbye: { readonly crashed?: boolean | undefined; readonly disk?: boolean | undefined };
   readonly link: { readonly code?: LinkDownReason | undefined };
@@ -93,12 +115,13 @@ type Fields<K extends RecordKind> = {
     : never;
 } & (K extends keyof Codes ? Codes[K] : unknown);
 
-/** Something that a node has recorded in its history. */
+/** An event that a node has recorded in its history, without timestamps. */
 export type Noted<K extends RecordKind = RecordKind> = { [E in K]: { readonly kind: E } & Fields<E> }[K];
 
 /**
- * A record with its timestamps. `at` is in milliseconds since the Unix epoch, and `up` in milliseconds on the machine's
- * monotonic clock. `pings` has the recent ping results of each peer that had problems; it is not validated.
+ * A history record with its timestamps. `at` is in milliseconds since the Unix epoch, and `up` is in milliseconds on
+ * the machine's monotonic clock. `pings` holds the recent ping results of each peer that had problems, and is not
+ * validated.
  */
 export type HistoryRecord<K extends RecordKind = RecordKind> = {
   readonly at: number;
@@ -113,7 +136,10 @@ export function recordLine(record: HistoryRecord): string {
   );
 }
 
-/** Parses a line. Returns undefined if it is damaged, or from a later version. */
+/**
+ * Parses a line of a history file. Returns undefined if the line is damaged, or contains a record of a later version
+ * that this version does not recognise.
+ */
 export function parseRecord(line: string): HistoryRecord | undefined {
   const record = attempt((): unknown => JSON.parse(line));
   if (!isObject(record) || !is.number(record['at']) || !is.number(record['up'])) return undefined;

@@ -1,7 +1,8 @@
 import type { Session } from '../ports/sessions.js';
 
 /**
- * A map keyed by session. An engine that indexes its state with it finds what an ended session owned without a scan.
+ * A map whose keys are sessions. An engine that indexes its state with this map can find what an ended session owned
+ * without scanning the whole state.
  */
 export class BySession<T> {
   private readonly all = new Map<string, readonly [Session, T]>();
@@ -26,7 +27,10 @@ export class BySession<T> {
     this.all.clear();
   }
 
-  /** Returns the entries of the sessions that have ended. Pass the arguments of a `Sessions.onEnd` listener. */
+  /**
+   * Returns the entries of the sessions that have ended. Pass it the two arguments that a `Sessions.onEnd` listener
+   * receives.
+   */
   ended(ended: (session: Session) => boolean, only?: Session): (readonly [Session, T])[] {
     if (only === undefined) return [...this].filter(([session]) => ended(session));
     const entry = this.all.get(keyOf(only));

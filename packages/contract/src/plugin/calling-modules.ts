@@ -3,7 +3,10 @@ import { pathToFileURL } from 'node:url';
 
 const MAX_CALLERS = 10;
 
-/** The modules on the stack below this function, the innermost first, without those of Node.js. */
+/**
+ * Returns the URLs of the modules whose code led to the current call of the function `below`, starting with its direct
+ * caller. Node.js's own modules are excluded.
+ */
 export function callingModules(below: (...args: never[]) => unknown): string[] {
   const { prepareStackTrace, stackTraceLimit } = Error;
   try {

@@ -7,33 +7,35 @@ import type { ConfigurationFault } from '../ports/config.js';
 import type { ResponseLimit } from '../ports/refusals.js';
 import type { NodeId, ViewChange } from '../ring.js';
 
-/** The optional properties and lifecycle hooks of a service engine, besides its handlers. */
+/** The optional properties and lifecycle hooks that a service engine can implement in addition to its handlers. */
 export interface Engine {
   /**
-   * Set to false if the configuration does not enable this engine. The executive then calls none of its handlers,
-   * leaves it out of synchronisation, and answers its clients with NOT_EXIST. Read once, after construction. Default
-   * true.
+   * Set this to false if the configuration does not enable the engine. The executive then calls none of the engine's
+   * handlers, leaves it out of synchronisation, and answers its clients with NOT_EXIST. The property is read once,
+   * after construction. Defaults to true.
    */
   readonly active?: boolean;
   /**
-   * Brings the engine's state on all members into agreement after a change of the ring. An engine without state
-   * leaves it out.
+   * Makes the engine's state equal on all ring members after the ring has changed. Omit it if the engine has no state.
    */
   readonly sync?: Synchroniser;
-  /** For each response with one of these errors, the executive reports the first matching limit to `Refusals`. */
+  /**
+   * The limits that the engine enforces by responding with an error. Whenever a response carries one of these errors,
+   * the executive reports the first matching limit to `Refusals`.
+   */
   readonly responseLimits?: readonly ResponseLimit[];
   /**
-   * Returns what is wrong with the configuration, if the engine cannot start with it. The executive calls this after
-   * it has constructed all engines and before it starts anything, and so does `coteried -t`: the user then sees all
-   * problems at once, with their lines.
+   * Returns the configuration problems that prevent the engine from starting. The executive and `coteried -t` call this
+   * method after constructing all engines and before starting anything, so that the user sees all problems together,
+   * with their line numbers.
    */
   check?(): readonly ConfigurationFault[];
   /** Called after the construction of all engines and before the ring starts. It may be asynchronous. */
   start?(): void | Promise<void>;
   /**
-   * Called when the node is asked to leave, so that the engine can finish the work that needs the ring. The node keeps
-   * its membership and its clients until the promise settles, for at most 90 seconds. Not called when the node has
-   * failed.
+   * Called when the node is asked to leave, so that the engine can finish work that needs the ring. The node stays in
+   * the ring and keeps its clients until the promise settles, for at most 90 seconds. The method is not called if the
+   * node has failed.
    */
   quiesce?(): Promise<void>;
   /**
@@ -42,103 +44,112 @@ export interface Engine {
    */
   leaving?(): void;
   /**
-   * Called after the node has left the ring, or when the {@link FailurePolicy} ends this instance. It has two seconds
-   * to finish.
+   * Called after the node has left the ring, or when the {@link FailurePolicy} ends this instance of the engine. The
+   * method must finish within two seconds.
    */
   stop?(): void | Promise<void>;
-  /** Called when the ring has installed a regular configuration. Synchronisation follows. */
+  /** Called when a new ring has been installed (a regular configuration, in Totem's terms). Synchronisation follows. */
   onView?(view: ViewChange): void;
-  /** Called when all members agree again on the new ring. Requests and messages resume from now on. */
+  /** Called when all members of the new ring have finished synchronising. Requests and messages then resume. */
   onSynchronised?(): void;
   /**
-   * Called when this node is about to leave the ring for a quarantine. It stays until the promise settles, for at most
-   * the time that a dead machine costs. The quarantine may end meanwhile.
+   * Called when this node is about to leave the ring because it has been quarantined. The node stays in the ring until
+   * the promise settles, for at most the sum of the token and consensus timeouts. The quarantine may be lifted in the
+   * meantime.
    */
   onQuarantine?(): Promise<void> | undefined;
   /** Called when a client has connected, before its first request. */
   onConnect?(client: Client): void;
   /** Called when a client's connection has ended. The engine can no longer answer `client`. */
   onDisconnect?(client: Client): void;
-  /** Returns the engine's part of the state dump (SIGUSR2): any JSON value. */
+  /** Returns the engine's part of the state dump that SIGUSR2 triggers. The result can be any JSON value. */
   dump?(): unknown;
 }
 
 export interface EngineIdentity {
   readonly name: string;
-  /** The service number on the wire: corosync has 0 to 63, Coterie 64 to 1023, third parties 1024 to 65535. */
+  /**
+   * The service number that identifies the engine in messages. The numbers 0 to 63 belong to corosync, 64 to 1023 to
+   * Coterie, and 1024 to 65535 to third parties.
+   */
   readonly service: number;
 }
 
 /**
- * What the executive does with an engine that throws in a handler of deliveries, synchronisation, views or timers. The
- * other members run the same code, perhaps without an error: the engine's state may then differ from theirs.
+ * What the executive does when an engine throws in a handler for deliveries, synchronisation, views or timers. The
+ * other ring members may have run the same code without an error, so the engine's state on this node may now differ
+ * from their state.
  *
- * - `continue`: the engine keeps running. The failure is logged and counted (`stats.<engine>.failures`).
- * - `disable`: the engine is suspended until the daemon is started again. It gets no messages, sends none, and has no
- *   clients.
- * - `restart`: the executive constructs the engine again, which takes part as on a node that has just started: clients
- *   have to reconnect, and it receives its state from the other members by synchronisation. If all members throw at the
- *   same message, all of them lose the state. After three restarts within a minute (`stats.<engine>.restarts`) the
- *   engine is disabled. Only services from 64 on can restart: corosync's cannot tell the other members.
- * - `stop`: the daemon leaves the ring and exits as after any failure. A service manager may start it again.
+ * - `continue`: the engine keeps running. The failure is logged, and counted in `stats.<engine>.failures`.
+ * - `disable`: the engine is suspended until the daemon is restarted. It receives no messages, sends none, and serves
+ *   no clients.
+ * - `restart`: the executive constructs a new instance of the engine, which behaves as if the node had just started.
+ *   Clients must reconnect, and the instance receives its state from the other members through synchronisation. If all
+ *   members throw on the same message, they all lose the state. After three restarts within a minute, the engine is
+ *   disabled; `stats.<engine>.restarts` counts the restarts. This policy requires a service number of 64 or higher,
+ *   because corosync's services cannot announce a restart to the other members.
+ * - `stop`: the daemon leaves the ring and exits, as it does after any other failure. A service manager may restart it.
  *
- * With `disable` and `restart` the executive ends the timers of the instance, its connections and its quorum listeners,
- * and then calls {@link Engine.stop}. There the instance must release its other resources and listeners: database,
- * configuration, processes.
+ * With `disable` and `restart`, the executive stops the instance's timers, closes its connections, removes its quorum
+ * listeners, and then calls {@link Engine.stop}. In that method, the instance must release its other resources and
+ * listeners, such as those for the database, the configuration and processes.
  */
 export type FailurePolicy = 'continue' | 'disable' | 'restart' | 'stop';
 
 export interface EngineOptions extends EngineIdentity {
   /**
-   * What happens when a handler throws. Default `continue`. It does not apply to request handlers, whose errors affect
-   * only the requesting client.
+   * What happens when a handler throws. Defaults to `continue`. The policy does not apply to request handlers, because
+   * their errors affect only the client that sent the request.
    */
   readonly onFailure?: FailurePolicy;
   /**
-   * Milliseconds of CPU time after which the watchdog stops a handler or callback as an endless loop. The engine is
-   * then disabled, unless `onFailure` is `restart` or `stop`. Default 10,000, minimum 500; `Infinity` turns it off.
+   * The CPU time in milliseconds after which the watchdog treats a handler or callback as an endless loop and
+   * terminates it. The engine is then disabled, unless `onFailure` is `restart` or `stop`. The default is 10,000 and
+   * the minimum is 500. `Infinity` turns the check off.
    */
   readonly handlerTimeout?: number;
 }
 
 export interface RequestOptions<T = never> {
   /**
-   * Applies backpressure: the request needs room in the send queue. While there is none, or synchronisation runs, the
-   * client has to wait (or gets TRY_AGAIN). Default false.
+   * Whether backpressure applies to the request, because it needs room in the send queue. While the queue is full or
+   * synchronisation is in progress, the client waits or receives TRY_AGAIN. Defaults to false.
    */
   readonly flowControl?: boolean;
   /**
-   * Whether the client expects no answer, as with cpg's mcast. If the executive refuses such a request, it drops and
-   * counts it. Default false.
+   * Whether the client expects no response, as with cpg's mcast. If the executive refuses such a request, it drops the
+   * request and counts it. Defaults to false.
    */
   readonly oneWay?: boolean;
   /**
-   * Decides whether a request that needs room is throttled while the client is slow to read. Default: `oneWay`
-   * requests are. A client that waits for an answer may be unable to read anything else until it has it.
+   * Returns whether a request that is subject to flow control should be throttled while the client is slow to read. By
+   * default, only `oneWay` requests are throttled, because a client that is waiting for a response may be unable to
+   * read anything else until the response arrives.
    */
   readonly paced?: (request: T) => boolean;
   /**
-   * Declares that the request changes nothing that other programs see, sends nothing to them, and takes nothing that
-   * they may need. Read-only users may send it; they get ACCESS for all other requests. Default false.
+   * Declares that the request changes nothing that other programs can see, sends nothing to them, and acquires nothing
+   * that they may need. Read-only users may send only such requests, and receive the error ACCESS for all others.
+   * Defaults to false.
    */
   readonly readOnly?: boolean;
   /**
-   * Declares that the handler keeps no bytes of the request after it returns. The executive then skips a copy, and
-   * passes views of memory that it will overwrite. Default false.
+   * Declares that the handler keeps no reference to the request's bytes after it returns. The executive then does not
+   * copy the bytes, and passes views of memory that it will later overwrite. Defaults to false.
    */
   readonly zeroCopy?: boolean;
   /**
-   * Hides the request from call hooks, because it is no call, or because the engine shows the calls in it to
-   * `CallMonitor`. Default false.
+   * Hides the request from call hooks. Use it if the request is not a call, or if the engine itself reports the calls
+   * that the request contains to `CallMonitor`. Defaults to false.
    */
   readonly unmonitored?: boolean;
-  /** Hides single requests from call hooks. */
+  /** Hides an individual request from call hooks by returning true for it. */
   readonly unmonitoredIf?: (request: T) => boolean;
-  /** Declares that the request may have secrets, so that call hooks do not get it as `args`. Default false. */
+  /** Declares that the request may contain secrets, so call hooks do not receive it in `args`. Defaults to false. */
   readonly confidential?: boolean;
   /**
-   * Declares that an administrator needs the request to diagnose or stop the node. A call hook that has failed does not
-   * keep root and the node's user from it. Default false.
+   * Declares that an administrator needs the request to diagnose or stop the node. Root and the node's own user can
+   * then send it even if a call hook has failed. Defaults to false.
    */
   readonly essential?: boolean;
 }
@@ -163,17 +174,19 @@ export interface RequestHandler extends Required<
 
 export interface DeliveryOptions {
   /**
-   * `safe`: the engine gets the message when every member of the ring has it, about two rotations of the token later.
-   * The handler is then called as `(message, from, stable)`. `stable` is false if the ring changed before that was
-   * known. Then a member that has left may lack the message, but all members that stay together get it with the same
-   * value. Everything else that the engine gets keeps its place in the order: later messages and views wait, too.
+   * With `safe`, the message is delivered to the engine only after every ring member has received it, which takes about
+   * two more rotations of the token. To preserve the order, the engine's later messages and views wait too.
+   *
+   * The handler is called as `(message, from, stable)`. `stable` is false if the ring changed before this node knew
+   * that every member had received the message. In that case, a member that has left may have missed the message. All
+   * members that stay together receive it with the same value of `stable`.
    */
   readonly when: 'safe';
 }
 
 export interface DeliveryHandler {
   /**
-   * See {@link DeliveryOptions}. If undefined, the engine gets the message as soon as its place in the total order is
+   * See {@link DeliveryOptions}. If undefined, the message is delivered as soon as its position in the total order is
    * known.
    */
   readonly when?: 'safe';
@@ -194,9 +207,11 @@ const MIN_TIMEOUT_MS = 500;
 type Class = abstract new (...args: never[]) => unknown;
 
 /**
- * Marks a class as a service engine. Name and number are those in the package's manifest. The class may have any of
- * the members of {@link Engine}, or none: `object &` keeps TypeScript from taking that for a mistake.
- * @throws TypeError for a service below 64 with `onFailure: 'restart'`, or a `handlerTimeout` below 500
+ * Marks a class as a service engine. The name and the service number must match the package's manifest.
+ *
+ * The class may implement any members of {@link Engine}, or none. The `object &` in the signature prevents TypeScript
+ * from rejecting a class that implements none.
+ * @throws TypeError if `onFailure` is `restart` and the service number is below 64, or if `handlerTimeout` is below 500
  */
 export function ServiceEngine(identity: EngineOptions) {
   if (identity.onFailure === 'restart' && identity.service < FIRST_RESTARTABLE) {

@@ -5,17 +5,20 @@ const PARAMETERS = Symbol.for('@coterie/sdk/parameters@1');
 
 export interface InjectedParameter {
   readonly token: symbol;
-  /** If true, the parameter is undefined when nothing provides the token. If false, that is an error. */
+  /**
+   * Whether the parameter is undefined if nothing provides the token. If this is false, a missing provider is an error.
+   */
   readonly optional: boolean;
-  /** What errors call the parameter, in place of its position. */
+  /** The name by which error messages refer to the parameter, instead of its position. */
   readonly key?: string;
 }
 
 type Constructor = abstract new (...args: never[]) => unknown;
 
 /**
- * Names what the executive passes for a constructor parameter. Every parameter of a plugin's class needs it:
- * TypeScript's own metadata has `Object` for an interface, so the executive does not guess.
+ * Declares the token whose object the executive passes to a constructor parameter. Every constructor parameter of a
+ * plugin's class needs this decorator. The executive cannot infer the token from the parameter's type, because
+ * TypeScript's metadata records every interface as `Object`.
  */
 export function inject(
   token: Token<unknown>,
@@ -34,8 +37,8 @@ export function inject(
 }
 
 /**
- * The tokens by position. A parameter without {@link inject} leaves a hole. `type.length` is the number of
- * parameters.
+ * Returns the injection details of a class's constructor parameters, by position. A parameter without {@link inject}
+ * leaves a hole in the array. Use `type.length` for the number of parameters.
  */
 export function injectedParameters(type: Constructor): readonly (InjectedParameter | undefined)[] {
   return (Reflect.getOwnMetadata(PARAMETERS, type) as InjectedParameter[] | undefined) ?? [];

@@ -6,20 +6,26 @@ import type { Provision, ProvisionSource } from './plugin.js';
 export interface PerProcessService {
   readonly token: symbol;
   readonly source: ProvisionSource;
-  /** That of the node's own instance. */
+  /** The owner of the service's instance in the node's own process. */
   readonly owner: Owner;
 }
 
-/** For a plugin that runs code in other processes. */
+/** Gives a plugin that runs code in other processes access to the services that are provided with `perProcess`. */
 export interface PerProcessServices {
-  /** The services with `perProcess` that the object of this owner injects. */
+  /** Returns the `perProcess` services that are injected into the engine or service that `user` represents. */
   usedBy(user: Owner): readonly PerProcessService[];
-  /** Reports an uncaught error of such a process, if its stack trace points to another plugin than that of `user`. */
+  /**
+   * Reports an uncaught error from one of the other processes under the plugin that raised it. Does nothing unless the
+   * stack trace points to a plugin other than the plugin of `user`.
+   */
   passOn(user: Owner, where: string, error: unknown): void;
 }
 export const PerProcessServices = token<PerProcessServices>('PerProcessServices');
 
-/** Offered by the hosts of tests, whose actions run in the node although those of production do not. */
+/**
+ * A token that only test hosts provide. Such a host runs actions inside the node, whereas in production they run
+ * outside it.
+ */
 export const TestHost = token<true>('TestHost');
 
 const KEY = Symbol.for('@coterie/sdk/perProcess@1');
@@ -39,7 +45,10 @@ export function withSource(provision: Required<Provision>, modules: readonly str
   return { ...provision, lifecycle: { ...provision.lifecycle, perProcess } };
 }
 
-/** Imports the modules that have made a provision in the node. Returns the one that they make in this process. */
+/**
+ * Imports the modules that created a provision in the node's process, and returns the corresponding provision that they
+ * create in the current process.
+ */
 export async function importProvision({
   modules,
   site,

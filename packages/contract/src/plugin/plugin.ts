@@ -5,25 +5,30 @@ import type { Owner } from '../ports/owner.js';
 import type { Token } from '../ports/token.js';
 import type { TransportClass } from '../ports/transport.js';
 
-/** A class with `@inject` at all of its constructor parameters. */
+/** A class whose constructor parameters are all decorated with `@inject`. */
 export type Injectable<T> = new (...args: never[]) => T;
 
 /**
- * An object that a plugin makes for itself (`scope: plugin`) or for every plugin (`scope: daemon`). `provide` makes one.
+ * Describes an object that a plugin provides either to itself (`scope: plugin`) or to every plugin (`scope: daemon`).
+ * Use `provide` to create a provision.
  */
 export interface Provision<T = unknown> {
   readonly token: Token<T>;
   readonly useClass: Injectable<T>;
   readonly scope: 'plugin' | 'daemon';
   /**
-   * Set by `provide`, whose services are made at the start. Without it, the object is made when it is first injected.
+   * The lifecycle hooks, which `provide` sets. If they are present, the service is created when the node starts.
+   * Otherwise, the object is created when it is first injected.
    */
   readonly lifecycle?: Lifecycle;
 }
 
-/** What the executive does with the instance of a provision's class. */
+/** The hooks through which the executive manages the instance of a provision's class. */
 export interface Lifecycle {
-  /** Returns the service. A value or a factory has a class only to hold that. */
+  /**
+   * Returns the service that the instance represents. If the service is a value or comes from a factory, the instance
+   * is only a wrapper that holds it.
+   */
   serviceOf(instance: unknown): unknown;
   start?(service: unknown): unknown;
   readonly startTimeout?: number;
@@ -34,16 +39,16 @@ export interface Lifecycle {
   readonly perProcess?: ProvisionSource;
 }
 
-/** Says to another process where a provision is made. */
+/** Identifies the place in the code that creates a provision, so that another process can create the same provision. */
 export interface ProvisionSource {
-  /** The URLs of the modules that have called `provide`, the innermost first. */
+  /** The URLs of the modules that were on the stack when `provide` was called, starting with the direct caller. */
   readonly modules: readonly string[];
   readonly site: string;
-  /** Counts the provisions of the same site. */
+  /** The index of this provision among the provisions that were created at the same call site. */
   readonly index: number;
 }
 
-/** The export `plugin` of the module that a manifest names as its `entry`. */
+/** A plugin. The module that the manifest names as its `entry` exports this object as `plugin`. */
 export interface Plugin {
   readonly $type: '@coterie/plugin';
   readonly version: 1;
@@ -52,7 +57,10 @@ export interface Plugin {
   readonly transports: Readonly<Record<string, TransportClass>>;
   readonly frontEnds: readonly Injectable<FrontEnd>[];
   readonly provides: readonly Provision[];
-  /** What a member needs to run the plugin's services without a package. `module` is the URL of its definition. */
+  /**
+   * The information that a member needs to run the plugin's services when the plugin has no package. `module` is the
+   * URL of the module that defines the plugin.
+   */
   readonly local?: Pick<PluginDefinition, 'name' | 'schema'> & { readonly module: string | undefined };
 }
 
@@ -61,9 +69,12 @@ export interface PluginDefinition {
   transports?: Readonly<Record<string, TransportClass>>;
   frontEnds?: readonly Injectable<FrontEnd>[];
   provides?: readonly Provision[];
-  /** Names the log, the counters and the settings of a member's plugin that has no package, and so no manifest. */
+  /**
+   * The name under which the plugin's log lines, counters and settings appear. It applies to a member's plugin that has
+   * no package, and therefore no manifest.
+   */
   name?: string | undefined;
-  /** The JSON Schema of the settings of such a plugin. */
+  /** The JSON Schema for the settings of a member's plugin that has no package. */
   schema?: { readonly type: 'object'; readonly [keyword: string]: unknown } | undefined;
 }
 

@@ -9,61 +9,71 @@ import type { Injectable, Lifecycle, Provision } from './plugin.js';
 /** The longest delay of a timer of Node.js. */
 const MAX_TIMEOUT_MS = 2 ** 31 - 1;
 
-/** Tokens by the keys under which a factory gets their objects. */
+/** The tokens to inject into a factory. The factory receives each token's object under the same key. */
 export type Dependencies = Readonly<Record<string, Token<unknown>>>;
 
 export type Resolved<D extends Dependencies> = {
   readonly [K in keyof D]: D[K] extends Token<infer T> ? T : never;
 };
 
-/** How a service is made, and what happens to it when its node starts and stops. */
+/** Describes how a service is created, and which hooks run when its node starts and stops. */
 export type Recipe<T, D extends Dependencies> = (
   | { readonly useValue: T }
   | { readonly useClass: Injectable<T> }
   | { readonly inject?: D; readonly useFactory: (dependencies: Resolved<D>) => T }
 ) & {
   /**
-   * Called after the `start` of all that the service injects, and before engines start. The node is in no ring yet, so it
-   * must not wait for the cluster. If it throws, the node does not start.
+   * Called after all services that this service injects have started, and before the engines start. The node has not
+   * joined a ring yet, so the hook must not wait for the cluster. If the hook throws, the node does not start.
    */
   start?(service: T): unknown;
-  /** The milliseconds that `start` may take. Default 10,000. */
+  /** The time limit for `start` in milliseconds. Defaults to 10,000. */
   readonly startTimeout?: number;
-  /** Called once, when the node first has quorum and its engines serve. A stop waits for it as for `quiesce`. */
+  /**
+   * Called once, when the node first has quorum and its engines are serving. If the node stops while this hook is
+   * running, it waits for the hook as it does for `quiesce`.
+   */
   ready?(service: T): unknown;
   /**
-   * Called when the node stops, after the service's users have drained and the signal of its `Owner` has aborted. The
-   * node stays in its ring until it has ended, for at most five seconds.
+   * Called when the node stops, after the service's users have finished their work and the signal of the service's
+   * `Owner` has aborted. The node stays in its ring until the hook has finished, for at most five seconds.
    */
   quiesce?(service: T): unknown;
-  /** Called after the engines have stopped, and before the `stop` of what the service injects. It has two seconds. */
+  /**
+   * Called after the engines have stopped, and before the services that this service injects are stopped. The hook must
+   * finish within two seconds.
+   */
   stop?(service: T): unknown;
 };
 
-/** Who gets a service, and where it is made. */
+/** Specifies which plugins can inject a service, and in which processes it is created. */
 export interface Placement {
   readonly scope?: Provision['scope'];
   /**
-   * Whether each process of actions makes its own instance, as a pool of connections needs. It runs `start`, `forOwner`
-   * and `stop` there too. By default, actions get a proxy of the node's instance.
+   * Whether each process that runs actions creates its own instance of the service, which is necessary for a connection
+   * pool, for example. The hooks `start`, `forOwner` and `stop` then run in those processes too. By default, actions
+   * receive a proxy for the node's instance.
    */
   readonly perProcess?: boolean;
 }
 
-/** Provides a service of which each user gets its own view. */
+/**
+ * Provides a service that gives each engine, service or action that uses it a separate view, which `forOwner` creates.
+ */
 export function provide<T, S, D extends Dependencies = Dependencies>(
   token: Token<T>,
   recipe: Recipe<S, D> &
     Placement & {
-      /** Returns what `owner` gets in place of the service. Called once for each owner. */
+      /** Returns the object that `owner` receives instead of the service itself. Called once for each owner. */
       forOwner(service: S, owner: Owner): NoInfer<T>;
     },
 ): Provision;
 /**
- * Makes an entry for `provides` of `definePlugin`. Each node has one instance of the service.
- * @param recipe its `scope` is `daemon` by default: every plugin may inject the service. With `plugin`, only this one
- * may.
- * @throws TypeError for an extension point, and unless the recipe has exactly one way to make the service
+ * Creates an entry for the `provides` list of `definePlugin`. Each node creates one instance of the service.
+ * @param recipe describes how to create the service. Its `scope` defaults to `daemon`, which lets every plugin inject
+ * the service. With `plugin`, only the providing plugin can inject it.
+ * @throws TypeError if the token is an extension point, or if the recipe does not contain exactly one of `useValue`,
+ * `useClass` and `useFactory`
  */
 export function provide<T, S extends T = T, D extends Dependencies = Dependencies>(
   token: Token<T>,
@@ -76,7 +86,7 @@ export function provide(token: Token<unknown>, recipe: Recipe<unknown, Dependenc
   return recipe.perProcess === true ? withSource(provision, callingModules(provide)) : provision;
 }
 
-/** As {@link provide}, but adds one more object to an extension point. */
+/** Like {@link provide}, but adds an object to an extension point, which can have any number of providers. */
 export function extend<T, S extends T = T, D extends Dependencies = Dependencies>(
   point: ExtensionPoint<T>,
   recipe: Recipe<S, D>,

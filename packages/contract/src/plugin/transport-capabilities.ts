@@ -1,60 +1,78 @@
 import type { TotemTransportSettings } from '../ports/transport.js';
 
-/** What a transport can do. The daemon checks corosync.conf against it before any code of the plugin runs. */
+/**
+ * The features that a transport supports. The daemon validates corosync.conf against them before it runs any of the
+ * plugin's code.
+ */
 export interface TransportCapabilities {
-  /** How many links a node may have, up to 8. Default 1. */
+  /** The maximum number of links per node, which can be at most 8. Defaults to 1. */
   readonly links?: number;
   /**
-   * Whether the transport encrypts, and so gets the key, `crypto_cipher` and `crypto_hash`. Requires `reconfigure`,
-   * because a reload may change the key.
+   * Whether the transport can encrypt. If so, it receives the key and the settings `crypto_cipher` and `crypto_hash`.
+   * Requires `reconfigure`, because a reload may change the key.
    */
   readonly encryption?: boolean;
   /**
-   * The name of the transport's encryption for `coterie status`, such as `TLS 1.3`, or `configured` if it obeys
-   * `crypto_cipher` and `crypto_hash`. Without `encryption`, it means that the transport always encrypts.
+   * The name that `coterie status` shows for the transport's encryption, such as `TLS 1.3`. Use `configured` if the
+   * transport obeys `crypto_cipher` and `crypto_hash`. If you set this without `encryption`, it declares that the
+   * transport always encrypts.
    */
   readonly cipher?: string;
-  /** Whether the transport accepts packets under `TransportContext.secondaryKey`. Requires `encryption`. */
+  /**
+   * Whether the transport accepts packets that are encrypted with `TransportContext.secondaryKey`. Requires
+   * `encryption`.
+   */
   readonly secondaryKey?: boolean;
   /**
    * Whether the transport obeys `learns_members`, so that a member which is not listed can join without a vote.
    * Requires `encryption`.
    */
   readonly learnsMembers?: boolean;
-  /** The protocol of the transport's port. With `udp`, the default, the daemon may use that TCP port otherwise. */
+  /**
+   * The protocol on which the transport listens. With `udp`, the default, the daemon may use the TCP port with the same
+   * number for other purposes.
+   */
   readonly protocol?: 'udp' | 'tcp';
   /** Whether the transport sends to an IP multicast group. If so, `mcastaddr` is checked and `ttl` is allowed. */
   readonly multicast?: boolean;
-  /** Whether the transport implements `Transport.reconfigure`. If not, a change of its settings needs a restart. */
+  /**
+   * Whether the transport implements `Transport.reconfigure`. If it does not, changes to its settings take effect only
+   * after a restart.
+   */
   readonly reconfigure?: boolean;
-  /** The default of `totem.ip_version`. Default `ipv6-4`. */
+  /** The value that applies if corosync.conf does not set `totem.ip_version`. Defaults to `ipv6-4`. */
   readonly ipVersion?: TotemTransportSettings['ipVersion'];
-  /** The highest node id. If set, each node needs an explicit `nodeid`: none is derived from an address. */
+  /**
+   * The highest node id that the transport supports. If this is set, each node needs an explicit `nodeid`, because ids
+   * are not derived from addresses.
+   */
   readonly maxNodeId?: number;
   /** The range and the default of `totem.netmtu`, in bytes. */
   readonly netmtu?: {
     readonly min?: number;
     readonly max?: number;
     readonly default?: number;
-    /** The bytes by which each cipher or hash, keyed by name, lowers the default. */
+    /**
+     * The number of bytes by which each cipher or hash reduces the default, keyed by the name of the cipher or hash.
+     */
     readonly overhead?: Readonly<Record<string, number>>;
   };
-  /** The transport's own keys in `totem`. */
+  /** The settings that the transport adds to the section `totem`. */
   readonly totem?: TransportKeys;
-  /** The transport's own keys in `totem.interface`. */
+  /** The settings that the transport adds to the section `totem.interface`. */
   readonly interface?: TransportKeys;
 }
 
-/** The JSON Schema of each key. */
+/** The settings that a transport adds to corosync.conf. Each property maps the name of a setting to its JSON Schema. */
 export interface TransportKeys {
   readonly [key: string]: {
     readonly [keyword: string]: unknown;
     readonly default?: unknown;
-    /** Whether 0 in the file means the default, as with most of corosync's numbers. */
+    /** Whether the value 0 in corosync.conf selects the default, as it does for most of corosync's numeric settings. */
     readonly 'x-zero-is-default'?: boolean;
     /** Whether a change needs a restart, because a reload does not apply it. */
     readonly 'x-restart'?: boolean;
-    /** The values that the transport implements, if corosync.conf allows more. */
+    /** The values that the transport supports, if they are only a subset of the values that corosync.conf allows. */
     readonly 'x-supported'?: readonly unknown[];
   };
 }

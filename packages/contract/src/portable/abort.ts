@@ -6,9 +6,9 @@ interface Listeners {
 const listeners = new WeakMap<AbortSignal, Listeners>();
 
 /**
- * Calls `listener` when the signal aborts, or at once if it has. However many wait for it, the signal gets one
- * listener.
- * @returns a function that ends the waiting
+ * Calls `listener` when the signal aborts, or immediately if it has already aborted. All callers that wait for the same
+ * signal share a single event listener on it.
+ * @returns a function that removes the listener
  */
 export function onAbort(signal: AbortSignal | undefined, listener: () => void): () => void {
   if (signal?.aborted === true) listener();
@@ -29,7 +29,10 @@ function listenersFor(signal: AbortSignal): Listeners {
   return made;
 }
 
-/** Runs `work` with a controller that follows `signal`, and that is aborted afterwards. */
+/**
+ * Runs `work` with a new `AbortController`. The controller is aborted when `signal` aborts, or when `work` has
+ * finished.
+ */
 export async function withController<T>(
   signal: AbortSignal,
   work: (controller: AbortController) => Promise<T>,
@@ -44,7 +47,10 @@ export async function withController<T>(
   }
 }
 
-/** Rejects with the signal's reason as soon as that aborts. The promise itself continues, so others may share it. */
+/**
+ * Returns a promise that settles like `promise`, but rejects with the signal's reason as soon as the signal aborts. The
+ * original promise is not affected, so other callers can share it.
+ */
 export function unlessAborted<T>(promise: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
   if (signal === undefined) return promise;
   return new Promise((resolve, reject) => {
@@ -53,7 +59,7 @@ export function unlessAborted<T>(promise: Promise<T>, signal: AbortSignal | unde
   });
 }
 
-/** Resolves early if the signal aborts. */
+/** Resolves after `milliseconds`, or as soon as the signal aborts. It never rejects. */
 export async function sleep(milliseconds: number, signal: AbortSignal): Promise<void> {
   let timer: ReturnType<typeof setTimeout> | undefined;
   const elapsed = new Promise((resolve) => (timer = setTimeout(resolve, milliseconds)));

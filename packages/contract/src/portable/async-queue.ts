@@ -2,17 +2,20 @@ import { Fifo } from './fifo.js';
 
 type Step<T> = IteratorResult<T, undefined>;
 
-/** Items between their producer and the `for await` that reads them. The producer decides what a long queue means. */
+/**
+ * A queue that buffers items between a producer and the `for await` loop that reads them. The queue has no size limit
+ * of its own, so the producer must decide what to do if it grows long.
+ */
 export class AsyncQueue<T> implements AsyncIterableIterator<T, undefined> {
   private readonly items = new Fifo<T>();
   /** The readers that wait for an item. They get undefined if none will follow. */
   private readonly readers: ((step: Step<T> | undefined) => void)[] = [];
   private ending: { reason: unknown } | undefined;
 
-  /** @param onEnd is called once, when the producer ends the queue or the reader leaves its loop */
+  /** @param onEnd called once, when the producer ends the queue or the reader leaves its loop */
   constructor(private readonly onEnd?: () => void) {}
 
-  /** The number of items that wait to be read. */
+  /** The number of items that have not been read yet. */
   get length(): number {
     return this.items.length;
   }
@@ -21,7 +24,10 @@ export class AsyncQueue<T> implements AsyncIterableIterator<T, undefined> {
     return this.ending !== undefined;
   }
 
-  /** Does nothing after the end. @param keep drops the oldest item if more than this many would wait */
+  /**
+   * Adds an item to the queue. Does nothing if the queue has ended.
+   * @param keep the maximum number of unread items. If the new item exceeds it, the oldest item is dropped.
+   */
   push(item: T, keep = Infinity): void {
     if (this.ending !== undefined) return;
     const reader = this.readers.shift();
@@ -30,7 +36,10 @@ export class AsyncQueue<T> implements AsyncIterableIterator<T, undefined> {
     if (this.items.length > keep) this.items.shift();
   }
 
-  /** No item will follow. The loop still reads those that wait, and then throws `reason` unless that is undefined. */
+  /**
+   * Ends the queue. The loop still receives the unread items. It then throws `reason`, or finishes normally if `reason`
+   * is undefined.
+   */
   end(reason?: unknown): void {
     if (this.ending !== undefined) return;
     this.ending = { reason };
@@ -53,7 +62,10 @@ export class AsyncQueue<T> implements AsyncIterableIterator<T, undefined> {
     return this;
   }
 
-  /** What the reader gets for the reason of the end. The stack of an error that is made here leads to the reader. */
+  /**
+   * Returns the error that the reader's loop throws for the reason passed to `end`. If an override creates the error
+   * here, the error's stack trace points to the reader.
+   */
   protected errorFor(reason: unknown): unknown {
     return reason;
   }

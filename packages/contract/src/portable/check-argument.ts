@@ -1,11 +1,11 @@
 import { invalidArgument } from './invalid-argument.js';
 
-/** What an argument has to be. A list contains the allowed strings. */
+/** The kind of value that an argument must be: either the name of a kind, or an array of the allowed strings. */
 export type ArgumentKind = keyof typeof KINDS | readonly string[];
 
 export type OptionKinds<T> = { readonly [Name in keyof T]?: ArgumentKind };
 
-/** For each kind: its name in a message, and its test. */
+/** Maps each kind of argument to its description in error messages and to the function that tests a value. */
 const KINDS = {
   string: ['a string', (value) => typeof value === 'string'],
   function: ['a function', (value) => typeof value === 'function'],
@@ -20,9 +20,10 @@ const KINDS = {
 const NEGATIVE_WORDS: readonly unknown[] = ['false', '0', 'no', 'off'];
 
 /**
- * Checks an argument that a program in JavaScript may have got wrong. Returns the argument, with a numeric string
- * converted if the kind is `number`.
- * @throws TypeError COTERIE_E_ARGUMENT, which names the argument and what was expected
+ * Validates an argument at run time, for callers that use JavaScript without type checks. Returns the argument. If the
+ * kind is `number`, a numeric string is converted to a number.
+ * @throws TypeError COTERIE_E_ARGUMENT if the argument is invalid. The message names the argument and the expected
+ * kind.
  */
 export function checkArgument<T>(name: string, value: T, kind: ArgumentKind): T {
   const isKnown = typeof kind === 'string';
@@ -32,12 +33,12 @@ export function checkArgument<T>(name: string, value: T, kind: ArgumentKind): T 
 }
 
 /**
- * Checks an object of options, its `signal`, and the options in `kinds` unless they are undefined or null. Other
- * properties are allowed, because programs pass one object to several methods.
- *
- * @param isCallback whether the caller is `map` or `forEach`, which pass an index in place of the options
- * @returns the options, with numeric strings converted
- * @throws TypeError like {@link checkArgument}
+ * Validates an options object, its `signal`, and each option in `kinds` that is not undefined or null. Other properties
+ * are allowed, because programs often pass the same object to several methods.
+ * @param isCallback whether the method may be used as a callback of `map` or `forEach`, which pass an index instead of
+ * the options
+ * @returns the options, with numeric strings converted to numbers
+ * @throws TypeError under the same conditions as {@link checkArgument}
  */
 export function checkOptions<T extends object>(
   options: T,
@@ -55,7 +56,10 @@ export function checkOptions<T extends object>(
   return options;
 }
 
-/** The error for an argument that a client refuses before it sends anything. */
+/**
+ * Creates the error for an argument that a client rejects before it sends anything. The error's `mayHaveTakenEffect` is
+ * false.
+ */
 export function wrongArgument(name: string, expected: string, value: unknown): TypeError {
   const error = invalidArgument(`${name}: expected ${expected}, got ${described(value)}`);
   return Object.assign(error, { mayHaveTakenEffect: false });

@@ -3,22 +3,23 @@ import { AsyncQueue } from './async-queue.js';
 type Step<T> = IteratorResult<T, undefined>;
 
 /**
- * A value that changes, for a `for await`. The loop gets only the latest one, and only if it differs from the one
- * before.
+ * Exposes a changing value to a `for await` loop. The loop receives only the latest value, and only if it differs from
+ * the value that the loop received last.
  */
 export class LatestValue<T> implements AsyncIterableIterator<T, undefined> {
   private readonly wakeUps: AsyncQueue<undefined>;
   private unread: { readonly key: string; readonly read: () => T } | undefined;
   private lastKey: string | undefined;
 
-  /** @param onEnd is called once, when the producer ends the loop or the reader leaves it */
+  /** @param onEnd called once, when the producer ends the loop or the reader leaves it */
   constructor(onEnd?: () => void) {
     this.wakeUps = new AsyncQueue(onEnd);
   }
 
   /**
-   * @param key is equal for equal values @param read is called when the loop takes the value, and not for one that it
-   * skips
+   * Replaces the current value.
+   * @param key a string that is the same for equal values
+   * @param read returns the value. It is called only when the loop takes the value, and never for a skipped value.
    */
   set(key: string, read: () => T): void {
     if (this.wakeUps.ended) return;
@@ -26,7 +27,10 @@ export class LatestValue<T> implements AsyncIterableIterator<T, undefined> {
     this.wakeUps.push(undefined, 1);
   }
 
-  /** Drops an unread value. The loop throws `reason` unless that is undefined. */
+  /**
+   * Ends the loop, and discards any unread value. The loop throws `reason`, or finishes normally if `reason` is
+   * undefined.
+   */
   end(reason?: unknown): void {
     this.unread = undefined;
     this.wakeUps.end(reason);

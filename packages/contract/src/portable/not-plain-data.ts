@@ -2,7 +2,10 @@ import { oneLine } from './escape.js';
 
 const MAX_PATH_CHARS = 200;
 
-/** The message for a value that cannot be serialised. With the `whole` that contains it, it has the field and a remedy. */
+/**
+ * Returns the error message for a value that cannot be serialised. If you pass `whole`, the object that contains the
+ * value, the message also names the field and suggests a remedy.
+ */
 export function notPlainData(value: object | symbol, whole?: unknown): string {
   // Leading positions are mostly those of a call's envelope, which its author does not know.
   const path = pathTo(value, whole, new Set())?.replace(/^(\[\d+\])*\.?/, '');

@@ -14,9 +14,12 @@ const ISO_TIME = /^([+-]\d\d)?\d{4}-\d\d-\d\d([T ]\d\d:\d\d(:\d\d(\.\d+)?)?(Z|[+
 const NUMBER = /^(NaN|-?Infinity|-?\d+(\.\d+)?(e[+-]?\d+)?)$/;
 
 /**
- * @param readable writes for people and other tools: dates as in ISO 8601 instead of milliseconds, numbers beyond the
- * safe integers as typed values, and nothing that could control a terminal
- * @throws TypeError unless it is plain data
+ * Serialises plain data as JSON. A value that JSON cannot represent, such as a bigint, a Date or a Map, is written as a
+ * typed value of the form `{ "$": TYPE, "v": VALUE }`.
+ * @param readable selects a notation for people and other tools. It writes dates in ISO 8601 instead of milliseconds,
+ * writes numbers outside the range of safe integers as typed values, and escapes characters that could control a
+ * terminal.
+ * @throws TypeError if the value is not plain data
  */
 export function toTypedJson(value: unknown, { readable = false } = {}): string {
   const json = JSON.stringify(encode(value, 0, readable, value));
@@ -24,16 +27,16 @@ export function toTypedJson(value: unknown, { readable = false } = {}): string {
 }
 
 /**
- * Reads both notations of {@link toTypedJson}.
- * @throws SyntaxError for invalid JSON, and TypeError for a malformed typed value
+ * Parses the output of {@link toTypedJson}, in either the default or the readable notation.
+ * @throws SyntaxError if the text is not valid JSON, and TypeError if it contains a malformed typed value
  */
 export function fromTypedJson(text: string): unknown {
   return decode(JSON.parse(text), 0, false);
 }
 
 /**
- * As {@link fromTypedJson}, for parsed JSON that a person may have written. So it also refuses further fields in a
- * typed value, and the key `__proto__`.
+ * Like {@link fromTypedJson}, but takes JSON that is already parsed. Because a person may have written the input, this
+ * function also rejects extra fields in a typed value, and the key `__proto__`.
  */
 export function withTypes(json: unknown): unknown {
   return decode(json, 0, true);

@@ -1,9 +1,9 @@
 import { token } from './token.js';
 
 /**
- * A clock on which the members of an engine agree, for state that expires. It runs only while a deadline is pending,
- * and nothing expires early. An engine that synchronises with `replicate` has the same time on all members. Only for
- * service numbers from 64 on.
+ * A clock on which an engine's instances on all ring members agree. Use it for state that expires. The clock runs only
+ * while a deadline is pending, and no deadline expires early. If the engine synchronises with `replicate`, all members
+ * have the same time. The port requires a service number of 64 or higher.
  */
 export interface AgreedTime {
   /**
@@ -12,13 +12,14 @@ export interface AgreedTime {
    */
   readonly now: number;
   /**
-   * Returns the agreed time `milliseconds` from now, by this node's clock. Call it in a request handler and multicast
-   * the result: in a delivery handler it would differ between members.
+   * Returns the agreed time that lies `milliseconds` in the future, according to this node's clock. Call it in a
+   * request handler and multicast the result. Do not call it in a delivery handler, because the result differs between
+   * members.
    */
   after(milliseconds: number): number;
   /**
-   * Requests a tick at the deadline `until`. Call it in delivery handlers, again on each tick, and when a state is
-   * restored.
+   * Requests a tick at the agreed time `until`. Call it in delivery handlers. Call it again for the next deadline after
+   * each tick, and after restoring a state.
    */
   wait(until: number): void;
   /**

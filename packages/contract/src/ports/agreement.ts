@@ -3,34 +3,41 @@ import type { Custody } from './custody.js';
 import type { Durability } from './durability.js';
 
 /**
- * The port between a synchroniser, such as `replicate`, and the executive. A plugin may bring an earlier or a later
- * SDK, so whatever is added to this port or to its parts is optional. `@coterie/sdk/host` exports the types of the
- * parts.
+ * The port through which a synchroniser, such as `replicate`, communicates with the executive. A plugin may use an
+ * earlier or a later version of the SDK than the executive, so every addition to this port or to its sub-ports is
+ * optional. `@coterie/sdk/host` exports the types of the sub-ports.
  */
 export interface Agreement {
   /** The agreed time of this node's state. */
   readonly time: number;
   /**
    * Reports that all members have agreed on a state.
-   * @param kept whether that is this node's state; if not, the winning state is about to be restored
-   * @param time the agreed time of that state
+   * @param kept whether the agreed state is this node's own state. If it is not, the agreed state is about to be
+   * restored.
+   * @param time the agreed time of the agreed state
    */
   reached(kept: boolean, time: number): void;
   /**
-   * Declares that this node receives its state after the synchronisation. Messages to the engine are queued until
-   * {@link resume}, and its programs wait until {@link complete}.
+   * Declares that this node will receive its state after the synchronisation has ended. Messages to the engine are
+   * queued until {@link resume} is called, and the engine's clients wait until {@link complete} is called.
    */
   postpone(): void;
-  /** Delivers the queued messages in batches once the state has arrived, and then calls `then`. */
+  /** Delivers the queued messages in batches, and then calls `then`. Call it once the state has arrived. */
   resume(then: () => void): void;
-  /** Declares that this node has caught up with the others. The engine's `onSynchronised` follows. */
+  /**
+   * Declares that this node has caught up with the other members. The executive then calls the engine's
+   * `onSynchronised`.
+   */
   complete(): void;
-  /** Calls `step` soon, and again while it returns true. In between the daemon does its other work. */
+  /**
+   * Calls `step` soon, and keeps calling it for as long as it returns true. The daemon does its other work between the
+   * calls.
+   */
   work(step: () => boolean): void;
-  /** The port for votes and epochs. Undefined without a quorum provider. */
+  /** The port for voters and epochs. Undefined if the node has no quorum provider. */
   readonly custody?: Custody | undefined;
-  /** The port for the store and for disk acknowledgements. */
+  /** The port for the engine's store, and for acknowledging that changes are on disk. */
   readonly durability?: Durability | undefined;
-  /** The port for reporting divergence. Undefined for services below 1024. */
+  /** The port for reporting that the members' states differ. Undefined for service numbers below 1024. */
   readonly audit?: Audit | undefined;
 }

@@ -9,15 +9,18 @@ export interface ClientFile {
   close(): void;
 }
 
-/** Files that clients share with engines. They are in memory, so reading and writing does not wait for a disk. */
+/**
+ * Opens files that clients share with engines. The files are held in memory, so reads and writes never wait for a disk.
+ */
 export interface ClientFiles {
   /**
-   * Opens a file and unlinks it. Returns undefined without unlinking if the file is not directly in /dev/shm or
-   * /var/run, is not a regular file, has other hard links, or belongs to another user. Returns undefined after
-   * unlinking if such files already take up half of the daemon's limit of open files.
+   * Opens a file and unlinks it.
    *
-   * @param path an absolute path
-   * @param uid the user who must own the file
+   * Returns undefined, and leaves the file in place, if the file is not directly in /dev/shm or /var/run, is not a
+   * regular file, has other hard links, or belongs to another user. Returns undefined after unlinking the file if
+   * client files already use half of the daemon's limit on open files.
+   * @param path the absolute path of the file
+   * @param uid the id of the user who must own the file
    */
   take(path: string, uid: number): ClientFile | undefined;
 }

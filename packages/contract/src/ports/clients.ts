@@ -7,26 +7,30 @@ import { token } from './token.js';
  * @typeParam State the type of `state`. Include `undefined` unless `onConnect` sets it.
  */
 export interface Client<State = unknown> {
-  /** A u32 that is unique among this daemon's connections, and never reused. */
+  /** An unsigned 32-bit integer that identifies the connection within this daemon. It is never reused. */
   readonly id: number;
   /** The id of the client's process, or -1 if the operating system does not report it. */
   readonly pid: number;
   readonly uid: number;
   readonly gid: number;
-  /** Whether the client's user may send only `readOnly` requests. Absent in earlier releases. */
+  /**
+   * Whether the client's user may send only `readOnly` requests. Absent if the executive is from an earlier release.
+   */
   readonly readOnly?: boolean;
   /** Whether the client has 4 MiB or more of unread data. An engine may refuse requests that would add to it. */
   readonly behind: boolean;
-  /** The engine keeps its state for this connection here. */
+  /** The engine's own state for this connection. */
   state: State;
   /**
-   * Answers the request that is being handled, or an earlier one: header {id, size, error}, then value, then tail.
+   * Responds to the current request or to an earlier one. The response consists of the header `{id, size, error}`,
+   * followed by `value` and `tail` if they are given.
    */
   respond(id: number, error: CsError): void;
   respond<T>(id: number, error: CsError, codec: Codec<T>, value: T, tail?: Uint8Array): void;
   /**
-   * Sends an event. Up to 64 MiB of events are queued for a slow client, and less if many are slow. Beyond that the
-   * executive disconnects the client, logs why, and returns false.
+   * Sends an event to the client. Up to 64 MiB of events are queued for a slow client, or less if many clients are
+   * slow. If that limit is exceeded, the executive disconnects the client and logs the reason, and this method returns
+   * false.
    */
   dispatch<T>(id: number, codec: Codec<T>, value: T, tail?: Uint8Array): boolean;
   /** Disconnects the client and logs `reason`. The executive then calls the engine's `onDisconnect`. */

@@ -4,85 +4,103 @@ import type { NodeId, View } from '../ring.js';
 import type { Agreement } from './agreement.js';
 import { token } from './token.js';
 
-/** The timeouts of failure detection, in milliseconds. The other members drop a silent node after the sum of both. */
+/**
+ * The timeouts for failure detection, in milliseconds. The other members evict a silent node after the sum of the two
+ * timeouts.
+ */
 export interface FailureTimeouts {
-  /** The time until the token counts as lost. */
+  /** The time after which the token is considered lost. */
   readonly token: number;
-  /** The time until a node that does not answer joins counts as failed. */
+  /** The time after which a node that does not answer join messages is considered failed. */
   readonly consensus: number;
 }
 
-/** The ring as an engine sees it. */
+/** The port through which an engine observes the ring and sends messages to it. */
 export interface Cluster {
   readonly nodeId: NodeId;
-  /** The regular configuration installed last. Before the first one: this node alone, on ring `nodeId.0`. */
+  /**
+   * The most recently installed ring and its members. Until the first ring is installed, the view contains only this
+   * node, and the ring id is `nodeId.0`.
+   */
   readonly view: View;
-  /** All nodes of the cluster, running or not. Undefined or empty if the configuration has no nodelist. */
+  /**
+   * The ids of all nodes of the cluster, whether or not they are running. Undefined or empty if the configuration has
+   * no nodelist.
+   */
   readonly nodes?: readonly NodeId[];
-  /** True from the installation of a regular configuration to the end of its synchronisation. */
+  /** True from the moment when a new ring is installed until its synchronisation has finished. */
   readonly synchronising: boolean;
   /**
-   * Whether the quorum provider finds this ring quorate. False until it has decided, and always true if there is no
-   * provider.
+   * Whether the quorum provider considers the current ring quorate. It is false until the provider has decided, and
+   * always true if there is no provider.
    */
   readonly quorate: boolean;
   /**
-   * The sequence number of the last quorate ring on which this node's engines ran. 0 or undefined if there was none
-   * since the start, or there is no quorum provider.
+   * The sequence number of the last quorate ring on which this node's engines ran. It is 0 or undefined if there has
+   * been no such ring since the node started, or if there is no quorum provider.
    */
   readonly quorateIn?: number;
   /**
-   * The timeouts in force, which `totem.failure_timeout` may have shortened, or repeated pauses lengthened. Undefined
-   * if the executive is from an earlier release.
+   * The timeouts that currently apply. `totem.failure_timeout` may have shortened them, and repeated pauses may have
+   * lengthened them. Undefined if the executive is from an earlier release.
    */
   readonly failureTimeouts?: FailureTimeouts | undefined;
-  /** The port that synchronisers use. Undefined for services below 64. */
+  /** The port that synchronisers use. Undefined for service numbers below 64. */
   readonly agreement?: Agreement;
   /**
-   * The wire version in which the engine sends its messages now: the latest that all members with the engine support.
-   * The members agree on it at each synchronisation, from `wire` in their manifests. If they have no version in common,
-   * the one that most of them support wins, and the others suspend the engine: it gets no messages and {@link
-   * multicast} returns false. Always 1 for services below 64.
+   * The wire version in which the engine currently sends its messages. It is the highest version that all members
+   * running the engine support. The members negotiate it at each synchronisation, based on `wire` in their manifests.
+   * It is always 1 for service numbers below 64.
+   *
+   * If the members have no version in common, they choose the version that most of them support. The remaining members
+   * suspend the engine, so that it receives no messages and {@link multicast} returns false.
    */
   readonly wire: number;
   /**
-   * Sends a message to the same engine on every member, including this node. All members get all messages in the same
-   * order. The message consists of the service header, `value`, and a copy of `tail`.
+   * Sends a message to the same engine on every ring member, including this node. All members receive all messages in
+   * the same order. The message consists of the service header, `value`, and a copy of `tail`.
    *
-   * If a message without a tail fits into one packet (about 1,300 bytes), every member of the ring that delivers it
-   * gets it. A ring change may interrupt any other message. For services from 64 on, the message is then sent again, so
-   * that all members get it or none. For other services, and while a member runs a release that does not resend, only
-   * the members that were present for its first packet get it.
+   * Returns false, and sends nothing, if the send queue is full. In that case, respond with TRY_AGAIN, or use `Outbox`
+   * instead.
    *
-   * Returns false under backpressure: the send queue is full, and nothing was sent. Answer TRY_AGAIN, or use `Outbox`.
+   * If a message has no tail and fits into one packet (about 1,300 bytes), it reaches every member of the ring in which
+   * it is delivered. A ring change can interrupt any other message. For service numbers of 64 or higher, an interrupted
+   * message is sent again, so that either all members receive it or none does. For lower service numbers, or while a
+   * member runs a release that does not resend, the message reaches only the members that were present for its first
+   * packet.
    */
   multicast<T>(fn: number, codec: Codec<T>, value: T, tail?: Uint8Array): boolean;
   /** Whether the send queue has room for a message of this size. */
   room(bytes: number): boolean;
   /**
-   * Leaves the ring and stops this node's daemon. The log has the `reason`, and `coterie why` branches on the `code`.
-   * With `asked`, the daemon exits as after SIGTERM. Otherwise its exit status says that an engine could not continue.
+   * Leaves the ring and stops this node's daemon. `reason` is written to the log, and `coterie why` uses `code` to
+   * explain the stop. If `code` is `asked`, the daemon exits as it does after SIGTERM. Otherwise, its exit status
+   * indicates that an engine could not continue.
    */
   shutdown(reason: string, code?: ShutdownReason): void;
   /**
-   * Calls `listener` whenever the provider's verdict has changed, and when an engine has asked for {@link quorate}
-   * before there was one about the current ring. Returns a function that removes the listener.
+   * Calls `listener` whenever the quorum provider's verdict changes. If an engine has read {@link quorate} before the
+   * provider decided about the current ring, and so received false, the listener is also called when the provider then
+   * finds the ring quorate. Returns a function that removes the listener.
    */
   onQuorum(listener: (quorate: boolean) => void): () => void;
 }
 export const Cluster = token<Cluster>('Cluster');
 
-/** The port for engines that decide whether there is quorum (`provides: ["quorum-provider@1"]`). */
+/**
+ * The port for quorum providers, which are the engines that decide whether a ring is quorate
+ * (`provides: ["quorum-provider@1"]` in the manifest).
+ */
 export interface QuorumControl {
   /**
-   * Registers a provider, from its constructor. Returns whether `quorum.provider` names it. If not, the provider must
-   * have `active: false` and decide nothing.
-   * @throws CoterieError COTERIE_E_QUORUM_PROVIDER if another engine has the same name
+   * Registers a quorum provider. Call it in the provider's constructor. Returns whether the setting `quorum.provider`
+   * selects this provider. If it does not, the provider must set `active` to false and make no decisions.
+   * @throws CoterieError COTERIE_E_QUORUM_PROVIDER if another engine has registered the same name
    */
   provide(name: string): boolean;
   /**
-   * The provider calls this after each synchronisation and whenever its verdict changes. `reason` explains the
-   * verdict to people.
+   * Sets the quorum verdict. The provider must call this after each synchronisation and whenever its verdict changes.
+   * `reason` is a human-readable explanation of the verdict.
    */
   set(quorate: boolean, reason?: string): void;
   /** Whether the provider that the configuration names is loaded. */
@@ -92,41 +110,51 @@ export interface QuorumControl {
   /** Calls `listener` after each {@link set}. */
   onSet(listener: () => void): void;
   /**
-   * Registers the active provider's forecast, which lets a node that is cut off lose quorum before it has a new ring.
-   * Without a forecast, a node forms its new ring early if it has lost more than half of the members, and the provider
-   * decides as usual.
+   * Registers the active provider's forecast, which lets a node that is cut off give up quorum before it has formed a
+   * new ring. Without a forecast, a node that has lost more than half of the members forms its new ring early, and the
+   * provider then decides as usual.
    */
   forecast?(forecast: QuorumForecast): void;
 }
 export const QuorumControl = token<QuorumControl>('QuorumControl');
 
-/** What the executive asks a quorum provider while a new ring is being formed. */
+/** The callbacks through which the executive consults a quorum provider while a new ring is forming. */
 export interface QuorumForecast {
-  /** Returns whether a ring of these nodes could be quorate, and true if in doubt. It must have no side effects. */
+  /**
+   * Returns whether a ring of these nodes could be quorate. Return true if in doubt. The method must have no side
+   * effects.
+   */
   possible(nodes: readonly NodeId[]): boolean;
   /**
-   * Called when only these nodes are left, {@link possible} is false for them, and the others may form a quorate ring
-   * at any moment. The provider must set its verdict to false until it has judged another ring.
+   * Called when this node can reach only `nodes`, {@link possible} has returned false for them, and the other nodes may
+   * form a quorate ring at any moment. The provider must set its verdict to false until it has evaluated another ring.
    */
   resign(nodes: readonly NodeId[]): void;
 }
 
-/** The new ring, and the members that come from this node's previous ring. */
+/** The view that a synchroniser receives: the new ring, and the members that come from this node's previous ring. */
 export interface SyncView extends View {
-  /** Members of the transitional configuration that are in the new ring. Empty when the node has just started. */
+  /**
+   * The members that have moved from the previous ring to the new ring together with this node (Totem's transitional
+   * configuration). Empty if this node has just started.
+   */
   readonly transitional: readonly NodeId[];
 }
 
 /**
- * Brings an engine's state on all members into agreement after a change of the ring. When the regular configuration
- * is installed, the executive calls `init` of all engines. Then it takes one engine after the other, in order of
- * service number: it calls `process` until the result is `done`, waits until all members are there, and calls
- * `activate`. If the ring changes before that, it calls `abort` of every engine that has had `init` and not
- * `activate`.
+ * Makes an engine's state equal on all ring members after the ring has changed.
+ *
+ * When the new ring is installed, the executive calls `init` for all engines. It then synchronises one engine at a
+ * time, in order of service number: it calls `process` until the result is `done`, waits until all members have reached
+ * the same point, and calls `activate`. If the ring changes in the meantime, the executive calls `abort` for every
+ * engine that has been initialised but not yet activated.
  */
 export interface Synchroniser {
   init(view: SyncView): void;
-  /** Does a step of the synchronisation, and may multicast. Return `again` to be called again at the next token. */
+  /**
+   * Performs one step of the synchronisation, and may multicast. Return `again` to be called again when the token next
+   * arrives, or `done` when this node has finished.
+   */
   process(): 'done' | 'again';
   activate(): void;
   abort(): void;

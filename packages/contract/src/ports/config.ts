@@ -2,16 +2,20 @@ import type { ErrorCode } from '../diagnostics/errors.js';
 import { token } from './token.js';
 import type { MemberLink } from './transport.js';
 
-/** The plugin's own section of corosync.conf, checked by the plugin's schema, with defaults filled in. */
+/** The plugin's own section of corosync.conf, validated against the plugin's schema and with defaults filled in. */
 export interface Config<T = Record<string, unknown>> {
   readonly section: T;
-  /** Whether corosync.conf has the section, even an empty one. */
+  /** Whether corosync.conf contains the section, even if the section is empty. */
   readonly present: boolean;
-  /** The keys of `section` that hold a secret now, by `x-secret` of the schema. Absent in earlier releases. */
+  /**
+   * The keys of `section` that currently hold a secret, as marked by `x-secret` in the schema. Absent if the executive
+   * is from an earlier release.
+   */
   readonly secretKeys?: readonly string[];
   /**
-   * Replaces the secret settings of this node in a text, for a plugin that stores or sends an error message. The log and
-   * `reportProblem` do that by themselves. Absent in earlier releases.
+   * Returns the text with the values of this node's secret settings masked. Use it before you store or send an error
+   * message. The log and `reportProblem` mask secrets automatically. Absent if the executive is from an earlier
+   * release.
    */
   readonly redact?: (text: string) => string;
   /**
@@ -20,27 +24,36 @@ export interface Config<T = Record<string, unknown>> {
    */
   onReload(listener: (section: T) => void): () => void;
   /**
-   * Calls `validator` with the new section when `coterie reload` or `coterie config apply` checks a file. It has to call
-   * `refuse` synchronously. SIGHUP reloads without this check.
-   * Returns the function that removes it. Absent in earlier releases.
+   * Calls `validator` with the new section whenever `coterie reload` or `coterie config apply` checks a file. To reject
+   * the section, the validator must call `refuse` synchronously. A reload through SIGHUP skips this check. Returns a
+   * function that removes the validator. Absent if the executive is from an earlier release.
    */
   onValidate?(validator: (section: T, refuse: (fault: ConfigurationFault) => void) => void): () => void;
 }
 export const Config = token<Config>('Config');
-/** The section with the settings of an engine of `defineEngine`. In a plugin with further parts, it may not be `Config`. */
+/**
+ * The token for the configuration section of an engine that was created with `defineEngine`. If the plugin contains
+ * more than this engine, the section may differ from the section that `Config` provides.
+ */
 export const EngineSettings = token<Config>('EngineSettings');
 
-/** A part of corosync.conf with which an engine cannot start. */
+/** Describes a problem in corosync.conf that prevents an engine from starting. */
 export interface ConfigurationFault {
   readonly code: ErrorCode;
   readonly message: string;
-  /** The setting or section at fault, such as `quorum.device`. The executive adds its line to the message. */
+  /**
+   * The setting or section that causes the problem, such as `quorum.device`. The executive adds its line number to the
+   * message.
+   */
   readonly setting: string;
-  /** Only for `Engine.check`: with `warning`, the engine starts all the same, and `coteried -t` prints the message. */
+  /**
+   * The severity, which applies only to `Engine.check`. With `warning`, the engine still starts, and `coteried -t`
+   * prints the message.
+   */
   readonly severity?: 'error' | 'warning';
 }
 
-/** A node of the nodelist that is in force. The database has the same under `nodelist.`. */
+/** A node in the active nodelist. The database holds the same information in the keys that begin with `nodelist.`. */
 export interface ConfiguredNode {
   readonly nodeId: number;
   /** The node's name. Undefined if the file gives none. */
@@ -58,29 +71,39 @@ export interface Nodelist {
 export const Nodelist = token<Nodelist>('Nodelist');
 
 /**
- * The changes that reading corosync.conf again makes, or would make. If the file has an error, it changes nothing.
+ * The changes that a reload of corosync.conf has made, or would make. If the file contains an error, a reload changes
+ * nothing.
  */
 export interface ReloadReport {
-  /** Database keys and secret settings that are added, removed or get another value; sorted. */
+  /** The database keys and secret settings that the reload adds, removes or changes, in sorted order. */
   readonly changed: readonly string[];
-  /** Changes that need a restart of the daemon, and other warnings: a line each, with their codes. */
+  /**
+   * The changes that require a restart of the daemon, and other warnings. Each warning is one line that includes its
+   * code.
+   */
   readonly warnings: readonly string[];
   readonly errors: readonly string[];
   /**
-   * How the transport would protect packets. Absent if it cannot encrypt, or {@link ConfigurationFile.check} got no
-   * challenge.
+   * How the transport would protect packets. Absent if the transport cannot encrypt, or if
+   * {@link ConfigurationFile.check} was called without a challenge.
    */
   readonly protection?: Protection;
   /** The settings that must agree between nodes. Absent if the file has errors. */
   readonly settings?: AgreedSettings;
-  /** Whether the file's only error is that its nodelist lacks this node. */
+  /** Whether the file's only error is that this node is missing from its nodelist. */
   readonly unlisted?: boolean;
 }
 
-/** The settings of a file that must be the same on all nodes, as text, by name. */
+/**
+ * The settings of a configuration file that must be the same on all nodes. Each property maps the name of a setting to
+ * its value as text.
+ */
 export type AgreedSettings = Readonly<Record<string, string>>;
 
-/** How packets are encrypted. Two nodes can communicate if theirs are equal. It does not reveal the key. */
+/**
+ * Describes how packets are encrypted, without revealing the key. Two nodes can communicate if their descriptions are
+ * equal.
+ */
 export interface Protection {
   /** The cipher and hash, such as `aes256/sha256`, or `none` if packets are not encrypted. */
   readonly method: string;
@@ -88,13 +111,19 @@ export interface Protection {
   readonly fingerprint: string;
 }
 
-/** This daemon's corosync.conf and its log files, for engines through which programs ask to read them again. */
+/**
+ * The port through which an engine reloads this daemon's corosync.conf or reopens its log files, when a program
+ * requests that.
+ */
 export interface ConfigurationFile {
-  /** Reads the file and reports what {@link reload} would do. Each call needs a new challenge. */
+  /**
+   * Reads the file and reports what {@link reload} would do. The key's fingerprint is derived from `challenge`, so pass
+   * a new challenge on each call.
+   */
   check(challenge?: string): Promise<ReloadReport>;
-  /** Reads the file and applies it, unless it has an error. */
+  /** Reads the file and applies it, unless it contains an error. */
   reload(): Promise<ReloadReport>;
-  /** Opens the log files again by their names, after a rotation. */
+  /** Reopens the log files by name. Call it after the logs have been rotated. */
   reopenLogs(): void;
 }
 export const ConfigurationFile = token<ConfigurationFile>('ConfigurationFile');

@@ -1,6 +1,6 @@
 import { token } from './token.js';
 
-/** Value types with corosync's icmap numbers. */
+/** The types of database values. The numbers are the same as in corosync's icmap. */
 export const ValueType = {
   int8: 1,
   uint8: 2,
@@ -17,7 +17,10 @@ export const ValueType = {
 } as const;
 export type ValueType = (typeof ValueType)[keyof typeof ValueType];
 
-/** A value with its type: 64-bit integers are bigint, other numbers number, binaries Uint8Array. */
+/**
+ * A database value and its type. 64-bit integers are bigints, all other numeric types are numbers, and binary values
+ * are Uint8Arrays.
+ */
 export type DatabaseValue =
   | { readonly type: 1 | 2 | 3 | 4 | 5 | 6 | 9 | 10; readonly value: number }
   | { readonly type: 7 | 8; readonly value: bigint }
@@ -31,50 +34,62 @@ export interface DatabaseChange {
   readonly value: DatabaseValue | undefined;
 }
 
-/** The result of an adjustment. `missing`: the key does not exist. `not-integer`: it has a value of another type. */
+/**
+ * The result of `Database.adjust`. `missing` means that the key does not exist, and `not-integer` means that its value
+ * is not an integer.
+ */
 export type Adjusted = 'done' | 'missing' | 'not-integer';
 
 /**
- * The node's configuration and statistics, in memory (corosync: icmap). Keys have 3 to 255 characters of `A-Z a-z 0-9
- * . _ - / :`. Strings and binaries have at most 16,384 bytes. The executive and the engines may also write keys that
- * are read-only for clients.
+ * The in-memory key-value store that holds the node's configuration and statistics. corosync calls it icmap.
+ *
+ * A key consists of 3 to 255 characters from `A-Z a-z 0-9 . _ - / :`. Strings and binary values are limited to 16,384
+ * bytes. The executive and the engines can write any key, including keys that are read-only for clients.
  */
 export interface Database {
   get(key: string): DatabaseValue | undefined;
-  /** @throws CoterieError COTERIE_E_DATABASE_KEY, COTERIE_E_DATABASE_VALUE (type or range). */
+  /**
+   * Sets the value of a key.
+   * @throws CoterieError COTERIE_E_DATABASE_KEY if the key is invalid, or COTERIE_E_DATABASE_VALUE if the value has the
+   * wrong type or is out of range
+   */
   set(key: string, value: DatabaseValue): void;
-  /** Adds `step` (i32, may be negative) to an integer. At the ends of its type it wraps around, as in corosync. */
+  /**
+   * Adds `step`, a signed 32-bit integer, to an integer value. As in corosync, the value wraps around at the limits of
+   * its type.
+   */
   adjust(key: string, step: number): Adjusted;
   /** Deletes a key. Returns whether it existed. */
   delete(key: string): boolean;
-  /** The existing keys that start with `prefix`, in ascending byte order. */
+  /** Returns the existing keys that start with `prefix`, in ascending byte order. */
   keys(prefix?: string): string[];
   /**
-   * Calls `listener` after every change of `key`, or with `prefix` of every key that starts with it. Setting the same
-   * type and value again is no change. Listeners get the changes in the order in which they were made. Returns the
-   * function that removes the listener at once.
+   * Calls `listener` after every change to `key`. If `prefix` is true, it tracks every key that starts with `key`.
+   * Setting a key to its current type and value does not count as a change. Listeners receive the changes in the order
+   * in which they were made. Returns a function that removes the listener with immediate effect.
    */
   track(key: string, prefix: boolean, listener: (change: DatabaseChange) => void): () => void;
   /**
-   * Calls `apply`, which makes several changes that belong together, such as those of a reload. Listeners of {@link
-   * track} get each change when it is made. Listeners of {@link onChange} get all of them at once, after `apply` has
-   * returned.
+   * Calls `apply` and treats the changes that it makes as one group, as a reload does. Listeners registered with
+   * {@link track} receive each change when it is made. Listeners registered with {@link onChange} receive all the
+   * changes together, after `apply` has returned.
    */
   change(apply: () => void): void;
   /**
-   * Calls `listener` once after each complete change of keys that start with one of the `prefixes`. The change of a
-   * single key is complete at once. The changes within {@link change} are complete at its end. `keys` has each key
-   * once that was set or deleted. Returns the function that removes the listener at once.
+   * Calls `listener` once after each completed change to keys that start with one of the `prefixes`. A change to a
+   * single key completes immediately, whereas the changes made within {@link change} complete together when that call
+   * ends. `keys` contains every key that was set or deleted. Returns a function that removes the listener with
+   * immediate effect.
    */
   onChange(prefixes: readonly string[], listener: (keys: ReadonlySet<string>) => void): () => void;
   /** Whether the key is read-only for clients. */
   readOnly(key: string): boolean;
-  /** Makes a key read-only for clients, or with `prefix` all keys that start with it. */
+  /** Makes a key read-only for clients. If `prefix` is true, this applies to all keys that start with `key`. */
   protect(key: string, prefix: boolean): void;
 }
 export const Database = token<Database>('Database');
 
-/** Makes typed values: `value.u32(5)`. */
+/** Functions that create typed database values, such as `value.u32(5)`. */
 export const value = {
   u8: (n: number): DatabaseValue => ({ type: ValueType.uint8, value: n }),
   u16: (n: number): DatabaseValue => ({ type: ValueType.uint16, value: n }),

@@ -6,12 +6,12 @@ import type { Logger, Timers } from './runtime.js';
 export interface Keeper {
   /** Loads the state from the store. Called before the engine takes part in a ring. */
   load(): Promise<void>;
-  /** Like `Stability.reached`, but waits for the disks. */
+  /** Like `Stability.reached`, but waits until the changes have been stored on disk. */
   stored(listener: (stored: boolean) => void): void;
   readonly current: CurrentRecords;
   /** Called when another member has called {@link Durability.report}. Absent in earlier releases of the SDK. */
   reported?(ring: RingId, from: NodeId, position: number): void;
-  /** The position of the commit in flight, if there is one. Absent in earlier releases of the SDK. */
+  /** The position of the commit that is in progress, if there is one. Absent in earlier releases of the SDK. */
   readonly committing?: number | undefined;
 }
 
@@ -25,20 +25,22 @@ export interface Durability extends Timers {
    * plugin.
    */
   keep(keeper: Keeper): DurableStore | undefined;
-  /** Runs a callback of the store as code of the engine, unless the engine has ended. */
+  /** Runs a callback from the store in the engine's context. Does nothing if the engine has ended. */
   run(step: () => void): void;
-  /** The engine's `Stability.reached`. Earlier releases of the executive lack this and the following methods. */
+  /**
+   * Calls the engine's `Stability.reached`. Earlier releases of the executive lack this method and all that follow it.
+   */
   reached?(listener: (acknowledged: boolean) => void): void;
   /**
-   * Sends this node's stored position to the other members, at once and unreliably. Returns false if this ring does not
-   * support that.
+   * Immediately sends the position that this node has stored to the other members. Delivery is not guaranteed. Returns
+   * false if the current ring does not support these reports.
    */
   report?(ring: RingId, position: number): boolean;
-  /** The name of the engine's file with this suffix. */
+  /** Returns the name of the engine's file that has this suffix. */
   file?(suffix: string): string;
   /**
-   * Publishes why durable writes fail on this node, or with undefined that they work.
-   * @param serves whether the disks of the other members suffice
+   * Publishes the reason why durable writes fail on this node. Pass undefined to report that they work.
+   * @param serves whether the other members' disks are sufficient for the engine to keep serving
    */
   unwritable?(why: string | undefined, serves: boolean): void;
 }

@@ -3,26 +3,26 @@ import { token } from './token.js';
 
 export type StoreRecord = readonly [key: string, value: Uint8Array];
 
-/** What a store had on its disk. */
+/** The data that a store has loaded from disk. */
 export interface StoreContents {
-  /** The records in key order. Empty if the store was never written, or is damaged. */
+  /** The records in key order. Empty if the store has never been written to, or is damaged. */
   readonly records: readonly StoreRecord[];
-  /** Why the records cannot be trusted. The first commit then replaces them. */
+  /** Describes the damage if the records cannot be trusted. In that case, the first commit replaces them. */
   readonly damage?: string;
 }
 
-/** Changes that reach the disk atomically. */
+/** A set of changes that are written to disk atomically. */
 export interface StoreBatch {
   put(key: string, value: Uint8Array): void;
   /**
-   * Like `put`, for a large batch: the store calls `encode` when it writes the value, so that not all values are in
-   * memory at once.
+   * Like `put`, but the store calls `encode` only when it writes the value. Use it for a large batch, so that the
+   * values need not all be in memory at the same time.
    */
   defer?(key: string, bytes: number, encode: () => Uint8Array): void;
   delete(key: string): void;
   /**
-   * Writes in the background, and calls `done` when the changes would survive a power loss. After an error they may be
-   * on the disk or not, so the next batch has to put or delete the same keys again.
+   * Writes the batch in the background, and calls `done` once the changes would survive a power loss. After an error,
+   * it is unknown whether the changes are on disk, so the next batch must put or delete the same keys again.
    */
   commit(done: (error?: Error) => void): void;
 }
@@ -31,41 +31,42 @@ export interface StoreBatch {
 export interface DurableStore {
   /**
    * Reads all records. Call it once, before the first batch.
-   * @throws CoterieError COTERIE_E_STATE_READ if another process has the store, COTERIE_E_STATE_IO if a later attempt
-   * may succeed, COTERIE_E_STATE_TOO_LARGE if the records would not fit into the memory
+   * @throws CoterieError COTERIE_E_STATE_READ if another process is using the store, COTERIE_E_STATE_IO if reading
+   * failed but a later attempt may succeed, or COTERIE_E_STATE_TOO_LARGE if the records would not fit into memory
    */
   load(): Promise<StoreContents>;
   /**
-   * Begins a batch. The previous batch must be done.
-   * @param whole whether the batch replaces all records. If its commit fails, the next batch must be whole too
+   * Begins a batch. The commit of the previous batch must have finished.
+   * @param whole whether the batch replaces all records. If the commit of such a batch fails, the next batch must also
+   * replace all records.
    */
   batch(whole?: boolean): StoreBatch;
   /**
-   * Whether the store's files were deleted or replaced since it opened them. If so, only a whole batch can be
-   * committed.
+   * Returns whether the store's files have been deleted or replaced since the store opened them. If so, only a batch
+   * that replaces all records can be committed.
    */
   lost?(): boolean;
   /**
-   * Writes these records of the engine to a file of the state folder, as a backup. It replaces a file of that name
+   * Writes the given records to a backup file in the state folder. An existing file with that name is replaced
    * atomically.
    */
   setAside?(file: string, records: Iterable<StoreRecord>, done: (error?: Error) => void): void;
-  /** Closes the store, after any commit in flight. */
+  /** Closes the store, after waiting for any commit that is in progress. */
   close(): Promise<void>;
 }
 
 /**
- * Returns the records that a store is about to have, for a backup, or undefined if this node cannot know that it has
- * the latest state.
+ * Returns the engine's current records for a backup, including changes that the store has yet to commit. Returns
+ * undefined if this node cannot be sure that it holds the latest state.
  */
 export type CurrentRecords = () => Iterable<StoreRecord> | undefined;
 
 /**
- * Where durable state lives. A plugin such as `@coterie/store-leveldb` provides this (`scope: daemon`). Engines do not
- * use it themselves: they pass `durable: true` to `replicate` or `replicateEntries`.
+ * Opens the stores that hold durable state. A plugin such as `@coterie/store-leveldb` provides this service with
+ * `scope: daemon`. Engines do not use it directly, but pass `durable: true` to `replicate` or `replicateEntries`.
  *
- * In the state folder a store is named `ENGINE_NODE.store`, or `ENGINE.store` from a restore until a node takes it
- * over. By these names the executive finds data that it would ignore.
+ * In the state folder, a store is named `ENGINE_NODE.store`. A restored store is named `ENGINE.store` until a node
+ * takes it over. The executive relies on these names to detect stored data that it would otherwise ignore.
  */
 export interface DurableStores {
   /** Returns an engine's store without touching any file yet, or undefined if this node has no state folder. */

@@ -7,7 +7,7 @@ export interface HttpAddress {
   readonly port: number;
 }
 
-/** A request with the method GET or HEAD. The listener answers all others itself. */
+/** An HTTP request with the method GET or HEAD. The listener itself responds to requests with any other method. */
 export interface HttpRequest {
   /** The path without the query, such as `/metrics`. */
   readonly path: string;
@@ -29,11 +29,15 @@ export interface HttpServer {
 }
 
 /**
- * Lets monitoring programs read from a plugin. Clients can take only little time and memory from the daemon: they have
- * few connections, each for one request and a few seconds.
+ * A small HTTP server through which monitoring systems read from a plugin. To limit the time and memory that clients
+ * can cost the daemon, it accepts only a few connections, and each connection lasts for one request and at most a few
+ * seconds.
  */
 export interface HttpListener {
-  /** Rejects if the address cannot be used, with an error of Node.js: its `code` is `EADDRINUSE`, for example. */
+  /**
+   * Starts a server at the given address. If the address cannot be used, the promise rejects with a Node.js error whose
+   * `code` is, for example, `EADDRINUSE`.
+   */
   listen(address: HttpAddress, answer: HttpHandler): Promise<HttpServer>;
 }
 export const HttpListener = token<HttpListener>('HttpListener');

@@ -1,27 +1,30 @@
 import { token } from './token.js';
 
 /**
- * Which lines to read: the last ones before a position, or the first ones from a position on. Without a position, the
- * last ones that there are.
+ * Selects the lines to read: the last lines before the position `before`, or the first lines starting at the position
+ * `from`. If no position is given, the most recent lines are read.
  */
 export type LinesWanted = { readonly before?: number } | { readonly from: number };
 
 /** A page of consecutive lines. */
 export interface LinePage {
-  /** The lines, oldest first. Empty if there is nothing more in this direction. */
+  /** The lines, oldest first. Empty if there are no more lines in the requested direction. */
   readonly lines: readonly string[];
-  /** The header line that describes the others. Empty if there is none. */
+  /** The header line that describes the lines of the page. Empty if there is no header. */
   readonly head: string;
-  /** The position of the first line. `end` is the position after the last one. Continue reading from either. */
+  /**
+   * The position of the first line. Pass it as `before` to read the previous page. `end` is the position after the last
+   * line, which you can pass as `from` to read the next page.
+   */
   readonly begin: number;
   readonly end: number;
 }
 
-/** Lines that a node keeps for troubleshooting. The oldest are dropped when there are too many. */
+/** Lines of text that a node keeps for troubleshooting. When there are too many, the oldest lines are dropped. */
 export interface KeptLines {
   /**
-   * Reads a page.
-   * @param bytes the maximum size of the page, which only a single long line may exceed
+   * Reads a page of lines.
+   * @param bytes the maximum size of the page. A page exceeds this size only if it consists of a single long line.
    */
   read(wanted: LinesWanted, bytes: number): Promise<LinePage>;
 }
@@ -30,6 +33,7 @@ export interface KeptLines {
 export const History = token<KeptLines>('History');
 
 /**
- * The last lines of the node's log, each as a JSON object with `at` (milliseconds since 1970), `severity` and `text`.
+ * The most recent lines of the node's log. Each line is a JSON object with the fields `at` (milliseconds since the Unix
+ * epoch), `severity` and `text`.
  */
 export const RecentLog = token<KeptLines>('RecentLog');

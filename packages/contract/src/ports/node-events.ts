@@ -2,13 +2,17 @@ import type { GatherReason, ShutdownReason } from '../diagnostics/reasons.js';
 import type { NodeId, RingId } from '../ring.js';
 import type { LinkStatus } from './transport.js';
 
-/** Why a ring makes no progress: see `RingStall`. */
+/** The reason why a ring makes no progress. `RingStall.cause` explains the values. */
 export type StallCause = 'token' | 'membership' | 'receive' | 'send' | 'flow-control' | 'synchronisation';
 
-/** What happens to a node and its membership. `why` is for people, `code` for programs. Times are in milliseconds. */
+/**
+ * An event that concerns a node or its ring membership. `why` is a human-readable reason, and `code` is its
+ * machine-readable form. Times are in milliseconds.
+ */
 export type NodeEvent =
   /**
-   * Emitted before `start`, and after each reload. `names` is keyed by node id. The members must agree on `settings`.
+   * Emitted before `start`, and after each reload. `names` is keyed by node id. `settings` contains the settings that
+   * must be the same on all members.
    */
   | {
       readonly kind: 'configured';
@@ -18,7 +22,7 @@ export type NodeEvent =
       readonly settings: Readonly<Record<string, string>>;
     }
   | { readonly kind: 'start' }
-  /** The ring has entered a state. `gather` comes with a code. */
+  /** The ring has entered a new state. If the state is `gather`, `code` gives the reason. */
   | {
       readonly kind: 'state';
       readonly state: 'operational' | 'gather' | 'commit' | 'recovery';
@@ -26,8 +30,8 @@ export type NodeEvent =
       readonly code?: GatherReason | undefined;
     }
   /**
-   * A join has come from another node. `goodbye`: that node leaves. `crashed`: its daemon has died, and did not leave
-   * cleanly. `disk`: it leaves until its disk answers.
+   * A join message has arrived from another node. `goodbye` means that the sender is leaving. `crashed` means that its
+   * daemon has died instead of leaving cleanly. `disk` means that it is leaving until its disk responds again.
    */
   | {
       readonly kind: 'join';
@@ -45,15 +49,18 @@ export type NodeEvent =
       readonly joined: readonly NodeId[];
     }
   | { readonly kind: 'synchronised' }
-  /** The quorum provider has given a verdict, perhaps the same as before. */
+  /** The quorum provider has given a verdict, which may be the same as its previous verdict. */
   | { readonly kind: 'quorum'; readonly quorate: boolean; readonly why: string }
   /** The status of the links, emitted once a second. */
   | { readonly kind: 'links'; readonly links: readonly LinkStatus[] }
-  /** The process did not run (`stall`), or the ring waited for the disk (`disk`), for `time` milliseconds until now. */
+  /**
+   * During the last `time` milliseconds, the process did not run (`stall`), or the ring was waiting for the disk
+   * (`disk`).
+   */
   | { readonly kind: 'stall' | 'disk'; readonly time: number }
   /**
-   * This node asks for a new ring. With `withdrawal` it leaves the ring, which it has stalled. With `quarantined`, that
-   * node has to stay out, and `why` is the evidence.
+   * This node requests a new ring. If `code` is `withdrawal`, this node is leaving because it has stalled the ring. If
+   * `quarantined` is set, it names a node that must stay out of the ring, and `why` describes the evidence.
    */
   | {
       readonly kind: 'asked';
@@ -62,7 +69,7 @@ export type NodeEvent =
       readonly stall?: StallCause;
       readonly quarantined?: NodeId;
     }
-  /** The node leaves: on request, because an engine says so, or after a failure. */
+  /** The node is leaving, because it was asked to, because an engine has stopped it, or because it has failed. */
   | {
       readonly kind: 'end';
       readonly how: 'asked' | 'engine' | 'failure';
@@ -70,12 +77,12 @@ export type NodeEvent =
       readonly code?: ShutdownReason | undefined;
     };
 
-/** Where a node saw the token last. */
+/** Describes when this node last held the token, and where it sent it. */
 export interface TokenTrail {
   /** The member to which this node forwarded the token; 0 before the first token. */
   readonly sentTo: NodeId;
   /** Milliseconds since the token arrived; -1 before the first token. */
   readonly age: number;
-  /** This node's retransmissions of a token since its start. */
+  /** The number of times that this node has retransmitted a token since it started. */
   readonly resent: number;
 }

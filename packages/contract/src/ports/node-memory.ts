@@ -1,27 +1,30 @@
 import { token } from './token.js';
 
 export interface MemoryLimits {
-  /** The old generation of the heap of the ring's thread. */
+  /** The size limit, in bytes, of the old generation of the V8 heap in the ring's thread. */
   readonly heapBytes: number;
-  /** The limit of the container, or the memory of the machine. */
+  /** The container's memory limit in bytes, or the machine's total memory if no lower limit applies. */
   readonly processBytes: number;
 }
 
-/** What an engine with tables takes of its node's memory. */
+/** The amount of its node's memory that an engine with tables uses. */
 export interface MemoryUser {
   readonly maxBytes: number;
-  /** Rows, indexes and timers, as they count for the memory. */
+  /** The bytes that the engine's rows, indexes and timers count against the node's memory. */
   readonly dataBytes: number;
-  /** Idempotency keys alone, and with all other bookkeeping. */
+  /** The bytes that idempotency keys use. `bookkeepingBytes` includes these keys and all other bookkeeping data. */
   readonly keyBytes: number;
   readonly bookkeepingBytes: number;
-  /** All pages that it holds, also those of a state that a transfer replaces. */
+  /**
+   * The bytes of all memory pages that the engine holds, including the pages of an old state that a transfer is
+   * replacing.
+   */
   readonly heldBytes: number;
 }
 
-/** The memory that the engines of a node share. A host that does not offer it sets no limit. */
+/** The memory that the engines of a node share. If the host does not provide this port, no limit applies. */
 export interface NodeMemory extends MemoryLimits {
-  /** By the name of the engine. */
+  /** The memory usage of each engine, keyed by the engine's name. */
   readonly users: Map<string, MemoryUser>;
 }
 export const NodeMemory = token<NodeMemory>('NodeMemory');

@@ -10,9 +10,15 @@ export interface ObservedEngine {
   readonly clients: number;
   /** Whether programs can use the engine. False while it is suspended, or still receiving its state. */
   readonly serving: boolean;
-  /** What the engine's replicated state waits for, as a sentence. Undefined if it is complete and writable. */
+  /**
+   * A sentence that says what the engine's replicated state is waiting for. Undefined if the state is complete and
+   * writable.
+   */
   readonly waiting?: string;
-  /** What needs an operator's attention, as `runtime.state.problem.ENGINE.*` of the database has it. */
+  /**
+   * The problems that need an operator's attention. The database lists the same problems under
+   * `runtime.state.problem.ENGINE.*`.
+   */
   readonly problems?: readonly EngineProblem[];
 }
 
@@ -27,60 +33,81 @@ export type EngineProblem =
   | 'unwritable';
 
 /**
- * A listener for the ring's events. Its methods are called synchronously, and must neither throw nor take long, because
- * the token waits for them.
+ * A listener for the ring's events. Its methods are called synchronously while the token waits, so they must return
+ * quickly and must not throw.
  */
 export interface RingWatcher {
-  /** Called when the token has arrived and was forwarded. */
+  /** Called after this node has received the token and forwarded it. */
   tokenForwarded(): void;
-  /** Called when the ring enters a state: see {@link Observations.state}. `gather` comes with a code. */
+  /**
+   * Called when the ring enters one of the states that {@link Observations.state} describes. If the state is `gather`,
+   * `code` gives the reason.
+   */
   stateChanged(state: string, reason: string, code?: GatherReason): void;
-  /** Called when the engines of all members agree again. */
+  /** Called when the engines of all members have finished synchronising. */
   synchronisationEnded(): void;
-  /** Called when the ring's check for pauses, a timer of `intervalMs`, has fired `delayMs` late. */
+  /**
+   * Called when the timer with which the ring detects pauses has fired. The timer's interval is `intervalMs`, and it
+   * fired `delayMs` late.
+   */
   delaySampled?(intervalMs: number, delayMs: number): void;
 }
 
-/** A ring that has made no progress for a token timeout or longer. */
+/** Describes a stall, in which the ring has made no progress for at least one token timeout. */
 export interface RingStall {
   /**
-   * `token`: it does not come round. `membership`: the nodes do not agree on a new ring. `receive`, `send`: the token
-   * passes, but messages do not reach the nodes, or do not leave them. `flow-control`: they may not send.
-   * `synchronisation`: an engine does not finish on them.
+   * What the ring is waiting for:
+   * - `token`: the token does not complete its rotation.
+   * - `membership`: the nodes cannot agree on a new ring.
+   * - `receive`: the token rotates, but messages do not reach the nodes in `nodes`.
+   * - `send`: the token rotates, but the messages of these nodes do not leave them.
+   * - `flow-control`: flow control prevents these nodes from sending.
+   * - `synchronisation`: an engine on these nodes does not finish synchronising.
    */
   readonly cause: StallCause;
-  /** The nodes that the ring waits for; none if that is not known yet. */
+  /** The nodes that the ring is waiting for. Empty if they are not known yet. */
   readonly nodes: readonly NodeId[];
   readonly milliseconds: number;
-  /** The cause and the nodes in words. */
+  /** A human-readable description of the cause and the nodes involved. */
   readonly reason: string;
 }
 
-/** What the daemon knows and counts, for plugins that show it. */
+/** The daemon's status and counters, for plugins that display or export them. */
 export interface Observations {
-  /** `operational`: the ring works. `gather`, `commit`, `recovery`: the steps to a new ring. */
+  /**
+   * The state of the ring protocol. It is `operational` while the ring is working. `gather`, `commit` and `recovery`
+   * are the steps in which a new ring forms.
+   */
   readonly state: string;
   readonly view: View;
-  /** Whether the engines of all members agree. Until they do, programs have to wait. */
+  /** Whether the engines of all members have finished synchronising. Until they have, programs must wait. */
   readonly synchronised: boolean;
   readonly quorate: boolean;
   /** The current stall. Undefined while the ring makes progress. */
   readonly ringStall?: RingStall | undefined;
   readonly engines: readonly ObservedEngine[];
-  /** The reasons that plugins have given to `Owner.setUnready`, each after the plugin's name. */
+  /** The reasons that plugins have passed to `Owner.setUnready`. Each reason is prefixed with the plugin's name. */
   readonly unready?: readonly string[];
-  /** How often the process has not run for a large part of the token timeout. */
+  /** The number of times that the process has been paused for a large part of the token timeout. */
   readonly stalls: number;
   /**
-   * Ended connections of programs. `left`: the program has ended it. `behind`: it did not read its events. `closed`:
-   * the daemon has ended it for another reason.
+   * The number of client connections that have ended, by cause:
+   * - `left`: the program closed the connection.
+   * - `behind`: the daemon closed it because the program did not read its events.
+   * - `closed`: the daemon closed it for another reason.
    */
   readonly disconnected: Readonly<Record<'left' | 'behind' | 'closed', number>>;
-  /** The numbers that the database shows, by their keys, except that no program can clear them. */
+  /**
+   * Returns the counters that the database shows, under the same keys. Unlike the values in the database, these values
+   * cannot be cleared by a program.
+   */
   counts(): ReadonlyMap<string, number>;
   /** Adds a watcher. Returns a function that removes it. */
   watch(watcher: RingWatcher): () => void;
-  /** Calls `listener` for each event, under the rules of {@link RingWatcher}. Returns the function that removes it. */
+  /**
+   * Calls `listener` for each event. Like a {@link RingWatcher}, the listener must return quickly and must not throw.
+   * Returns a function that removes the listener.
+   */
   follow(listener: (event: NodeEvent) => void): () => void;
   tokenTrail(): TokenTrail;
 }

@@ -1,6 +1,6 @@
 import { token } from './token.js';
 
-/** A program to start. It leads a process group of its own. */
+/** Describes a program to start. The program becomes the leader of a new process group. */
 export interface ProgramToStart {
   /**
    * The program and its arguments. The program is a path, or a name to find in the PATH of {@link environment}. No
@@ -9,52 +9,70 @@ export interface ProgramToStart {
   readonly command: readonly [string, ...string[]];
   /** The name or uid of the user to run the program as. Default: the daemon's user. */
   readonly user?: string | undefined;
-  /** The whole environment of the program. */
+  /** The complete set of environment variables for the program. */
   readonly environment: Readonly<Record<string, string>>;
   /**
-   * Whether the program gets a channel: a stream socket at file descriptor {@link CHANNEL_FD}, for lines of text in
-   * both directions. The program's standard input is always empty.
+   * Whether to open a channel to the program. The channel is a stream socket at file descriptor {@link CHANNEL_FD} that
+   * carries lines of text in both directions. The program's standard input is always empty.
    */
   readonly channel: boolean;
-  /** The working directory. Default: that of the daemon. */
+  /** The program's working directory. Defaults to the daemon's working directory. */
   readonly directory?: string | undefined;
-  /** Whether the program gets its user's HOME, USER and LOGNAME, and under a keeper the supplementary groups. */
+  /**
+   * Whether to set HOME, USER and LOGNAME for the program's user. Under a keeper, the program also receives the user's
+   * supplementary groups.
+   */
   readonly login?: boolean | undefined;
   /**
-   * Runs the program under a keeper: a small parent process from which no descendant escapes. Where there is a
-   * {@link Processes.keeperProblem}, only `lease` and `descriptor` apply, and only to the process group.
+   * Runs the program under a keeper, which is a small parent process that tracks all of the program's descendants. If
+   * {@link Processes.keeperProblem} reports a problem, only the options `lease` and `descriptor` apply, and they cover
+   * only the program's process group.
    */
   readonly keeper?: KeeperOptions | undefined;
 }
 
 export interface KeeperOptions {
-  /** Whether a process in another session becomes the leader if the leader exits with 0, as with a forking daemon. */
+  /**
+   * Whether to follow a program that forks into the background. If the leader exits with code 0, one of its processes
+   * in another session becomes the new leader.
+   */
   readonly followsDaemon?: boolean;
-  /** Whether the output goes to {@link ProcessListener.output}. By default it goes where the daemon's goes. */
+  /**
+   * Whether the program's output is passed to {@link ProcessListener.output}. By default, the program writes to the
+   * same destination as the daemon.
+   */
   readonly capturesOutput?: boolean;
-  /** The first lease. Without one, the program outlives this process. */
+  /** The program's initial lease. Without a lease, the program keeps running after this process has ended. */
   readonly lease?: ProcessLease | undefined;
-  /** A file descriptor of this process that stays open until the program has ended, such as that of a lock. */
+  /**
+   * A file descriptor of this process that is kept open until the program has ended, for example the descriptor of a
+   * locked file.
+   */
   readonly descriptor?: number | undefined;
 }
 
-/** A program with a lease is ended when the lease expires, or when the process that has granted it dies. */
+/**
+ * Limits how long a program may run. The program is terminated when the lease expires, or when the process that granted
+ * the lease dies.
+ */
 export interface ProcessLease {
-  /** Milliseconds from now, or Infinity. */
+  /** The time until the lease expires, in milliseconds from now. It may be Infinity. */
   readonly duration: number;
   /** The signal that asks the program to end. */
   readonly signal: string;
-  /** Milliseconds from that signal to SIGKILL. */
+  /** The time in milliseconds between sending `signal` and sending SIGKILL. */
   readonly grace: number;
-  /** Omits the signal after the death of this process, because the program ends itself when its channel closes. */
+  /**
+   * Set this if the program exits by itself when its channel closes. `signal` is then not sent when this process dies.
+   */
   readonly watchesChannel?: boolean;
 }
 
-/** Descriptor of the channel in the started program. */
+/** The file descriptor of the channel in the started program. */
 export const CHANNEL_FD = 3;
 /**
- * The maximum length of a line, and of the text that the program leaves unread, in UTF-16 code units. Beyond it the
- * channel is closed.
+ * The maximum length of a line on the channel, and of the text that the program has not read yet, in UTF-16 code units.
+ * If either exceeds this limit, the channel is closed.
  */
 export const CHANNEL_LIMIT = 2 * 1024 * 1024;
 
@@ -62,22 +80,27 @@ export const CHANNEL_LIMIT = 2 * 1024 * 1024;
 export type ProcessEnd =
   | { readonly kind: 'exit'; readonly code: number }
   | { readonly kind: 'signal'; readonly signal: string }
-  /** The program never ran. `reason` comes from the operating system. Releases up to 0.1.7 give only that. */
+  /**
+   * The program never ran. `reason` comes from the operating system. Releases up to 0.1.7 provide only `reason`,
+   * without `step` and `code`.
+   */
   | {
       readonly kind: 'not-started';
       readonly reason: string;
-      /** What has failed: the start of the keeper, the change of the user or of the directory, or the program's start. */
+      /**
+       * The step that failed: starting the keeper, changing the user, changing the directory, or starting the program.
+       */
       readonly step?: 'keeper' | 'setuid' | 'chdir' | 'spawn';
-      /** The system's error, such as `ENOENT`. */
+      /** The system's error code, such as `ENOENT`. */
       readonly code?: string | undefined;
     }
-  /** The daemon did not start the process itself, so it cannot know. */
+  /** The daemon cannot tell how the process ended, because it did not start the process itself. */
   | { readonly kind: 'unknown' };
 
-/** Identifies a process. The pid alone does not, because the system reuses it. */
+/** Identifies a process. The pid alone is not sufficient, because the operating system reuses pids. */
 export interface ProcessIdentity {
   readonly pid: number;
-  /** The start time, as the operating system reports it. Empty if it does not. */
+  /** The start time of the process, as the operating system reports it. Empty if the system does not report it. */
   readonly birth: string;
   /** Identifies the keeper, if there is one. Store it for {@link Processes.adopt}. */
   readonly keeper?: string | undefined;
@@ -91,44 +114,60 @@ export interface ProcessListener {
   ended(end: ProcessEnd): void;
   /** Called for each line that the program sends through the channel. `text` has no line break. */
   line?(text: string): void;
-  /** Under a keeper: called when the group's `pid`, which is 0 at first, is known or has changed. */
+  /**
+   * Called when the group's `pid`, which is initially 0, becomes known or changes. Applies only to programs that run
+   * under a keeper.
+   */
   identified?(): void;
-  /** Under a keeper: called when the last of the processes that have outlived the leader has ended. */
+  /**
+   * Called when all processes that outlived the leader have ended. Applies only to programs that run under a keeper.
+   */
   emptied?(): void;
   /**
-   * Called with the captured lines of standard output and standard error, within a rate limit.
-   * @param dropped the number of bytes before these lines that have exceeded the limit
+   * Called with the captured lines of standard output and standard error. The output is rate-limited.
+   * @param dropped the number of bytes that were dropped before these lines because they exceeded the rate limit
    */
   output?(lines: readonly string[], dropped: number): void;
 }
 
-/** A process group, or under a keeper all processes of a program. It exists until its last process has ended. */
+/**
+ * The process group of a program. Under a keeper, it includes all of the program's processes. It exists until its last
+ * process has ended.
+ */
 export interface ProcessGroup extends ProcessIdentity {
   /**
-   * Sends a signal such as `SIGTERM` to every process of the group. `undefined` sends none and only checks. Returns
-   * false if the group has no process left.
-   * @param workerDelay under a keeper, lets the program end its own workers: a child in a process group of its own gets
-   * the signal only when its ancestors have ended, or after so many milliseconds. Default 0. A job of a shell that
-   * traps the signal gets it at once. SIGHUP with Infinity is a reload, which only a running leader's group gets.
-   * @throws TypeError if this system has no such signal
+   * Sends a signal such as `SIGTERM` to every process in the group. Returns false if no process is left. Pass
+   * `undefined` to check for remaining processes without sending a signal.
+   * @param workerDelay gives a program that runs under a keeper time to stop its own workers. A descendant in a
+   * separate process group receives the signal only after its ancestors have ended, or after this many milliseconds.
+   * Defaults to 0. A job of a shell that traps the signal receives it immediately. SIGHUP with a delay of Infinity
+   * requests a reload, and is sent only to the leader's process group, if the leader is still running.
+   * @throws TypeError if the signal does not exist on this system
    */
   signal(name: string | undefined, workerDelay?: number): boolean;
   /** Sends a line through the channel. Does nothing if there is no channel. */
   say(line: string): void;
-  /** Replaces the lease, unless it has expired. `undefined` lets the program run without one. */
+  /**
+   * Replaces the program's lease, unless the lease has already expired. Pass `undefined` to let the program run without
+   * a lease.
+   */
   lease?(lease: ProcessLease | undefined): void;
-  /** Ends the keeper and the lease after the leader's end. The remaining processes continue. */
+  /** Ends the keeper and the lease once the leader has ended. The program's remaining processes keep running. */
   release?(): void;
 }
 
-/** Starts programs for engines. The programs outlive the daemon, unless the engine ends them. */
+/**
+ * Starts programs on behalf of engines. The programs keep running after the daemon has ended, unless the engine stops
+ * them.
+ */
 export interface Processes {
-  /** Says why keepers do not work on this system. Undefined if they do. */
+  /** Returns the reason why keepers do not work on this system, or undefined if they work. */
   keeperProblem?(): string | undefined;
-  /** Starts a program. Returns undefined if that fails, and `listener.ended` gets the reason. */
+  /** Starts a program. If the start fails, this method returns undefined, and `listener.ended` receives the reason. */
   start(program: ProgramToStart, listener: ProcessListener): ProcessGroup | undefined;
   /**
-   * Finds the group of a leader that an earlier run of the daemon started. Returns undefined if that process has ended.
+   * Takes over the process group of a program that an earlier run of the daemon started. Returns undefined if the
+   * group's leader has ended.
    */
   adopt(identity: ProcessIdentity, listener: Omit<ProcessListener, 'line'>): ProcessGroup | undefined;
 }

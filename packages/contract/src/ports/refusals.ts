@@ -2,25 +2,34 @@ import type { CsError } from '../diagnostics/cs-error.js';
 import type { Problem } from '../diagnostics/problems.js';
 import { token } from './token.js';
 
-/** A limit, as an operator reads of it: `what` says what was refused, and `hint` has the remedy. */
+/** Describes a limit to operators. `what` says what was refused, and `hint` gives the remedy. */
 export interface Limit extends Problem {
-  /** A constant of at most 32 characters of a-z, 0-9 and `_`. It is a label of the metric. */
+  /**
+   * A constant name of at most 32 characters from a-z, 0-9 and `_`. It appears as a label of the metric
+   * `coterie_refusals_total`.
+   */
   readonly name: string;
 }
 
-/** A limit for which an engine responds with an error. */
+/** A limit that an engine enforces by responding with an error. */
 export interface ResponseLimit extends Limit {
   readonly error: CsError;
-  /** The id of the response, if the error has other causes in other responses. */
+  /**
+   * The id of the response to which the limit applies. Set it if the same error has other causes in other responses.
+   */
   readonly response?: number;
 }
 
-/** Shows operators what a plugin refuses for its limits. The node stays ready. */
+/**
+ * Tells operators when a plugin refuses work because a limit has been reached. Refusals do not affect the node's
+ * readiness.
+ */
 export interface Refusals {
   /**
-   * Counts a refusal in `coterie_refusals_total`. Logs a warning, at most once a minute for each limit, which `coterie
-   * status` shows until five minutes after the last refusal. It is cheap enough for every request.
-   * @param count default 1
+   * Counts a refusal in the metric `coterie_refusals_total`, and logs a warning at most once a minute for each limit.
+   * `coterie status` shows the warning until five minutes after the last refusal. The method is cheap enough to call
+   * for every request.
+   * @param count the number of refusals, 1 by default
    */
   report(limit: Limit, count?: number): void;
 }

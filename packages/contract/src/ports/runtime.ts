@@ -2,9 +2,12 @@ import { token } from './token.js';
 
 /** Monotonic time and wall-clock time. */
 export interface Clock {
-  /** Monotonic milliseconds since an arbitrary origin, with fractions. The value never decreases. */
+  /**
+   * Returns the monotonic time in milliseconds, including fractions, since an arbitrary origin. The value never
+   * decreases.
+   */
   now(): number;
-  /** Milliseconds since the Unix epoch. It may jump. */
+  /** Returns the wall-clock time in milliseconds since the Unix epoch. The value may jump forwards or backwards. */
   wall(): number;
 }
 export const Clock = token<Clock>('Clock');
@@ -23,9 +26,9 @@ export interface Timers {
 }
 export const Timers = token<Timers>('Timers');
 
-/** The only source of random numbers. The simulator gives it a seed. */
+/** The source of random numbers. Use no other source, so that the simulator can make a run reproducible with a seed. */
 export interface Random {
-  /** A random integer from 0 to `bound - 1`. */
+  /** Returns a random integer from 0 to `bound - 1`. */
   below(bound: number): number;
 }
 export const Random = token<Random>('Random');
@@ -33,7 +36,10 @@ export const Random = token<Random>('Random');
 export interface Logger {
   error(message: string, fields?: Record<string, unknown>): void;
   warn(message: string, fields?: Record<string, unknown>): void;
-  /** For starts, stops, membership and quorum. Only a daemon's log has this level. */
+  /**
+   * Logs a significant event, such as a start, a stop, or a change of membership or quorum. Only a daemon's logger has
+   * this level.
+   */
   notice?(message: string, fields?: Record<string, unknown>): void;
   info(message: string, fields?: Record<string, unknown>): void;
   debug(message: string, fields?: Record<string, unknown>): void;
@@ -43,23 +49,26 @@ export interface Logger {
 }
 export const Logger = token<Logger>('Logger');
 
-/** Logs at the level `notice`, or else at `info`. */
+/** Logs at the level `notice` if the logger has that level, and otherwise at `info`. */
 export function logNotice(log: Logger, ...line: Parameters<Logger['info']>): void {
   (log.notice ?? log.info).apply(log, line);
 }
 
-/** A number that the engine counts up. The executive shows it in the database. */
+/** A counter that an engine increments. The executive publishes its value in the database. */
 export interface Counter {
   value: number;
 }
 
 export interface Counters {
-  /** Returns the engine's counter with this name, the same object each time. */
+  /** Returns the engine's counter with this name. Each call with the same name returns the same object. */
   counter(name: string): Counter;
 }
 export const Counters = token<Counters>('Counters');
 
-/** A logger that passes errors, warnings and information to `write`, and has no debug or trace level. */
+/**
+ * Creates a logger that passes messages of the levels `error`, `warn` and `info` to `write`, and discards `debug` and
+ * `trace` messages.
+ */
 export function loggerOf(
   write: (level: 'error' | 'warn' | 'info', message: string, fields?: Record<string, unknown>) => void,
 ): Logger {

@@ -2,8 +2,8 @@ import type { Codec } from '../codec/codec.js';
 import { token } from './token.js';
 
 /**
- * Advanced: lets the sender of each message decide about safe delivery, as cpg does. Most engines need `Stability`
- * instead. An engine that wants safe delivery for all messages of a kind says so in `@Delivery`.
+ * An advanced port that lets the sender choose safe delivery for each message, as cpg does. Most engines should use
+ * `Stability` instead. To request safe delivery for all messages of one kind, use the options of `@Delivery`.
  */
 export interface SafeDelivery {
   /** Like `Cluster.multicast`, but marks the message for safe delivery. */
@@ -11,9 +11,9 @@ export interface SafeDelivery {
   /** Whether the message being delivered was marked for safe delivery. Read it in a delivery handler. */
   readonly wanted: boolean;
   /**
-   * Calls `listener` with true when every member has the message being delivered. If the ring changes before that is
-   * known, calls it with false, after the engine's `onView` and before its synchronisation. Members that stay together
-   * get the same value. Call it in a delivery handler.
+   * Calls `listener` with true once every member has received the message that is being delivered. If the ring changes
+   * before that is known, the listener is called with false, after the engine's `onView` and before its
+   * synchronisation. Members that stay together receive the same value. Call this method in a delivery handler.
    */
   settled(listener: (stable: boolean) => void): void;
 }

@@ -7,20 +7,22 @@ import type { DatabaseValue } from './database.js';
 import { token } from './token.js';
 
 /**
- * The keys below `cluster.`, which confdb keeps the same on all nodes. Follow them with `Database.track`. A change
- * rejects with a `ServiceError`. TRY_AGAIN: the node has no quorum, and nothing has changed. TIMEOUT: the change may or
- * may not last.
+ * The cluster map: the database keys that begin with `cluster.`, which the confdb engine keeps the same on all nodes.
+ * Use `Database.track` to watch them.
+ *
+ * If a change fails, its promise rejects with a `ServiceError`. TRY_AGAIN means that the node has no quorum and nothing
+ * has changed. TIMEOUT means that the change may or may not persist.
  */
 export interface ClusterMap {
-  /** Reads this node's copy. */
+  /** Returns the value of a key from this node's copy of the map. */
   get(key: string): DatabaseValue | undefined;
-  /** Resolves when every member of the ring has the change. */
+  /** Sets a key. Resolves when every ring member has received the change. */
   set(key: string, value: DatabaseValue): Promise<void>;
-  /** Resolves with whether the key has existed. */
+  /** Deletes a key. Resolves with whether the key existed. */
   delete(key: string): Promise<boolean>;
   /**
-   * Changes a key only if it has the expected value, and resolves with whether it had. Undefined stands for a missing
-   * key.
+   * Changes a key only if its current value equals `expected`, and resolves with whether it did. In both `expected` and
+   * `value`, undefined represents a missing key.
    */
   exchange(
     key: string,
@@ -30,51 +32,68 @@ export interface ClusterMap {
 }
 export const ClusterMap = token<ClusterMap>('@coterie/ClusterMap', '@coterie/engine-confdb');
 
-/** A member of a process group. A plugin has the pid 0. */
+/** A member of a process group. If the member is a plugin, its `pid` is 0. */
 export interface GroupProcess {
   readonly nodeId: NodeId;
   readonly pid: number;
 }
 
 export interface GroupListener {
-  /** Gets each message, also the own ones, in the same order as all members. */
+  /**
+   * Called for each message, including this member's own messages. All members of the group receive the messages in the
+   * same order.
+   */
   message?(data: Uint8Array, from: GroupProcess): void;
-  /** Gets the members after each change, at the same place in that order. */
+  /**
+   * Called with the group's members after each membership change. All members see the change at the same point in the
+   * order of messages.
+   */
   members?(members: readonly GroupProcess[]): void;
-  /** The node has ended the membership, because cpg or the node stops. */
+  /** Called when the node has ended the membership, because the cpg engine or the node is stopping. */
   ended?(reason: Error): void;
 }
 
 export interface ProcessGroupMember {
-  /** @throws CoterieError after the end, for more than 1,047,552 bytes, and while 16 MiB wait to be sent */
+  /**
+   * Sends a message to the group.
+   * @throws CoterieError if the membership has ended, if the message is larger than 1,047,552 bytes, or if 16 MiB are
+   * already waiting to be sent
+   */
   send(data: Uint8Array): void;
-  /** Leaves after the messages that were sent. */
+  /** Leaves the group. The leave takes effect after the messages that this member has already sent. */
   leave(): void;
 }
 
-/** The process groups of cpg, which plugins share with programs. */
+/** Gives plugins access to the process groups of the cpg engine. Plugins and programs can join the same groups. */
 export interface ProcessGroups {
   /**
-   * Joins a group as soon as the node is in a ring. The membership ends with the user's `Owner`.
-   * @throws ServiceError EXIST if a plugin of this node is in that group already
+   * Joins a group as soon as the node is in a ring. The membership ends when the caller's `Owner` ends.
+   * @throws ServiceError EXIST if a plugin of this node is already a member of the group
    */
   join(group: string, listener: GroupListener): Promise<ProcessGroupMember>;
 }
 export const ProcessGroups = token<ProcessGroups>('@coterie/ProcessGroups', '@coterie/engine-cpg');
 
 export interface HeldLock {
-  /** The fencing token. Each later holder has a higher one. It grows when the ring changes, so read it at each use. */
+  /**
+   * The fencing token. Every later holder of the lock receives a higher token. The token also increases when the ring
+   * changes, so read it each time you use it.
+   */
   readonly fence: bigint;
-  /** Aborts if the lock is lost, as it is with the quorum, and when its `Owner` ends. The work has to stop then. */
+  /**
+   * Aborts when the lock is lost, for example because the node has lost quorum, or when the holder's `Owner` ends. The
+   * work must then stop.
+   */
   readonly signal: AbortSignal;
 }
 
-/** The locks of the cluster, which plugins share with programs. */
+/** Gives plugins access to the cluster's locks. Plugins and programs compete for the same locks. */
 export interface Locks {
   /**
-   * Waits for a lock, runs `work`, and releases the lock when that has ended. It waits also while the node has no
-   * quorum. Once the user's `Owner` ends, it gets no more locks, and only `signal` settles a request that waits.
-   * @param options `signal` ends the waiting. The default `mode` is `exclusive`.
+   * Waits for a lock, runs `work`, and releases the lock when `work` has finished. The request also waits while the
+   * node has no quorum. Once the caller's `Owner` ends, no more locks are granted to it, and a waiting request settles
+   * only if `signal` aborts.
+   * @param options `signal` cancels the wait. `mode` defaults to `exclusive`.
    */
   request<T>(
     name: string,

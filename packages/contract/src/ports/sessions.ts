@@ -5,8 +5,8 @@ import type { Client } from './clients.js';
 import { token } from './token.js';
 
 /**
- * Identifies a program's connection on all members. `life` is the engine's incarnation: it differs with each start,
- * because a restarted node reuses client ids for other programs.
+ * Identifies a program's connection on all ring members. `life` identifies the run of the engine, and differs after
+ * each start. It is necessary because a restarted node reuses client ids for other programs.
  */
 export const Session = struct({ node: u32, life: u32, client: u32 });
 export type Session = Infer<typeof Session>;
@@ -16,18 +16,22 @@ export function sameSession(a: Session, b: Session): boolean {
 }
 
 /**
- * Tracks ownership, for engines whose programs own something on all members. A session begins with {@link of}. It ends
- * when the program disconnects, or when its node leaves the ring or was partitioned from the members whose state wins.
- * In the last two cases the executive closes the connection. Only for service numbers from 64 on.
+ * Tracks sessions, for engines whose replicated state records what each connected program owns. The port requires a
+ * service number of 64 or higher.
+ *
+ * A session begins with a call to {@link of}. It ends when the program disconnects, when the program's node leaves the
+ * ring, or when that node was partitioned from the members whose state wins. In the last two cases, the executive
+ * closes the program's connection.
  */
 export interface Sessions {
-  /** The session of a program of this node. */
+  /** Returns the session of a program that is connected to this node. */
   of(client: Client): Session;
-  /** The program with this session, if it is connected to this node. */
+  /** Returns the client that belongs to this session, or undefined if it is not connected to this node. */
   client(session: Session): Client | undefined;
   /**
-   * Calls `listener` on every member, at the same point in the total order, when sessions have ended: those for which
-   * `ended` returns true. If only one has ended, `only` names it, which saves a search: see `BySession`.
+   * Calls `listener` when sessions have ended. The call occurs on every member at the same point in the total order.
+   * The function `ended` returns true for each session that has ended. If exactly one session has ended, `only`
+   * identifies it, so that the engine need not search its state. See `BySession`.
    */
   onEnd(listener: (ended: (session: Session) => boolean, only?: Session) => void): void;
 }

@@ -1,6 +1,6 @@
 /**
- * A block of packet memory with a reference count. To keep a packet after the call that delivered it, retain its slab,
- * and release it when you are done. At a count of zero the block is reused.
+ * A reference-counted block of packet memory. To keep a packet after the call that delivered it has returned, retain
+ * its slab, and release the slab when you have finished. The block is reused when its count reaches zero.
  */
 export class Slab {
   readonly bytes: Uint8Array;
@@ -24,13 +24,13 @@ export class Slab {
   }
 }
 
-/** A pool of slabs of one size. A slab taken from it has one reference. */
+/** A pool of slabs of equal size. A slab that is taken from the pool starts with a reference count of one. */
 export class SlabPool {
   private readonly free: Slab[] = [];
 
   /**
    * @param size the size of each slab in bytes
-   * @param keep the number of free slabs that stay in memory
+   * @param keep the maximum number of free slabs that the pool keeps for reuse
    */
   constructor(
     readonly size: number,

@@ -1,5 +1,8 @@
 import { token } from './token.js';
 
-/** Runs `work`, and returns false if it was terminated after `timeoutMs` of real time. A termination runs no `finally`. */
+/**
+ * Runs `work`, and terminates it if it takes more than `timeoutMs` of real time. Returns false if `work` was
+ * terminated. Termination does not run `finally` blocks.
+ */
 export type Terminator = (work: () => void, timeoutMs: number) => boolean;
 export const Terminator = token<Terminator | undefined>('Terminator');

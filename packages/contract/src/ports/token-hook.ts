@@ -1,12 +1,14 @@
 import type { Outbox } from './outbox.js';
 
 /**
- * The `Outbox` that the executive offers. Engines do not use the addition: `defineEngine` runs transactions with it.
+ * The `Outbox` that the executive provides, with an additional method that `defineEngine` uses to run transactions.
+ * Engines do not call that method themselves.
  */
 export interface TokenOutbox extends Outbox {
   /**
-   * Asks for the token, and calls `listener` once when it arrives, before this node sends. The ring waits for the
-   * listener. A second call replaces it. Executives of earlier releases lack this method.
+   * Requests the token, and calls `listener` once when the token arrives, before this node sends its messages. The ring
+   * waits until the listener returns. A second call replaces the pending listener. Executives of earlier releases lack
+   * this method.
    */
   atToken?(listener: () => void): void;
 }

@@ -2,12 +2,15 @@ declare const provides: unique symbol;
 declare const collects: unique symbol;
 
 /**
- * Names an object that the executive can inject. A token is a registered symbol: a second copy of the SDK in a
- * plugin's own node_modules has the same token.
+ * Identifies an object that the executive can inject. A token is a registered symbol, so a second copy of the SDK in a
+ * plugin's own node_modules uses the same tokens.
  */
 export type Token<T> = symbol & { readonly [provides]?: T };
 
-/** A token with any number of providers. Whoever injects it gets all their objects, in the order of the plugins. */
+/**
+ * A token that can have any number of providers. Injecting it yields an array of all their objects, in the order of the
+ * plugins.
+ */
 export type ExtensionPoint<T> = Token<readonly T[]> & { readonly [collects]: true };
 
 const PREFIX = '@coterie/sdk/';
@@ -20,9 +23,10 @@ const PROVIDERS = Symbol.for('@coterie/sdk/usualProviders@1');
 const usualProviders = ((globalThis as { [PROVIDERS]?: Map<symbol, string> })[PROVIDERS] ??= new Map());
 
 /**
- * Returns the token for `name`. Equal names give the same token in all plugins, so begin yours with the name of its
- * package.
- * @param providedBy the package that usually provides it, which the error names if nothing does
+ * Returns the token for `name`. The same name yields the same token in all plugins, so begin the name with the name of
+ * your package.
+ * @param providedBy the package that usually provides the token. If nothing provides the token, the error message names
+ * this package.
  */
 export function token<T>(name: string, providedBy?: string): Token<T> {
   const made = Symbol.for(PREFIX + name + SUFFIX);
@@ -36,7 +40,7 @@ export function extensionPoint<T>(name: string): ExtensionPoint<T> {
 }
 
 export interface TokenDescription {
-  /** As it was given to {@link token} or {@link extensionPoint}. */
+  /** The name that was passed to {@link token} or {@link extensionPoint}. */
   readonly name: string;
   readonly isExtensionPoint: boolean;
   readonly providedBy: string | undefined;

@@ -5,9 +5,11 @@ import type { Slab } from './slab.js';
 import { token } from './token.js';
 
 /**
- * Packets that arrived together: packet i has `lengths[i]` bytes at `offsets[i]` of `slab`. The object and its arrays
- * belong to the transport and are valid during the call only. The memory of the packets stays as it is while anything
- * retains the slab: the transport writes there again only after the slab has come back to its pool.
+ * A batch of packets that arrived together. Packet `i` occupies `lengths[i]` bytes at `offsets[i]` in `slab`.
+ *
+ * The batch object and its arrays belong to the transport, and are valid only during the call. The bytes of the packets
+ * stay unchanged for as long as the slab is retained, because the transport reuses the memory only after the slab has
+ * returned to its pool.
  */
 export interface PacketBatch {
   readonly slab: Slab;
@@ -15,8 +17,8 @@ export interface PacketBatch {
   readonly offsets: Uint32Array;
   readonly lengths: Uint32Array;
   /**
-   * `senders[i]` is the node whose nodelist address packet i came from, or 0 if that is unknown or several nodes share
-   * the address. Absent if the transport does not know any sender.
+   * `senders[i]` is the id of the node whose address in the nodelist matches the source of packet `i`. It is 0 if the
+   * source is unknown or several nodes share the address. Absent if the transport cannot identify any sender.
    */
   readonly senders?: Uint32Array;
 }
@@ -34,16 +36,22 @@ export interface TransportEvents {
 /** A node of the nodelist. */
 export interface Member {
   readonly nodeId: NodeId;
-  /** IP address or host name (`ring0_addr`). */
+  /** The node's IP address or host name (`ring0_addr`). */
   readonly address: string;
-  /** The node's own port (`ring0_port`), for several nodes on one address. 0 means the transport's port. */
+  /**
+   * The node's own port (`ring0_port`), which lets several nodes share one address. 0 means that the node uses the
+   * transport's port.
+   */
   readonly port: number;
   /**
-   * The node's address on each link, in order of link number. `address` and `port` are those of the first. Absent if
-   * there is only link 0.
+   * The node's address on each link, in order of link number. `address` and `port` repeat the values of the first link.
+   * Absent if there is only link 0.
    */
   readonly links?: readonly MemberLink[];
-  /** Whether the node is in this node's ring. If so, the addresses in use work, whatever its names resolve to now. */
+  /**
+   * Whether the node is a member of this node's ring. If so, the addresses in use are known to work, even if the node's
+   * host names now resolve to other addresses.
+   */
   readonly connected?: boolean;
 }
 
@@ -52,7 +60,7 @@ export interface MemberLink {
   /** The link number, 0 to 7. */
   readonly link: number;
   readonly address: string;
-  /** The member's own port. 0 means the link's port. */
+  /** The member's own port. 0 means that the member uses the link's port. */
   readonly port: number;
 }
 
@@ -64,7 +72,7 @@ export interface LinkStatus {
   readonly reason: string | undefined;
   /** The machine-readable form of `reason`, if one of the codes fits. */
   readonly code?: LinkDownReason | undefined;
-  /** The connections to the other members, if the transport sets them up one by one. */
+  /** The status of the connection to each other member, if the transport maintains a separate connection to each. */
   readonly peers?: readonly PeerStatus[];
 }
 
@@ -75,44 +83,47 @@ export interface PeerStatus {
   /** Why the connection is down. Undefined if it is up. */
   readonly reason: string | undefined;
   /**
-   * The machine-readable form of `reason`, if one of the codes fits. `coterie status` and `coterie why` branch on it.
+   * The machine-readable form of `reason`, if one of the codes applies. `coterie status` and `coterie why` base their
+   * explanations on it.
    */
   readonly code?: LinkDownReason | undefined;
   /**
-   * The share of recent pings that were lost, from 0 to 1. Absent if there is no sustained loss, or it is not measured.
+   * The fraction of recent pings that were lost, from 0 to 1. Absent if there is no sustained loss, or if the transport
+   * does not measure loss.
    */
   readonly loss?: number;
-  /** Whether packet loss may be the reason why `mtu` is not larger. */
+  /** Whether `mtu` may be too low because packets were lost. */
   readonly mtuUncertain?: boolean;
-  /** The shortest round trip of the last seconds, in milliseconds. Absent if unknown. */
+  /** The shortest round-trip time of the last few seconds, in milliseconds. Absent if unknown. */
   readonly minLatency?: number;
-  /** The mean round trip in milliseconds. Absent if the transport does not measure it, or does not know it yet. */
+  /** The mean round-trip time in milliseconds. Absent if the transport does not measure it, or does not know it yet. */
   readonly latency?: number;
-  /** The payload bytes that fit into a packet on this connection. Absent if unknown. */
+  /** The number of payload bytes that fit into one packet on this connection. Absent if unknown. */
   readonly mtu?: number;
   /**
-   * Running totals of the pings sent to the peer, answered by it (however late), and received from it. Absent if the
-   * transport does not ping.
+   * Running totals of the pings that were sent to the peer, that the peer answered (however late), and that were
+   * received from the peer. Absent if the transport does not send pings.
    */
   readonly pings?: { readonly sent: number; readonly answered: number; readonly received: number };
 }
 
-/** The present state of this node's links. */
+/** Reports the current state of this node's links. */
 export interface Links {
   status(): readonly LinkStatus[];
-  /** See {@link Transport.addressOf}. */
+  /** Returns the IP address in use for a node on a link. See {@link Transport.addressOf}. */
   addressOf?(node: NodeId, link: number): string | undefined;
 }
 export const Links = token<Links>('Links');
 
 /**
- * A change of the key or the cipher, which all members make step by step together. A reload brings the new key: from
- * then on a node understands packets under both keys. The engine `cfg` leads the members through the other steps.
+ * The steps with which all members change the key or the cipher together. First, a reload supplies the new key, after
+ * which a node accepts packets that are encrypted with either key. The `cfg` engine then leads the members through the
+ * remaining steps.
  */
 export interface KeyChange {
   /** Whether a reload has configured a key or cipher other than the one in use. */
   readonly pending: boolean;
-  /** Encrypts what this node sends with the new key from now on. */
+  /** Starts encrypting this node's outgoing packets with the new key. */
   use(): void;
   /** Wipes the old key and refuses packets encrypted with it. Called once all members send with the new key. */
   finish(): void;
@@ -120,17 +131,22 @@ export interface KeyChange {
 export const KeyChange = token<KeyChange>('KeyChange');
 
 /**
- * Carries packets between the nodes, best effort: it may lose, duplicate and reorder packets, but never change or
- * truncate one. Packets queue until {@link flush}, which passes all of them to the network in the order in which they
- * were queued. The transport copies a queued packet, or retains its slab until it has left.
+ * Carries packets between the nodes on a best-effort basis. A transport may lose, duplicate and reorder packets, but
+ * must never change or truncate a packet.
+ *
+ * Packets are queued until {@link flush} passes them all to the network, in the order in which they were queued. The
+ * transport must either copy a queued packet or retain its slab until the packet has been sent.
  */
 export interface Transport {
   /**
-   * Opens the sockets. Rejects with a coded error if the configuration cannot work: the port is taken. If this node's
-   * address or name is not there yet, it resolves with the link down, and the transport keeps trying.
+   * Opens the sockets. If the configuration cannot work, for example because the port is in use, the promise rejects
+   * with an error that has a code. If this node's address or host name is not available yet, the promise resolves with
+   * the link down, and the transport keeps trying.
    */
   open(events: TransportEvents): Promise<void>;
-  /** Queues a packet for every other member. This node may get a copy too, but needs none. */
+  /**
+   * Queues a packet for every other member. The transport may also deliver a copy to this node, but does not have to.
+   */
   broadcast(slab: Slab, offset: number, length: number): void;
   /**
    * Queues a packet for one member, which may be this node. Returns false, and queues nothing, if the member has no
@@ -139,71 +155,88 @@ export interface Transport {
   unicast(member: NodeId, slab: Slab, offset: number, length: number): boolean;
   flush(): void;
   /**
-   * Passes the packets that have arrived so far to `received`, before this returns. The ring calls it at each token,
-   * because messages that were sent before the token must not count as lost (totemsrp drains the multicast sockets
-   * there). Does nothing in a transport whose tokens cannot overtake messages, or that cannot read synchronously.
+   * Synchronously passes all packets that have arrived so far to `received`. The ring calls this method whenever the
+   * token arrives, so that messages that were sent before the token are not considered lost. corosync's totemsrp drains
+   * its multicast sockets at the same point.
+   *
+   * The method does nothing if the transport's tokens cannot overtake messages, or if the transport cannot read
+   * synchronously.
    */
   drain(): void;
   /**
-   * Sets the packet to broadcast if this process dies before {@link close}, or undefined for none. On receiving it the
-   * others drop this node at once. So it must never be sent while the process lives, however long that is paused, nor
-   * after a packet of the node's next daemon. Without this method the others wait for their timeouts.
+   * Sets the packet that the transport must broadcast if this process dies before {@link close} is called. Pass
+   * undefined to send no packet.
+   *
+   * The other members drop this node immediately when they receive the packet. It must therefore never be sent while
+   * the process is alive, however long the process is paused, or after the node's next daemon has sent a packet. If the
+   * transport lacks this method, the other members wait for their timeouts.
    */
   prepareGoodbye?(packet: Uint8Array | undefined): void;
-  /** Sets the nodes of the nodelist, this one included. The sockets of nodes that have not changed stay open. */
+  /** Sets the nodes of the nodelist, including this node. The sockets for unchanged nodes stay open. */
   setMembers(members: readonly Member[]): void;
   /**
-   * Applies a reload, after {@link setMembers}, or a new token timeout. It may be called before {@link open}. A
-   * transport without this method keeps its settings until the daemon is started again.
+   * Applies new settings after a reload, or after the token timeout has changed. During a reload, it is called after
+   * {@link setMembers}. It may be called before {@link open}. A transport without this method keeps its settings until
+   * the daemon is restarted.
    */
   reconfigure?(context: TransportContext): void;
   /** The steps of a key change. Absent if the transport does not encrypt. */
   readonly keyChange?: KeyChange;
   links(): readonly LinkStatus[];
   /**
-   * The IP address in use for a node on a link, for this node too. Returns undefined if its name is not resolved yet.
-   * Without this method, tools get no address for a node that is listed by name.
+   * Returns the IP address in use for a node on a link. The node may be this node. Returns undefined if the node's host
+   * name has not been resolved yet. Without this method, tools cannot show an address for a node that is listed by host
+   * name.
    */
   addressOf?(node: NodeId, link: number): string | undefined;
-  /** Dropped packets by reason, and the traffic, by name. */
+  /** Returns the transport's counters by name. They count the traffic, and the dropped packets for each reason. */
   counters(): ReadonlyMap<string, number>;
-  /** Further values for the database, by their keys without `stats.`. The executive asks up to once a second. */
+  /**
+   * Returns additional statistics for the database, keyed by their database keys without the prefix `stats.`. The
+   * executive calls this method at most once a second.
+   */
   statistics?(): ReadonlyMap<string, DatabaseValue>;
   /** Resets {@link statistics} to zero. Called when a program sets `stats.clear.knet`. */
   clearStatistics?(): void;
   /**
-   * Sends what has been flushed, which ends with this node's leave message, and releases all sockets, timers and slabs.
-   * The executive waits two seconds for it.
+   * Sends the packets that have been flushed, the last of which is this node's leave message, and then releases all
+   * sockets, timers and slabs. The executive waits at most two seconds for the promise.
    */
   close(): Promise<void>;
 }
 
-/** The class of a transport, with `@inject` at all of its constructor parameters. */
+/** The class of a transport. All of its constructor parameters must be decorated with `@inject`. */
 export interface TransportClass {
   new (...args: never[]): Transport;
   /**
-   * Returns the size in bytes of the largest datagram that this node can send and receive. The executive asks before it
-   * makes the transport, if the file has `netmtu: auto`; the `netmtu` of the context has no meaning then. Without this
-   * method it takes the default.
-   * @throws CoterieError if the size cannot be found
+   * Returns the size in bytes of the largest datagram that this node can send and receive. If corosync.conf sets
+   * `netmtu: auto`, the executive calls this method before it constructs the transport, and the `netmtu` in `context`
+   * is meaningless. If the class lacks this method, the executive uses the default size.
+   * @throws CoterieError if the size cannot be determined
    */
   largestDatagram?(context: TransportContext): Promise<number>;
 }
 
-/** Describes to a transport the node that it serves. */
+/** The configuration that a transport receives about the node on which it runs. */
 export interface TransportContext {
   readonly nodeId: NodeId;
   readonly members: readonly Member[];
-  /** `totem.transport`: the name by which the file has chosen the transport. */
+  /** The name by which `totem.transport` has selected the transport. */
   readonly name: string;
-  /** The checked section `totem` with `interface`. The keys are those of the file. */
+  /**
+   * The validated settings of the section `totem`, including its subsection `interface`. They correspond to the keys in
+   * corosync.conf.
+   */
   readonly totem: TotemTransportSettings;
   /**
-   * The shared key, if the file asks for encryption or authentication. It belongs to the transport, which wipes it in
-   * the end and never shows it.
+   * The shared key, if the configuration enables encryption or authentication. The transport owns this buffer. It must
+   * wipe the key when it no longer needs it, and must never reveal it.
    */
   readonly key?: Uint8Array;
-  /** A second key, which the transport uses only to decrypt. A member has one while rollouts rotate its key. */
+  /**
+   * A second key, which the transport uses only for decryption. A member has a second key while a series of rollouts
+   * rotates the cluster's key.
+   */
   readonly secondaryKey?: Uint8Array;
 }
 export const TransportContext = token<TransportContext>('TransportContext');
@@ -215,11 +248,17 @@ export interface TotemTransportSettings {
   readonly netmtu: number;
   /** The DSCP value of the packets (`ip_dscp`). If 0 or undefined, the transport chooses. */
   readonly ipDscp?: number;
-  /** Milliseconds from the death of the process until its leave message is sent (`goodbye_delay`). Default 0. */
+  /**
+   * The delay in milliseconds between the death of the process and the sending of its leave message (`goodbye_delay`).
+   * Defaults to 0.
+   */
   readonly goodbyeDelay?: number;
-  /** Whether `quarantine` is on. A transport with several links should then avoid one that loses packets. */
+  /**
+   * Whether the setting `quarantine` is on. If so, a transport with several links should avoid a link that loses
+   * packets.
+   */
   readonly quarantine?: boolean;
-  /** Messages that all members together may send in one rotation of the token (`window_size`). */
+  /** The number of messages that all members together may send in one rotation of the token (`window_size`). */
   readonly windowSize: number;
   readonly blockUnlistedIps: boolean;
   /** Milliseconds between two checks of the interface (`downcheck`). */
@@ -233,33 +272,41 @@ export interface TotemTransportSettings {
   };
   /** The cipher and hash. Absent if the manifest does not declare `encryption`. */
   readonly encryption?: Encryption;
-  /** The transport's own settings. Absent if the manifest declares no keys, no encryption and only one link. */
+  /**
+   * The values of the settings that the transport declares in its manifest. Absent if the manifest declares no
+   * settings, no encryption and only one link.
+   */
   readonly declared?: DeclaredSettings;
-  /** @deprecated Use `declared` and `encryption`. Only a transport with corosync's `knet_` keys has this. */
+  /**
+   * @deprecated Use `declared` and `encryption` instead. This property is present only for a transport that declares
+   * corosync's `knet_` settings.
+   */
   readonly knet?: KnetSettings;
 }
 
-/** `crypto_cipher` and `crypto_hash`, or what `secauth` means. */
+/** The cipher and the hash that `crypto_cipher` and `crypto_hash` select, or that `secauth` implies. */
 export interface Encryption {
   readonly cipher: 'none' | 'aes128' | 'aes192' | 'aes256';
   readonly hash: 'none' | 'md5' | 'sha1' | 'sha256' | 'sha384' | 'sha512';
 }
 
-/** The values of the keys that a transport declares in its manifest, checked and with their defaults. */
+/** The values of the settings that a transport declares in its manifest, validated and with defaults filled in. */
 export interface DeclaredSettings {
   /**
-   * A member adds two booleans. `compares_cluster_names`: refuse nodes with another cluster name. `learns_members`, true
-   * only with the capability `learnsMembers`: connect to each node that has the key, even if it is not listed.
+   * The transport's own settings in the section `totem`. A member adds two boolean settings:
+   * - `compares_cluster_names`: the transport should refuse nodes that have a different cluster name.
+   * - `learns_members`: the transport should connect to every node that has the key, even if the node is not listed.
+   *   This setting can be true only if the transport has the capability `learnsMembers`.
    */
   readonly totem: Readonly<Record<string, unknown>>;
-  /** The links that the nodes have, in order of their numbers. */
+  /** The configured links, in order of link number. */
   readonly links: readonly {
     readonly link: number;
-    /** `mcastport`. */
+    /** The link's port (`mcastport`). */
     readonly port: number;
     readonly interface: Readonly<Record<string, unknown>>;
   }[];
-  /** The token timeout in force, in milliseconds, for timers that depend on it. */
+  /** The current token timeout in milliseconds, for timers that depend on it. */
   readonly token: number;
 }
 
@@ -267,43 +314,53 @@ export interface DeclaredSettings {
 export interface KnetSettings extends Encryption {
   readonly linkMode: 'passive' | 'active' | 'rr';
   /**
-   * Whether this node sends its cluster name, and refuses links to nodes that send another. corosync does not compare
-   * the names, so only members without a daemon do.
+   * Whether this node sends its cluster name, and refuses links to nodes that send a different name. corosync does not
+   * compare cluster names, so only members that run without a daemon enable this.
    */
   readonly comparesClusterNames?: boolean;
   /**
-   * Whether this node, if it has a key, connects to nodes that the nodelist lacks or has at another address, and waits
-   * while an older process has its own id. Only for members without a daemon, whose voters are agreed state.
+   * Whether this node connects to nodes that are missing from the nodelist or are listed with another address, provided
+   * that it has a key. The node then also waits while an older process is using its node id. This applies only to
+   * members that run without a daemon, because their set of voters is part of the agreed state.
    */
   readonly learnsMembers?: boolean;
-  /** Whether frames on a link that loses packets also take the next link. corosync waits until the link is down. */
+  /**
+   * Whether frames that are sent over a lossy link are also sent over the next link. corosync, by contrast, waits until
+   * the link is down.
+   */
   readonly avoidsLoss?: boolean;
   /** The links, in order of link number. */
   readonly links: readonly KnetLinkSettings[];
   /** `knet_mtu`: the size of a packet in bytes, including its IP header. 0 means path MTU discovery. */
   readonly mtu: number;
-  /** `knet_pmtud_interval`. */
+  /**
+   * The interval between two runs of path MTU discovery, in milliseconds. It is derived from `knet_pmtud_interval`,
+   * which is in seconds.
+   */
   readonly mtuInterval: number;
   readonly compression: {
     readonly model: 'none' | 'zlib';
-    /** Frames with fewer bytes are not compressed. */
+    /** The minimum size in bytes at which a frame is compressed. */
     readonly threshold: number;
     readonly level: number;
   };
 }
 
 export interface KnetLinkSettings {
-  /** `linknumber`, 0 to 7. */
+  /** The link number (`linknumber`), from 0 to 7. */
   readonly link: number;
-  /** `mcastport`, which the members use too. */
+  /** The link's port (`mcastport`), which the other members use too. */
   readonly port: number;
-  /** The link with the highest priority is used. */
+  /** The link's priority. The link with the highest priority is used. */
   readonly priority: number;
   readonly pingInterval: number;
-  /** Replaces {@link pingInterval} while the link is healthy and is the only one that reaches the member. */
+  /**
+   * The ping interval that replaces {@link pingInterval} while the link is healthy and is the only link that reaches
+   * the member.
+   */
   readonly solePingInterval?: number;
   readonly pingTimeout: number;
-  /** Number of measurements in the mean latency. */
+  /** The number of measurements over which the mean latency is calculated. */
   readonly pingPrecision: number;
   readonly pongCount: number;
 }

@@ -3,13 +3,13 @@ import { token } from './token.js';
 
 /** The votes of the cluster, as this node counts them. */
 export interface VoteCount {
-  /** All votes that this node expects. */
+  /** The total number of votes that this node expects the cluster to have. */
   readonly expected: number;
-  /** The maximum number of votes that a member expects. */
+  /** The highest number of expected votes among the members. */
   readonly highestExpected: number;
-  /** The votes that are present. */
+  /** The number of votes that are currently present. */
   readonly total: number;
-  /** The votes that are needed for quorum. */
+  /** The number of votes that are needed for quorum. */
   readonly needed: number;
   /** The votes of each member, in the order of the node ids. */
   readonly members: ReadonlyMap<NodeId, number>;
@@ -21,15 +21,21 @@ export interface VoteCount {
   readonly byMajority?: boolean;
 }
 
-/** A plugin that decides about quorum by votes provides this (`scope: daemon`). */
+/**
+ * Reports the cluster's votes. A quorum provider that decides by counting votes provides this service with
+ * `scope: daemon`.
+ */
 export interface Votes {
-  /** Returns the current votes, or undefined if another provider, or none, decides about quorum. */
+  /**
+   * Returns the current vote count. Returns undefined if a different quorum provider is active, or if there is none.
+   */
   count(): VoteCount | undefined;
-  /** Returns whether this node would keep quorum if these members stopped, and true if the provider cannot tell. */
+  /** Returns whether this node would keep quorum if these members stopped. Returns true if the provider cannot tell. */
   quorateWithout?(nodes: readonly NodeId[]): boolean;
   /**
-   * Returns `quorum.device.timeout` in milliseconds, and whether the nodes outside the ring would be quorate with the
-   * device's votes. Undefined if no quorum device is configured.
+   * Returns information about the quorum device, or undefined if none is configured. `timeout` is
+   * `quorum.device.timeout` in milliseconds. `contested` is true if the nodes outside the ring would be quorate with
+   * the device's votes.
    */
   device?(): { readonly timeout: number; readonly contested: boolean } | undefined;
 }

@@ -28,7 +28,10 @@ const ENTRY_COST_BYTES = 16;
 /** With more changed keys, the next commit compares all entries. */
 const MAX_TRACKED_KEYS = 100_000;
 
-/** `missing`: this node has no folder or no store. `failing`: too many members cannot write to their disks. */
+/**
+ * Whether durable state can be stored. `missing` means that this node has no state folder or no store. `failing` means
+ * that too many members cannot write to their disks.
+ */
 export type DiskHealth = 'ok' | 'failing' | 'missing';
 
 /** A replicated state, as its store sees it. */

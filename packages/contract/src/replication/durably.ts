@@ -4,16 +4,17 @@ import type { DiskHealth, DurableState } from './durable-state.js';
 
 export interface ReplicationOptions {
   /**
-   * Whether the state survives a stop of all nodes. Each node keeps it in its state folder, and `Stability.reached`
-   * reports when a change is on the disks of a majority. Requires a store plugin such as `@coterie/store-leveldb`, a
-   * service number of 64 or more, and, on several nodes, a quorum provider or `merge`. Default false. See
-   * docs/reference/durable.md.
+   * Whether the state survives a stop of all nodes. Each node stores the state in its state folder, and
+   * `Stability.reached` reports when a majority has a change on disk. Defaults to false.
+   *
+   * Durable state requires a store plugin such as `@coterie/store-leveldb` and a service number of 64 or higher. In a
+   * cluster of several nodes, it also requires a quorum provider or a `merge` function. See docs/reference/durable.md.
    */
   readonly durable?: boolean;
   /**
-   * Whether the state matters only to connected programs, as locks do. After a restart, a majority then starts empty
-   * once `quorum.founding_timeout` has passed, instead of waiting for absent nodes that may still have the state.
-   * Default false.
+   * Whether the state matters only to the programs that are currently connected, as locks do. If so, a majority that
+   * has restarted begins with an empty state once `quorum.founding_timeout` has passed, instead of waiting for absent
+   * nodes that may still hold the state. Defaults to false.
    */
   readonly ephemeral?: boolean;
   /**
@@ -22,22 +23,25 @@ export interface ReplicationOptions {
    */
   readonly onDemand?: boolean;
   /**
-   * Whether members compare digests of the state and report divergence. Default true; pass false for a state that may
-   * differ. You can also pass a function that returns the live state as plain data, in the same order on all members. A
-   * bounded sample of it is then compared, and nothing is encoded.
+   * Whether the members compare digests of their states and report any divergence. Defaults to true. Pass false if the
+   * state is allowed to differ between members.
+   *
+   * You can also pass a function that returns the live state as plain data, in the same order on all members. The
+   * members then compare a bounded sample of that data, and do not encode the state.
    */
   readonly compare?: boolean | (() => unknown);
 }
 
 export interface StateSynchroniser extends Synchroniser {
   /**
-   * The health of the members' disks, if the state is durable. Refuse changes while it is `failing`, because none would
-   * be acknowledged.
+   * The health of the members' disks, if the state is durable. Refuse changes while it is `failing`, because no change
+   * could be acknowledged.
    */
   readonly disks?: DiskHealth;
   /**
-   * Call this in a delivery handler if no program relies on what the message changes, as with the end of a session. Two
-   * sides of a partition that differ only by such messages merge without an operator.
+   * Marks the message that is being delivered as housekeeping. Call it in a delivery handler if no program relies on
+   * the change that the message makes, as with the end of a session. If the two sides of a partition differ only by
+   * such messages, they merge without an operator's help.
    */
   housekeeping?(): void;
 }

@@ -26,8 +26,8 @@ export function hardStateOf(file: Uint8Array): HardState | undefined {
 }
 
 /**
- * Returns false if the file shows that the state was never written to, so that another history can replace it without a
- * conflict.
+ * Returns whether the state that a hard state file describes may have been written to. If the result is false, a state
+ * of a different origin can replace this state without a conflict.
  */
 export function mayHaveWrites(file: Uint8Array): boolean {
   const state = hardStateOf(file);

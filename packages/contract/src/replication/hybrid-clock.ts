@@ -32,7 +32,8 @@ export interface HybridClockOptions {
   /** The clock's name. Its file in the state folder is `NAME_NODE.clock`. */
   readonly name: string;
   /**
-   * The first wire version of the engine that has this clock. Under an earlier version, the clock returns the ring id.
+   * The first wire version in which the engine uses this clock. While the members use an earlier version, the clock
+   * returns the ring id.
    */
   readonly since: number;
   readonly cluster: Cluster;
@@ -42,10 +43,12 @@ export interface HybridClockOptions {
 }
 
 /**
- * A hybrid logical clock that advances once per ring, from which an engine derives fencing tokens and versions. The
- * members agree on a value above all that any of them remembers, in memory or in its folder, and not below the median
- * of their wall clocks. So it never goes back as long as one member remembers or the clocks are right, and one wrong
- * clock does not move it.
+ * A hybrid logical clock that advances once for each new ring. An engine can derive fencing tokens and versions from
+ * it.
+ *
+ * The members agree on a value that is higher than any value that one of them remembers, in memory or in its state
+ * folder, and that is not below the median of their wall clocks. The clock therefore never goes backwards as long as
+ * one member remembers the last value or the wall clocks are correct. A single wrong wall clock does not affect it.
  */
 export class HybridClock {
   private readonly file: string;
@@ -67,14 +70,17 @@ export class HybridClock {
   }
 
   /**
-   * The clock's value in `sequence`, as a replacement for the ring id. All members see the same value at each point in
-   * the total order.
+   * The clock's current value, which is in the field `sequence`. Use it in place of the ring id. All members see the
+   * same value at each point in the total order.
    */
   get now(): RingId {
     return this.agreed ?? this.options.cluster.view.ring;
   }
 
-  /** Returns a synchroniser that also advances this clock, before `inner` is activated. It uses message id 0xfff1. */
+  /**
+   * Wraps `inner` in a synchroniser that advances this clock before it activates `inner`. The wrapper uses the message
+   * id 0xfff1.
+   */
   around(inner: Synchroniser): Synchroniser {
     const heard = syncDelivery(READING, Reading, (reading, from) => {
       if (reading.sequence === this.view?.ring.sequence) this.readings.set(from, reading);

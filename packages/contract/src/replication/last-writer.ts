@@ -29,15 +29,19 @@ const NOTHING = new Uint8Array(0);
 const utf8 = new TextDecoder('utf-8', { ignoreBOM: true });
 
 /**
- * A replicated last-writer-wins map. Change it only in delivery handlers. After a partition the members keep the last
- * write of each key. Writes are ordered by ring sequence, then by the ring's representative, and on one ring by
- * delivery order. A write always wins over one that it could have seen.
+ * A replicated last-writer-wins map. Change it only in delivery handlers.
  *
- * The map keeps a tombstone for a deleted key until all nodes of the nodelist have seen the deletion, so that no
- * partition brings the key back. While a node is down, or if there is no nodelist, it keeps all tombstones: use few
- * keys then, or reuse them. A replica outside the nodelist counts too, until every node that has met it has restarted.
- * With a million distinct keys the snapshot nears its limit of 64 MiB, above which the members can no longer
- * synchronise.
+ * After a partition, the members keep the last write to each key. Writes are ordered by the ring's sequence number,
+ * then by the ring's representative, and then by the order of delivery within the ring. A write always wins over any
+ * write that its author could have seen.
+ *
+ * So that a partition cannot bring a deleted key back, the map keeps a tombstone for the key until all nodes in the
+ * nodelist have seen the deletion. It also waits for a replica outside the nodelist, until every node that has met that
+ * replica has restarted.
+ *
+ * While a node is down, or if there is no nodelist, the map keeps all tombstones. In that situation, use few keys or
+ * reuse them. With a million distinct keys, the snapshot approaches its limit of 64 MiB, above which the members can no
+ * longer synchronise.
  *
  * @example
  * readonly owners = new LastWriter(struct({ node: u32 }));
@@ -101,7 +105,7 @@ export class LastWriter<V> {
     return entry?.exists ? this.valueOf(entry) : undefined;
   }
 
-  /** Returns the keys, sorted by UTF-16 code units, so in the same order on every member. */
+  /** Returns the keys, sorted by UTF-16 code units. The order is therefore the same on every member. */
   keys(): readonly string[] {
     const existing = [...this.entries].filter(([, { exists }]) => exists);
     return existing.map(([key]) => key).sort();
@@ -116,8 +120,8 @@ export class LastWriter<V> {
   }
 
   /**
-   * Deletes a key, under the rules of {@link set}. Deleting a missing key counts as a write too, because another
-   * partition may have set it.
+   * Deletes a key. Like {@link set}, call it only in a delivery handler. Deleting a missing key also counts as a write,
+   * because another partition may have set the key.
    */
   delete(key: string): void {
     this.write(key, 0, NOTHING);

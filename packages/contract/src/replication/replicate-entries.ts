@@ -24,11 +24,11 @@ import { sameSide } from './sides.js';
 import { agreedCodec, storedWire, type StateCodec } from './state-codec.js';
 import { syncDelivery } from './sync-delivery.js';
 
-/** The state of an engine, as entries. */
+/** The callbacks through which `replicateEntries` reads and replaces an engine's state, one entry at a time. */
 export interface ReplicatedEntries<T> {
   /** Returns all entries. Entries must be immutable: to change the state, replace an entry with a new one. */
   entries(): Iterable<T>;
-  /** Removes all entries, before those of another node are added. */
+  /** Removes all entries. Called before the entries of another node are added. */
   clear(): void;
   /**
    * Adds an entry. Entries arrive in the order in which the sending node's {@link entries} returned them. If an entry
@@ -41,35 +41,39 @@ export interface ReplicatedEntries<T> {
    */
   keyed?(): Iterable<readonly [key: string, entry: T]>;
   /**
-   * Registers callbacks for changes, so that a commit need not compare all {@link keyed} entries with the previous
-   * commit. Call `changed` for each key that you set or delete, except in `clear` and `add`, or call `rescan` to make
-   * the next commit compare all entries. All members must make the same number of calls.
+   * Receives two callbacks through which the engine reports its changes, so that a commit need not compare all
+   * {@link keyed} entries with the previous commit. Call `changed` for each key that you set or delete, except within
+   * `clear` and `add`. Alternatively, call `rescan` to make the next commit compare all entries. All members must make
+   * the same number of calls.
    */
   track?(changed: (key: string, entry: T | undefined) => void, rescan: () => void): void;
   /**
-   * Called when replication has finished reading an entry: at most once for each time that the entry came from
-   * `entries`, `keyed` or `changed`, or was passed to `add`. An engine can use it to reuse the entry's memory. It may
-   * never be called for some entries.
+   * Called when replication has finished reading an entry, so that the engine can reuse the entry's memory. It is
+   * called at most once for each time that the entry was obtained from `entries`, `keyed` or `changed`, or was passed
+   * to `add`. For some entries, it may never be called.
    */
   release?(entry: T): void;
   /**
-   * Returns whether {@link keyed} omits entries. If so, after a restart a ring waits a while for nodes that may still
-   * have them.
+   * Returns whether {@link keyed} omits some entries. If so, after a restart the ring waits for a while for nodes that
+   * may still hold the omitted entries.
    */
   partial?(): boolean;
 }
 
 /**
- * Like `replicate`, but for a large state, which is transferred entry by entry and limited only by memory. Members with
- * the winning state continue at once. The others receive the entries that they lack while the cluster works. Meanwhile
- * the messages to their engine are queued, and their programs wait in the SDK's `connect`. Programs that were already
- * connected are disconnected. `onSynchronised` is called when the transfer is complete.
+ * Like `replicate`, but for a large state. The state is transferred entry by entry, and its size is limited only by
+ * memory.
  *
- * The same side wins as with `replicate`, and the same rules apply. The engine must start with the same state on all
- * nodes, have a service number of 64 or more, and use no message ids from 0xfff0 on. An entry must be smaller than 4
- * GiB.
+ * The members that hold the winning state continue immediately. The other members receive their missing entries while
+ * the cluster keeps working. On those members, messages to the engine are queued during the transfer, existing clients
+ * are disconnected, and new clients wait in the SDK's `connect`. `onSynchronised` is called when the transfer is
+ * complete.
  *
- * @throws TypeError if `options.durable` is set and `state` has no `keyed`
+ * The winning side is chosen as in `replicate`, and the same rules apply. The engine must start with the same state on
+ * all nodes, have a service number of 64 or higher, and use no message ids of 0xfff0 or higher. An entry must be
+ * smaller than 4 GiB.
+ * @throws TypeError if `options.durable` is set and `state` does not implement `keyed`
+ *
  * @example
  * readonly sync = replicateEntries(Row, {
  *   entries: () => this.rows.values(),

@@ -18,17 +18,19 @@ import { Ring, SNAPSHOT_LIMIT, Side, SideState, sameSide } from './sides.js';
 import { agreedCodec, storedWire, type StateCodec } from './state-codec.js';
 import { syncDelivery } from './sync-delivery.js';
 
-/** The state of an engine, as one value. */
+/** The callbacks through which `replicate` reads and replaces an engine's state as a single value. */
 export interface ReplicatedState<T> {
   /** Returns the current state. */
   snapshot(): T;
   /** Replaces the current state. */
   restore(state: T): void;
   /**
-   * Merges the states of two sides of a partition. Without it, all members adopt the state of one side. All members
-   * merge the sides in the order of their announcements, so they get the same result if `merge` is a pure function. The
-   * sides have a common past, and partitions heal in any order, so `merge` should be idempotent (`merge(a, a) = a`),
-   * associative and commutative. A set union, a maximum and the later of two writes are; a sum is not.
+   * Merges the states of two sides of a partition. If this method is omitted, all members adopt the state of one side.
+   *
+   * All members merge the sides in the order in which the sides were announced, so they reach the same result if
+   * `merge` is a pure function. Because the sides share a common past and partitions can heal in any order, `merge`
+   * should be idempotent (`merge(a, a) = a`), associative and commutative. A set union, a maximum and the later of two
+   * writes have these properties, but a sum does not.
    */
   merge?(one: T, other: T): T;
 }
@@ -49,16 +51,23 @@ export type Piece = Infer<typeof Piece>;
 
 /**
  * Returns a synchroniser that makes an engine's state equal on all members after a ring change. The state must change
- * only in delivery handlers. After a partition, all nodes adopt the whole state of one side: the side that was writable
- * last; if there are several, or no quorum provider, the side with the most nodes that have stayed together since they
- * last agreed; in a tie, the side with the lowest node id. Nodes that have received no message since their start adopt
- * the state of any other side.
+ * only in delivery handlers.
  *
- * `Cluster.quorate` of the engine is true only on a ring that knows that it has the latest state: see
- * docs/concepts/guarantees.md. The changes of the other sides are lost. If your engine must not lose changes, make none while
- * the cluster is not quorate, or use a state that can be merged: see {@link ReplicatedState.merge} and {@link
- * LastWriter}. The engine must not multicast during synchronisation, and must use no message ids from 0xfff0 on. A
- * snapshot is limited to 64 MiB. During a merge a node holds the snapshots of all sides in memory.
+ * After a partition, all nodes adopt the whole state of one side, which is chosen by these rules:
+ * - The side that was writable most recently wins.
+ * - If several sides qualify, or if there is no quorum provider, the winner is the side with the most nodes that have
+ *   stayed together since they last agreed on a state.
+ * - In a tie, the side with the lowest node id wins.
+ * - Nodes that have received no message since they started adopt the state of any other side.
+ *
+ * The engine's `Cluster.quorate` is true only on a ring that knows that it holds the latest state. See
+ * docs/concepts/guarantees.md.
+ *
+ * The changes that the other sides made are lost. If your engine must not lose changes, make none while the cluster is
+ * not quorate, or use a state that can be merged. See {@link ReplicatedState.merge} and {@link LastWriter}.
+ *
+ * The engine must not multicast during synchronisation, and must use no message ids of 0xfff0 or higher. A snapshot is
+ * limited to 64 MiB. During a merge, a node holds the snapshots of all sides in memory.
  *
  * @example
  * readonly sync = replicate(Sum, { snapshot: () => ({ sum: this.sum }), restore: ({ sum }) => (this.sum = sum) });

@@ -3,9 +3,10 @@ import { invalidArgument } from '../portable/invalid-argument.js';
 import type { Cluster } from '../ports/cluster.js';
 
 /**
- * The codec of the state. If the state's format differs between the engine's wire versions (`wire` in the manifest),
- * pass a codec per version: each also serves later versions, up to the next one that is named. All members use the
- * codec of the agreed version, so a node can be upgraded while the others still use the earlier one.
+ * The codec of a replicated state. If the state's format differs between the engine's wire versions (`wire` in the
+ * manifest), pass an object that maps versions to codecs. Each codec also applies to later versions, up to the next
+ * version in the object. All members use the codec of the agreed version, so you can upgrade one node while the other
+ * nodes still use the earlier version.
  */
 export type StateCodec<T> = Codec<T> | Readonly<Record<number, Codec<T>>>;
 

@@ -2,7 +2,7 @@ import type { Codec } from '../codec/codec.js';
 import type { SyncDelivery } from '../ports/cluster.js';
 import type { NodeId } from '../ring.js';
 
-/** Builds a delivery whose handler is typed by its codec. */
+/** Creates a `SyncDelivery`, and infers the message type of its handler from the codec. */
 export function syncDelivery<M>(
   fn: number,
   codec: Codec<M>,

@@ -28,7 +28,10 @@ export function memoryLimitsOf({ heapSizeLimit, options, constrained, total }: M
   };
 }
 
-/** Call it in the ring's thread: a worker has a heap of its own. */
+/**
+ * Creates a `NodeMemory` with the memory limits of this process. Call it in the ring's thread, because each worker
+ * thread has its own heap.
+ */
 export function systemMemory(): NodeMemory {
   const limits = memoryLimitsOf({
     heapSizeLimit: getHeapStatistics().heap_size_limit,

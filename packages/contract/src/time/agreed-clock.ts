@@ -4,11 +4,13 @@ import type { Clock } from '../ports/runtime.js';
 const SLEW_RATE = 0.01;
 
 /**
- * This node's estimate of the time on which the members agree: a time from the ordered messages, plus what the
- * monotonic clock has measured since. So nothing expires early because a node's wall clock is wrong, or is set.
+ * This node's estimate of the time on which the members agree. It is the last time received in an ordered message, plus
+ * the time that the monotonic clock has measured since then. Nothing therefore expires early because a node's wall
+ * clock is wrong or is adjusted.
  *
- * Its user chooses the time of a stopped clock, and so whether downtime counts. The port `AgreedTime` resumes at the
- * time of the state, and `defineEngine` at the time of most wall clocks.
+ * The code that creates the clock chooses which time it shows while stopped, and thereby whether downtime counts. The
+ * port `AgreedTime` resumes at the time that is stored with the state, whereas `defineEngine` resumes at the time that
+ * most of the members' wall clocks show.
  */
 export class AgreedClock {
   /** The agreed time at the monotonic time {@link setAt}. Undefined if the clock is stopped. */
@@ -26,12 +28,15 @@ export class AgreedClock {
     return this.base !== undefined;
   }
 
-  /** Milliseconds. */
+  /** Returns the current estimate of the agreed time, in milliseconds. */
   read(): number {
     return this.base === undefined ? this.whileStopped() : this.readAt(this.clock.now());
   }
 
-  /** Starts a stopped clock at this time. A running clock only moves forward. */
+  /**
+   * Sets the clock to `time`, and starts it if it is stopped. A running clock never moves backwards, so it ignores an
+   * earlier time.
+   */
   advanceTo(time: number): void {
     const now = this.clock.now();
     if (this.base !== undefined) {
@@ -45,7 +50,7 @@ export class AgreedClock {
     this.setAt = now;
   }
 
-  /** Lets a running clock gain this many milliseconds gradually, or lose them. */
+  /** Gradually adjusts a running clock by this many milliseconds. A negative value slows the clock down. */
   slew(milliseconds: number): void {
     const now = this.clock.now();
     this.base = this.readAt(now);

@@ -6,12 +6,18 @@ const STAGGER_MS = 100;
 const RETRY_MS = 1000;
 const MAX_DELAY_MS = 2 ** 30;
 
-/** Wakes a node at an agreed time, so that it tells the members that the time has come. */
+/**
+ * A timer that wakes a node at an agreed time, so that the node can tell the other members that this time has been
+ * reached.
+ */
 export class Alarm {
   private readonly timer: Timer;
   private setFor: number | undefined;
 
-  /** @param due and `now` in agreed time */
+  /**
+   * @param due returns the agreed time at which the alarm is due, or Infinity if nothing is due
+   * @param now returns the current agreed time
+   */
   constructor(
     private readonly cluster: Cluster,
     timers: Timers,
@@ -28,7 +34,7 @@ export class Alarm {
     });
   }
 
-  /** What is due may have changed. */
+  /** Reschedules the alarm. Call it whenever the result of `due` may have changed. */
   update(): void {
     const due = this.due();
     if (due === this.setFor) return;

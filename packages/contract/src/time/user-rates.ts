@@ -6,8 +6,8 @@ const BURST_MS = 200;
 const PRESENT_MS = 60_000;
 
 /**
- * A leaky bucket for the large requests or results of each end user. A user who is alone has no limit, and neither
- * have programs, whose `user` is undefined.
+ * Limits the rate of each end user's large requests or results, using a leaky bucket. No limit applies while a user is
+ * the only caller, or to programs, whose `user` is undefined.
  */
 export class UserRates {
   /** When each user's bucket is empty, in the order of their last charges. */
@@ -19,7 +19,7 @@ export class UserRates {
 
   constructor(private readonly now: () => number) {}
 
-  /** How long the user's next call has to wait. */
+  /** Returns the number of milliseconds that the user's next call must wait. */
   delayMs(user: string | undefined): number {
     const emptyAt = user === undefined ? undefined : this.emptyAt.get(user);
     return emptyAt === undefined ? 0 : Math.max(0, emptyAt - BURST_MS - this.now());

@@ -18,7 +18,7 @@ interface Entry {
   complained: 'slow' | 'failed' | undefined;
 }
 
-/** A member with its address. */
+/** A member and its resolved IP address. */
 export interface ResolvedMember {
   readonly nodeId: NodeId;
   readonly address: string;
@@ -26,8 +26,8 @@ export interface ResolvedMember {
 }
 
 /**
- * The addresses of the other members. Names are resolved in the background. If a name can no longer be resolved, its
- * last address stays.
+ * Keeps the IP addresses of the other members, and resolves their host names in the background. If a name can no longer
+ * be resolved, its last known address stays in use.
  */
 export class AddressBook {
   private entries = new Map<NodeId, Entry>();
@@ -40,8 +40,8 @@ export class AddressBook {
   ) {}
 
   /**
-   * Takes the new nodelist without this node, and resolves its names again, except those of connected members. An
-   * unchanged member keeps its address and its lookup in flight.
+   * Replaces the list of members, which must not include this node. Host names are resolved again, except for members
+   * that are connected. An unchanged member keeps its address and any lookup that is in progress.
    */
   set(members: readonly Member[]): void {
     const entries = new Map<NodeId, Entry>();

@@ -3,21 +3,26 @@ import { getaddrinfo, type GetAddrInfo } from './lookup-process.js';
 
 export type IpVersion = TotemTransportSettings['ipVersion'];
 
-/** A lookup that is in flight. */
+/** A host name lookup that is in progress. */
 export interface Lookup {
   readonly addresses: Promise<readonly string[]>;
-  /** When the lookup began, by `performance.now()`. */
+  /** The value of `performance.now()` when the lookup began. */
   readonly began: number;
 }
 
-/** Looks up host names with the query that corosync makes (totemip_parse), and keeps the last answer for each. */
+/**
+ * Looks up host names with the same query as corosync's `totemip_parse`, and remembers the last result for each name.
+ */
 export class HostNames {
   private readonly inFlight = new Map<string, Lookup>();
   private readonly answers = new Map<string, readonly string[]>();
 
   constructor(private readonly query: GetAddrInfo) {}
 
-  /** Begins a lookup, or returns the one that is in flight. It does not keep the process alive. */
+  /**
+   * Begins a lookup, or returns the lookup that is already in progress for this name. A lookup does not keep the
+   * process alive.
+   */
   lookUp(name: string, version: IpVersion): Lookup {
     const key = keyOf(name, version);
     const running = this.inFlight.get(key);
@@ -53,6 +58,7 @@ function keyOf(name: string, version: IpVersion): string {
 }
 
 /**
- * The names of this machine's resolver. The executive and the transports share them, so both use the same addresses.
+ * The `HostNames` instance that queries this machine's resolver. The executive and the transports share it, so that
+ * they use the same addresses.
  */
 export const hostNames = new HostNames(getaddrinfo);

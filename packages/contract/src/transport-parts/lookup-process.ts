@@ -1,7 +1,10 @@
 import { type ChildProcess, fork } from 'node:child_process';
 import { lookup } from 'node:dns/promises';
 
-/** getaddrinfo(3): the addresses of a name in the system's order. Family 0 is AF_UNSPEC. Rejects if there are none. */
+/**
+ * Looks up a host name like getaddrinfo(3), and resolves with its addresses in the order that the system returns. A
+ * `family` of 0 means AF_UNSPEC. Rejects if the name has no addresses.
+ */
 export type GetAddrInfo = (name: string, family: 0 | 4 | 6) => Promise<readonly string[]>;
 
 export interface Query {

@@ -1,11 +1,12 @@
 import type { Family } from './resolve.js';
 
-/** The limited broadcast address. `broadcast: yes` uses it instead of a group. */
+/** The limited broadcast address. With `broadcast: yes`, it is used instead of a multicast group. */
 export const BROADCAST_ADDRESS = '255.255.255.255';
 
 /**
- * The multicast group of a cluster that configures none. It follows from the cluster's name (coroparse's
- * get_cluster_mcast_addr, with its modulus of 255), so two clusters may get the same one.
+ * Returns the multicast group for a cluster that does not configure one. The address is derived from the cluster's
+ * name, so two clusters may receive the same address. The calculation matches `get_cluster_mcast_addr` in corosync's
+ * coroparse, including its modulus of 255.
  */
 export function automaticGroup(clusterName: string, family: Family): string {
   let id = 0;

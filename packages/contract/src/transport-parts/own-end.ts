@@ -12,8 +12,9 @@ export interface OwnEnd {
 }
 
 /**
- * Finds the address of this node from the nodelist. To try again later, pass the same `resolver`.
- * @throws CoterieError with `code` if its name has no address, or if the resolver takes more than a few seconds
+ * Resolves this node's address from the nodelist. If you retry later, pass the same `resolver`.
+ * @throws CoterieError with the given `code` if the node's host name has no address, or if the resolver takes more than
+ * a few seconds
  */
 export async function ownEnd(
   { nodeId, members, totem }: TransportContext,

@@ -11,7 +11,8 @@ export interface QueueCounters {
 }
 
 /**
- * The base class of transports with one link. It has a queue of packets for the other members, and one for this node.
+ * The base class for transports with one link. It maintains one queue for packets to the other members, and another for
+ * packets to this node.
  */
 export abstract class QueuedTransport<Counters extends QueueCounters> {
   protected readonly queue = new SendQueue();
@@ -20,7 +21,7 @@ export abstract class QueuedTransport<Counters extends QueueCounters> {
   protected events: TransportEvents | undefined;
   protected closed = false;
 
-  /** @param soon calls a function in the next turn of the event loop */
+  /** @param soon schedules a function for the next turn of the event loop */
   protected constructor(
     protected readonly context: TransportContext,
     protected readonly log: Logger,
@@ -46,13 +47,13 @@ export abstract class QueuedTransport<Counters extends QueueCounters> {
     return this.tally.snapshot();
   }
 
-  /** Called when the nodelist has changed: see {@link others}. */
+  /** Called when the nodelist has changed. Read the new list from {@link others}. */
   protected abstract membersChanged(): void;
 
   /** Passes the queued packets to the network. Returns false if the link is down. */
   protected abstract transmit(): boolean;
 
-  /** The nodes of the nodelist without this one. */
+  /** All nodes in the nodelist except this node. */
   protected get others(): readonly Member[] {
     return this.members.filter((member) => member.nodeId !== this.context.nodeId);
   }

@@ -4,10 +4,13 @@ import { hostNames } from './host-names.js';
 
 export type Family = 4 | 6;
 
-/** Finds an IP address of the family for a name. Rejects if there is none. */
+/** Resolves a host name to an IP address of the given family. Rejects if the name has no such address. */
 export type Resolve = (name: string, family: Family) => Promise<string>;
 
-/** Queries one family only. `Resolver` chooses addresses as corosync does. */
+/**
+ * Resolves a host name by querying only the given address family. To choose addresses as corosync does, use `Resolver`
+ * instead.
+ */
 export const resolveByHost: Resolve = async (name, family) => {
   const keepAlive = setInterval(() => undefined, 60_000);
   try {
@@ -25,8 +28,8 @@ export const families: Readonly<Record<TotemTransportSettings['ipVersion'], read
 };
 
 /**
- * Finds this node's address, which decides the ring's address family: the first family of `ip_version` in which the
- * name has an address. Returns undefined if there is none.
+ * Resolves this node's address, which determines the ring's address family. It uses the first family in `ip_version`
+ * for which the name has an address. Resolves with undefined if there is no such family.
  */
 export async function resolveOwn(
   name: string,

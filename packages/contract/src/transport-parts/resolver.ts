@@ -6,8 +6,8 @@ import { families, type Family, type Resolve } from './resolve.js';
 const LOOKUP_TIMEOUT_MS = 3000;
 
 /**
- * Chooses the addresses of the nodes on one link: the first that the resolver returns in the link's family, as corosync
- * does.
+ * Chooses the addresses of the nodes on one link. Like corosync, it uses the first address of the link's family that
+ * the system's resolver returns.
  */
 export class Resolver {
   /** The answers that were used last, by name. */
@@ -20,8 +20,8 @@ export class Resolver {
   ) {}
 
   /**
-   * Resolves a name for an `AddressBook`. A name keeps its address as long as the answer includes it, because
-   * round-robin DNS changes the order each time.
+   * Resolves a host name for an `AddressBook`. A name keeps its chosen address for as long as the results include that
+   * address, because round-robin DNS returns them in a different order each time.
    */
   readonly resolve: Resolve = async (name, family) => {
     const found = this.unused(name) ?? (await this.names.lookUp(name, this.version).addresses);
@@ -34,8 +34,8 @@ export class Resolver {
   };
 
   /**
-   * Finds this node's address, which decides the family of the link. If the resolver is slow, this rejects after a few
-   * seconds, and a later call gets the answer.
+   * Resolves this node's address, which determines the address family of the link. If the system's resolver is slow,
+   * the promise rejects after a few seconds, and a later call receives the result.
    */
   async own(name: string): Promise<{ address: string; family: Family }> {
     const found = isIP(name) === 0 ? (this.unused(name) ?? (await this.promptly(name))) : [name];

@@ -11,7 +11,7 @@ export class SelfDelivery {
   private emptying = new SendQueue();
   private scheduled = false;
 
-  /** @param soon calls a function in the next turn of the event loop */
+  /** @param soon schedules a function for the next turn of the event loop */
   constructor(
     private readonly received: (batch: PacketBatch) => void,
     private readonly soon: (run: () => void) => void = setImmediate,

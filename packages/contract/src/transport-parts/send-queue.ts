@@ -1,11 +1,11 @@
 import type { Slab } from '../ports/slab.js';
 
-/** The target of a packet for every peer. */
+/** The value of `target` that sends a packet to every peer. */
 export const EVERY_PEER = 0xffffffff;
 
 /**
- * Packets to send, up to {@link capacity}. Packet i has `lengths[i]` bytes at `offsets[i]` of `slabs[buffers[i]]`,
- * and goes to peer `targets[i]`.
+ * A queue of at most {@link capacity} outgoing packets. Packet `i` occupies `lengths[i]` bytes at `offsets[i]` in
+ * `slabs[buffers[i]]`, and is addressed to the peer `targets[i]`.
  */
 export class SendQueue {
   readonly capacity = 1024;
@@ -14,7 +14,7 @@ export class SendQueue {
   readonly lengths = new Uint32Array(this.capacity);
   readonly targets = new Uint32Array(this.capacity);
   readonly slabs: Slab[] = [];
-  /** `slabs[i].bytes`. */
+  /** The bytes of each slab, so that `memory[i]` is `slabs[i].bytes`. */
   readonly memory: Uint8Array[] = [];
   count = 0;
 

@@ -1,6 +1,7 @@
 /**
- * Counters in one array, in the order of their names. An addon can count into the same memory. Add new names at the
- * end of the list: the addon knows the first ones by position.
+ * A set of named counters that are stored in one array, in the order in which their names were given. A native addon
+ * can increment counters in the same memory. Add new names only at the end of the list, because the addon identifies
+ * its counters by position.
  */
 export class Tally<Name extends string> {
   readonly values: Float64Array;
@@ -19,7 +20,7 @@ export class Tally<Name extends string> {
     return this.values[this.places.get(name)!]!;
   }
 
-  /** The result of `Transport.counters`. */
+  /** Returns the current values by name, in the form that `Transport.counters` returns. */
   snapshot(): ReadonlyMap<string, number> {
     return new Map([...this.places].map(([name, place]) => [name, this.values[place]!]));
   }
