@@ -19,27 +19,35 @@ import { START_TIMEOUT, STOP_TIMEOUT, within } from './plugins/load.js';
 import type { Ending, ExecutivePorts } from './executive-ports.js';
 import type { LoadedPlugin } from './plugins/plugin-package.js';
 
-/** How long the engines' last messages may take to be sent. */
+/** The maximum time that a stopping node waits for the engines' last messages to be sent. */
 const LAST_MESSAGES_TIMEOUT_MS = 300;
 
-/** One node of the cluster, from its start until it leaves. */
+/**
+ * The core of one node. It starts the node's plugins and connects them to the ring, and it stops them again when the
+ * node leaves the cluster.
+ */
 export class Executive {
   /** Resolves when the first synchronisation has ended. Programs may connect from then on. */
   readonly ready: Promise<void>;
   readonly ended: Promise<Ending>;
   private readonly log;
   private readonly node: NodeParts;
-  /** The parts that were started. They are stopped in the opposite order. */
+  /**
+   * The parts that have started (services, front-ends, stores, engines and the transport). They stop in reverse order.
+   */
   private readonly started: [what: string, part: Part][] = [];
-  /** Resolves when the part that is starting has started or failed. */
+  /** Resolves when the part that is currently starting has either started or failed. */
   private starting: Promise<unknown> | undefined;
   private undoing: Promise<void> | undefined;
   private becomeReady!: () => void;
   private end!: (ending: Ending) => void;
-  /** Ends the wait for quiescing engines, if there is one. */
+  /** Makes a stop that is in progress continue without waiting for quarantined nodes or for the engines to quiesce. */
   private stopWaiting: (() => void) | undefined;
 
-  /** Builds the node and starts nothing. @throws CoterieError if the plugins do not fit together */
+  /**
+   * Builds the node, but does not start it.
+   * @throws CoterieError if the plugins are incompatible with each other
+   */
   constructor(
     configuration: Configuration,
     plugins: readonly LoadedPlugin[],
@@ -64,17 +72,23 @@ export class Executive {
     return this.node.refusals;
   }
 
-  /** Returns the problems that engines find in the configuration, with their lines. Call it before {@link start}. */
+  /**
+   * Returns the problems that the engines find in the configuration, each with its line number in the file. Call this
+   * before {@link start}.
+   */
   check(): readonly Problem[] {
     return problemsOf(this.node.engines.check(), this.node.configuration);
   }
 
-  /** Returns the problems that the running plugins find in a configuration that is not yet in force. */
+  /** Returns the problems that the running plugins find in a new configuration, without applying it. */
   validate(next: Configuration): readonly Problem[] {
     return problemsOf(this.node.plugins.validate(next), next);
   }
 
-  /** Joins the cluster. @throws CoterieError if a part cannot be started: those that were started are stopped again */
+  /**
+   * Starts the services, the front-ends, the engines and the transport, and then begins to join the cluster.
+   * @throws CoterieError if a part cannot be started. The parts that have already started are stopped first.
+   */
   async start(): Promise<void> {
     const { engines, plugins, observations, monitor, progress, totem, state } = this.node;
     const { frontEnds, transport } = plugins;
@@ -112,12 +126,15 @@ export class Executive {
     totem.start();
   }
 
-  /** Leaves the ring and stops everything. */
+  /** Leaves the ring and stops all parts of the node. Resolves when the node has stopped. */
   leave(reason: string): Promise<Ending> {
     return this.stop({ kind: 'asked', reason });
   }
 
-  /** Like {@link leave}, after an error from which the executive cannot recover. The ending is a `failure`. */
+  /**
+   * Stops the node after an error from which it cannot recover. Unlike {@link leave}, this does not wait for the
+   * engines to quiesce, and it resolves with an ending of the kind `failure`.
+   */
   fail(error: unknown): Promise<Ending> {
     this.log.error(
       `the node has to stop: ${error instanceof Error ? (error.stack ?? error.message) : String(error)}`,
@@ -130,16 +147,16 @@ export class Executive {
     });
   }
 
-  /** Like {@link leave}, but without waiting, for a process that exits at once. */
+  /** Tells all parts to stop, without waiting for them. Use this when the process is about to exit immediately. */
   abandon(): void {
     this.node.owners.abort();
     while (this.started.length > 0) void this.stopLast();
   }
 
-  /** Applies a planned reload. The plan must have no errors. */
+  /** Applies a new configuration. The reload must already have been planned, and the plan must contain no errors. */
   reload({ configuration, deleted, set }: Reload): void {
     const { database, plugins } = this.node;
-    // The tools of corosync read these keys.
+    // The corosync tools read these keys to find out whether a reload is in progress.
     const showInProgress = (is: 0 | 1) => {
       database.set('config.totemconfig_reload_in_progress', value.u8(is));
       database.set('config.reload_in_progress', value.u8(is));
@@ -158,13 +175,15 @@ export class Executive {
     this.log.info(`reloaded ${configuration.file}`);
   }
 
-  /** Returns the running engine of this class, if any, for tests of engines. */
+  /**
+   * Returns the running engine of the given class, or undefined if there is none. This is meant for tests of engines.
+   */
   engine<T extends object>(type: Injectable<T>): T | undefined {
     const found = this.node.engines.all.find(({ engine }) => engine instanceof type)?.engine;
     return found as T | undefined;
   }
 
-  /** Returns the node's state as a JSON value, for the diagnosis of a failure. */
+  /** Returns the node's state as a JSON value, to help diagnose a failure. */
   dump(): Record<string, unknown> {
     const { state, totem, plugins, clientRouter, engineRouter, monitor } = this.node;
     const { nodeId, view, verdict, synchronising, open } = state;
@@ -203,8 +222,8 @@ export class Executive {
   }
 
   /**
-   * Starts a part, unless the executive was asked to leave in the meantime.
-   * @throws what its start throws, and CoterieError if that takes too long
+   * Starts a part, unless the node has been asked to leave in the meantime.
+   * @throws the error that the part's `start` throws, or CoterieError if the part takes too long to start
    */
   private async begin(what: string, part: Part): Promise<void> {
     const { state } = this.node;
@@ -259,8 +278,8 @@ export class Executive {
   }
 
   /**
-   * Disconnects the clients and lets the engines send their last messages. With `wait`, it resolves when those have
-   * been sent.
+   * Disconnects the clients and lets the engines queue their last messages. If `wait` is true, this resolves when the
+   * ring has sent those messages, or after {@link LAST_MESSAGES_TIMEOUT_MS}.
    */
   private async sendLastMessages(wait: boolean): Promise<void> {
     const { engines, engineRouter, clientRouter, state, totem } = this.node;
@@ -274,7 +293,7 @@ export class Executive {
     await new Promise<void>((resolve) => {
       const timer = this.ports.timers.timer(resolve);
       timer.start(LAST_MESSAGES_TIMEOUT_MS);
-      // The ring sends them at the next visit of the token, and forwards the token after them.
+      // This node sends its queued messages when it next receives the token, and forwards the token afterwards.
       this.node.tokenSeen = () => {
         timer.stop();
         resolve();
@@ -284,13 +303,15 @@ export class Executive {
     this.node.tokenSeen = undefined;
   }
 
-  /** Stops the parts that were started, once: a failed start and a stop may both ask for it. */
+  /**
+   * Stops the parts that have started. A failed start and a stop may both call this, but the work is done only once.
+   */
   private undo(): Promise<void> {
     return (this.undoing ??= this.stopAll());
   }
 
   private async stopAll(): Promise<void> {
-    // It may still use the parts before it, and has to stop before them.
+    // Wait for a part that is still starting. It may be using the earlier parts, so it must stop before they do.
     if (this.starting !== undefined) await this.starting;
     this.node.plugins.end();
     this.node.stateKeys.stop();
@@ -299,7 +320,7 @@ export class Executive {
     this.node.owners.release();
   }
 
-  /** A part that fails to stop, or times out, is logged and abandoned. */
+  /** Stops the part that started last. If the part throws or times out, this logs the error and abandons the part. */
   private async stopLast(): Promise<void> {
     const [what, part] = this.started.pop()!;
     try {

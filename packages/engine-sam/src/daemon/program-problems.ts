@@ -2,11 +2,14 @@ import { reportProblem, type Database, type Nodelist, type Problem, type Timer }
 import type { DaemonPrograms } from './daemon-programs.js';
 import type { Ports, Program } from './program.js';
 
-/** Longer than an orderly handover takes. */
+/** The delay before problems are reported. It is longer than an orderly handover of a singleton takes. */
 const DELAY_MS = 500;
 const MAX_NAMES = 10;
 
-/** By their kinds in the metric `coterie_problem`. The names of the programs follow `what`. */
+/**
+ * The problems, keyed by the kind that the metric `coterie_problem` shows. The names of the affected programs are
+ * appended to `what`.
+ */
 const PROBLEMS = {
   singleton_down: {
     what: 'A singleton runs on no node',
@@ -41,7 +44,7 @@ export class ProgramProblems {
     this.timer = ports.timers.timer(() => this.report());
   }
 
-  /** A program, the ring or a role has changed. */
+  /** Schedules a new report. Call this when a program, the ring or a node's role for a singleton has changed. */
   changed(): void {
     if (!this.timer.running) this.timer.start(DELAY_MS);
   }
@@ -67,10 +70,10 @@ export class ProgramProblems {
     const standbys = singletons.roster.standbys(section.name);
     if (!section.singleton)
       return !supervision.idle && holders.length + standbys.length > 0 ? 'singleton_conflict' : undefined;
-    // It may run in another partition.
+    // Without quorum, this node cannot tell whether the singleton is running in another partition.
     if (!cluster.quorate) return undefined;
     if (holders.length === 0) return 'singleton_down';
-    // Only the holder knows whether a one-shot job is done.
+    // Only the node that holds the lock knows whether a one-shot job has finished.
     if (!holders.includes(cluster.nodeId)) return undefined;
     if (supervision.completed && section.policy === 'quit') return undefined;
     if (supervision.process === undefined) return 'singleton_down';
@@ -78,7 +81,7 @@ export class ProgramProblems {
   }
 }
 
-/** Sorted, because equal texts of several nodes are shown once. */
+/** Lists the names in sorted order, so that all nodes produce the same text and `coterie status` shows it only once. */
 function listed(names: readonly string[]): string {
   const more = names.length > MAX_NAMES ? ` and ${names.length - MAX_NAMES} more` : '';
   return names.toSorted().slice(0, MAX_NAMES).join(', ') + more;
