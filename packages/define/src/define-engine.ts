@@ -35,8 +35,8 @@ const WATCHDOG_MARGIN_MS = 10_000;
 type Nothing = Record<never, never>;
 
 /**
- * Defines a replicated service with one `state` object, on which every member runs every command. New engines
- * should use `tables`.
+ * Defines a replicated service whose data is a single `state` object. Every node runs every command on its own copy of
+ * that object. New engines should use `tables` instead.
  * @throws TypeError if the definition is invalid
  */
 export function defineEngine<
@@ -50,9 +50,9 @@ export function defineEngine<
   Old = never,
 >(spec: EngineSpec<S, N, C, Q, E, T, I, Old>): EngineDefinition<S, CallsOf<C & Q> & WatchesOf<Q>, E>;
 /**
- * Makes a replicated service of tables and the transactions that change and read them. The result is a plugin, and
- * `use` makes a typed client of it. Quorum, flow control, state transfer, retries and safe answers are taken care of:
- * see docs/reference/sdk.md.
+ * Defines a replicated service that consists of tables and of the transactions that change and read them. The result is
+ * a plugin, and you can pass it to `use` to create a typed client. Coterie handles quorum, flow control, state transfer
+ * and retries, and answers a command only when its changes are safe. See docs/reference/sdk.md.
  *
  * @example
  * export const counter = defineEngine({
@@ -60,7 +60,7 @@ export function defineEngine<
  *   tables: { sums: table<number>() },
  *   commands: { add: ({ sums }, key: string, amount: number) => sums.set(key, (sums.get(key) ?? 0) + amount) },
  * });
- * @throws TypeError that says what is wrong with the definition
+ * @throws TypeError if the definition is invalid. The message describes the problem.
  */
 export function defineEngine<
   B extends TableTypes,

@@ -16,29 +16,32 @@ import {
 export { comparable } from './stamp.js';
 export type { ApplyOptions, ApplyResult, LocalFile, NodeChange } from './wire.js';
 
-/** Changes the corosync.conf of all nodes. Every method throws the errors of `Connection.call`. */
+/** A client that changes corosync.conf on all nodes. Every method can throw the errors of `Connection.call`. */
 export class AdminClient implements AsyncDisposable {
   private constructor(
     private readonly connections: Connections,
     private readonly channel: Channel,
   ) {}
 
-  /** @throws CoterieError COTERIE_E_CLIENT_*, as `connect` of the SDK */
+  /**
+   * Connects to the local daemon, or to the daemon or member that you specify.
+   * @throws CoterieError COTERIE_E_CLIENT_* in the same cases as `connect` of `@coterie/sdk/client`
+   */
   static async connect({ signal, ...daemon }: DaemonOptions = {}): Promise<AdminClient> {
     const connections = new Connections(daemon);
     const service = { service: SERVICE, requests: AdminRequest, plugin: '@coterie/engine-admin' };
     return new AdminClient(connections, await Channel.open(connections, service, signal));
   }
 
-  /** Reads the local daemon's file. Like `apply`, it is allowed only for root and the daemon's user. */
+  /** Reads the local daemon's corosync.conf. Only root and the daemon's user may call this method or `apply`. */
   read(): Promise<LocalFile> {
     return this.channel.ask(AdminRequest.read, empty, undefined, LocalFile).catch(explainAccess);
   }
 
   /**
-   * Checks the text on all members, then installs and reloads it on all of them or on none. It raises
-   * `totem.config_version`, and stops the members that the text does not list.
-   * @throws CoterieError COTERIE_E_APPLY with all reasons
+   * Validates a new corosync.conf on all ring members, and then installs and reloads it on either all of them or none.
+   * The method increases `totem.config_version`, and stops the members that the new file does not list.
+   * @throws CoterieError COTERIE_E_APPLY if the file is refused. The message lists all reasons.
    */
   async apply(text: string, options: ApplyOptions = {}): Promise<ApplyResult> {
     if (Buffer.byteLength(text) > MAX_LENGTH)
@@ -59,8 +62,8 @@ export class AdminClient implements AsyncDisposable {
   }
 
   /**
-   * Makes a member leave the ring and exit with code 0. Throws ServiceError with NOT_EXIST if the node is not a member,
-   * or lacks this plugin.
+   * Makes a ring member leave the ring and exit with code 0.
+   * @throws ServiceError NOT_EXIST if the node is not in the ring or does not run this plugin
    */
   async stop(node: NodeId): Promise<void> {
     await retry(() => this.channel.call(AdminRequest.stop, Stop, { node }, empty));

@@ -74,7 +74,10 @@ function checksum(text: string): string {
   return createHash('sha256').update(text).digest('hex').slice(0, 16);
 }
 
-/** Returns the text for a diff: without the stamp, the version that `apply` sets, and any inline key. */
+/**
+ * Prepares the text of a corosync.conf for a diff. It removes the stamp that `apply` adds, and replaces the value of
+ * `config_version` and any inline key with placeholders.
+ */
 export function comparable(text: string): string {
   const plain = replaceVersion(unstamped(normalised(text)), '(automatic)');
   // A key is also hidden in a line that the parser rejects.

@@ -19,17 +19,17 @@ export const AdminMessage = {
 } as const;
 
 export interface ApplyOptions {
-  /** Only check the file on all nodes, without installing it. */
+  /** If true, the file is validated on all nodes but not installed. */
   readonly dryRun?: boolean | undefined;
-  /** Install the file even without quorum, or if it would cost quorum. */
+  /** If true, the file is installed even if the cluster has no quorum, or would lose quorum as a result. */
   readonly force?: boolean | undefined;
-  /** Write the file even where pcs or Proxmox VE owns it. */
+  /** If true, the file is written even on nodes where pcs or Proxmox VE manages it. */
   readonly overrideOwner?: boolean | undefined;
-  /** Refuse if the local file no longer has this text. */
+  /** The text on which the change is based. The change is refused if the local file no longer contains this text. */
   readonly base?: string | undefined;
 }
 
-/** What the file changes on a node, or would change. */
+/** The changes that the new file makes on one node, or would make in a dry run. */
 export interface NodeChange {
   readonly node: NodeId;
   readonly changed: readonly string[];
@@ -38,12 +38,12 @@ export interface NodeChange {
 }
 
 export interface ApplyResult {
-  /** Whether the file was installed. False for a dry run, or if all nodes already have it. */
+  /** Whether the file was installed. False after a dry run, or if all nodes already had the same file. */
   readonly applied: boolean;
-  /** `totem.config_version` of the file. */
+  /** The value of `totem.config_version` in the file. */
   readonly version: string;
   readonly nodes: readonly NodeChange[];
-  /** The nodes of the new nodelist that are not in the ring. */
+  /** The nodes that are in the new nodelist but not in the ring. */
   readonly absent: readonly NodeId[];
 }
 
@@ -57,7 +57,7 @@ export interface LocalFile {
   readonly text: string;
   /** The tool that manages the file. */
   readonly owner?: string | undefined;
-  /** The sections that may have secret settings, by the schemas of the daemon's plugins. */
+  /** The sections that may contain secret settings, according to the schemas of the daemon's plugins. */
   readonly secretSections?: readonly string[] | undefined;
 }
 

@@ -19,7 +19,7 @@ export type CfgClientOptions = DaemonOptions;
 /** The first link to a node. */
 export interface Link {
   readonly reachable: boolean;
-  /** The number of bytes of a message that fit into a packet. */
+  /** The number of message bytes that fit into one packet. */
   readonly mtu: number;
   /** The address of the node, as text. */
   readonly address: string;
@@ -28,32 +28,37 @@ export interface Link {
 /** The state of another node as this node sees it. */
 export interface NodeState {
   readonly nodeId: NodeId;
-  /** Whether the node is in this node's ring (udp and udpu), or a link to it is connected (knet). */
+  /**
+   * With the udp and udpu transports, whether the node is in this node's ring. With knet, whether any link to the node
+   * is connected.
+   */
   readonly reachable: boolean;
   readonly link: Omit<Link, 'reachable'>;
-  /** All links to the node. The node itself has at most one. */
+  /** All links to the node. For the local node, the list contains at most one link. */
   readonly links: readonly NodeLink[];
 }
 
 /**
- * How to shut down: `request` only if no program objects, `regardless` after all programs have answered, `immediate`
- * without asking them.
+ * How the daemon shuts down:
+ * - `request`: only if no program objects
+ * - `regardless`: after all programs have answered, even if they object
+ * - `immediate`: without asking the programs
  */
 export type ShutdownKind = keyof typeof Shutdown;
 
-/** A daemon is about to shut down. Each program that gets this question has to answer it. */
+/** A daemon's question whether it may shut down. Every program that receives the question must answer it. */
 export interface ShutdownQuestion {
   readonly how: ShutdownKind;
   /**
    * Answers the question.
-   * @param mind true to object, in which case the daemon refuses a shutdown of kind `request`
+   * @param mind true to object to the shutdown. The daemon then refuses a shutdown of the kind `request`.
    */
   answer(mind: boolean): Promise<void>;
 }
 
 /**
- * A client for matters of the daemons themselves: addresses, links, reload and shutdown. Every method
- * throws the errors of `Connection.call`.
+ * A client that manages the daemons themselves. It reports their addresses and links, reloads their configuration and
+ * shuts them down. Every method can throw the errors of `Connection.call`.
  */
 export class CfgClient implements AsyncDisposable {
   private constructor(
@@ -61,7 +66,10 @@ export class CfgClient implements AsyncDisposable {
     private readonly channel: Channel,
   ) {}
 
-  /** @throws CoterieError COTERIE_E_CLIENT_*, as `connect` of the SDK */
+  /**
+   * Connects to the local daemon, or to the daemon or member that you specify.
+   * @throws CoterieError COTERIE_E_CLIENT_* in the same cases as `connect` of `@coterie/sdk/client`
+   */
   static async connect(options: CfgClientOptions = {}): Promise<CfgClient> {
     const { signal, ...daemon } = checkDaemonOptions(options);
     const connections = new Connections(daemon);
@@ -73,7 +81,7 @@ export class CfgClient implements AsyncDisposable {
     return node;
   }
 
-  /** The state of a node of the nodelist, by default the local one; undefined if the nodelist does not have it. */
+  /** Returns the state of a node, by default the local node. Returns undefined if the node is not in the nodelist. */
   async nodeState(nodeId?: NodeId): Promise<NodeState | undefined> {
     const query = { node: nodeId ?? (await this.localNode()), version: lib.STATUS_VERSION };
     const status = this.channel.ask(CfgRequest.nodeStatus, lib.NodeStatusQuery, query, Status);
@@ -88,16 +96,18 @@ export class CfgClient implements AsyncDisposable {
   }
 
   /**
-   * Makes a node stop at once. Throws NOT_EXIST if it is not in the ring.
-   * @param reason at most 255 bytes, for the log of that node
+   * Stops a node immediately.
+   * @param reason a text of at most 255 bytes, which that node writes to its log
+   * @throws ServiceError NOT_EXIST if the node is not in the ring
    */
   async kill(node: NodeId, reason: string): Promise<void> {
     await this.channel.call(CfgRequest.kill, lib.KillRequest, { node, reason }, empty);
   }
 
   /**
-   * Shuts the local daemon down. Throws ServiceError with BUSY if a program objects, or has not answered in time
-   * (`cfg.shutdown_timeout`), and with EXIST if programs are already being asked.
+   * Shuts down the local daemon.
+   * @throws ServiceError BUSY if a program objects or does not answer within `cfg.shutdown_timeout`, or EXIST if the
+   * daemon is already asking its programs about a shutdown
    */
   async shutdown(how: ShutdownKind = 'request'): Promise<void> {
     checkArgument('how', how, kinds);
@@ -105,9 +115,10 @@ export class CfgClient implements AsyncDisposable {
   }
 
   /**
-   * Reloads corosync.conf on all nodes, unless one of them finds an error in its file. Throws ServiceError with
-   * TRY_AGAIN if another reload is in progress, and with TIMEOUT if a node has not answered within 10 s plus `token`
-   * and `consensus`. After a change of the ring, the nodes check their files again.
+   * Reloads corosync.conf on all nodes, unless any node finds an error in its file. If the ring changes in the
+   * meantime, the nodes check their files again.
+   * @throws ServiceError TRY_AGAIN if another reload is in progress, or TIMEOUT if a node does not answer within 10
+   * seconds plus the `token` and `consensus` timeouts
    */
   async reload(): Promise<ReloadResult> {
     const { ReloadAnswer, ReloadRequest } = await import('./reload-wire.js');
@@ -117,9 +128,10 @@ export class CfgClient implements AsyncDisposable {
   }
 
   /**
-   * Gives all nodes a new key file, and resolves when they refuse the old key. Only for root and the user of the
-   * daemon. Throws ServiceError with TRY_AGAIN if another rotation is in progress.
-   * @throws CoterieError COTERIE_E_KEY_ROTATION
+   * Distributes a new key file to all nodes, and resolves when they no longer accept the old key. Only root and the
+   * daemon's user may call this method.
+   * @throws ServiceError TRY_AGAIN if another rotation is in progress
+   * @throws CoterieError COTERIE_E_KEY_ROTATION if the rotation fails
    */
   async rotateKey(): Promise<void> {
     const { ReloadRequest, RotationAnswer } = await import('./reload-wire.js');
@@ -128,14 +140,14 @@ export class CfgClient implements AsyncDisposable {
     if (failures.length > 0) throw new CoterieError('COTERIE_E_KEY_ROTATION', failures.join('\n'));
   }
 
-  /** Makes the local daemon open its log files again by name. */
+  /** Makes the local daemon reopen its log files by name, for example after they have been rotated. */
   async reopenLogs(): Promise<void> {
     await this.channel.call(CfgRequest.reopenLogs, empty, undefined, empty);
   }
 
   /**
-   * Yields the shutdowns about which the local daemon asks, until the loop ends or this client is closed. If a program
-   * does not answer in time, the shutdown is refused.
+   * Yields a question each time the local daemon asks whether it may shut down. The iteration continues until you leave
+   * the loop or close this client. If a program does not answer in time, the daemon refuses the shutdown.
    */
   shutdowns(options: { readonly signal?: AbortSignal } = {}): AsyncGenerator<ShutdownQuestion, void> {
     const own = new Connections(this.connections);

@@ -73,11 +73,11 @@ export interface NodeLink {
   /** The number of the link, from 0 to 7. */
   readonly link: number;
   readonly connected: boolean;
-  /** The number of bytes of a message that fit into a packet; 0 if that is not known yet. */
+  /** The number of message bytes that fit into one packet, or 0 if that number is not known yet. */
   readonly mtu: number;
-  /** The address of this node. With udp and udpu it is that of the other node. */
+  /** The address of this node. With the udp and udpu transports, it is the address of the other node instead. */
   readonly source: string;
-  /** The address of the other node; empty with udp and udpu. */
+  /** The address of the other node. With the udp and udpu transports, it is empty. */
   readonly destination: string;
 }
 

@@ -37,18 +37,24 @@ export interface NodeReport extends Omit<ReloadReport, 'protection' | 'settings'
   readonly node: number;
 }
 
-/** The result of a reload. If it was not applied, no node has changed. */
+/** The result of a reload. If `applied` is false, no node has changed its configuration. */
 export interface ReloadResult {
   readonly applied: boolean;
   readonly nodes: readonly NodeReport[];
-  /** The settings that must agree but differ between the files, one line each. Absent if there are none. */
+  /**
+   * The settings that must be equal on all nodes but differ between their files, with one line for each setting. Absent
+   * if there are none.
+   */
   readonly differences?: readonly string[];
   /**
    * The members whose files were not compared, because they run corosync or an earlier release. Absent if there are
    * none.
    */
   readonly uncompared?: readonly number[];
-  /** The running nodes that no file lists any more. They keep their old configuration. Absent if there are none. */
+  /**
+   * The running nodes that are no longer listed in any file. They keep their old configuration. Absent if there are
+   * none.
+   */
   readonly removed?: readonly number[];
   /** The listed nodes that the reload has not reached, because they are not in the ring. Absent if there are none. */
   readonly unreached?: readonly number[];

@@ -24,7 +24,7 @@ export const CHANGE_EVENT = 9;
 /** The kinds of changes that a tracker asks for, which are also those of events. `prefix` is only for requests. */
 export const TrackFlag = { delete: 1, modify: 2, add: 4, prefix: 8 } as const;
 
-/** The maps that a client can select. corosync does not have the third one. */
+/** The maps that a client can select. corosync does not provide the `cluster` map. */
 export const MapNumber = { icmap: 0, stats: 1, cluster: 2 } as const;
 
 export const Key = message({ key: KeyName });

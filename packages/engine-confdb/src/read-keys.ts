@@ -8,7 +8,10 @@ import { getValue, openMap } from './map-channel.js';
 const BATCH = 16;
 const PIPELINED = { pipelined: true };
 
-/** Reads all keys with these prefixes from the daemon's database, which keeps `stats.` in a separate map. */
+/**
+ * Reads all keys that start with one of the given prefixes from the daemon's database. Prefixes that start with
+ * `stats.` are read from the separate statistics map.
+ */
 export async function readKeys(
   runDir: string,
   prefixes: readonly string[],

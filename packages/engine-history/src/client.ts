@@ -17,21 +17,23 @@ import {
 export type HistoryClientOptions = DaemonOptions;
 
 /**
- * The kind of lines to read. `history`: what a node has recorded about its membership, quorum and links. `log`: the
- * last lines of its log. Each line is a JSON object with its time in `at`.
+ * The kind of lines to read. `history` selects the node's records of its membership, quorum and links. `log` selects
+ * the most recent lines of its log. Each line is a JSON object whose `at` property contains its time.
  */
 export type KeptKind = keyof typeof Kind;
 
 /**
- * A node and its availability. `answers`: its lines can be read. `silent`: it is in the ring, but has not answered.
- * `absent`: it is not in the ring.
+ * A node and its availability. `state` is one of the following:
+ * - `answers`: the node's history and log can be read.
+ * - `silent`: the node is in the ring, but has not answered.
+ * - `absent`: the node is not in the ring.
  */
 export interface HistoryNode {
   readonly node: NodeId;
   readonly state: keyof typeof State;
 }
 
-/** A page of a node's lines. */
+/** One page of lines from a node's history or log. */
 export interface HistoryPage extends LinePage {
   /** The node's wall clock when it answered, in milliseconds since 1970. */
   readonly time: number;
@@ -40,8 +42,8 @@ export interface HistoryPage extends LinePage {
 const states = Object.keys(State) as (keyof typeof State)[];
 
 /**
- * Reads what the nodes of the cluster have recorded, through the local daemon. Every method throws the errors of
- * `Connection.call`.
+ * A client that reads the history and the log of any node in the cluster through the local daemon. Every method can
+ * throw the errors of `Connection.call`.
  */
 export class HistoryClient implements AsyncDisposable {
   private constructor(
@@ -49,7 +51,10 @@ export class HistoryClient implements AsyncDisposable {
     private readonly channel: Channel,
   ) {}
 
-  /** @throws CoterieError COTERIE_E_CLIENT_*, as `connect` of the SDK */
+  /**
+   * Connects to the local daemon, or to the daemon or member that you specify.
+   * @throws CoterieError COTERIE_E_CLIENT_* in the same cases as `connect` of `@coterie/sdk/client`
+   */
   static async connect(options: HistoryClientOptions = {}): Promise<HistoryClient> {
     const { signal, ...daemon } = checkDaemonOptions(options);
     const connections = new Connections(daemon);
@@ -62,15 +67,19 @@ export class HistoryClient implements AsyncDisposable {
     return this.channel.nodeId;
   }
 
-  /** All nodes, and which of them answer. Takes two seconds if one of them is silent, and ten if there is no ring. */
+  /**
+   * Lists all nodes and reports which of them answer. The call takes two seconds if a node does not answer, and ten
+   * seconds if there is no ring.
+   */
   async nodes(): Promise<readonly HistoryNode[]> {
     const nodes = await this.channel.ask(HistoryRequest.nodes, empty, undefined, Nodes);
     return nodes.map(({ node, state }) => ({ node, state: states[state] ?? 'silent' }));
   }
 
   /**
-   * Reads a page of a node, by default the newest. Throws ServiceError with NOT_EXIST if the node is not in the ring,
-   * with TIMEOUT if it does not answer in five seconds, and with NOT_SUPPORTED if it does not keep these lines.
+   * Reads one page of a node's history or log, by default the newest page.
+   * @throws ServiceError NOT_EXIST if the node is not in the ring, TIMEOUT if it does not answer within five seconds,
+   * or NOT_SUPPORTED if it does not keep this kind of lines
    */
   async read(node: NodeId, kind: KeptKind, wanted: LinesWanted = {}): Promise<HistoryPage> {
     checkArgument('kind', kind, Object.keys(Kind));
@@ -85,8 +94,8 @@ export class HistoryClient implements AsyncDisposable {
   }
 
   /**
-   * The packages of the plugins that a node runs, by the names of the plugins. Throws like {@link read}, and with
-   * INVALID_PARAM for a node of release 0.1.4 or earlier.
+   * Returns the plugins that a node runs, as a map from each plugin's name to its package.
+   * @throws ServiceError in the same cases as {@link read}, or INVALID_PARAM if the node runs release 0.1.4 or earlier
    */
   async plugins(node: NodeId): Promise<ReadonlyMap<string, string>> {
     const query = { node, kind: PLUGINS_KIND, direction: Direction.from, position: 0 };
@@ -95,7 +104,10 @@ export class HistoryClient implements AsyncDisposable {
     return new Map(Array.from(lines, ([, name, from]) => [name!, from!]));
   }
 
-  /** The pages of a node, the newest first. End the loop when you have enough. */
+  /**
+   * Yields the pages of a node's history or log, starting with the newest page. Leave the loop when you have read
+   * enough.
+   */
   async *pages(node: NodeId, kind: KeptKind): AsyncGenerator<HistoryPage, void> {
     for (let before = NEWEST; ;) {
       const page = await this.read(node, kind, { before });

@@ -8,7 +8,7 @@ export const HistoryRequest = { nodes: 0, lines: 1 } as const;
 /** The messages between members. */
 export const HistoryMessage = { roll: 0, present: 1, question: 2, answer: 3, problems: 4 } as const;
 
-/** The lines that a node keeps. */
+/** The kinds of lines that a node keeps. */
 export const Kind = { history: 0, log: 1 } as const;
 /** A further kind of a query: one page with a line `NAME PACKAGE` for each plugin. Earlier releases refuse it. */
 export const PLUGINS_KIND = 2;

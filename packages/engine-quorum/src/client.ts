@@ -27,7 +27,10 @@ export interface QuorumState {
   readonly quorate: boolean;
   readonly ring: RingId;
   readonly members: readonly NodeId[];
-  /** The nodes that have joined. A node that left and came back is also in `left`. */
+  /**
+   * The nodes that have joined since the previous state. A node that left and came back is listed both here and in
+   * `left`.
+   */
   readonly joined: readonly NodeId[];
   readonly left: readonly NodeId[];
 }
@@ -47,8 +50,8 @@ export interface VoteInfo {
 }
 
 /**
- * Queries and watches the quorum service, and also votequorum if that is the provider. Every method throws the errors
- * of `Connection.call`.
+ * A client that queries and watches the quorum service. If votequorum is the quorum provider, the client can also read
+ * and change votes. Every method can throw the errors of `Connection.call`.
  */
 export class QuorumClient implements AsyncDisposable {
   private votequorum: Promise<Channel> | undefined;
@@ -58,28 +61,31 @@ export class QuorumClient implements AsyncDisposable {
     private readonly channel: Channel,
   ) {}
 
-  /** @throws CoterieError COTERIE_E_CLIENT_*, as `connect` of the SDK */
+  /**
+   * Connects to the local daemon, or to the daemon or member that you specify.
+   * @throws CoterieError COTERIE_E_CLIENT_* in the same cases as `connect` of `@coterie/sdk/client`
+   */
   static async connect(options: QuorumClientOptions = {}): Promise<QuorumClient> {
     const { signal, ...daemon } = checkDaemonOptions(options);
     const connections = new Connections(daemon);
     return new QuorumClient(connections, await Channel.open(connections, QUORUM, signal));
   }
 
-  /** Whether this node's partition is quorate, that is, has the votes that it needs to act. */
+  /** Returns whether this node's partition is quorate, which means that it has enough votes to act. */
   async quorate(): Promise<boolean> {
     const { quorate } = await this.channel.ask(QuorumRequest.quorate, empty, undefined, Quorate);
     return quorate !== 0;
   }
 
-  /** Whether a provider decides about quorum. Without one, each partition is quorate. */
+  /** Returns whether a quorum provider is in use. Without a provider, every partition is quorate. */
   async hasProvider(): Promise<boolean> {
     const { type } = await this.channel.ask(QuorumRequest.type, empty, undefined, ProviderType);
     return type !== 0;
   }
 
   /**
-   * Yields the current state, and then each new one. The loop has a connection of its own. It ends when this client is
-   * closed, and throws the reason if the daemon goes away.
+   * Yields the current quorum state, and then each new state. Each loop uses its own connection. The loop ends when
+   * this client is closed, and throws the reason if the connection to the daemon is lost.
    */
   watch(options: { readonly signal?: AbortSignal } = {}): AsyncGenerator<QuorumState, void> {
     const own = new Connections(this.connections);
@@ -93,7 +99,8 @@ export class QuorumClient implements AsyncDisposable {
   }
 
   /**
-   * The votes of a node, by default the local one. Throws ServiceError with NOT_EXIST if the node was never a member.
+   * Returns the votes of a node, by default the local node.
+   * @throws ServiceError NOT_EXIST if the node has never been a ring member
    */
   async info(nodeId: NodeId = 0): Promise<VoteInfo> {
     const votes = await this.voting();
@@ -108,16 +115,17 @@ export class QuorumClient implements AsyncDisposable {
   }
 
   /**
-   * Sets the expected votes. Throws ServiceError with INVALID_PARAM if there are more votes than that, or if quorum
-   * would be lost.
+   * Sets the number of expected votes.
+   * @throws ServiceError INVALID_PARAM if the ring members have more votes than that number, or if the partition would
+   * lose quorum
    */
   async setExpected(votes: number): Promise<void> {
     await (await this.voting()).call(VoteRequest.setExpected, SetExpected, { votes }, empty);
   }
 
   /**
-   * Sets the votes of a node. Throws ServiceError with NAME_NOT_FOUND for an unknown node, and INVALID_PARAM if quorum
-   * would be lost.
+   * Sets the votes of a node.
+   * @throws ServiceError NAME_NOT_FOUND if the node is unknown, or INVALID_PARAM if the partition would lose quorum
    */
   async setVotes(nodeId: NodeId, votes: number): Promise<void> {
     await (await this.voting()).call(VoteRequest.setVotes, SetVotes, { votes, nodeId }, empty);

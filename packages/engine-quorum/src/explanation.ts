@@ -1,16 +1,16 @@
 import type { NodeId } from '@coterie/sdk';
 import { json } from '@coterie/sdk/json';
 
-/** An event that would give quorum to this partition, or take it away. */
+/** An event that would make this partition gain or lose quorum. */
 export interface QuorumChange {
   readonly what: 'join' | 'loss' | 'cancel-wait-for-all' | 'expected-votes';
-  /** The nodes that would all have to join or leave. */
+  /** The nodes that would all have to join or leave for the change to occur. */
   readonly nodes: readonly NodeId[];
-  /** The expected votes to set. */
+  /** For the change `expected-votes`, the number of expected votes that would have to be set. */
   readonly votes?: number;
 }
 
-/** Why this partition is or is not quorate. Each of `changes` would be enough to change that. */
+/** Explains why this partition is or is not quorate. Any one of the `changes` would be enough to reverse that. */
 export interface Explanation {
   readonly quorate: boolean;
   readonly reason: string;

@@ -19,7 +19,7 @@ export const VoteRequest = {
 export const VoteResponse = { status: 0, info: 1 } as const;
 export const VoteEvent = { quorum: 3, expectedVotes: 4, nodelist: 5 } as const;
 
-/** The flags of {@link Info}. */
+/** The flag bits in votequorum's {@link Info} response. */
 export const InfoFlag = {
   twoNode: 1,
   quorate: 2,

@@ -6,36 +6,39 @@ const STATE_KEY = /^resources\.process\.([^.]+)\.state$/;
 /** The maximum number of programs in a list. Clients can write these keys too, so there must be a limit. */
 export const MAX_LISTED = 1000;
 
-/** The record of a supervised program: the four keys of libsam, and some more. */
+/** The record of a supervised program. It contains the four keys that libsam stores, and additional fields. */
 export interface Entry {
   /** The process id of the program's supervisor, or the program's name if the daemon supervises it. */
   readonly id: string;
   /**
-   * `running`, `stopped`, `restarting`, `waiting for quorum`, `standby` or `failed`. The database has `stopped` for
-   * `restarting` too.
+   * One of `running`, `stopped`, `restarting`, `waiting for quorum`, `standby` and `failed`. The database stores the
+   * state `restarting` as `stopped`.
    */
   readonly state: string;
-  /** `quit`, `restart` or `always`. */
+  /** The restart policy: `quit`, `restart` or `always`. */
   readonly recovery: string;
   /** The heartbeat timeout in milliseconds; 0 for no limit. */
   readonly pollPeriod: bigint;
   /**
-   * The time of the last heartbeat, in nanoseconds since the start of the machine (cs_timestamp_get); 0 if there was
-   * none.
+   * The time of the last heartbeat, in nanoseconds since the machine started, as `cs_timestamp_get` returns it. It is 0
+   * if there has been no heartbeat.
    */
   readonly lastUpdated: bigint;
-  /** The kind of supervisor; `libsam` if it has not identified itself. */
+  /** The kind of supervisor. It is `libsam` if the supervisor has not identified itself. */
   readonly supervisor: string;
   readonly name: string;
-  /** The process id of the program; 0 while it does not run. */
+  /** The process id of the program, or 0 while the program is not running. */
   readonly pid: number;
   readonly instance: number;
   readonly restarts: number;
   /** The reason for the state, if any. */
   readonly reason: string;
-  /** For a singleton, the node that has it, if any. */
+  /** For a singleton, the node to which the program is currently assigned, if any. */
   readonly node?: number;
-  /** While a program of the daemon keeps failing, the last lines that it has printed before its last failure. */
+  /**
+   * The last lines that the program printed before its most recent failure. Present only while a program that the
+   * daemon supervises keeps failing.
+   */
   readonly lastOutput?: string;
 }
 

@@ -1,6 +1,6 @@
 import type { Supervision } from './supervision/supervision.js';
 
-/** The names of a program's state in libsam (SAM_CMAP_S_* in lib/sam.c). */
+/** The states of a program, under the names that libsam uses (SAM_CMAP_S_* in lib/sam.c). */
 export type RecordedState = 'stopped' | 'running' | 'waiting for quorum' | 'failed';
 
 export function recordedState({ phase, checking, startAsked, starting }: Supervision): RecordedState {

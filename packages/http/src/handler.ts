@@ -12,32 +12,42 @@ import { batched, warnings } from './refusals.js';
 import type { EngineAddress } from './served-engine.js';
 
 export interface HttpOptions {
-  /** Definitions from `defineEngine`, or their names and services. */
+  /**
+   * The engines to serve. Each item is a definition from `defineEngine`, or an object with an engine's name and service
+   * number.
+   */
   readonly engines: readonly EngineAddress[];
   /** Bearer tokens for operators and their programs. Never give one to a web page. */
   readonly tokens?: TokenLists;
   /**
-   * Authenticates end users, who can reach only what an engine exposes. Called for each request without a known token.
+   * Authenticates end users, who can use only the calls and events that an engine exposes. The function is called for
+   * each request that does not carry one of the `tokens`.
    */
   readonly authenticate?: Authenticate;
   /**
-   * The other origins whose pages may call, also with cookies: `https://shop.example`. `*` admits any origin, with
-   * bearer tokens only.
+   * Other origins whose pages may make calls, including calls with cookies, for example `https://shop.example`. The
+   * value `*` allows every origin, but only for calls with bearer tokens.
    */
   readonly origins?: readonly string[];
   /**
-   * The path under which the handler serves, such as `/api`. Omit it where a router strips it, as `app.use` of Express
-   * does.
+   * The path under which the handler serves requests, such as `/api`. Omit it if a router strips the prefix, as Express
+   * does for `app.use`.
    */
   readonly prefix?: string;
-  /** The MiB that calls and streams may hold, at least 32. The default follows the heap and the container. */
+  /**
+   * The memory that calls and streams may use, in MiB. The minimum is 32. The default depends on the heap size and on
+   * the container's memory limit.
+   */
   readonly memory?: number;
 }
 
-/** A listener for Node's HTTP server, and middleware for Express. It calls `next` for paths that are not its own. */
+/**
+ * A request listener for a Node.js HTTP server, which also works as Express middleware. It calls `next` for paths that
+ * it does not serve.
+ */
 export interface HttpHandler {
   (request: IncomingMessage, response: ServerResponse, next?: () => void): void;
-  /** The hook `onRequest` for Fastify. It keeps the headers that earlier hooks have set. */
+  /** An `onRequest` hook for Fastify. It preserves the headers that earlier hooks have set. */
   readonly fastify: (
     request: { readonly raw: IncomingMessage },
     reply: {
@@ -48,29 +58,29 @@ export interface HttpHandler {
     done: () => void,
   ) => void;
   /**
-   * Calls `authenticate` again for all open streams, and ends those that it refuses. It gets the requests that opened
-   * them, so it has to ask the session store.
+   * Calls `authenticate` again for every open stream, and ends the streams that it refuses. `authenticate` receives the
+   * original request that opened the stream, so it must consult the session store to notice a change.
    */
   reauthenticate(): Promise<void>;
   /**
-   * Ends the streams of this user on all nodes. Call it after a logout. A client that still has a valid credential
-   * opens them again.
-   * @throws CoterieError like a command
+   * Ends this user's streams on all nodes. Call it after a logout. A client that still has a valid credential opens its
+   * streams again.
+   * @throws CoterieError in the same cases as a command
    */
   endStreams(user: string): Promise<void>;
   /**
-   * Ends the streams, which a server would wait for, and refuses further requests. Resolves when all calls have their
-   * answers.
+   * Ends all streams and refuses further requests. A closing server would otherwise wait for the open streams. The
+   * promise resolves when all pending calls have been answered.
    */
   close(): Promise<void>;
 }
 
 /**
- * Serves engines of a daemon or a member over HTTP: see docs/building/http.md.
- * @param report shows a problem in the status of the node, or with undefined removes it
- * @param refusals gets the refusals for limits. By default they are warnings of the process.
- * @throws TypeError without tokens and `authenticate`, or for an invalid token or origin
- * @throws RangeError for an invalid `memory`
+ * Creates a request handler that serves the engines of a daemon or a member over HTTP. See docs/building/http.md.
+ * @param report called to show a problem in the node's status, or with undefined to clear the problem
+ * @param refusals is notified of requests that are refused because of a limit. By default, they cause process warnings.
+ * @throws TypeError if neither `tokens` nor `authenticate` is given, or if a token or an origin is invalid
+ * @throws RangeError if `memory` is invalid
  */
 export function httpHandler(
   options: HttpOptions,

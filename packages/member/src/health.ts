@@ -8,10 +8,11 @@ const STARVED_LINE = /^starved: ([\d ]+)$/m;
 /** The answer to a readiness probe. */
 export interface Readiness {
   readonly ready: boolean;
-  /** `ready`, or what is missing. */
+  /** The text `ready`, or a description of why the member is not ready. */
   readonly reason: string;
   /**
-   * The members that lack CPU time, and so slow down all others. Absent if there are none. It has no effect on `ready`.
+   * The members that are short of CPU time and therefore slow down all other members. Absent if there are none. This
+   * property does not affect `ready`.
    */
   readonly starved?: readonly NodeId[];
 }

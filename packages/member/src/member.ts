@@ -14,31 +14,34 @@ import { force, valuesOf } from './state-client.js';
 const PROBE_TIMEOUT_MS = 1000;
 const SCRAPE_TIMEOUT_MS = 10_000;
 
-/** How a member reaches its node, in another thread or in this one. */
+/** The interface through which a member controls its node, which runs in the same thread or in another thread. */
 export interface NodeHandle {
   readonly nodeId: NodeId;
   connect(port: MessagePort, leases: boolean | undefined): void;
   leave(reason: string): void;
-  /** Shows a problem of the program's HTTP server in the status, or with undefined removes it. */
+  /** Shows a problem of the program's HTTP server in the node's status. Pass undefined to clear the problem. */
   report(problem: Problem | undefined): void;
-  /** Shows that this server has refused requests for a limit. */
+  /** Reports that the program's HTTP server has refused requests because it reached a limit. */
   refused(limit: Limit, count: number | undefined): void;
-  /** Resolves when the node has left: with the reason, unless it was asked to. */
+  /** Resolves when the node has left the ring. The value is the reason, or undefined if the node was asked to leave. */
   readonly left: Promise<CoterieError | undefined>;
 }
 
 /**
- * This program as a member of a cluster. The clients of all engines accept it instead of the options of a daemon:
- * `CpgClient.connect(member)`.
+ * This program's membership in a cluster. You can pass a member to the client of any engine instead of a daemon's
+ * address, for example `CpgClient.connect(member)`.
  */
 export class Member implements AsyncDisposable {
   /**
-   * Opens a stream to the node. The engines' clients call this.
-   * @throws CoterieError COTERIE_E_MEMBER_ENDED
+   * Opens a stream to the node. The engines' clients call this function.
+   * @throws CoterieError COTERIE_E_MEMBER_ENDED if the member has ended
    */
   readonly open = (options?: Pick<DaemonOptions, 'leases'>): StreamSocket => this.connect(options?.leases);
 
-  /** Resolves when this program is no longer a member: with the reason, or with undefined after {@link close}. */
+  /**
+   * Resolves when this program is no longer a member. The value is the error that ended the membership, or undefined if
+   * {@link close} was called.
+   */
   readonly closed: Promise<CoterieError | undefined>;
 
   private end: CoterieError | undefined;
@@ -48,9 +51,9 @@ export class Member implements AsyncDisposable {
   private becomingReady: Promise<void> | undefined;
 
   /**
-   * Use `join` instead.
-   * @param lacks returns true for the name of an engine that the member certainly does not have
-   * @param checkCode is called with each definition when the program first uses it
+   * Do not call this constructor directly. Use `join` instead.
+   * @param lacks returns true if the member certainly does not run the engine with the given name
+   * @param checkCode called with each definition when the program first uses it
    */
   constructor(
     private readonly node: NodeHandle,
@@ -72,8 +75,9 @@ export class Member implements AsyncDisposable {
   }
 
   /**
-   * Resolves when this replica first has quorum and all replicated state. Use {@link health} for its later status.
-   * @throws CoterieError COTERIE_E_MEMBER_ENDED
+   * Resolves when this replica has quorum and holds all replicated state for the first time. Use {@link health} to
+   * check its status after that.
+   * @throws CoterieError COTERIE_E_MEMBER_ENDED if the member ends first
    */
   get ready(): Promise<void> {
     this.becomingReady ??= (async () => {
@@ -85,11 +89,11 @@ export class Member implements AsyncDisposable {
   }
 
   /**
-   * Returns the typed client of an engine that is among the `engines` of `join`. Each call returns the same client,
-   * which counts as one caller, until it is closed. It ends with the member.
+   * Returns the typed client for one of the `engines` that were passed to `join`. Repeated calls return the same client
+   * until that client is closed, so the engine sees them as one caller. The client ends when the member ends.
    *
    * @example await member.use(limiter).take('client-7', 100, 60_000);
-   * @throws CoterieError COTERIE_E_MEMBER_OPTIONS
+   * @throws CoterieError COTERIE_E_MEMBER_OPTIONS if the member does not run the engine
    */
   use<D extends EngineDescription>(engine: D): EngineClient<D> {
     if (!this.clients.has(engine)) {
@@ -107,10 +111,12 @@ export class Member implements AsyncDisposable {
   }
 
   /**
-   * Serves these engines over HTTP, from the program's own server: see docs/building/http.md.
+   * Returns a request handler that serves the given engines from the program's own HTTP server. See
+   * docs/building/http.md.
    *
    * @example app.use('/api', member.http({ engines: [shop], tokens: { full: process.env.API_TOKEN } }));
-   * @throws CoterieError COTERIE_E_MEMBER_OPTIONS, or TypeError for the tokens
+   * @throws CoterieError COTERIE_E_MEMBER_OPTIONS if the member does not run one of the engines
+   * @throws TypeError if the tokens are invalid
    */
   http(options: HttpOptions): HttpHandler {
     for (const engine of options.engines) this.mustRun(engine);
@@ -122,18 +128,19 @@ export class Member implements AsyncDisposable {
   }
 
   /**
-   * Forces the cluster to continue with the best state that the present members have, after others are lost for good.
-   * Their last writes are lost too. If this replica's history conflicts with that of others, it sets its own state
-   * aside instead. {@link health} says which applies.
+   * Forces the cluster to continue after some members have been lost permanently. The cluster resumes with the most
+   * recent state that the remaining members hold, so the last writes of the lost members are discarded.
+   *
+   * If this replica's state conflicts with the state of the other members, the replica sets its own state aside
+   * instead. {@link health} reports which of the two cases applies.
    */
   force(): Promise<void> {
     return force({ open: this.open });
   }
 
   /**
-   * Calls `listener` when this replica's state was replaced by that of another cluster, even if that
-   * happened before this call. Returns a function that removes the listener. The listener does not keep the program
-   * running.
+   * Calls `listener` when this replica's state has been replaced by the state of another cluster, even if that happened
+   * before this call. Returns a function that removes the listener. The listener does not keep the program running.
    */
   onDiscarded(listener: (reason: string) => void): () => void {
     const removed = new AbortController();
@@ -150,8 +157,8 @@ export class Member implements AsyncDisposable {
   }
 
   /**
-   * Returns the readiness that a daemon reports at `/readyz?quorate`, and which members lack CPU time. Never rejects,
-   * and takes at most a second.
+   * Returns whether this replica is ready, and which members are short of CPU time. The check is the same as a daemon's
+   * `/readyz?quorate`. The promise resolves within a second and never rejects.
    */
   async health(): Promise<Readiness> {
     try {

@@ -2,94 +2,120 @@ import type { Plugin } from '@coterie/sdk';
 import type { EngineDefinition } from '@coterie/sdk/define';
 import type { Log } from './log.js';
 
-/** Settings of a section of corosync.conf, by their names there. A list holds subsections. */
+/**
+ * The settings of one section of corosync.conf, under the same names as in that file. An array represents subsections.
+ */
 export interface Settings {
   readonly [key: string]: string | number | boolean | readonly Settings[];
 }
 
-/** Where a member is: `host`, `host:port` or `[IPv6]:port`, or its settings as in a `node` of corosync.conf. */
+/**
+ * The address of a member, in the form `host`, `host:port` or `[IPv6]:port`. It can also be an object with the settings
+ * of a `node` section in corosync.conf.
+ */
 export type Place = string | (Settings & { readonly ring0_addr: string });
 
-/** DNS discovery, for replicas that have no host names of their own. */
+/** The settings for DNS discovery, which is intended for replicas that do not have their own host names. */
 export interface Discover {
-  /** The DNS name that has the addresses of all replicas. */
+  /** The DNS name that resolves to the addresses of all replicas. */
   readonly name: string;
   /**
-   * The number of voting replicas, at most 15. Further replicas serve their programs too, and take over a vote that
-   * becomes vacant.
+   * The number of voting replicas, at most 15. Additional replicas become spares: they serve their programs too, and
+   * take over a vote when it becomes vacant.
    */
   readonly size: number;
 }
 
-/** The options of `join` for replicas that find each other behind one DNS name. They replace corosync.conf. */
+/**
+ * The options of `join` for replicas that find each other through a shared DNS name. A member uses these options
+ * instead of corosync.conf.
+ */
 export interface DiscoverOptions extends Omit<JoinOptions, 'members' | 'node' | 'folder'> {
   readonly discover: Discover;
 }
 
-/** The options of `join`, which replace corosync.conf. */
+/** The options of `join`. A member uses these options instead of corosync.conf. */
 export interface JoinOptions {
   /** The name of the cluster. Members of another cluster are ignored. */
   readonly cluster: string;
   /**
-   * The voters, keyed by node id. No node has the id 0, so in an array, or any list with the key 0, the node id is the
-   * key plus 1. A host whose name continues the list, as `shop-3` does after `shop-0` to `shop-2`, joins without a
-   * vote.
+   * The voting members, keyed by node id. Node ids start at 1. If you pass an array, or an object that has the key 0,
+   * each node id is therefore the key plus 1.
+   *
+   * A host whose name continues the sequence joins without a vote. For example, `shop-3` can join if the list contains
+   * `shop-0` to `shop-2`.
    */
   readonly members: Readonly<Record<number, Place>>;
   /**
-   * Encrypts and authenticates what the members send. A secret of at least 16 characters, or the bytes of a key file
-   * that daemons use. Without a key `join` warns, unless this is `false`.
+   * The key that encrypts and authenticates the traffic between members. Pass a secret of at least 16 characters, or
+   * the bytes of a daemon's key file. If you omit the key, `join` logs a warning. Pass `false` to run without
+   * encryption and without the warning.
    */
   readonly key?: string | Uint8Array | false | undefined;
   /**
-   * A second key, used only to decrypt. With it you can rotate `key` in three rollouts. An empty string counts as none.
+   * A second key, which is used only for decryption. It allows you to replace `key` in three rollouts. An empty string
+   * means that there is no second key.
    */
   readonly secondaryKey?: string | Uint8Array | undefined;
   /**
-   * This program's key in `members`. Default: the member whose name or address is that of this host, or else the number
-   * at the end of the host's name (`shop-2`). If several members are on this host, the first one that is not running.
+   * The index or key of this program's entry in `members`. By default, the member uses the entry that matches this
+   * host's name or one of its addresses. If no entry matches, it uses the number at the end of the host name, such as 2
+   * for `shop-2`. If several entries are on this host, it uses the first entry whose member is not running yet.
    */
   readonly node?: number | undefined;
   /** The port of the members' transport. Default 5405. */
   readonly port?: number;
   /**
-   * Further engines and services: definitions from `defineEngine`, plugins from `definePlugin` with services, hooks and such engines,
-   * URLs of modules that export these, or names of packages with plugins of any kind. The member's thread imports the
-   * module of a definition, so that module must not be the program itself.
+   * Additional engines and services for the member to run. Each item is one of the following:
+   * - a definition from `defineEngine`
+   * - a plugin from `definePlugin` that contains services, hooks or engines from `defineEngine`
+   * - the URL of a module that exports such definitions or plugins
+   * - the name of a package that contains a plugin of any kind
+   *
+   * The member's thread imports the module that contains a definition, so that module must not be the program's main
+   * module.
    */
   readonly engines?: readonly (EngineDefinition | Plugin | URL | string)[];
   /**
-   * For a built-in plugin, the installed package that takes its place: `{ '@coterie/engine-quorum': '@acme/quorum' }`.
+   * Maps a built-in plugin to the installed package that replaces it, for example
+   * `{ '@coterie/engine-quorum': '@acme/quorum' }`.
    */
   readonly replace?: Readonly<Record<string, string>>;
-  /** For the name of a token that several plugins provide, the package that counts. */
+  /**
+   * Chooses between plugins that provide the same service. It maps the name of the service's token to the package whose
+   * service is used.
+   */
   readonly providers?: Readonly<Record<string, string>>;
   /**
-   * A folder for the state that outlives the program. Without it, ring sequence numbers are derived from the wall
-   * clock.
+   * The folder for state that must survive a restart of the program. If you omit it, ring sequence numbers are derived
+   * from the wall clock.
    */
   readonly folder?: string | undefined;
-  /** A folder of this member alone, which keeps its history for `coterie why`. Without it, the history is in memory. */
+  /**
+   * The folder in which the member keeps the history that `coterie why` reads. No other member may use the same folder.
+   * If you omit it, the history is kept in memory.
+   */
   readonly history?: string | undefined;
   /**
-   * The folder for the member's Unix socket, through which the command `coterie` and the other processes of this
-   * program reach it. Default: a private folder, if one can be made. Pass `false` for no socket.
+   * The folder for the member's Unix socket. The `coterie` command and the other processes of this program connect to
+   * that socket. Pass `false` to run without a socket. Default: a private folder, if the member can create one.
    */
   readonly runDir?: string | false | undefined;
   /**
-   * How long the program's event loop may be blocked, in milliseconds; at least 100. After that its locks are released,
-   * so that another replica can lead. Default: no limit.
+   * How long the program's event loop may be blocked, in milliseconds. After that time, the program's locks are
+   * released so that another replica can become the leader. The minimum is 100. Default: no limit.
    */
   readonly stallTimeout?: number | undefined;
   /**
-   * Where the node runs. With `worker`, the default, it stays in the ring while the program is busy. With `program`,
-   * everything runs in the program's thread, which is meant for tests.
+   * The thread in which the node runs. With `worker`, the default, the node runs in a worker thread and stays in the
+   * ring while the program is busy. With `program`, everything runs in the program's own thread, which is intended for
+   * tests.
    */
   readonly thread?: 'worker' | 'program';
-  /** Receives the lines of the log. Default: warnings and errors go to standard error. */
+  /** Receives each log line. By default, warnings and errors are written to standard error. */
   readonly log?: Log;
   /** Aborts the attempt to join. */
   readonly signal?: AbortSignal;
-  /** Further settings by section, with the names, checks and defaults of corosync.conf. */
+  /** Additional settings, grouped by section. They have the same names, validation and defaults as in corosync.conf. */
   readonly settings?: Readonly<Record<string, Settings>>;
 }

@@ -2,5 +2,8 @@
 import { defineEngine, type EngineDefinition } from '@coterie/sdk/define';
 import { spec } from './engine/spec.js';
 
-/** The engine of the adapters, with its data also on disk. The member needs a `folder`. */
+/**
+ * The engine that stores the data of the web adapters, both in memory and on disk. Pass it in the `engines` option of
+ * `join`, and also set the `folder` option.
+ */
 export const web: EngineDefinition = defineEngine({ ...spec, durable: true });

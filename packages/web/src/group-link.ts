@@ -18,7 +18,7 @@ export interface Process {
   readonly pid: number;
 }
 
-/** What the adapter needs of a `CpgClient`, so that this package depends on the SDK alone. */
+/** The part of `CpgClient` that the adapter uses. It is declared here so that this package depends only on the SDK. */
 export interface Groups {
   join(
     name: string,

@@ -22,23 +22,26 @@ const REFUSED = [
 ];
 
 export interface KeyvOptions {
-  /** Lowers the budget that all caches share. */
+  /** Reduces the memory budget that all caches share to this number of bytes. */
   readonly maxBytes?: number;
 }
 
 /** The engine's last advice to each client. All caches compete for one budget, so their stores share it. */
 const advice = new WeakMap<Client, RenewBelow>();
 
-/** A storage adapter for keyv 5 and 6. Give each `Keyv` its own. It is an emitter only because keyv's types demand `on`. */
+/**
+ * A storage adapter for keyv 5 and 6. Create a separate store for each `Keyv` instance. The class extends
+ * `EventEmitter` only because keyv's types require an `on` method.
+ */
 export class KeyvStore extends EventEmitter {
-  /** keyv 5 sets this. keyv 6 puts it into the keys. */
+  /** The namespace of the keys, which keyv 5 sets. keyv 6 includes the namespace in each key instead. */
   namespace: string | undefined;
-  /** keyv 5 offers `iterator` only for the dialects that it knows. */
+  /** Declares a dialect that keyv 5 knows, because keyv 5 offers `iterator` only for known dialects. */
   readonly opts: object = { dialect: 'redis', url: '' };
   private readonly client: Client;
   private readonly maxBytes: number;
 
-  /** @param node a member or its promise, or where the daemon is */
+  /** @param node a member, the promise that `join` returns, or the address of a daemon. Default: the local daemon. */
   constructor(node: Node = {}, options: KeyvOptions = {}) {
     super();
     checkOptions(options, ['maxBytes']);

@@ -9,9 +9,12 @@ const DRIFT = 0.01;
 const MAX_EXHAUSTED_KEYS = 20_000;
 
 export interface RateLimitOptions {
-  /** Keeps the counts of several limiters apart. */
+  /** A key prefix that separates this limiter's counts from the counts of other limiters. */
   readonly prefix?: string;
-  /** Reserves no hits ahead, at the price of one write for each admitted request. */
+  /**
+   * If true, the store does not reserve hits in advance. Each admitted request then requires one write to the cluster.
+   * Default: false.
+   */
   readonly exact?: boolean;
 }
 
@@ -34,7 +37,10 @@ interface Exhausted {
   refused: number;
 }
 
-/** A store for express-rate-limit. Each hit gets a number of its own, so all replicas together keep the limit. */
+/**
+ * A store for express-rate-limit. Each hit receives a unique number in the cluster, so the limit applies to all
+ * replicas together.
+ */
 export class RateLimitStore implements Store {
   readonly prefix: string;
   private readonly client: Client;
@@ -50,7 +56,7 @@ export class RateLimitStore implements Store {
   private limit: number | undefined;
   private sweepAt = 0;
 
-  /** @param node a member or its promise, or where the daemon is */
+  /** @param node a member, the promise that `join` returns, or the address of a daemon. Default: the local daemon. */
   constructor(node: Node = {}, options: RateLimitOptions = {}) {
     checkOptions(options, ['prefix', 'exact']);
     this.client = clientOf(node);

@@ -21,17 +21,23 @@ const USE_PRECISION_MS = 1000;
 const ENDLESS_MS = 100 * 365 * 24 * 3_600_000;
 
 export interface SessionOptions {
-  /** Keeps the sessions of several applications apart. */
+  /** A key prefix that separates this application's sessions from the sessions of other applications. */
   readonly prefix?: string;
-  /** The seconds for which a session lasts whose cookie has no expiry. Default: one day. A function decides for all sessions. */
+  /**
+   * The lifetime, in seconds, of a session whose cookie has no expiry time. If you pass a function, it determines the
+   * lifetime of every session, even if the cookie has an expiry time. Default: one day.
+   */
   readonly ttl?: number | ((session: SessionData) => number);
-  /** Makes room for new sessions in a full budget by evicting the longest idle ones, at the price of more writes. */
+  /**
+   * If true, the store makes room for new sessions when its memory budget is full, by evicting the sessions that have
+   * been idle longest. This requires more writes. Default: false.
+   */
   readonly evictIdle?: boolean;
-  /** Only a change extends a session. */
+  /** If true, a session's lifetime is extended only when the session changes. Default: false. */
   readonly disableTouch?: boolean;
-  /** Sessions never end in the store. */
+  /** If true, sessions never expire in the store. Default: false. */
   readonly disableTTL?: boolean;
-  /** Default: `JSON`. */
+  /** Converts sessions to and from text. Default: `JSON`. */
   readonly serializer?: {
     parse(text: string): SessionData | Promise<SessionData>;
     stringify(session: SessionData): string;
@@ -47,7 +53,7 @@ interface Origin {
   readonly deadline: number;
 }
 
-/** A store for express-session. Without a callback, each method returns a promise. */
+/** A store for express-session. Each method returns a promise if you call it without a callback. */
 export class SessionStore extends Store {
   private readonly client: Client;
   private readonly linearizable: Client;
@@ -59,7 +65,7 @@ export class SessionStore extends Store {
   private readonly origins = new WeakMap<SessionData, Origin>();
   private leaseEnd = 0;
 
-  /** @param node a member or its promise, or where the daemon is */
+  /** @param node a member, the promise that `join` returns, or the address of a daemon. Default: the local daemon. */
   constructor(
     node: Node = {},
     private readonly options: SessionOptions = {},
@@ -170,7 +176,7 @@ export class SessionStore extends Store {
     });
   }
 
-  /** express-session calls this with what `get` has found. */
+  /** Creates the session object for a request. express-session calls this method with the data that `get` returned. */
   override createSession(...args: Parameters<Store['createSession']>): Session & SessionData {
     const data = super.createSession(...args);
     this.origins.set(data, this.origins.get(args[1]) ?? { id: idOf(this.prefix, data.id), deadline: 0 });

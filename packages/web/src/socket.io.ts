@@ -41,9 +41,15 @@ const OPERATIONS: readonly unknown[] = [
 /** Acts on the sockets of this process. */
 const local = Adapter.prototype;
 
-/** Returns the adapter at once. What it sends to other servers waits for the client. */
+/**
+ * Returns the `adapter` for one Socket.IO server immediately. Messages to other servers are held back until the promise
+ * of the client has resolved.
+ */
 export function createAdapter(cpg: PromiseLike<Groups>, options?: AdapterOptions): typeof Adapter;
-/** Returns the `adapter` for one Socket.IO server, once it is in its process group, whose servers reach each other's clients. */
+/**
+ * Joins the process group, and then resolves with the `adapter` for one Socket.IO server. The servers in the group can
+ * reach each other's clients.
+ */
 export function createAdapter(cpg: Groups, options?: AdapterOptions): Promise<typeof Adapter>;
 export function createAdapter(
   cpg: Groups | PromiseLike<Groups>,

@@ -3,17 +3,17 @@ import { checkOptions, wrongArgument } from '../portable/check-argument.js';
 import type { DaemonOptions } from './connect.js';
 
 /**
- * Checks the argument of a client's `connect`. Without this check, a string or the promise of a member would select the
- * default daemon, which may belong to another cluster.
- * @throws TypeError COTERIE_E_ARGUMENT
+ * Validates the argument of a client's `connect` method. Without this check, passing a string or the promise of a
+ * member would silently select the default daemon, which may belong to another cluster.
+ * @throws TypeError COTERIE_E_ARGUMENT if the argument is invalid
  */
 export function checkDaemonOptions<T extends DaemonOptions>(options: T): T {
   return checkOptions<DaemonOptions>(options, { path: 'string', runDir: 'string', wait: 'number' }) as T;
 }
 
 /**
- * Returns the bytes that a caller means: a string as UTF-8, the memory of a typed array, a DataView or an ArrayBuffer,
- * or the items of an array of bytes.
+ * Converts an argument to bytes. A string is encoded as UTF-8. A typed array, a DataView or an ArrayBuffer yields its
+ * underlying memory, and an array of byte values yields its items.
  * @throws TypeError COTERIE_E_ARGUMENT for any other value
  */
 export function bytesFrom(name: string, value: unknown): Uint8Array {

@@ -8,8 +8,8 @@ export interface Block {
 }
 
 /**
- * A pool of reusable memory blocks for frames. V8 counts each new buffer towards its next major GC, and at hundreds of
- * MB a second those collections cost more than all other work.
+ * A pool of reusable memory blocks for frames. V8 counts every new buffer towards its next major garbage collection. At
+ * hundreds of megabytes per second, those collections would cost more than all other work.
  */
 export class BlockPool {
   /** Oldest first. */

@@ -20,7 +20,8 @@ export interface ChannelOptions<S> extends ServiceOptions {
   /** How long requests wait for the daemon to come back after a connection is lost, in milliseconds. Default 0. */
   readonly grace?: number;
   /**
-   * `DaemonOptions.wait` for each reconnection. The `wait` of the `Connections` applies only to the first connection.
+   * The value of `DaemonOptions.wait` to use for each reconnection. The `wait` option of the `Connections` object
+   * applies only to the first connection.
    */
   readonly wait?: number | undefined;
 }
@@ -37,8 +38,9 @@ interface Prepared<S> {
 }
 
 /**
- * A connection to a service that reconnects on demand after a loss. If the daemon is gone, the request fails with
- * COTERIE_E_CLIENT_LOST, and the next request tries again. The channel ends when its `Connections` are closed.
+ * A connection to a service that reconnects on demand after it has been lost. If the daemon is not running, the request
+ * fails with COTERIE_E_CLIENT_LOST, and the next request tries to connect again. The channel ends when the
+ * `Connections` object that it belongs to is closed.
  */
 export class Channel<S = undefined> {
   private current: Prepared<S> | undefined;
@@ -53,7 +55,10 @@ export class Channel<S = undefined> {
     this.policy = ReconnectPolicy.bounded(options.grace ?? 0, connections.patient);
   }
 
-  /** Opens the first connection. @throws CoterieError COTERIE_E_CLIENT_*, as `connect` */
+  /**
+   * Creates a channel and opens its first connection.
+   * @throws CoterieError COTERIE_E_CLIENT_* in the same cases as `connect`
+   */
   static async open<S = undefined>(
     connections: Connections,
     options: ChannelOptions<S>,
@@ -73,40 +78,55 @@ export class Channel<S = undefined> {
     return this.latest.nodeId;
   }
 
-  /** The latest connection, which may have ended. */
+  /** The most recent connection, which may have ended. */
   get connection(): Connection {
     return this.latest;
   }
 
-  /** What {@link ChannelOptions.prepare} returned for the current connection. Undefined if there is no connection. */
+  /**
+   * The value that {@link ChannelOptions.prepare} returned for the current connection. Undefined if there is no
+   * connection.
+   */
   get state(): S | undefined {
     return this.current?.state;
   }
 
   /**
-   * Runs requests that change something. They are retried on the next connection only if they certainly had no effect
-   * on the lost one. Otherwise the error is thrown, and `mayHaveTakenEffect` is true for it.
+   * Runs requests that change something. If the connection is lost, they are retried on the next connection only if it
+   * is certain that they had no effect. Otherwise, the call fails with an error for which `mayHaveTakenEffect` is true.
    */
   write<T>(exchange: Exchange<S, T>, signal?: AbortSignal): Promise<T> {
     return this.run(exchange, signal, false);
   }
 
-  /** Runs requests that are safe to retry: reads, and requests whose effect ends with their connection. */
+  /**
+   * Runs requests that are safe to retry on a new connection, such as reads and requests whose effect ends when their
+   * connection closes.
+   */
   read<T>(exchange: Exchange<S, T>, signal?: AbortSignal): Promise<T> {
     return this.run(exchange, signal, true);
   }
 
-  /** `Connection.call` as a {@link write}. */
+  /**
+   * Sends one request that changes something, and returns the response. The request is retried as described for
+   * {@link write}. The arguments are the same as for `Connection.call`.
+   */
   call<Q, A>(id: number, codec: Codec<Q>, value: Q, answer: Codec<A>, options?: CallOptions): Promise<A> {
     return this.write((connection) => connection.call(id, codec, value, answer, options), options?.signal);
   }
 
-  /** `Connection.call` as a {@link read}. */
+  /**
+   * Sends one request that is safe to retry, and returns the response. The request is retried as described for
+   * {@link read}. The arguments are the same as for `Connection.call`.
+   */
   ask<Q, A>(id: number, codec: Codec<Q>, value: Q, answer: Codec<A>, options?: CallOptions): Promise<A> {
     return this.read((connection) => connection.call(id, codec, value, answer, options), options?.signal);
   }
 
-  /** Returns a live connection, for requests that belong together. They fail if it is lost, and are not retried. */
+  /**
+   * Returns an open connection, for a series of requests that must use the same connection. If that connection is lost,
+   * the requests fail and are not retried.
+   */
   connected(signal?: AbortSignal): Promise<Connection> {
     return this.read((connection) => Promise.resolve(connection), signal);
   }

@@ -18,24 +18,28 @@ const RETRY_DELAY_MS = 50;
 
 /** Which daemon to connect to, and how long to wait for it. */
 export interface DaemonOptions {
-  /** The daemon's socket. Default: `coteried.sock` in `runDir`. */
+  /** The path of the daemon's socket. Default: `coteried.sock` in `runDir`. */
   readonly path?: string;
   /**
-   * Opens a stream to a node that runs in this process, instead of a socket. A `Member` of `@coterie/member` provides
-   * it.
+   * Opens a stream to a node that runs in this process. The client then uses this stream instead of a socket. A
+   * `Member` from `@coterie/member` provides this function.
    */
   readonly open?: (options?: Pick<DaemonOptions, 'leases'>) => StreamSocket;
   /**
-   * Whether the connection holds a lease that other programs wait for, such as a lock. A member with a `stallTimeout`
-   * closes such a connection when the program's event loop has been blocked for that long; a daemon does not. Default:
-   * true only for the locks engine.
+   * Whether the connection holds a lease that other programs wait for, such as a lock. A member closes such a
+   * connection when the program's event loop has been blocked for longer than the member's `stallTimeout`. A daemon
+   * never does so. Default: true for the locks engine, and false for all other engines.
    */
   readonly leases?: boolean;
-  /** The daemon's run folder. Default: `defaultRunDir`, or `SYSTEM_RUN_DIR` if no daemon listens there. */
+  /**
+   * The folder that contains the daemon's socket. Default: the result of `defaultRunDir`, or `SYSTEM_RUN_DIR` if no
+   * daemon listens in that folder.
+   */
   readonly runDir?: string;
   /**
-   * Milliseconds to wait for a daemon that is starting. Default: 10,000 if the daemon listens already and has yet to
-   * join its ring, 0 if it does not listen.
+   * How long to wait for a daemon that is still starting, in milliseconds. By default, the client waits up to 10,000 ms
+   * for a daemon that is listening but has not joined its ring yet, and does not wait for a daemon that is not
+   * listening.
    */
   readonly wait?: number;
   /** Aborts the attempt to connect. */
@@ -47,7 +51,10 @@ export interface ServiceOptions {
   readonly service: number;
   /** The names of the service's requests, with their ids. Error messages use them. */
   readonly requests?: RequestNames;
-  /** The package with the service's engine, which the error names if the daemon lacks that. */
+  /**
+   * The name of the package that contains the service's engine. If the daemon does not run the engine, the error
+   * message names this package.
+   */
   readonly plugin?: string;
 }
 
@@ -55,10 +62,10 @@ export interface ConnectOptions extends DaemonOptions, ServiceOptions {}
 
 /**
  * Connects to a service of the local daemon.
- *
- * @throws ServiceError COTERIE_E_CLIENT_REFUSED if the daemon refuses. `csError` has the reason: NOT_EXIST (there is
- * no such service), TRY_AGAIN (the node has not synchronised within `wait`), ACCESS, NO_RESOURCES, VERSION.
- * @throws CoterieError COTERIE_E_CLIENT_ABSENT (no daemon listens), _ACCESS, _LOST, _PROTOCOL.
+ * @throws ServiceError COTERIE_E_CLIENT_REFUSED if the daemon refuses the connection. `csError` contains the reason:
+ * NOT_EXIST (there is no such service), TRY_AGAIN (the node has not synchronised within `wait`), ACCESS, NO_RESOURCES
+ * or VERSION.
+ * @throws CoterieError COTERIE_E_CLIENT_ABSENT (no daemon is listening), _ACCESS, _LOST or _PROTOCOL
  */
 export async function connect(options: ConnectOptions): Promise<Connection> {
   const { service, requests, path, runDir, wait, signal, open, leases } = options;

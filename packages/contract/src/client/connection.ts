@@ -22,11 +22,15 @@ const MAX_PIPELINED_REQUESTS = 128;
 export interface CallOptions {
   /** Raw bytes to send after the encoded value. */
   readonly tail?: Uint8Array;
-  /** Aborts the wait. If the request was already sent, the daemon still handles it, and its answer is ignored. */
+  /**
+   * When this signal aborts, the call stops waiting. If the request has already been sent, the daemon still handles it,
+   * and the client ignores the response.
+   */
   readonly signal?: AbortSignal;
   /**
-   * Sends the request without waiting for the answers to the pipelined requests directly before it, with up to 128 in
-   * flight. Use it only for requests that the engine answers in order. Default false.
+   * If true, the request is sent without waiting for the responses to the pipelined requests that directly precede it.
+   * Up to 128 requests can be in flight. Use this option only for requests that the engine answers in order. Default:
+   * false.
    */
   readonly pipelined?: boolean;
 }
@@ -43,15 +47,17 @@ interface Listener {
 }
 
 /**
- * A connection to one service of the local daemon. It ends when either side closes it, when the daemon stops, or when
- * the daemon sends something invalid. It does not reconnect: {@link closed} reports the end, and `connect` makes a new
- * connection. A `Channel` reconnects automatically.
+ * A connection to one service of the local daemon. The connection ends when either side closes it, when the daemon
+ * stops, or when the daemon sends invalid data. It does not reconnect: {@link closed} reports that it has ended, and
+ * you can then call `connect` again. Use a `Channel` to reconnect automatically.
  *
- * Answers and events may contain views of memory. They stay valid, and each keeps up to 64 KiB in memory.
+ * Responses and events may contain views of a larger buffer. These views remain valid, but each of them keeps up to 64
+ * KiB of memory allocated.
  */
 export class Connection implements AsyncDisposable {
   /**
-   * Resolves when the connection has ended: with the reason, or with undefined after {@link close}. Never rejects.
+   * Resolves when the connection has ended. The value is the error that ended it, or undefined if {@link close} was
+   * called. The promise never rejects.
    */
   readonly closed: Promise<CoterieError | undefined>;
 
@@ -69,7 +75,7 @@ export class Connection implements AsyncDisposable {
   private over: CoterieError | undefined;
   private settleClosed!: (reason: CoterieError | undefined) => void;
 
-  /** Use `connect` instead. It calls this after the handshake, with the stream paused. */
+  /** Do not call this constructor directly. `connect` calls it after the handshake, while the stream is paused. */
   constructor(
     private readonly inflow: Inflow,
     private readonly reader: FrameReader,
@@ -102,13 +108,11 @@ export class Connection implements AsyncDisposable {
   }
 
   /**
-   * Sends a request and waits for its answer. Requests are sent in order, each after the answer to the one before,
-   * unless both are `pipelined`.
-   *
-   * @throws ServiceError COTERIE_E_CLIENT_REQUEST if the service refuses; `csError` has its answer.
-   * @throws TypeError for a value that `codec` cannot represent.
-   * @throws CoterieError COTERIE_E_CLIENT_TOO_BIG, _OVERFLOW, _PROTOCOL (the answer is invalid), _LOST, _CLOSED. Each
-   * error has `mayHaveTakenEffect`.
+   * Sends a request and waits for the response. Requests are sent in order. Each request waits until the previous
+   * request has been answered, unless both are `pipelined`. Every error has the property `mayHaveTakenEffect`.
+   * @throws ServiceError COTERIE_E_CLIENT_REQUEST if the service refuses the request. `csError` contains the reason.
+   * @throws TypeError if `codec` cannot represent the value
+   * @throws CoterieError COTERIE_E_CLIENT_TOO_BIG, _OVERFLOW, _PROTOCOL (the response is invalid), _LOST or _CLOSED
    */
   async call<Q, A>(
     id: number,
@@ -133,12 +137,13 @@ export class Connection implements AsyncDisposable {
   }
 
   /**
-   * Sends a request that gets no answer. It does not wait for the answers of earlier calls. Requests that are sent in
-   * the same turn of the event loop are written together. Backpressure: returns a promise only if the daemon has yet to
-   * read more than 1 MiB. Await it before you send more.
+   * Sends a request to which the service does not respond. The request does not wait for the responses to earlier
+   * calls. Requests that are sent in the same turn of the event loop are written together.
    *
-   * @throws TypeError for a value that `codec` cannot represent.
-   * @throws CoterieError COTERIE_E_CLIENT_TOO_BIG, _OVERFLOW (64 MiB are waiting), _LOST, _CLOSED.
+   * To signal backpressure, the method returns a promise if more than 1 MiB is waiting for the daemon to read it. Await
+   * that promise before you send more. Otherwise, the method returns undefined.
+   * @throws TypeError if `codec` cannot represent the value
+   * @throws CoterieError COTERIE_E_CLIENT_TOO_BIG, _OVERFLOW (64 MiB are waiting), _LOST or _CLOSED
    */
   send<Q>(id: number, codec: Codec<Q>, value: Q, tail?: Uint8Array): Promise<void> | undefined {
     try {
@@ -156,7 +161,7 @@ export class Connection implements AsyncDisposable {
     return this.outbox.drained();
   }
 
-  /** Adds a listener for event `id`. Returns a function that removes it. */
+  /** Adds a listener for the events with this `id`. Returns a function that removes the listener. */
   on<E>(id: number, codec: Codec<E>, handler: (event: E) => void): () => void {
     const listener: Listener = { codec, handler };
     this.listeners.set(id, [...(this.listeners.get(id) ?? []), listener]);
@@ -167,19 +172,22 @@ export class Connection implements AsyncDisposable {
   }
 
   /**
-   * Returns an async iterator over future events `id`. If the connection is lost, the loop throws the reason.
+   * Returns an async iterator over future events with this `id`. If the connection is lost, the iterator throws the
+   * reason.
    *
-   * Backpressure: when half of `limit` events are buffered, the connection stops reading, so that further events queue
-   * in the daemon. It keeps reading while a call awaits its answer, or a sender has been blocked for long. At `limit`
-   * the loop ends with COTERIE_E_CLIENT_OVERFLOW. The daemon disconnects a client that leaves too many events unread.
+   * When the number of buffered events reaches half of `limit`, the connection stops reading, so that further events
+   * queue up in the daemon. However, the connection keeps reading while a call is waiting for its response, or if a
+   * sender has been blocked for a long time. When the buffer reaches `limit`, the iterator throws
+   * COTERIE_E_CLIENT_OVERFLOW. The daemon disconnects a client that leaves too many events unread.
    */
   events<E>(id: number, codec: Codec<E>, options?: EventOptions): AsyncIterableIterator<E, undefined> {
     return this.collect<E>((push) => [this.on(id, codec, push)], options);
   }
 
   /**
-   * Like {@link events}, but for events of several ids in their common order, or for values derived from them.
-   * `register` adds the listeners that push the values, and returns a function that removes those listeners.
+   * Works like {@link events}, but combines events with different ids in the order of their arrival, or yields values
+   * that are derived from events. `register` must add listeners that call `push`, and return the functions that remove
+   * those listeners.
    */
   collect<E>(
     register: (push: (event: E) => void) => readonly (() => void)[],
@@ -210,7 +218,7 @@ export class Connection implements AsyncDisposable {
     return descriptor < 0 ? undefined : descriptor;
   }
 
-  /** Lets the process exit although the connection is open, like `net.Socket.unref`. */
+  /** Allows the process to exit while the connection is open, like `net.Socket.unref`. */
   unref(): void {
     (this.socket as { unref?(): void }).unref?.();
   }

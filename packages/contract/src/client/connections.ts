@@ -4,16 +4,18 @@ import type { Connection } from './connection.js';
 import { leavable } from './leavable.js';
 
 /**
- * A client's connections to its daemon, which are opened on demand and closed together. After the close, pending
- * requests fail with COTERIE_E_CLIENT_CLOSED, as does an attempt to open another connection. Loops over events end
- * without an error.
+ * The set of connections between a client and its daemon. The connections are opened on demand and closed together.
+ * Once the set has been closed, pending requests and attempts to open another connection fail with
+ * COTERIE_E_CLIENT_CLOSED. Loops over events end without an error.
  */
 export class Connections implements AsyncDisposable {
   private readonly open = new Set<Connection>();
   private readonly closing = new AbortController();
   private connected = false;
 
-  /** @param daemon the daemon's address, or parent connections whose close also closes these */
+  /**
+   * @param daemon the daemon's address, or a parent `Connections` object. Closing the parent also closes this object.
+   */
   constructor(private readonly daemon: Omit<DaemonOptions, 'signal'> | Connections) {}
 
   /** Whether {@link close} was called on these connections or on their parent. */
@@ -28,7 +30,8 @@ export class Connections implements AsyncDisposable {
   }
 
   /**
-   * Whether the node runs in this process. Such a node logs what it waits for, so a client connects without a timeout.
+   * Whether the node runs in this process. If it does, the client connects without a timeout, because the node itself
+   * logs what it is waiting for.
    */
   get patient(): boolean {
     const { daemon } = this;
@@ -37,7 +40,10 @@ export class Connections implements AsyncDisposable {
       : daemon.open !== undefined && daemon.wait === undefined;
   }
 
-  /** @throws CoterieError COTERIE_E_CLIENT_CLOSED, and whatever `connect` throws */
+  /**
+   * Opens a connection to a service and adds it to this set.
+   * @throws CoterieError COTERIE_E_CLIENT_CLOSED if the set has been closed, or any error of the function `connect`
+   */
   async connect(service: ServiceOptions, signal?: AbortSignal): Promise<Connection> {
     const closing = this.closing.signal;
     try {
@@ -60,8 +66,8 @@ export class Connections implements AsyncDisposable {
   }
 
   /**
-   * Wraps a generator that uses these connections. Closing the connections ends the loop, and leaving the loop ends the
-   * generator.
+   * Wraps a generator that uses these connections. Closing the connections ends the caller's loop, and leaving the loop
+   * ends the generator.
    */
   loop<E>(steps: AsyncGenerator<E, void>): AsyncGenerator<E, void> {
     return leavable(this.follow(steps), () => this.close());

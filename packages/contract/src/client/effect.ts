@@ -1,6 +1,7 @@
 /**
- * Returns whether the write that threw this error may have taken effect, or still may. If false, nothing has changed
- * and it is safe to retry. Also returns true for the reason of an aborted signal, because the outcome is then unknown.
+ * Returns whether the write that threw this error may have taken effect, or may still take effect. If the result is
+ * false, nothing has changed and it is safe to retry. The result is also true for the reason of an aborted signal,
+ * because the outcome of the write is then unknown.
  */
 export function mayHaveTakenEffect(error: unknown): boolean {
   return (error as { mayHaveTakenEffect?: boolean } | null | undefined)?.mayHaveTakenEffect !== false;

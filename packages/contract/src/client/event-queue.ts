@@ -5,16 +5,16 @@ import { copyError } from './copy-error.js';
 export interface EventQueueOwner {
   /** Called with true when half of the limit is reached, and with false when there is room again. */
   full(queue: object, full: boolean): void;
-  /** The reader has left the loop, or the queue has overflowed. */
+  /** Called when the reader has left the loop, or when the queue has overflowed. */
   left(queue: object): void;
 }
 
 /**
- * The events of a connection for a `for await`, with backpressure. It ends with COTERIE_E_CLIENT_OVERFLOW beyond its
- * limit.
+ * Buffers the events of a connection for a `for await` loop, and applies backpressure. If the buffer exceeds its limit,
+ * the loop throws COTERIE_E_CLIENT_OVERFLOW.
  */
 export class EventQueue<T> extends AsyncQueue<T> {
-  /** @param limit the largest number of events that wait */
+  /** @param limit the maximum number of buffered events */
   constructor(
     private readonly limit: number,
     private readonly owner: EventQueueOwner,

@@ -5,15 +5,19 @@ import { REQUEST_HEADER, SIZE_AT } from './frames.js';
 const MAX_SHARED_BYTES = 64 * 1024;
 
 /**
- * Splits a byte stream into frames. A frame within one chunk is read in place, and a frame that spans chunks is copied
- * once. Without a pool, the reader never overwrites memory that it has returned.
+ * Splits a byte stream into frames. A frame that lies within one chunk is read in place, and a frame that spans several
+ * chunks is copied once. Unless you pass a pool, the reader never overwrites memory that it has returned.
  *
- *     reader.push(chunk);
- *     while (reader.next()) use(reader.view, reader.offset, reader.length);
- *     if (reader.fault !== undefined) ...
+ * @example
+ * reader.push(chunk);
+ * while (reader.next()) use(reader.view, reader.offset, reader.length);
+ * if (reader.fault !== undefined) ...
  */
 export class FrameReader {
-  /** The frame that {@link next} has found: `length` bytes at `offset` of `view`. */
+  /**
+   * The memory that contains the frame that {@link next} has found. The frame starts at `offset` and is `length` bytes
+   * long.
+   */
   view: DataView = new DataView(new ArrayBuffer(0));
   offset = 0;
   length = 0;
@@ -51,9 +55,9 @@ export class FrameReader {
   ) {}
 
   /**
-   * Adds the next chunk. Call it only after {@link next} has returned false.
-   *
-   * @param lent whether the caller will overwrite the chunk, in which case the reader returns copies of its frames
+   * Adds the next chunk of the stream. Call this method only after {@link next} has returned false.
+   * @param lent true if the caller will overwrite the chunk later. The reader then returns copies of the chunk's
+   * frames.
    */
   push(chunk: Uint8Array, lent = false): void {
     this.lent = lent;
@@ -63,7 +67,10 @@ export class FrameReader {
     this.at = 0;
   }
 
-  /** Moves to the next complete frame. Returns false if there is none yet, or after a {@link fault}. */
+  /**
+   * Advances to the next complete frame. Returns false if no complete frame is available yet, or if {@link fault} is
+   * set.
+   */
   next(): boolean {
     if (this.fault !== undefined) return false;
     if (this.taken !== undefined) this.pool?.give(this.taken);

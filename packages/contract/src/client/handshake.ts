@@ -34,7 +34,10 @@ const MAX_REFUSAL_BYTES = 8192;
 
 let isDiagnostic = false;
 
-/** Lets this thread use the connections that a full daemon reserves for an administrator's diagnostic tools. */
+/**
+ * Allows this thread to use the connections that a daemon reserves for an administrator's diagnostic tools. These
+ * connections remain available when the daemon has reached its connection limit.
+ */
 export function useReservedConnections(): void {
   isDiagnostic = true;
 }

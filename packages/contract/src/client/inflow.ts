@@ -10,11 +10,14 @@ const LARGE_READ_BYTES = 256 * 1024;
 /** The reading side of a stream. */
 export interface Inflow {
   readonly socket: StreamSocket;
-  /** Whether a chunk is overwritten once `data` has returned and the stream is flowing. */
+  /** If true, a chunk's memory is overwritten after `data` has returned, as soon as the stream is flowing. */
   readonly lends: boolean;
   /** Called with each chunk. */
   data: (chunk: Uint8Array) => void;
-  /** Pauses (false) or resumes (true) the calls of `data`. They resume only after this call has returned. */
+  /**
+   * Pass false to pause the calls of `data`, or true to resume them. The calls resume only after this method has
+   * returned.
+   */
   flow(on: boolean): void;
 }
 

@@ -1,7 +1,6 @@
 /**
- * Wraps a generator so that its loop can be left at any time. A generator's own `return` waits for the next event, and
- * does nothing if the loop has not begun.
- *
+ * Wraps a generator so that the caller can leave its loop at any time. Without the wrapper, a generator's `return`
+ * method waits for the next event, and runs no cleanup if the loop has not started yet.
  * @param leave ends the generator and releases its resources. It may be called several times.
  */
 export function leavable<E>(

@@ -6,7 +6,10 @@ import type { Timers } from '../ports/runtime.js';
 import { ERROR_AT, ID_AT, REQUEST_HEADER, RESPONSE_HEADER, SIZE_AT } from './frames.js';
 import { ServiceError } from './service-error.js';
 
-/** Runs a step in a later turn of the event loop, after those that were given before. */
+/**
+ * Schedules a function to run in a later turn of the event loop. Functions run in the order in which they were
+ * scheduled.
+ */
 export type Soon = (step: () => void) => void;
 
 export function soonOn(timers: Timers): Soon {
@@ -27,11 +30,11 @@ export function soonOn(timers: Timers): Soon {
 }
 
 /**
- * The connection of a plugin to an engine of its own node: through the router as any client, but without a socket.
- * Neither side is called back from within its own call.
+ * A connection from a plugin to an engine on the same node. Requests pass through the router like the requests of any
+ * other client, but no socket is involved. Callbacks never run synchronously inside a call that the same side has made.
  */
 export class LocalLink {
-  /** The bytes of the requests that the router has yet to take. */
+  /** The total size, in bytes, of the requests that the router has not accepted yet. */
   unsentBytes = 0;
   private readonly requests = new Fifo<DataView>();
   private readonly asked = new Fifo<(error: number) => void>();
@@ -42,9 +45,9 @@ export class LocalLink {
   private isClosing = false;
 
   /**
-   * Do not connect in a delivery.
+   * Connects to the service. Do not create a link while a message is being delivered.
    * @param ended called if the node ends the connection
-   * @throws ServiceError COTERIE_E_CLIENT_REFUSED
+   * @throws ServiceError COTERIE_E_CLIENT_REFUSED if the node refuses the connection
    */
   constructor(
     private readonly router: ClientRouter,
@@ -58,7 +61,7 @@ export class LocalLink {
     router.opened(this.handle);
   }
 
-  /** Sends a request that has no answer. */
+  /** Sends a request to which the service does not respond. */
   send<T>(id: number, codec: Codec<T>, value: T, tail?: Uint8Array): void {
     const head = REQUEST_HEADER + codec.size(value);
     const frame = new DataView(new ArrayBuffer(head + (tail?.length ?? 0)));
@@ -71,7 +74,10 @@ export class LocalLink {
     if (this.requests.length === 1) this.soon(this.offer);
   }
 
-  /** @param answered gets the `CsError` of the answer */
+  /**
+   * Sends a request to which the service responds.
+   * @param answered receives the `CsError` code of the response
+   */
   ask<T>(id: number, codec: Codec<T>, value: T, answered: (error: number) => void): void {
     this.send(id, codec, value);
     this.asked.push(answered);
@@ -84,13 +90,13 @@ export class LocalLink {
     });
   }
 
-  /** Disconnects when the router has taken all requests. */
+  /** Disconnects as soon as the router has accepted all requests. */
   close(): void {
     this.isClosing = true;
     this.soon(this.offer);
   }
 
-  /** Disconnects at once. Do not call it in a delivery. */
+  /** Disconnects immediately. Do not call this method while a message is being delivered. */
   destroy(): void {
     if (this.isOpen) this.router.closed(this.handle);
     this.isOpen = false;

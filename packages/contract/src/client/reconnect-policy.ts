@@ -7,16 +7,16 @@ const SHUTDOWN_GRACE_MS = 1000;
 type Failure = 'busy' | 'lost' | 'absent';
 
 /**
- * Decides for every client whether it tries to connect again. It does no input or output, so it also runs in the
- * simulator.
+ * Decides whether a client should try to connect again. All clients use this class. It performs no I/O, so it also runs
+ * in the simulator.
  */
 export class ReconnectPolicy {
   /** Undefined if the client has not lost a connection yet. */
   private lostAt: number | undefined;
 
   /**
-   * @param initially the failures after which the first connection is tried again
-   * @param afterLossMs for how long after a loss each failure is tolerated
+   * @param initially the kinds of failure after which the first connection attempt is retried
+   * @param afterLossMs for each kind of failure, how long to keep retrying after a connection has been lost
    */
   private constructor(
     private readonly initially: readonly Failure[],
@@ -24,9 +24,9 @@ export class ReconnectPolicy {
   ) {}
 
   /**
-   * The policy for requests without a deadline, which must fail when the daemon stays away.
-   * @param inProcess whether the node is a member. The process that runs it may be dying, and another one may take
-   * over.
+   * Returns the policy for requests that have no deadline. Such requests must fail if the daemon does not come back.
+   * @param inProcess true if the node is a member. The process that runs the member may be exiting, and another process
+   * may take over.
    */
   static bounded(graceMs: number, inProcess: boolean): ReconnectPolicy {
     return new ReconnectPolicy(inProcess ? ['busy', 'lost', 'absent'] : [], {
@@ -38,14 +38,17 @@ export class ReconnectPolicy {
   }
 
   /**
-   * The policy for calls that have their own deadlines. Even these do not wait for a daemon that the client has never
-   * seen.
+   * Returns the policy for calls that have their own deadlines. Even with this policy, a client does not wait for an
+   * absent daemon to which it has never been connected.
    */
   static unbounded(): ReconnectPolicy {
     return new ReconnectPolicy(['busy', 'lost'], { busy: Infinity, lost: Infinity, absent: Infinity });
   }
 
-  /** An open connection has ended. @param now monotonic milliseconds */
+  /**
+   * Records that an open connection has ended.
+   * @param now the time of a monotonic clock, in milliseconds
+   */
   lost(now: number): void {
     this.lostAt = now;
   }

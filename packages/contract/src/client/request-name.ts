@@ -1,4 +1,4 @@
-/** The ids of a service's requests by their names. */
+/** Maps the name of each request of a service to its id. */
 export type RequestNames = Readonly<Record<string, number>>;
 
 /** The name of a request for error messages. Without a name: its id. */

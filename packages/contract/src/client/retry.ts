@@ -7,7 +7,7 @@ import { isAnswer } from './service-error.js';
 const TIMEOUT_MS = 10_000;
 /** Between attempts with a daemon that answers. */
 const BUSY_DELAY_MS = 20;
-/** Between attempts with a daemon that does not answer. */
+/** The delay between attempts to connect to a daemon that does not respond, in milliseconds. */
 export const RECONNECT_DELAY_MS = 200;
 
 export interface RetryOptions {
@@ -21,9 +21,9 @@ export interface RetryOptions {
 }
 
 /**
- * Retries a request while it fails for a transient reason: after 20 ms if the daemon is busy, and otherwise after 200
- * ms.
- * @throws the last error, or the reason of `signal`
+ * Calls `request`, and retries it for as long as it fails with a transient error. The delay between attempts is 20 ms
+ * if the daemon is busy, and 200 ms otherwise.
+ * @throws the last error, or the abort reason of `signal`
  */
 export async function retry<T>(
   request: () => Promise<T>,
@@ -42,8 +42,8 @@ export async function retry<T>(
 }
 
 /**
- * Whether the daemon answered TRY_AGAIN: it has no quorum, its ring is changing, or its send queue is full. The request
- * had no effect.
+ * Returns whether the error is the daemon's response TRY_AGAIN. That code means that the node has no quorum, that its
+ * ring is changing, or that its send queue is full. The request had no effect.
  */
 export function isBusy(error: unknown): boolean {
   return isAnswer(error, CsError.TRY_AGAIN);

@@ -3,12 +3,15 @@ import { CoterieError } from '../diagnostics/coterie-error.js';
 
 const BRAND = Symbol.for('@coterie/sdk/ServiceError@1');
 
-/** The daemon has refused a connection or a request. `csError` is the cs_error_t of its answer. */
+/**
+ * The error that is thrown when the daemon refuses a connection or a request. `csError` contains the status code
+ * (`cs_error_t`) of the daemon's response.
+ */
 export class ServiceError extends CoterieError {
   readonly [BRAND] = true;
   /**
-   * True only for TIMEOUT, which a service answers if it does not know the outcome. Any other refusal has changed
-   * nothing.
+   * True only if the code is TIMEOUT, which a service returns when it does not know the outcome of the request. Any
+   * other code means that the request changed nothing.
    */
   override readonly mayHaveTakenEffect: boolean;
 
@@ -27,12 +30,12 @@ export class ServiceError extends CoterieError {
   }
 }
 
-/** Whether the error is an answer of the daemon with one of these codes. */
+/** Returns whether the error is a response from the daemon with one of the given `CsError` codes. */
 export function isAnswer(error: unknown, ...codes: readonly number[]): boolean {
   return error instanceof ServiceError && codes.includes(error.csError);
 }
 
-/** Returns the result of a request, or `value` if the daemon refuses it with one of `codes`. */
+/** Returns the result of a request. If the daemon refuses the request with one of `codes`, returns `value` instead. */
 export async function unless<T, U>(value: U, codes: readonly number[], answer: Promise<T>): Promise<T | U> {
   try {
     return await answer;

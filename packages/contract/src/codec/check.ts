@@ -5,11 +5,10 @@ import type { Codec } from './codec.js';
 import { type Field, Fault, within } from './field.js';
 
 /**
- * Encodes a value, unless it would not be read back as it was written, such as -1 for a `u32`, or JSON that violates
- * its schema. `Codec.encode` alone does not check that.
- *
- * @param what names the value in the message
- * @throws TypeError for such a value, and what the codec throws
+ * Encodes a value after checking that it can be decoded unchanged. For example, the check rejects -1 for a `u32`, and
+ * JSON that violates its schema. `Codec.encode` does not perform this check.
+ * @param what the name of the value, for the error message
+ * @throws TypeError if the value fails the check. Errors that the codec throws are passed on.
  */
 export function encodeValue<T>(codec: Codec<T>, value: T, what: string): Uint8Array {
   const fault = faultOf(codec, value);
@@ -24,7 +23,7 @@ export function encodeValue<T>(codec: Codec<T>, value: T, what: string): Uint8Ar
   return bytes;
 }
 
-/** The error for a value or an option that a client refuses before it sends anything. */
+/** Creates the error for a value or an option that a client rejects before it has sent anything. */
 export function invalidValue(what: string, reason: string): TypeError {
   return Object.assign(invalidArgument(`${what}: ${reason}`), { mayHaveTakenEffect: false });
 }

@@ -1,7 +1,7 @@
 /**
- * The released error codes, with the meaning and the remedy of each. The table is frozen: programs index it, so no
- * code leaves it, and a package declares its new codes itself, with {@link declareErrors}. {@link describeError}
- * finds both kinds.
+ * A table of released error codes, with the meaning and the remedy of each code. The set of codes in this table is
+ * fixed. No code is removed, because programs look codes up here. No code is added either: a package declares its new
+ * codes with {@link declareErrors}. Use {@link describeError} to look up a code from either source.
  */
 export const errors = {
   COTERIE_E_CLIENT_ABSENT: {
@@ -535,8 +535,9 @@ export const errors = {
 } as const satisfies Record<string, { meaning: string; remedy: string }>;
 
 /**
- * The codes that other packages declare. Each adds its own beside {@link declareErrors}:
- * `declare module '@coterie/sdk' { interface DeclaredErrors extends Codes {} }`, `Codes` being the type of its table.
+ * The error codes that other packages declare. A package that calls {@link declareErrors} also extends this interface:
+ * `declare module '@coterie/sdk' { interface DeclaredErrors extends Codes {} }`, where `Codes` is the type of the
+ * package's table.
  */
 // oxlint-disable-next-line typescript/no-empty-object-type -- packages extend it
 export interface DeclaredErrors {}

@@ -1,6 +1,9 @@
 import { declareErrors } from '../diagnostics/declared-errors.js';
 
-/** The error codes for wrong arguments and ended owners, and those with which a store or the executive refuses an engine's files. */
+/**
+ * The error codes for invalid arguments, for owners that have ended, and for cases in which a store or the executive
+ * cannot use an engine's files.
+ */
 export const errors = declareErrors({
   COTERIE_E_ARGUMENT: {
     meaning:

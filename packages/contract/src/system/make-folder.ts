@@ -7,7 +7,10 @@ import { dirname } from 'node:path';
  * as in /proc or in a deleted working directory. These functions try each folder at most twice.
  */
 
-/** Makes a folder and its missing parents. @throws the error of node:fs */
+/**
+ * Creates a folder and any missing parent folders.
+ * @throws the error from `node:fs` if a folder cannot be created
+ */
 export function makeFolderSync(path: string, mode?: number): void {
   const make = (): void => {
     try {

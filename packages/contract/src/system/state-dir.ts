@@ -3,8 +3,10 @@ import { join } from 'node:path';
 import { attempt } from '../diagnostics/attempt.js';
 
 /**
- * The default state folder: that of the systemd unit (`StateDirectory=`), or else /var/lib/coterie for root and
- * `coterie` in the folder for state of another user.
+ * Returns the default state folder. This is the first of the following that applies:
+ * - the first folder in $STATE_DIRECTORY, which systemd sets for a unit with `StateDirectory=`
+ * - /var/lib/coterie, if the user is root
+ * - `coterie` in $XDG_STATE_HOME, which defaults to ~/.local/state
  */
 export function defaultStateDir(): string {
   // The unit may name several folders.

@@ -5,59 +5,71 @@ import { inProgramRealm } from '../wire/prototype.js';
 import { readValue } from '../wire/values.js';
 import { decodeAnswer, encodeContext, type Failure } from '../wire/index.js';
 
-/** The argument of a client's `withOptions`. */
+/** The options that a client's `withOptions` method accepts. */
 export interface CallOptions<U = Identity> {
   /**
-   * The end user for whom the client calls, watches and listens. Only what the engine exposes is allowed.
-   * Handlers get the identity as `auth`. An explicit `undefined` is refused.
+   * The end user on whose behalf the client makes calls, watches queries and listens to events. The client can then use
+   * only the calls and events that the engine exposes. Handlers receive the identity as `auth`. Passing `undefined`
+   * explicitly is an error.
    */
   readonly auth?: U;
   /**
-   * Milliseconds for which a call waits before it fails with `COTERIE_E_CALL_TIMEOUT`. Default: the client's
+   * How long a call waits, in milliseconds, before it fails with `COTERIE_E_CALL_TIMEOUT`. Default: the client's
    * timeout.
    */
   readonly timeout?: number | undefined;
-  /** Aborts the wait with `COTERIE_E_CALL_ABORTED`. A command that was sent may still take effect. */
+  /**
+   * When this signal aborts, the call stops waiting and fails with `COTERIE_E_CALL_ABORTED`. A command that has already
+   * been sent may still take effect.
+   */
   readonly signal?: AbortSignal | undefined;
   /**
-   * Deduplicates a command of an engine with tables. 1 to 255 characters. For 24 hours after a call with this
-   * key has succeeded, the same call from any client gets the stored answer and does not run.
+   * A key of 1 to 255 characters that prevents a command from running twice. For 24 hours after a call with this key
+   * has succeeded, any client that repeats the call receives the stored result, and the command does not run again.
+   * Only engines with tables support this option.
    */
   readonly idempotencyKey?: string | undefined;
   /**
-   * When the `idempotencyKey` expires, in whole milliseconds since 1970 by the engine's clock. A key is still
-   * kept for 24 hours at most. Before the expiry, a retry also gets the first call's error. Afterwards the
-   * call is refused, and the error has the engine's time in `now`.
+   * The time at which the `idempotencyKey` expires, in whole milliseconds since 1970 according to the engine's clock.
+   * The engine never keeps a key for more than 24 hours.
+   *
+   * With this option, the engine also remembers a failure: until the key expires, a retry receives the same error as
+   * the first call. After the key has expired, the engine refuses the call, and the error's `now` property contains the
+   * engine's time.
    */
   readonly idempotencyExpires?: number | undefined;
   /**
-   * Whether a query sees every command that was answered to any client. This costs a message through the
-   * ring. Default false.
+   * If true, a query sees the effects of every command whose result any client has received. This requires sending a
+   * message through the ring. Default: false.
    */
   readonly linearizable?: boolean | undefined;
   /**
-   * Whether a member's program runs a query in the calling thread, which is fastest. There is no time limit
-   * there, so an endless query blocks the program. Has no effect if the tables are in another process.
-   * Default false.
+   * If true, a query on a member runs in the calling thread, which is the fastest way to run it. No time limit applies
+   * in that thread, so a query that never returns blocks the program. The option has no effect if another process holds
+   * the tables. Default: false.
    */
   readonly inline?: boolean | undefined;
   /**
-   * Whether a query runs without waiting for this client's unanswered commands, as the unrelated requests of a
-   * server need it. It still sees every command that has been answered. Default false.
+   * If true, a query does not wait for this client's pending commands. This suits a server that uses one client for
+   * unrelated requests. The query still sees every command that has been answered. Default: false.
    */
   readonly independent?: boolean | undefined;
   /**
-   * Whether a query of tables does not wait for writes in flight. It may miss a command that another node has just
-   * answered, but is never older than an earlier query on this node. Has no effect with `linearizable`.
-   * @internal for the HTTP gateway, which has passed a barrier for the query
+   * If true, a query on tables does not wait for writes that are in flight. The query may miss a command that another
+   * node has just answered, but it never sees older data than an earlier query on this node. The option has no effect
+   * together with `linearizable`.
+   * @internal Used by the HTTP gateway, which has already passed a barrier for the query.
    */
   readonly stale?: boolean | undefined;
   /**
-   * The W3C trace context for call hooks, or a function that returns the current one at each call. An invalid one is
-   * ignored.
+   * The W3C trace context to pass to call hooks, or a function that returns the current trace context for each call. An
+   * invalid trace context is ignored.
    */
   readonly trace?: TraceContext | (() => TraceContext | undefined) | undefined;
-  /** For call hooks, the operator for whom a gateway calls: 1 to 100 printable ASCII characters, without blanks. */
+  /**
+   * The name of the operator on whose behalf a gateway makes the call, which is passed to call hooks. The name consists
+   * of 1 to 100 printable ASCII characters and contains no spaces.
+   */
   readonly operator?: string | undefined;
 }
 

@@ -32,36 +32,39 @@ const CALL_OPTIONS = [
 /** The options of `use`, which apply to all calls of the client. */
 export interface UseOptions {
   /**
-   * Milliseconds for which a call waits for quorum, a connection and its answer. Then it fails with
-   * `COTERIE_E_CALL_TIMEOUT`. Default 30,000.
+   * How long a call may take in total, in milliseconds, including the time that it waits for a connection and for
+   * quorum. A call that takes longer fails with `COTERIE_E_CALL_TIMEOUT`. Default: 30,000.
    */
   readonly timeout?: number;
   /**
-   * Whether a call that would wait for an index or a trial fails with `COTERIE_E_CALL_BLOCKED`, so that it
-   * does not delay later calls. Default false.
+   * If true, a call that would have to wait for a new index to be built, or for a trial run of a handler in a separate
+   * process, fails with `COTERIE_E_CALL_BLOCKED` instead. It then does not delay the client's later calls. Default:
+   * false.
    */
   readonly failWhenBlocked?: boolean;
   /**
-   * Whether the error of a call has the stack of its call site. Default true. Every call has to capture it, so a busy
-   * adapter or gateway, whose calls all come from one place, saves CPU time with false.
+   * If true, the error of a failed call contains the stack trace of the code that made the call. This requires
+   * capturing a stack trace for every call. A busy adapter or gateway that makes all its calls from one place can save
+   * CPU time by passing false. Default: true.
    */
   readonly callSites?: boolean;
 }
 
-/** What every client has besides the commands and queries of its engine. */
+/** The methods that every client provides in addition to the commands and queries of its engine. */
 export interface ClientBase<E = EventTypes, U = Identity> extends AsyncDisposable {
   /** Calls a command or a query by its name. */
   call(name: string, ...args: unknown[]): Promise<unknown>;
   /**
-   * Returns a view of this client whose calls have these options:
+   * Returns a view of this client that applies the given options to its calls, for example
    * `bank.withOptions({ idempotencyKey }).pay(30)`.
-   * @throws TypeError for an unknown option or an invalid `auth`, and RangeError unless `timeout` is positive
+   * @throws TypeError if an option is unknown or `auth` is invalid
+   * @throws RangeError if `timeout` is not positive
    */
   withOptions(options: CallOptions<U>): this;
   /**
-   * Calls `listener` for each event of this name from now on. Returns a function that removes the listener.
-   * @param onError gets the error if the listener is refused permanently, which also removes it
-   * @throws Error if the event is unknown or not exposed to the user, and there is no `onError`
+   * Calls `listener` for each future event with this name. Returns a function that removes the listener.
+   * @param onError receives the error if the listener is permanently refused. The listener is then removed.
+   * @throws Error if the event is unknown or is not exposed to the end user, unless `onError` is given
    */
   on<K extends keyof E & string>(
     name: K,
@@ -69,27 +72,30 @@ export interface ClientBase<E = EventTypes, U = Identity> extends AsyncDisposabl
     onError?: (error: Error) => void,
   ): () => void;
   /**
-   * Like {@link on}, for `for await`. The loop ends when the client closes. It throws if the daemon refuses
-   * the client permanently, and `COTERIE_E_CLIENT_OVERFLOW` if more than 8,192 events are unread.
+   * Returns an async iterator over future events with this name, as an alternative to {@link on}. The iteration ends
+   * when the client is closed. It throws if the daemon permanently refuses the client, and throws
+   * `COTERIE_E_CLIENT_OVERFLOW` if more than 8,192 events are unread.
    */
   events<K extends keyof E & string>(name: K): AsyncIterableIterator<PayloadOf<E[K]>, undefined>;
   /**
-   * Calls `listener` after each reconnection, and when events were lost in a change of the ring. `gone` may
-   * have run for this client: restore what it has removed, and reread the data that you follow by events.
-   * Returns a function that removes the listener.
+   * Calls `listener` after each reconnection, and whenever events have been lost during a change of the ring. The
+   * engine's `gone` handler may have run for this client in the meantime. The listener should therefore restore
+   * whatever `gone` removes, and read again any data that the program keeps up to date through events. Returns a
+   * function that removes the listener.
    */
   onResync(listener: () => void): () => void;
   /** Closes the client. Pending calls fail with `COTERIE_E_CLIENT_CLOSED`. */
   close(): Promise<void>;
 }
 
-/** The client of a definition: `EngineClient<typeof limiter>`. */
+/** The type of the client for an engine definition, for example `EngineClient<typeof limiter>`. */
 export type EngineClient<D extends EngineDescription = EngineDescription> =
   D extends EngineDefinition<unknown, infer Calls, infer E, infer U> ? Calls & ClientBase<E, U> : ClientBase;
 
 /**
- * Like `use`, but with the connections and the clock of `host`. The testkit makes its clients with this.
- * @throws RangeError unless `timeout` is positive
+ * Creates a client as `use` does, but takes the connections and the clock from `host`. The testkit creates its clients
+ * with this function.
+ * @throws RangeError if `timeout` is not positive
  */
 export function clientOn<D extends EngineDescription>(
   engine: D,

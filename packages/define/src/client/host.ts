@@ -7,7 +7,9 @@ export const CLIENT_HOSTS = Symbol.for('@coterie/sdk/clientHosts@1');
 /** One connection to an engine. */
 export interface Link {
   send<T>(id: number, codec: Codec<T>, value: T): void;
-  /** Sends a request. `answered` gets the `CsError` of the response, unless the connection ends first. */
+  /**
+   * Sends a request. `answered` is called with the `CsError` code of the response, unless the connection ends first.
+   */
   ask<T>(id: number, codec: Codec<T>, value: T, answered: (error: number) => void): void;
   on<T>(id: number, codec: Codec<T>, handler: (event: T) => void): void;
   close(): Promise<void>;
@@ -19,29 +21,40 @@ export interface LinkListener {
   ended(reason: Error): void;
 }
 
-/** Answers queries without the node, from tables that are in this process. */
+/** Answers queries directly from tables that are held in this process, without sending a request to the node. */
 export interface LocalReads {
-  /** Runs a query in this thread at once, and returns its result or `NO_VALUE`. */
+  /** Runs a query synchronously in this thread, and returns its result or `NO_VALUE`. */
   resultOf(line: string): unknown;
-  /** @param done gets undefined if the node has to be asked */
+  /**
+   * Runs a query on the tables in this process.
+   * @param done receives the outcome, or undefined if the query must be sent to the node instead
+   */
   run(line: string, isInline: boolean, done: (outcome: QueryOutcome | undefined) => void): void;
   close(): void;
 }
 
-/** The connections and the time of a client: real ones for `use`, simulated ones in the testkit. */
+/**
+ * Provides a client with connections and a clock. `use` supplies real connections and real time, and the testkit
+ * simulates both.
+ */
 export interface ClientHost extends Timers {
-  /** Opens a connection. Must call the listener asynchronously. */
+  /** Opens a connection to the engine. The implementation must call the listener asynchronously. */
   connect(listener: LinkListener): void;
   readonly reads?: LocalReads | undefined;
-  /** Monotonic milliseconds. */
+  /** Returns the time of a monotonic clock, in milliseconds. */
   now(): number;
-  /** Runs `step` after the program's current burst of calls, so that these share a batch. */
+  /** Runs `step` after the program's current burst of calls, so that the calls can be sent in one batch. */
   soon(step: () => void): void;
   /** Returns a unique caller id. */
   id(): string;
-  /** Reports how many calls are pending, and whether the client listens to events or live queries. */
+  /**
+   * Tells the host how many calls are pending, and whether the client is listening to events or watching live queries.
+   */
   waiting(calls: number, listening: boolean): void;
-  /** Called with the error of a call before the program gets it. The testkit adds the handler's stack. */
+  /**
+   * Called with the error of a failed call before the program receives it. The testkit uses this hook to add the
+   * handler's stack trace.
+   */
   failed?(error: Error): void;
   /** Called when the client is closed. */
   end?(): void;

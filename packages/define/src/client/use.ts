@@ -26,13 +26,14 @@ import { SystemHost, systemTimers } from './system-host.js';
 import { JsonResponse, RequestId } from '../wire/index.js';
 
 /**
- * Returns the client of an engine, with a method for each of its commands and queries. The client connects
- * when it is first used, and reconnects after a lost connection. Its commands take effect once, in the order
- * of the calls. It keeps the program running only while it waits for an answer, listens to events or watches
- * a query.
- * @param daemon where the daemon is, or a member. Default: the local daemon. A plugin passes its `Owner`, to call the
- * engine on its own node until that owner ends.
- * @throws RangeError unless `options.timeout` is positive
+ * Returns a client for an engine, with a method for each of the engine's commands and queries.
+ *
+ * The client connects when it is first used, and reconnects after it has lost its connection. Each command takes effect
+ * once, in the order of the calls. The client keeps the program running only while it is waiting for a result,
+ * listening to events or watching a query.
+ * @param daemon the address of a daemon, or a member. Default: the local daemon. A plugin passes its `Owner` instead,
+ * and can then call the engine on its own node until that owner ends.
+ * @throws RangeError if `options.timeout` is not positive
  */
 export function use<D extends EngineDescription>(
   engine: D,
@@ -50,9 +51,9 @@ export function use<D extends EngineDescription>(
 }
 
 /**
- * Fetches the description of a running engine, for a program that lacks its definition. Pass the result to
- * `use`.
- * @throws CoterieError like `connect`
+ * Fetches the description of a running engine, so that a program can call the engine without importing its definition.
+ * Pass the result to `use`.
+ * @throws CoterieError in the same cases as `connect` of `@coterie/sdk/client`
  */
 export async function describeEngine(
   { name, service = serviceOf(name) }: { readonly name: string; readonly service?: number },

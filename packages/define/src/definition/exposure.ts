@@ -1,8 +1,8 @@
 import type { Identity } from './identity.js';
 
 /**
- * Which end users receive an event. With `true`, all do. An object maps fields of the payload to fields of
- * the identity, and a user receives the event if every pair matches.
+ * Selects the end users who receive an event. The value `true` selects all users. An object maps fields of the payload
+ * to fields of the user's identity, and a user receives the event if every pair of fields matches.
  */
 export type EventFilter = true | Readonly<Record<string, string>>;
 

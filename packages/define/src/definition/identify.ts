@@ -5,12 +5,17 @@ import type { Version } from './version.js';
 export const VERSIONS = Symbol.for('@coterie/sdk/versions@1');
 const FIRST_SERVICE = 1024;
 
-/** Whether a value was returned by `defineEngine`, in any copy of the SDK. */
+/**
+ * Returns whether a value was created by `defineEngine`. Definitions from other copies of the SDK are recognised too.
+ */
 export function isEngineDefinition(value: unknown): value is EngineDefinition {
   return versionsOf(value) !== undefined;
 }
 
-/** Returns the default service number of an engine: the FNV-1a hash of its name, mapped to 1024 to 65535. */
+/**
+ * Returns the default service number for an engine name. The number is the FNV-1a hash of the name, mapped to the range
+ * from 1024 to 65535.
+ */
 export function serviceOf(name: string): number {
   let hash = 0x811c9dc5;
   for (const byte of Buffer.from(name)) hash = Math.imul(hash ^ byte, 0x01000193);

@@ -6,8 +6,8 @@ const MAX_ID_CHARS = 255;
 const MAX_IDENTITY_CHARS = 32_768;
 
 /**
- * The end user for whom a call is made: plain data of at most 32,768 characters when serialised, with a unique
- * `id` of 1 to 255 characters.
+ * The end user on whose behalf a call is made. An identity is plain data, and must not exceed 32,768 characters when it
+ * is serialised. Its `id` must be unique and 1 to 255 characters long.
  */
 export interface Identity {
   readonly id: string;
@@ -18,19 +18,22 @@ export interface Identity {
 
 declare const identifies: unique symbol;
 
-/** Declares that the end users of an engine have the type `U`. {@link identity} returns it. */
+/** Declares that the end users of an engine have the type `U`. Create it with {@link identity}. */
 export interface IdentityType<U> {
   readonly [identifies]?: U;
 }
 
-/** Declares the type of an engine's end users, for `expose.auth`: `identity<{ id: string; tenant: string }>()`. */
+/**
+ * Declares the type of an engine's end users. Use it as the value of `expose.auth`, for example
+ * `identity<{ id: string; tenant: string }>()`.
+ */
 export function identity<U extends { readonly id: string } = Identity>(): IdentityType<NoInfer<U>> {
   return {};
 }
 
 /**
- * Validates an {@link Identity}, and returns it serialised.
- * @throws TypeError if the value is not plain data, lacks a valid `id`, or has over 32,768 characters
+ * Validates an {@link Identity} and returns it in serialised form.
+ * @throws TypeError if the value is not plain data, has no valid `id`, or exceeds 32,768 characters when serialised
  */
 export function checkIdentity(value: unknown): string {
   if (!isIdentity(value))

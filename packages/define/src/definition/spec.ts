@@ -6,12 +6,15 @@ import type { Identity, IdentityType } from './identity.js';
 
 declare const carries: unique symbol;
 
-/** Declares an event whose payload is a `T`. {@link event} returns it. */
+/** The declaration of an event whose payload has the type `T`. Create it with {@link event}. */
 export interface EventType<T> {
   readonly [carries]?: T;
 }
 
-/** Declares an event and the type of its payload, for `events` of a definition: `{ joined: event<string>() }`. */
+/**
+ * Declares an event and the type of its payload. Use it in the `events` of a definition, for example
+ * `{ joined: event<string>() }`.
+ */
 export function event<T = void>(): EventType<T> {
   return {};
 }
@@ -20,7 +23,7 @@ export type EventTypes = Readonly<Record<string, EventType<unknown>>>;
 export type PayloadOf<E> = E extends EventType<infer T> ? T : never;
 export type SettingValues = Readonly<Record<string, string | number | boolean>>;
 export type Tokens = Readonly<Record<string, Token<unknown>>>;
-/** The objects that the tokens `I` of `inject` add to a context. */
+/** The properties that the `inject` option adds to a handler's context. `I` maps each property name to a token. */
 export type Injected<I> = { readonly [K in keyof I]: I[K] extends Token<infer T> ? T : never };
 /** The settings `T`, with the literal types of their defaults widened to string, number and boolean. */
 export type Widened<T> = {
@@ -31,39 +34,49 @@ export type Widened<T> = {
 // oxlint-disable-next-line typescript/no-explicit-any
 export type Handlers<Context> = Readonly<Record<string, (context: Context, ...args: any[]) => unknown>>;
 
-/** The first parameter of a query of an engine with `state`. A query must not change the state. */
+/**
+ * The context that a query of an engine with `state` receives as its first argument. A query must not change the state.
+ */
 export interface QueryContext<S, T = unknown> {
   readonly state: S;
   /**
-   * The engine's time, in milliseconds since 1970. In commands it is the same on all members, and goes back
-   * only if an operator resets the clock.
+   * The engine's time, in milliseconds since 1970. A command sees the same time on every node, and that time goes
+   * backwards only if an operator resets the clock.
    */
   readonly now: number;
-  /** The engine's section of corosync.conf. All members use the section of the node that started or reloaded last. */
+  /**
+   * The settings from the engine's section of corosync.conf. All nodes use the settings of the node that most recently
+   * started or reloaded its configuration.
+   */
   readonly settings: T;
 }
 
-/** The first parameter of a command of an engine with `state`. Its values are the same on every member. */
+/**
+ * The context that a command of an engine with `state` receives as its first argument. Its values are the same on every
+ * node.
+ */
 export interface CommandContext<
   S,
   N extends string = string,
   E = EventTypes,
   T = unknown,
 > extends QueryContext<S, T> {
-  /** The id of the calling client. Empty in a command that a timer runs. */
+  /** The id of the calling client. It is an empty string if a timer runs the command. */
   readonly caller: string;
-  /** Like `Math.random`, but with the same numbers on every member. Not for secrets. */
+  /** Works like `Math.random`, but returns the same numbers on every node. Do not use it to generate secrets. */
   readonly random: () => number;
   /**
-   * Schedules a command to run once, after at least `milliseconds`. Returns the timer's number, for `cancel`.
+   * Schedules a command to run once, after a delay of at least `milliseconds`. Returns the timer's number, which you
+   * can pass to `cancel`.
    * @throws RangeError if the delay is not finite
    */
   readonly after: (milliseconds: number, command: N, ...args: unknown[]) => number;
   /** Cancels a timer. Returns false if the timer has already run or been cancelled. */
   readonly cancel: (timer: number) => boolean;
   /**
-   * Sends an event to the listening clients on all nodes, as soon as the command is safe.
-   * @throws TypeError if `events` does not declare the event
+   * Sends an event to the listening clients on all nodes as soon as the command is safe. A command is safe when all
+   * ring members have received it and, if the engine is durable, a majority has stored it.
+   * @throws TypeError if the event is not declared in `events`
    */
   readonly emit: <K extends keyof E & string>(
     name: K,
@@ -72,77 +85,104 @@ export interface CommandContext<
 }
 
 /**
- * A Standard Schema (Zod, Valibot, ArkType) that validates synchronously, or a JSON Schema. `true` accepts
- * any value.
+ * The schema of an argument or result: either a JSON Schema, or a Standard Schema (Zod, Valibot, ArkType) that
+ * validates synchronously. The schema `true` accepts any value.
  */
 export type ArgumentSchema = object | true;
 
 /**
- * The argument of `defineEngine` for an engine with `state`. Handlers are synchronous, and commands may use
- * only their context and arguments.
+ * The argument of `defineEngine` for an engine with `state`. Handlers must be synchronous, and commands may use only
+ * their context and their arguments.
  */
 export interface EngineSpec<S, N extends string, C, Q, E, T, I, Old> {
-  /** The engine's name: a lower-case letter, then 1 to 39 of a-z, 0-9 and `-`. */
+  /**
+   * The engine's name, which is 2 to 40 characters long. It starts with a lower-case letter, and may contain only a-z,
+   * 0-9 and `-`.
+   */
   readonly name: string;
   /** The service number, 1024 to 65535. Default: `serviceOf(name)`. */
   readonly service?: number;
-  /** Returns the initial state: a new object of plain data, which commands change in place. */
+  /**
+   * Returns the initial state, which must be a new object that contains only plain data. Commands modify this object in
+   * place.
+   */
   readonly state: () => S;
   /**
-   * The handlers that change the state. Every member runs them, in the same order. The caller gets what they
-   * return or throw.
+   * The handlers that change the state. Every node runs the same commands in the same order. The caller receives the
+   * value that the handler returns, or the error that it throws.
    */
   readonly commands: C & Readonly<Record<N, unknown>>;
-  /** The handlers that only read. They run on the caller's node, on its copy of the state. */
+  /**
+   * The handlers that only read the state. A query runs on the caller's node and reads that node's copy of the state.
+   */
   readonly queries?: Q;
   /** The events that commands may emit: `{ joined: event<string>() }`. */
   readonly events?: E;
-  /** Runs as a command when `caller` has closed its client or lost its connection, or its node has left. */
+  /**
+   * A handler that runs as a command when the client identified by `caller` has closed or lost its connection, or when
+   * that client's node has left the ring.
+   */
   readonly gone?: NoInfer<(context: CommandContext<S, N, E, Widened<T>> & Injected<I>) => void>;
-  /** A schema for each argument, by the name of the command or query. */
+  /** Maps the name of a command or query to a list that contains one schema for each argument. */
   readonly schemas?: NoInfer<{ readonly [K in N | keyof Q]?: readonly ArgumentSchema[] }>;
-  /** The keys of the engine's section in corosync.conf, with their defaults. */
+  /** The settings that the engine's section in corosync.conf may contain, with their default values. */
   readonly settings?: T;
   /**
-   * The settings that are secret. They are neither replicated nor stored: an action gets the values of its node, and
-   * all other handlers get the defaults.
+   * The names of the settings that are secret. Secret values are neither replicated nor stored. An action receives the
+   * values that are configured on its own node, and all other handlers receive the defaults.
    */
   readonly secrets?: NoInfer<readonly (keyof T & string)[]>;
-  /** Adds objects of the executive or of other plugins to the context, by token: `{ log: Logger }`. */
+  /**
+   * Dependencies to add to the handlers' context. Each property contains the token of an object that the executive or
+   * another plugin provides, for example `{ log: Logger }`.
+   */
   readonly inject?: I;
-  /** Whether the data survives a stop of all nodes. Default false. See docs/reference/durable.md. */
+  /**
+   * If true, the data is stored on disk and survives a shutdown of all nodes. Default: false. See
+   * docs/reference/durable.md.
+   */
   readonly durable?: boolean;
-  /** The version of this definition, 1 to 255. Default: 1, or one more than that of `upgrade.from`. */
+  /** The version of this definition, from 1 to 255. Default: 1, or the version of `upgrade.from` plus 1. */
   readonly version?: number;
   /**
-   * The previous version, and the function that converts its state. That version runs until every member has
-   * this one. Then all migrate, at the same point in the message order.
+   * The previous version of the definition, and a function that converts its state. The previous version keeps running
+   * until the new version is installed on every ring member. All members then migrate the state at the same point in
+   * the message order.
    */
   readonly upgrade?: {
     readonly from: { readonly engine: Injectable<{ readonly state: Old }> };
     readonly migrate: (state: Old) => NoInfer<S>;
   };
-  /** What happens if the engine as a whole fails. A command that throws is not such a failure. Default `disable`. */
+  /**
+   * What the node does if the engine as a whole fails. An error that a command throws does not count as such a failure.
+   * Default: `disable`.
+   */
   readonly onFailure?: FailurePolicy;
   /**
-   * Milliseconds of CPU time after which the watchdog stops commands as an endless loop. At least 500.
-   * Default 10,000.
+   * The CPU time, in milliseconds, after which the watchdog assumes that commands are in an endless loop and stops
+   * them. The minimum is 500. Default: 10,000.
    */
   readonly handlerTimeout?: number;
 }
 
-/** The part of a context that names the end user of a call. */
+/** The part of a handler's context that identifies the end user who made the call. */
 export interface AuthContext<U = Identity> {
-  /** The end user. Undefined if the call comes from a program, an operator's token, a timer or an action. */
+  /**
+   * The end user who made the call. Undefined if the call comes from a program, a timer or an action, or was made with
+   * an operator's token.
+   */
   readonly auth?: U | undefined;
 }
 
-/** The first parameter of a query of an engine with the tables `B`. */
+/** The context that a query of an engine with tables receives as its first argument. `B` is the type of the tables. */
 export type ReadContext<B, T = unknown, U = Identity> = ReadonlyTablesOf<B> &
   Omit<AuthContext<U>, keyof B> &
   Omit<QueryContext<never, T>, 'state'>;
 
-/** The first parameter of a command of an engine with the tables `B` and the internal commands and actions `P`. */
+/**
+ * The context that a command of an engine with tables receives as its first argument. `B` is the type of the tables,
+ * and `P` is the type of the internal commands and actions.
+ */
 export type TransactionContext<
   B,
   P = Record<never, never>,
@@ -153,14 +193,14 @@ export type TransactionContext<
   Omit<AuthContext<U>, keyof B> &
   Omit<CommandContext<never, never, E, T>, 'state' | 'random' | 'after' | 'cancel'> & {
     /**
-     * Cancels a timer, or the further attempts of a job. With `abort`, it also aborts the signal of an attempt that is
-     * running. Returns false if there was nothing to cancel.
+     * Cancels a timer, or prevents further attempts of a job. If `abort` is true, the signal of a running attempt is
+     * aborted too. Returns false if there was nothing to cancel.
      */
     readonly cancel: ((timer: number, options: { readonly abort?: boolean }) => boolean) &
       ((timer: number) => boolean);
     /**
-     * Schedules an internal command or an action, to run after at least `milliseconds`. Returns the timer's
-     * number, for `cancel`.
+     * Schedules an internal command or an action to run after a delay of at least `milliseconds`. Returns the timer's
+     * number, which you can pass to `cancel`.
      * @throws RangeError if the delay is not finite
      */
     readonly after: <K extends keyof P>(
@@ -174,8 +214,10 @@ export type TransactionContext<
 export type Anything = NonNullable<unknown> | null | undefined | void;
 
 /**
- * The `then` of what the handlers `H` return, or unknown. The condition always holds: any other would stay unresolved
- * in a generic function, and refuse its handlers. `Any` is a parameter, so that it is not resolved before the call.
+ * The type of the `then` property of the values that the handlers `H` return, or `unknown` if there is no such
+ * property. The condition is always true on purpose: any other condition would remain unresolved inside a generic
+ * function, and the compiler would reject that function's handlers. `Any` is a type parameter so that it is not
+ * resolved before the call.
  */
 type ThenOf<H, Any> = { of: H } extends {
   of: Record<string, (...args: never) => { then: infer Then } | Any> | Any;
@@ -183,7 +225,7 @@ type ThenOf<H, Any> = { of: H } extends {
   ? Then
   : never;
 
-/** Makes the compiler refuse those of the handlers `H` that return a promise. */
+/** Makes the compiler reject any handler in `H` that returns a promise. */
 type Synchronous<H, Any> =
   ThenOf<H, Any> extends (...args: never) => unknown
     ? {
@@ -196,14 +238,23 @@ type Synchronous<H, Any> =
 type ArgumentsOf<H> = H extends (context: never, ...args: infer A) => unknown ? A : unknown[];
 
 /**
- * The first parameter of an action of an engine with the internal commands `P`, and the commands and queries `Names`.
+ * The context that an action receives as its first argument. `P` is the type of the engine's internal commands, and
+ * `Names` contains the names of its commands and queries.
  */
 export interface ActionContext<P = Record<never, never>, T = unknown, Names extends string = string & {}> {
-  /** The unique id of this scheduled action, which is the same in each attempt. Use it as an idempotency key. */
+  /**
+   * The unique id of this job. All attempts of the job receive the same id, so you can use it as an idempotency key.
+   */
   readonly id: string;
-  /** The number of this attempt, from 1. It also counts interrupted attempts, so it can exceed `maxAttempts`. */
+  /**
+   * The number of this attempt, starting at 1. Interrupted attempts are counted too, so the number can exceed
+   * `maxAttempts`.
+   */
   readonly attempt: number;
-  /** Aborts when the attempt ends, times out or is cancelled with `abort`, and when its node stops or loses quorum. */
+  /**
+   * Aborts when the attempt ends, times out or is cancelled with the option `abort`. It also aborts when the node that
+   * runs the attempt stops or loses quorum.
+   */
   readonly signal: AbortSignal;
   readonly settings: T;
   /** Calls a command or a query of this engine. Internal commands are allowed. */
@@ -213,7 +264,7 @@ export interface ActionContext<P = Record<never, never>, T = unknown, Names exte
   ): Promise<unknown>;
   /** Calls a command or a query whose name is only known at run time. */
   call<S extends string>(name: string extends S ? S : never, ...args: unknown[]): Promise<unknown>;
-  /** Returns a client of another engine on this node. Its calls are aborted when the attempt ends. */
+  /** Returns a client for another engine on this node. The client's calls are aborted when the attempt ends. */
   readonly use: <Calls>(engine: EngineDefinition<unknown, Calls>) => Calls & OptionsOf<Calls>;
 }
 
@@ -225,16 +276,22 @@ interface OptionsOf<Calls> {
   }): Calls;
 }
 
-/** What end users may call and listen to, in an engine with the commands and queries `Names` and the events `E`. */
+/**
+ * Lists the calls and events that end users may use. `Names` contains the names of the engine's commands and queries,
+ * and `E` is the type of its events.
+ */
 export interface ExposeSpec<U, Names, E> {
-  /** The type of `auth` in the context: `identity<Customer>()`. */
+  /** Declares the type of `auth` in the handlers' context, for example `identity<Customer>()`. */
   readonly auth?: IdentityType<U>;
-  /** The commands and queries that every end user may call. Their handlers must check `auth`. */
+  /**
+   * The commands and queries that every end user may call. Their handlers must check `auth` to decide what the user is
+   * allowed to do.
+   */
   readonly calls?: NoInfer<readonly Names[]>;
   /**
-   * The events that end users may listen to. With `true`, all users receive the event. With
-   * `{ owner: 'id' }`, only those whose `id` is the payload's `owner`. A list on either side matches by any
-   * item.
+   * The events that end users may listen to. If the value is `true`, all users receive the event. If it is a filter
+   * such as `{ owner: 'id' }`, a user receives the event only if the user's `id` equals the payload's `owner`. If
+   * either field contains a list, one matching item is enough.
    */
   readonly events?: NoInfer<{
     readonly [K in keyof E]?: true | { readonly [F in keyof PayloadOf<E[K]>]?: keyof U & string };
@@ -242,8 +299,8 @@ export interface ExposeSpec<U, Names, E> {
 }
 
 /**
- * The argument of `defineEngine` for an engine with tables. Handlers are synchronous. A handler may run
- * several times for one call, and only its last run counts.
+ * The argument of `defineEngine` for an engine with tables. Handlers must be synchronous. A handler may run several
+ * times for one call, and only its last run takes effect.
  */
 export interface TablesSpec<
   B,
@@ -268,92 +325,104 @@ export interface TablesSpec<
   /** The tables, each of which becomes a property of the context: `{ accounts: table<Account>() }`. */
   readonly tables: B;
   /**
-   * Commands for timers and actions, which no client can call. Write them above `commands`, so that the
-   * compiler checks the arguments of `after`.
+   * Commands that only timers and actions can call, and that are not available to clients. Place this property above
+   * `commands`, so that the compiler can check the arguments of `after`.
    */
   readonly internal?: P &
     NoInfer<Synchronous<P, Any>> &
     Readonly<Record<N, unknown>> &
     Handlers<NoInfer<TransactionContext<B, Record<N | M, unknown>, E, Widened<T>, U> & Injected<I>>>;
   /**
-   * Async functions that may do I/O, scheduled with `after`. An action starts on one node when the command
-   * that scheduled it is safe, and is retried until it succeeds, throws a `TerminalError` or reaches
-   * `maxAttempts`. Write them between `internal` and `commands`.
+   * Async functions that may perform I/O. A command schedules an action with `after`. The action starts on one node
+   * after that command has become safe. It is retried until it succeeds, throws a `TerminalError` or reaches
+   * `maxAttempts`. Place this property between `internal` and `commands`.
    */
   readonly actions?: A &
     Readonly<Record<M, unknown>> &
     Handlers<NoInfer<ActionContext<P, Widened<T>, N | Commands | Queries | keyof Migratable> & Injected<I>>>;
-  /** The timeout, the concurrency and the backoff of actions, by name. */
+  /** Maps the name of an action to its timeout, concurrency limit and retry delays. */
   readonly actionOptions?: NoInfer<{ readonly [K in M]?: ActionOptions }>;
   /**
-   * Cron schedules for commands and actions without arguments: `{ report: '0 3 * * *' }`. Times are UTC
-   * unless a zone is given: `CRON_TZ=Europe/Oslo 0 3 * * *`.
+   * Cron schedules for commands and actions that take no arguments, for example `{ report: '0 3 * * *' }`. Times are in
+   * UTC unless the schedule specifies a time zone, as in `CRON_TZ=Europe/Oslo 0 3 * * *`.
    */
   readonly cron?: NoInfer<{ readonly [K in N | M | keyof C]?: string }>;
   /**
-   * The number of failed attempts after which a timer, cron job or action of this name waits for an operator.
-   * Default: no limit.
+   * Maps the name of a timer, cron job or action to its maximum number of failed attempts. Work that reaches the limit
+   * is no longer retried, and waits for an operator. Default: no limit.
    */
   readonly maxAttempts?: NoInfer<{ readonly [K in N | M | keyof C]?: number }>;
   /**
-   * Time limits for long queries by name, in place of `handlerTimeout`: 10 to 600,000 ms. These queries share
-   * a separate thread, so they delay neither commands nor short queries.
+   * Maps the name of a long-running query to its time limit, from 10 to 600,000 ms. This limit replaces
+   * `handlerTimeout`. The listed queries share a separate thread, so they delay neither commands nor short queries.
    */
   readonly queryTimeout?: NoInfer<{ readonly [K in keyof Q]?: number }>;
   /**
-   * The handlers that write. Each call is a serialisable transaction on its caller's node, and is rolled back
-   * if it throws.
+   * The handlers that change the tables. Each call runs as a serialisable transaction on the caller's node. If the
+   * handler throws, the transaction is rolled back.
    */
   readonly commands: C &
     NoInfer<Synchronous<C, Any>> &
     Readonly<Record<Commands, unknown>> &
     Handlers<NoInfer<TransactionContext<B, P & A & Record<N | M, unknown>, E, Widened<T>, U> & Injected<I>>>;
-  /** The handlers that only read. They run on the caller's node, on its copy of the tables. */
+  /**
+   * The handlers that only read the tables. A query runs on the caller's node and reads that node's copy of the tables.
+   */
   readonly queries?: Q & NoInfer<Synchronous<Q, Any>> & Readonly<Record<Queries, unknown>>;
   /** The calls and events that end users may use. Default: none. */
   readonly expose?: ExposeSpec<U, Commands | Queries, E>;
   /**
-   * A schema for the result, by the name of the command or query. OpenAPI shows it, and a call fails if its
-   * result does not match.
+   * Maps the name of a command or query to a schema for its result. The schema appears in the OpenAPI document, and a
+   * call fails if its result does not match the schema.
    */
   readonly returns?: NoInfer<{ readonly [K in keyof C | keyof Q]?: ArgumentSchema }>;
-  /** Runs as a command when `caller` has closed its client or lost its connection, or its node has left. */
+  /**
+   * A handler that runs as a command when the client identified by `caller` has closed or lost its connection, or when
+   * that client's node has left the ring.
+   */
   readonly gone?: NoInfer<
     (context: TransactionContext<B, P & A & Record<N | M, unknown>, E, Widened<T>, U> & Injected<I>) => void
   >;
   /**
-   * A schema for each argument, by the name of the command or query. A call is refused if its schema would
-   * drop a field.
+   * Maps the name of a command or query to a list that contains one schema for each argument. A call is refused if a
+   * schema would drop a field from its argument.
    */
   readonly schemas?: NoInfer<{ readonly [K in keyof C | keyof Q]?: readonly ArgumentSchema[] }>;
   /**
-   * The limit for the serialised bytes of all rows, indexes and timers. A command that would exceed it fails
-   * with `COTERIE_E_CALL_FULL`. Idempotency keys have a separate limit. Default 256 MiB.
+   * The maximum total size of all rows, indexes and timers in serialised form, in bytes. A command that would exceed
+   * this limit fails with `COTERIE_E_CALL_FULL`. Idempotency keys have a separate limit. Default: 256 MiB.
    */
   readonly maxBytes?: number;
   /**
-   * Milliseconds after which a handler is stopped, and its call fails with `COTERIE_E_CALL_TIME_LIMIT`. A
-   * command blocks the ring while it runs. 10 to 60,000, or Infinity. Default 250.
+   * The time limit of a handler, in milliseconds. A handler that runs longer is stopped, and the call fails with
+   * `COTERIE_E_CALL_TIME_LIMIT`. A command blocks the ring while it runs. The limit must be between 10 and 60,000, or
+   * Infinity. Default: 250.
    */
   readonly handlerTimeout?: number;
-  /** Takes over the data of a definition with `state`, which stays in force until `migrate` is called. */
+  /**
+   * Converts the data of an earlier definition with `state` into tables. The earlier definition keeps running until a
+   * client calls `migrate`.
+   */
   readonly upgrade?: {
     readonly from: { readonly engine: Injectable<{ readonly state: Old }> };
     readonly migrate: (state: Old) => NoInfer<RowsOf<B>>;
   };
 }
 
-/** The method that the client of every engine with tables has. */
+/** The `migrate` method, which is part of the client of every engine with tables. */
 export interface Migratable {
   /**
-   * Starts the migrations that the code has and the data lacks. Earlier code cannot run afterwards. The call
-   * fails unless every node runs this code. Call it again to learn whether migrations and new indexes are
-   * done.
+   * Starts the migrations that the code defines and that have not yet been applied to the data. After that, earlier
+   * versions of the code can no longer run. The call fails unless every node runs this version. Call it again to find
+   * out whether the migrations have finished and new indexes have been built.
    */
   migrate(): Promise<'running' | 'done'>;
 }
 
-/** What a client needs to know about an engine. Every definition is one, and `describeEngine` fetches one. */
+/**
+ * The information that a client needs about an engine. Every engine definition is also a description. A program that
+ * lacks the definition can fetch the description with `describeEngine`.
+ */
 export interface EngineDescription {
   readonly name: string;
   readonly service: number;
@@ -362,48 +431,63 @@ export interface EngineDescription {
   readonly events: readonly string[];
   /** The names of the tables. Absent for an engine with `state`. */
   readonly tables?: readonly string[];
-  /** The number of parameters of each command and query, up to the first default and without the context. */
+  /**
+   * The number of parameters of each command and query. The count excludes the context, and stops before the first
+   * parameter with a default value.
+   */
   readonly arity: Readonly<Record<string, number>>;
   /**
-   * A JSON Schema for each argument of the commands and queries that have `schemas`. Only `describeEngine`
-   * sets this.
+   * A JSON Schema for each argument of the commands and queries that are listed in `schemas`. Only `describeEngine`
+   * sets this property.
    */
   readonly argumentSchemas?: Readonly<Record<string, readonly object[]>>;
-  /** The number of leading arguments that a call must have, for each method with schemas. */
+  /** The number of required arguments of each command and query that is listed in `schemas`. */
   readonly requiredArguments?: Readonly<Record<string, number>>;
-  /** A JSON Schema for each result that `returns` describes. Only `describeEngine` sets this. */
+  /**
+   * A JSON Schema for the result of each command and query that is listed in `returns`. Only `describeEngine` sets this
+   * property.
+   */
   readonly resultSchemas?: Readonly<Record<string, object>>;
-  /** What end users may use. Absent if the definition has no `expose`. */
+  /** The calls and events that end users may use. Absent if the definition does not set `expose`. */
   readonly exposed?: Exposure;
 }
 
 declare const typed: unique symbol;
 
-/** What `defineEngine` returns: a plugin, and the description from which `use` makes a typed client. */
+/** The result of `defineEngine`. It is both a plugin and the description from which `use` creates a typed client. */
 export interface EngineDefinition<S = unknown, Calls = unknown, E = unknown, U = unknown>
   extends Plugin, EngineDescription {
   readonly [typed]?: { readonly calls: Calls; readonly events: E; readonly auth: U };
-  /** The engine's class, for `engines` of `definePlugin`, and for tests: `node.engine(limiter.engine).state`. */
+  /**
+   * The engine's class. Pass it in the `engines` option of `definePlugin`, or use it to inspect the state in a test:
+   * `node.engine(limiter.engine).state`.
+   */
   readonly engine: Injectable<{ readonly state: S }>;
-  /** The definition itself, so that it has the shape that the testkit expects of a plugin. */
+  /** A reference to the definition itself. The testkit expects this property on a plugin. */
   readonly plugin: Plugin;
   /** The range of versions that this definition can run. */
   readonly wire: { readonly min: number; readonly max: number };
   readonly durable: boolean;
   /** The JSON Schema of the engine's section in corosync.conf. Absent if the engine has no settings. */
   readonly schema?: { readonly type: 'object'; readonly properties: Readonly<Record<string, object>> };
-  /** The key `coterie` of a package.json, without `entry`, `sdk` and `config`. */
+  /**
+   * The engine's manifest, as it would appear under the key `coterie` in package.json, but without `entry`, `sdk` and
+   * `config`.
+   */
   readonly manifest: {
     readonly manifest: 1;
     readonly kind: 'engine';
     readonly name: string;
     readonly service: { readonly number: number; readonly wire: EngineDefinition['wire'] };
   };
-  /** The URL of the module that has called `defineEngine`, for another thread to import. */
+  /** The URL of the module that called `defineEngine`. Other threads import the definition from this URL. */
   readonly module: string | undefined;
 }
 
-/** The client methods for the handlers `H`: they take no context, and return promises. */
+/**
+ * The client methods that correspond to the handlers `H`. Each method takes its handler's arguments, without the
+ * context, and returns a promise.
+ */
 export type CallsOf<H> = {
   readonly [K in keyof H]: H[K] extends (context: never, ...args: infer A) => infer R
     ? (...args: A) => Promise<R extends { by: (...fields: never) => unknown } ? void : R>
@@ -420,8 +504,8 @@ export type WatchesOf<Q> = {
 /** The client method of a query, which can also be watched as a live query. */
 export interface Watchable<Args extends unknown[] = unknown[], Result = unknown> {
   /**
-   * Yields the query's current result, and then each changed result. A slow consumer gets only the latest. If
-   * the query throws, so does the iterator.
+   * Yields the query's current result, and then the new result after each change. A slow consumer receives only the
+   * latest result. If the query throws an error, the iterator throws it too.
    */
   watch(...args: Args): AsyncIterableIterator<Result, undefined>;
 }

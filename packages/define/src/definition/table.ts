@@ -1,12 +1,12 @@
 /**
- * A key, or one part of a tuple key. Keys of one type are ordered by value, strings by UTF-16 code units, and
- * tuples part by part.
+ * A key, or one element of a tuple key. Keys of the same type are ordered by value. Strings are compared by UTF-16 code
+ * units, and tuples are compared element by element.
  */
 export type KeyPart = string | number | boolean | Date;
 /** The key of a row: a string, a number, a boolean, a Date, or a tuple of these. */
 export type RowKey = KeyPart | readonly KeyPart[];
 
-/** A key, or the first parts of a tuple. */
+/** A bound of a range: either a whole key, or the leading elements of a tuple key. */
 export type KeyBound<K> = K extends readonly unknown[] ? Readonly<Partial<K>> : K;
 
 /** The bounds of a range of keys. A bound that is null or undefined is ignored. */
@@ -15,11 +15,11 @@ export interface KeyBounds<K> {
   readonly gte?: KeyBound<K> | null | undefined;
   readonly lt?: KeyBound<K> | null | undefined;
   readonly lte?: KeyBound<K> | null | undefined;
-  /** Selects the strings that begin with this text, or the tuples that begin with these parts. */
+  /** Selects the string keys that begin with this text, or the tuple keys that begin with these elements. */
   readonly prefix?: KeyBound<K> | null | undefined;
 }
 
-/** A range of keys to iterate over. Default: all keys, in ascending order. */
+/** A range of keys to iterate over. By default, the range covers all keys in ascending order. */
 export interface KeyRange<K> extends KeyBounds<K> {
   /** Whether to iterate in descending order. Default false. */
   readonly reverse?: boolean | undefined;
@@ -27,54 +27,61 @@ export interface KeyRange<K> extends KeyBounds<K> {
   readonly limit?: number | undefined;
 }
 
-/** The range of one page. `limit` is a whole number from 1, and defaults to 50. */
+/** Selects one page of a range. `limit` must be a positive integer, and defaults to 50. */
 export interface PageRange<K> extends KeyRange<K> {
-  /** The `next` cursor of the previous page. Any other text fails the call with `COTERIE_E_CALL_INVALID`. */
+  /** The `next` cursor of the previous page. Any other string makes the call fail with `COTERIE_E_CALL_INVALID`. */
   readonly after?: string | null | undefined;
 }
 
 /** One page of keys and rows. */
 export interface TablePage<K, Row> {
   readonly items: [K, Row][];
-  /** An opaque cursor, to pass as `after`. Null on the last page. */
+  /** An opaque cursor to pass as `after` to read the next page. Null on the last page. */
   readonly next: string | null;
 }
 
 /**
- * A field of the rows, or several for a compound index. A row in which one is null or undefined is not in the index.
+ * The name of the indexed field, or several names for a compound index. A row is left out of the index if any of these
+ * fields is null or undefined.
  */
 export type IndexFields<Row> = (keyof Row & string) | readonly (keyof Row & string)[];
 
-/** Stands for the fields of an index that the compiler does not know. */
+/** The type that represents an index whose fields the compiler does not know. */
 type AnyIndex = string[];
-/** The fields that have an index of their own. */
+/** The fields that are covered by a single-field index. */
 type SingleFields<Indexes> = Indexes extends [infer Field]
   ? Field
   : AnyIndex extends Indexes
     ? string
     : never;
 
-/** Finds the rows of a table by the values of fields. Rows with equal values come in the order of their keys. */
+/**
+ * An index, which finds the rows of a table by the values of their fields. Rows with equal values are returned in key
+ * order.
+ */
 export interface TableIndex<Row, K, Value> {
   /**
-   * Returns the first row with this value.
-   * @throws TypeError if the value is null or undefined, or lacks a part of a compound index
+   * Returns the first row with this value, or undefined if there is no such row.
+   * @throws TypeError if the value is null or undefined, or omits a field of a compound index
    */
   get(value: Value): Row | undefined;
   /**
-   * Yields the keys and rows with this value.
-   * @throws TypeError like {@link get}
+   * Yields the key and the row for each row with this value.
+   * @throws TypeError in the same cases as {@link get}
    */
   all(value: Value): IterableIterator<[K, Row]>;
   /** Yields the keys and rows whose values are in a range, in the order of the index. */
   range(range?: KeyRange<Value>): IterableIterator<[K, Row]>;
-  /** Returns one page of a range. Unlike a bound, its cursor can resume between rows with equal values. */
+  /**
+   * Returns one page of a range. The page's cursor can resume between two rows with equal values, which a bound such as
+   * `gt` cannot do.
+   */
   page(range?: PageRange<Value>): TablePage<K, Row>;
-  /** Counts the rows in a range. This visits each index entry in the range, but reads no row. */
+  /** Counts the rows in a range. The method visits every index entry in the range, but does not read the rows. */
   count(bounds?: KeyBounds<Value>): number;
 }
 
-/** A table in a query: a `ReadonlyMap` in the order of its keys. */
+/** A table as a query sees it. It works like a `ReadonlyMap` whose entries are sorted by key. */
 export interface ReadonlyEngineTable<Row, K = string, Indexes = AnyIndex> extends Iterable<[K, Row]> {
   readonly size: number;
   get(key: K): Row | undefined;
@@ -82,14 +89,17 @@ export interface ReadonlyEngineTable<Row, K = string, Indexes = AnyIndex> extend
   keys(range?: KeyRange<K>): IterableIterator<K>;
   values(range?: KeyRange<K>): IterableIterator<Row>;
   entries(range?: KeyRange<K>): IterableIterator<[K, Row]>;
-  /** Returns one page of a range. Successive pages have each row once, whatever is written between them. */
+  /**
+   * Returns one page of a range. When you follow the cursor from page to page, each row appears once, even if the table
+   * is written to in between.
+   */
   page(range?: PageRange<K>): TablePage<K, Row>;
-  /** Counts the rows in a range. With bounds, this visits each key in the range. */
+  /** Counts the rows in a range. If you pass bounds, the method has to visit every key in the range. */
   count(bounds?: KeyBounds<K>): number;
   forEach(visit: (row: Row, key: K) => void): void;
   /**
-   * Returns the index on these fields.
-   * @throws TypeError unless the table declares that index
+   * Returns the index on the given fields.
+   * @throws TypeError if the table does not declare that index
    */
   by<F extends keyof Row & string & SingleFields<Indexes>>(field: F): TableIndex<Row, K, NonNullable<Row[F]>>;
   by<F extends (keyof Row & string)[] & Indexes>(
@@ -97,7 +107,10 @@ export interface ReadonlyEngineTable<Row, K = string, Indexes = AnyIndex> extend
   ): TableIndex<Row, K, { [At in keyof F]: NonNullable<Row[F[At] & keyof Row]> }>;
 }
 
-/** A table in a command. Changes in place to a row that was read from it are saved when the command returns. */
+/**
+ * A table as a command sees it. If the command modifies a row that it has read from the table, the change is saved when
+ * the command returns.
+ */
 export interface EngineTable<Row, K = string, Indexes = AnyIndex> extends ReadonlyEngineTable<
   Row,
   K,
@@ -105,64 +118,73 @@ export interface EngineTable<Row, K = string, Indexes = AnyIndex> extends Readon
 > {
   set(key: K, row: Row): this;
   delete(key: K): boolean;
-  /** Deletes all rows. After a large table is cleared, calls that use it wait until its rows are deleted. */
+  /**
+   * Deletes all rows. After a large table has been cleared, calls that use the table wait until all its rows have been
+   * deleted.
+   */
   clear(): void;
 }
 
-/** One change of the shape of a table's rows. Both functions must be pure. */
+/** One change to the shape of a table's rows. Both `up` and `down` must be pure functions. */
 export interface RowMigration {
   /** Converts a row from the previous shape to this one. */
   readonly up: (row: never) => unknown;
   /**
-   * The inverse of `up`, used for writes until `migrate` is called. A write fails if `up` would not restore
-   * its row.
+   * Converts a row back to the previous shape. Until `migrate` is called, written rows are converted with this
+   * function. A write fails if `up` would not restore the row from the result.
    */
   readonly down: (row: never) => unknown;
   /**
-   * The indexed fields that are equal in both shapes. Indexes on other fields are rebuilt, and take more
-   * space until the migration.
+   * The indexed fields that this migration leaves unchanged. Indexes on other fields are rebuilt, and take additional
+   * space until the migration has run.
    */
   readonly keeps?: readonly string[];
 }
 
 /** The options of {@link table}. */
 export interface EngineTableOptions<Row> {
-  /** The indexes for `by`. Each is a field, or a list of fields for a compound index. */
+  /** The indexes that `by` can use. Each entry is a field name, or a list of field names for a compound index. */
   readonly indexes?: readonly IndexFields<Row>[];
-  /** Indexes in which no two rows may have the same value when a command returns. */
+  /** The unique indexes. When a command returns, no two rows may have the same value in such an index. */
   readonly unique?: readonly IndexFields<Row>[];
-  /** All changes of shape so far, the oldest first. Only append to this list. */
+  /**
+   * All changes that have been made to the shape of the rows, starting with the oldest. Add new migrations only at the
+   * end of the list.
+   */
   readonly migrations?: readonly RowMigration[];
-  /** The original name of a renamed table, under which its rows stay stored. Default: the table's name. */
+  /**
+   * The name under which the rows are stored. When you rename a table, set this option to its original name. Default:
+   * the table's name.
+   */
   readonly storedAs?: string;
 }
 
 declare const holds: unique symbol;
 
-/** Declares a table with rows `Row` under keys `K`. */
+/** The declaration of a table whose rows have the type `Row` and whose keys have the type `K`. */
 export interface TableType<Row, K, Indexes = AnyIndex> {
   readonly [holds]?: readonly [K, Row, Indexes];
   readonly options: object;
 }
 
 /**
- * What `table` returns. Its methods add an index, as the options do, and let the compiler reject `by` on
- * undeclared fields.
+ * The table declaration that {@link table} returns. Its methods add indexes, just as the options of `table` do. If you
+ * use the methods, the compiler also rejects a call of `by` on fields that have no index.
  */
 export interface TableBuilder<Row, K, Indexes = AnyIndex> extends TableType<Row, K, Indexes> {
-  /** Adds an index on a field, or a compound index on several. */
+  /** Adds an index on one field, or a compound index on several fields. */
   index<F extends [keyof Row & string, ...(keyof Row & string)[]]>(
     ...fields: F
   ): TableBuilder<Row, K, Indexes | F>;
-  /** Adds an index in which no two rows may have the same value when a command returns. */
+  /** Adds a unique index. When a command returns, no two rows may have the same value in this index. */
   unique<F extends [keyof Row & string, ...(keyof Row & string)[]]>(
     ...fields: F
   ): TableBuilder<Row, K, Indexes | F>;
 }
 
 /**
- * Declares a table, for `tables` of a definition: `{ users: table<User>().unique('email') }`. Keys are
- * strings by default.
+ * Declares a table. Use it in the `tables` of a definition, for example `{ users: table<User>().unique('email') }`.
+ * Keys are strings by default.
  */
 // Rows default to `any`, as in JavaScript, where they have no declared type.
 // oxlint-disable-next-line typescript/no-explicit-any
@@ -170,8 +192,8 @@ export function table<Row = any, K extends RowKey = string>(
   options?: NoInfer<EngineTableOptions<Row>> & { readonly indexes?: never; readonly unique?: never },
 ): TableBuilder<NoInfer<Row>, NoInfer<K>, never>;
 /**
- * Declares a table with indexes in its options. TypeScript infers nothing beside an explicit `Row`, so `by`
- * is then checked only at run time.
+ * Declares a table whose indexes are listed in `options`. TypeScript cannot infer the indexes when you specify `Row`
+ * explicitly, so calls of `by` are checked only at run time.
  */
 // oxlint-disable-next-line typescript/no-explicit-any
 export function table<Row = any, K extends RowKey = string>(
@@ -186,19 +208,19 @@ export function table(options: EngineTableOptions<Record<string, unknown>> = {})
 }
 
 export type TableTypes = Readonly<Record<string, TableType<unknown, unknown>>>;
-/** The tables `T` as a command's context has them. */
+/** The writable tables in a command's context. `T` is the type of the table declarations. */
 export type TablesOf<T> = {
   readonly [N in keyof T]: T[N] extends TableType<infer Row, infer K, infer Indexes>
     ? EngineTable<Row, K, Indexes>
     : never;
 };
-/** The tables `T` as a query's context has them. */
+/** The read-only tables in a query's context. `T` is the type of the table declarations. */
 export type ReadonlyTablesOf<T> = {
   readonly [N in keyof T]: T[N] extends TableType<infer Row, infer K, infer Indexes>
     ? ReadonlyEngineTable<Readonly<Row>, K, Indexes>
     : never;
 };
-/** The rows of all tables, as tests see them. */
+/** The contents of all tables as tests see them, with one `Map` for each table. */
 export type MapsOf<T> = {
   readonly [N in keyof T]: T[N] extends TableType<infer Row, infer K> ? Map<K, Row> : never;
 };

@@ -1,8 +1,8 @@
 const NAME = 'TerminalError';
 
 /**
- * Throw this from a timer, a cron job or an action to stop its retries. The work is kept as failed, for an
- * operator.
+ * Throw this error from a timer, a cron job or an action to prevent further retries. The engine keeps the work and
+ * marks it as failed, so that an operator can deal with it.
  */
 export class TerminalError extends Error {
   override readonly name: string = NAME;

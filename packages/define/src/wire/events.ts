@@ -43,7 +43,7 @@ export const Again = named<Slots, Again>(
   }),
 );
 
-/** A query that was not answered has to be retried. */
+/** The outcome of a query. Unless `kind` is `answered`, the query must be retried. */
 export type QueryOutcome =
   | { readonly kind: 'answered'; readonly answer: string }
   | { readonly kind: 'unavailable' | 'waitsForIndex' };

@@ -7,10 +7,10 @@ const MAYBE_ROUNDED = /[\d.]{16}|[eE][+-]?\d{3}/;
 const MAX_DIGITS = 100;
 
 /**
- * Like `JSON.parse`, but refuses numbers that would lose their value.
- * @param exact also refuses a decimal number with more digits than a double keeps
- * @throws SyntaxError for invalid JSON
- * @throws RangeError for an integer beyond the safe range, or a number that overflows
+ * Parses JSON as `JSON.parse` does, but rejects numbers that a JavaScript number cannot represent.
+ * @param exact if true, a decimal number with more digits than a double can hold is rejected too
+ * @throws SyntaxError if the text is not valid JSON
+ * @throws RangeError if an integer is outside the safe range, or if a number overflows
  */
 export function parsePlainJson(text: string, { exact = false } = {}): unknown {
   const value: unknown = JSON.parse(text);
@@ -45,8 +45,8 @@ function significantDigits(number: string): string {
 }
 
 /**
- * Like `JSON.stringify`, but a Map becomes a list of pairs, a Set a list, a bigint a string, bytes base64,
- * and a top-level `undefined` becomes `null`.
+ * Serialises a value as `JSON.stringify` does, but supports more types. A Map becomes an array of pairs, a Set becomes
+ * an array, a bigint becomes a string, and bytes become a base64 string. A top-level `undefined` becomes `null`.
  */
 export function toPlainJson(value: unknown): string {
   return JSON.stringify(value ?? null, replace);

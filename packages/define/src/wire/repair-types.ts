@@ -1,7 +1,10 @@
-/** The tables and internal commands of an engine, as one node has them. */
+/** The tables and internal commands of an engine, as one node knows them. */
 export interface EngineSchema {
   readonly tables: readonly TableDescription[];
-  /** The internal commands, each with the number of its arguments before the first default. */
+  /**
+   * Maps the name of each internal command to the number of its arguments. The count stops before the first argument
+   * with a default value.
+   */
   readonly internal: Readonly<Record<string, number>>;
 }
 
@@ -15,7 +18,10 @@ export interface TableDescription {
 export interface TableRow {
   readonly key: unknown;
   readonly row: unknown;
-  /** The number of migrations that the row has had. Absent if it has had all that the node's code has. */
+  /**
+   * The number of migrations that have been applied to the row. Absent if all migrations in the node's code have been
+   * applied.
+   */
   readonly shape?: number | undefined;
 }
 
@@ -23,17 +29,20 @@ export interface TableRow {
 export interface LoadCounts {
   added: number;
   replaced: number;
-  /** Rows for which the table already had an equal row. */
+  /** The number of rows that the table already contained with the same key and an equal value. */
   unchanged: number;
-  /** Rows that were skipped, because the table has a different row with that key. */
+  /** The number of rows that were skipped because the table contains a different row with the same key. */
   kept: number;
 }
 
 /** What an import would do: the result of `EngineAdmin.tryLoad`. */
 export interface LoadTrial extends LoadCounts {
-  /** The bytes by which the data would grow. */
+  /** The number of bytes by which the data would grow. */
   readonly growthBytes: number;
-  /** The values that each row would write to unique indexes: the fields, and a text that is equal for equal values. */
+  /**
+   * For each row, the values that it would write to unique indexes. Each pair contains the fields of the index and a
+   * text form of the values. Equal values produce equal text.
+   */
   readonly uniqueValues: readonly (readonly (readonly [fields: string, values: string])[])[];
 }
 
@@ -41,8 +50,13 @@ export interface LoadTrial extends LoadCounts {
 export interface TableSnapshot {
   /** The number of rows. */
   readonly size: number;
-  /** False if the source may lack writes that other nodes have acknowledged, as a node without quorum may. */
+  /**
+   * False if the snapshot may be missing writes that other nodes have acknowledged, for example because it was taken on
+   * a node without quorum.
+   */
   readonly isCurrent: boolean;
-  /** The rows in key order, in the shapes in which they are stored. They can be iterated only once. */
+  /**
+   * The rows in key order, as they are stored and without being migrated. You can iterate over the batches only once.
+   */
   readonly batches: AsyncIterable<readonly TableRow[]>;
 }

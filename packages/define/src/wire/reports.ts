@@ -2,22 +2,28 @@ import type { NodeId } from '@coterie/contract';
 
 /* The JSON that operators' tools exchange with an engine. */
 
-/** An engine's time and the wall clocks of its nodes at one moment, in milliseconds since 1970. */
+/**
+ * An engine's time and the wall clocks of its nodes, as they were at one moment. All times are in milliseconds since
+ * 1970.
+ */
 export interface ClockReport {
   readonly now: number;
   readonly clocks: readonly { readonly node: NodeId; readonly wall: number }[];
   /** The configured nodes that are not in the ring. */
   readonly absent: readonly NodeId[];
-  /** The milliseconds by which a reset would move the time, or why a reset is refused. */
+  /**
+   * The number of milliseconds by which a reset would move the engine's time, or the reason why a reset would be
+   * refused.
+   */
   readonly reset: { readonly byMs: number } | { readonly refusal: string };
 }
 
-/** The jobs of one action that are due, and have not started. */
+/** The jobs of one action that are due but have not started yet. */
 export interface ActionBacklog {
   readonly name: string;
-  /** The number of these jobs. */
+  /** The number of jobs that are due but have not started. */
   readonly due: number;
-  /** The milliseconds for which the oldest of them has been due. */
+  /** How long the oldest waiting job has been due, in milliseconds. */
   readonly oldestMs: number;
 }
 

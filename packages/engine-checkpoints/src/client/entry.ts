@@ -4,13 +4,15 @@ import type { Found } from './reading.js';
 
 export interface Entry<T> {
   readonly value: T;
-  /** The entry's version. Each change gives it a higher one than all before. */
+  /** The entry's version. Each change assigns a version that is higher than all earlier versions. */
   readonly version: number;
   /** When the entry was written, by the clock of the writing node. */
   readonly updated: Date;
   /** When the entry expires. Undefined if it never does. */
   readonly expires: Date | undefined;
-  /** Present if the entry was read without quorum: another partition may have changed it. */
+  /**
+   * True if the entry was read without quorum, in which case another partition may have changed it. Otherwise absent.
+   */
   readonly stale?: true;
 }
 

@@ -10,22 +10,27 @@ import { CHECKPOINTS } from './session.js';
 /** Events that may wait while a program reads what there is at first. */
 const MAX_EVENTS = 100_000;
 
-/** An entry as it is now, or a key that is gone. */
+/** A change that a watch reports: either the new contents of an entry, or the deletion of a key. */
 export type Change<T> =
   | ({ readonly kind: 'set'; readonly key: string } & Entry<T>)
   | { readonly kind: 'deleted'; readonly key: string };
 
 /**
- * What a watcher can rely on. `current`: it has all entries, and its node has quorum. `stale`: the node has lost quorum
- * or the connection, so changes may be missing until the next `current`. `reset`: the table has ended, and another one
- * has its name; forget all entries, because those of the new table follow.
+ * Tells a watcher whether its view of the table is up to date:
+ * - `current`: the watcher has received all entries, and its node has quorum.
+ * - `stale`: the node has lost quorum, or the connection is lost. Changes may be missing until the next `current`.
+ * - `reset`: the table no longer exists, and a new table has the same name. Discard all entries. The entries of the new
+ *   table follow.
  */
 export type Notice = { readonly kind: 'current' } | { readonly kind: 'stale' } | { readonly kind: 'reset' };
 
 export interface WatchOptions {
   /** Watches only the keys that start with this prefix. */
   readonly prefix?: string;
-  /** Also yields {@link Notice}s. */
+  /**
+   * If true, the watch also yields a {@link Notice} whenever its view of the table becomes current or stale, or is
+   * reset.
+   */
   readonly notices?: boolean;
   readonly signal?: AbortSignal;
 }

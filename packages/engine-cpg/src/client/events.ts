@@ -9,8 +9,10 @@ export interface Process {
 }
 
 /**
- * With `join` and `leave`, the process has asked for the change. With `process-down`, it has ended without leaving.
- * With `node-down` and `node-up`, its node has left or joined this node's ring.
+ * Why a process joined or left a group:
+ * - `join` or `leave`: the process requested the change.
+ * - `process-down`: the process ended without leaving.
+ * - `node-down` or `node-up`: the process's node left or joined this node's ring.
  */
 export type ChangeReason = 'join' | 'leave' | 'node-down' | 'node-up' | 'process-down';
 
@@ -18,29 +20,39 @@ export interface Change extends Process {
   readonly reason: ChangeReason;
 }
 
-/** A message of a member, which may be this process. */
+/** A message from a member of the group. The sender may be this process. */
 export interface DeliverEvent {
   readonly type: 'deliver';
   readonly from: Process;
   readonly data: Uint8Array;
   /**
-   * Set only for a message that was sent with `safe`. If true, every node that was in the ring when the message was
-   * sent has it, and its members get it unless they fail. If false, the ring changed before that was certain, so nodes
-   * that have left may lack the message. It is then delivered after the configuration without their members.
+   * Present only if the message was sent with the option `safe`.
+   *
+   * If true, every node that was in the ring when the message was sent has received it. The group's members on those
+   * nodes receive it too, unless they fail.
+   *
+   * If false, the ring changed before that was certain, so nodes that have left may not have received the message. The
+   * message is then delivered after the configuration event that removes the members on those nodes.
    */
   readonly stable?: boolean;
 }
 
-/** The members of the group from now on. All members that stay together get this event between the same messages. */
+/**
+ * Reports the new membership of the group. All members that stay together receive this event at the same position in
+ * the message order.
+ */
 export interface ConfigurationEvent {
   readonly type: 'configuration';
-  /** The members, in order of node id and pid. Each list has at most 128 processes. */
+  /** The members, ordered by node id and pid. Each list in this event contains at most 128 processes. */
   readonly members: readonly Process[];
   readonly joined: readonly Change[];
   readonly left: readonly Change[];
 }
 
-/** The nodes of this node's ring. This event follows the first configuration and each change of the ring. */
+/**
+ * Reports which nodes are in this node's ring. The event follows the first configuration event, and every change of the
+ * ring.
+ */
 export interface RingEvent {
   readonly type: 'ring';
   readonly ring: RingId;

@@ -8,11 +8,11 @@ const LOSS_LAG_MS = 1000;
 /** The codes with which a call of an engine fails when its daemon is gone. */
 const INTERRUPTED_CALL = /^COTERIE_E_CALL_(ABORTED|TIMEOUT|UNANSWERED)$/;
 
-/** The work of a leader. It must stop when `signal` aborts. */
+/** The function that a program runs while it is the leader. It must stop when `signal` aborts. */
 export type Leadership = (signal: AbortSignal, lock: Lock) => unknown;
 
 export interface LeadOptions {
-  /** Aborts the candidacy, or the leadership. */
+  /** When this signal aborts, the program stops waiting to become the leader, or gives up its leadership. */
   readonly signal?: AbortSignal;
 }
 

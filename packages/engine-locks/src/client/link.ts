@@ -11,7 +11,7 @@ export interface Leader {
   readonly nodeId: NodeId;
   /** The holder's process id on its node. Undefined if the daemon does not know it. */
   readonly pid: number | undefined;
-  /** The fencing token: each later leader has a higher one. */
+  /** The fencing token. Each new leader receives a higher token than its predecessors. */
   readonly fence: bigint;
   /** Whether this client holds the lock. */
   readonly mine: boolean;

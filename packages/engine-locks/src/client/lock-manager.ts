@@ -22,7 +22,7 @@ export interface WebLock {
 export interface WebLockInfo {
   readonly name: string;
   readonly mode: LockMode;
-  /** The holder's node id and pid, so the same for all locks of a process. */
+  /** Identifies the process by its node id and pid. All locks of one process therefore have the same `clientId`. */
   readonly clientId: string;
 }
 
@@ -31,11 +31,11 @@ export interface LockManagerSnapshot {
   readonly pending: WebLockInfo[];
 }
 
-/** What a {@link LockManager} needs of its client. */
+/** The operations that a {@link LockManager} needs from its client. */
 export interface LockSource {
   /**
-   * Acquires a lock. Resolves with undefined if `ifAvailable` is set and the lock is taken or there is no quorum, and
-   * with `stolen` if it was stolen before the grant arrived.
+   * Acquires a lock. Returns undefined if `ifAvailable` is set and either the lock is taken or there is no quorum.
+   * Returns `stolen` if the lock was stolen before the grant arrived.
    */
   claim(name: string, options: LockOptions): Promise<Lock | 'stolen' | undefined>;
   query(): Promise<LockReport>;
@@ -44,21 +44,20 @@ export interface LockSource {
 type Granted<T> = (lock: WebLock | null) => T | PromiseLike<T>;
 
 /**
- * The `LockManager` of the W3C Web Locks API, with the cluster as its scope. It can take the place of
- * `navigator.locks`.
+ * An implementation of the `LockManager` of the W3C Web Locks API whose locks apply to the whole cluster. You can use
+ * it in place of `navigator.locks`.
  */
 export class LockManager {
   private readonly names = new WebNames();
 
-  /** Use `LocksClient.manager`. */
+  /** Do not call this constructor directly. Use `LocksClient.manager` instead. */
   constructor(private readonly source: LockSource) {}
 
   /**
-   * Waits for a lock, and holds it until the result of `callback` has settled. With `ifAvailable`, `callback` gets null
-   * if it would have to wait.
-   *
-   * @throws DOMException AbortError at once when the lock is stolen or otherwise lost; NotSupportedError for a name
-   * that starts with `-`, and for options that exclude each other.
+   * Waits for a lock, calls `callback`, and holds the lock until the callback's result has settled. With `ifAvailable`,
+   * `callback` receives null if the lock cannot be granted immediately.
+   * @throws DOMException AbortError as soon as the lock is stolen or otherwise lost
+   * @throws DOMException NotSupportedError if the name starts with `-`, or if the options are incompatible
    */
   request<T>(name: string, callback: (lock: WebLock) => T | PromiseLike<T>): Promise<T>;
   request<T>(name: string, options: WebLockOptions, callback: Granted<T>): Promise<T>;
@@ -77,7 +76,10 @@ export class LockManager {
     }
   }
 
-  /** The locks of the whole cluster. The result includes all earlier requests of this manager. */
+  /**
+   * Returns the held and pending locks of the whole cluster. The result reflects all earlier requests made through this
+   * manager.
+   */
   async query(): Promise<LockManagerSnapshot> {
     await this.barrier();
     const { held, pending } = await this.source.query();

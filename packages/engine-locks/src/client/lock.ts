@@ -2,7 +2,10 @@ import { CoterieError } from '@coterie/sdk';
 import { AsyncQueue } from '@coterie/sdk/portable';
 import '../errors.js';
 
-/** Several programs can hold a lock as `shared`, or one as `exclusive`. */
+/**
+ * The mode of a lock. Several programs can hold a `shared` lock at the same time, but only one program can hold an
+ * `exclusive` lock.
+ */
 export type LockMode = 'shared' | 'exclusive';
 
 /** The request of another program that waits for a lock. */
@@ -13,9 +16,9 @@ export interface Wish {
 /** The maximum number of waiters that a lock remembers for {@link Lock.wanted}. */
 const MAX_WAITERS = 100;
 
-/** What a lock needs of its connection. */
+/** The operations that a lock needs from its connection. */
 export interface LockOwner {
-  /** Releases the lock. Resolves when the daemon has confirmed that. */
+  /** Releases the lock. The promise resolves when the daemon has confirmed the release. */
   release(): Promise<void>;
 }
 
@@ -36,7 +39,7 @@ export class Lock implements AsyncDisposable {
    */
   grace: number | undefined;
 
-  /** Use `LocksClient.acquire` or `request`. */
+  /** Do not call this constructor directly. Use `LocksClient.acquire` or `LocksClient.request` instead. */
   constructor(
     private readonly owner: LockOwner,
     readonly name: string,
@@ -47,25 +50,26 @@ export class Lock implements AsyncDisposable {
   }
 
   /**
-   * The fencing token. Each later grant has a higher one. Send it along with everything that you write under the lock:
-   * if the resource rejects tokens lower than the highest it has seen, stale writes of an earlier holder do no harm.
-   * The token grows when the nodes of the cluster change, so read it each time.
+   * The fencing token. Each later grant of the lock receives a higher token. Send the token with every write that you
+   * make while you hold the lock. If the resource rejects tokens that are lower than the highest token it has seen,
+   * late writes from an earlier holder cannot do harm. The token increases when the cluster's membership changes, so
+   * read this property again for each write.
    */
   get fence(): bigint {
     return this.number;
   }
 
   /**
-   * Aborts when the lock is lost. `reason` is a CoterieError COTERIE_E_LOCK_LOST. It does not abort after
-   * {@link release}.
+   * Aborts when the lock is lost, with a CoterieError COTERIE_E_LOCK_LOST as its `reason`. The signal does not abort
+   * after {@link release}.
    */
   get signal(): AbortSignal {
     return this.losing.signal;
   }
 
   /**
-   * Yields once for each program that waits for this lock, including those already waiting. Up to 100 are buffered. The
-   * loop ends when this program no longer holds the lock.
+   * Yields one item for each program that waits for this lock, including programs that are already waiting. Up to 100
+   * items are buffered. The loop ends when this program no longer holds the lock.
    */
   wanted(): AsyncIterableIterator<Wish, undefined> {
     const feed = new AsyncQueue<Wish>();
@@ -75,7 +79,9 @@ export class Lock implements AsyncDisposable {
     return feed;
   }
 
-  /** Releases the lock. Resolves when the daemon has confirmed that, or when the lock was lost anyway. */
+  /**
+   * Releases the lock. The promise resolves when the daemon has confirmed the release, or when the lock has been lost.
+   */
   release(): Promise<void> {
     this.endFeeds();
     this.released ??= this.signal.aborted ? Promise.resolve() : this.owner.release();

@@ -5,19 +5,24 @@ import { Variable } from '../supervision/channel.js';
 import { Supervised } from './supervised.js';
 import { supervise, type ProgramTerms, type SuperviseOptions } from './supervisor.js';
 
-/** The terms of a program, without those that do not apply to a program that registers itself. */
+/**
+ * The supervision settings for a program that calls `register`. They exclude the settings that do not apply to such a
+ * program.
+ */
 export type RegisterTerms = Partial<Omit<ProgramTerms, 'command' | 'health' | 'environment'>>;
 
 /**
- * Makes this process the supervisor of its own program, as sam_register does. In this process the call never resolves.
- * The program is started again as a supervised process, and the promise resolves there. So call this early in a
- * program: both processes run the code before the call.
+ * Makes this process the supervisor of its own program, like `sam_register` in libsam. The program is started again in
+ * a supervised child process. The promise resolves in that child process, and never in this process. Both processes run
+ * the code that precedes the call, so call this function early.
  *
- * Terms and options apply to the supervisor. If the daemon or another supervisor has started the program, its terms
- * apply instead. The supervisor exits with the program's exit code when it does not restart the program. SIGTERM,
- * SIGINT and SIGHUP to the supervisor end both processes.
+ * `terms` and `options` configure the supervisor. If the daemon or another supervisor has started the program, the
+ * terms of that supervisor apply instead.
  *
- * @throws CoterieError COTERIE_E_CLIENT_* if there is no daemon, which is needed for the record and for quorum
+ * When the supervisor does not restart the program, it exits with the program's exit code. Sending SIGTERM, SIGINT or
+ * SIGHUP to the supervisor ends both processes.
+ * @throws CoterieError COTERIE_E_CLIENT_* if no daemon is running. The daemon is needed to list the program and to
+ * check quorum.
  */
 export async function register(
   terms: RegisterTerms = {},
@@ -34,7 +39,10 @@ export async function register(
   process.exit(exitCode(end, failed));
 }
 
-/** The exit code of the program, or 1 if a signal ended it or it could not be started. */
+/**
+ * Returns the exit code that a supervisor should report for its program. If the program exited, this is the program's
+ * own exit code. Otherwise, it is 1 if a signal ended the program or `failed` is true, and 0 if neither applies.
+ */
 export function exitCode(end: ProcessEnd | undefined, failed: boolean): number {
   if (end?.kind === 'exit') return end.code;
   return failed || end?.kind === 'signal' ? 1 : 0;

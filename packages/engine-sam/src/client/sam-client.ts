@@ -21,7 +21,10 @@ export class SamClient implements AsyncDisposable {
     private readonly channel: Channel,
   ) {}
 
-  /** @throws CoterieError COTERIE_E_CLIENT_*, as `connect` of the SDK */
+  /**
+   * Connects to the local daemon, or to the daemon or member that you specify.
+   * @throws CoterieError COTERIE_E_CLIENT_* in the same cases as `connect` of `@coterie/sdk/client`
+   */
   static async connect(options: SamClientOptions = {}): Promise<SamClient> {
     const { signal, ...daemon } = checkDaemonOptions(options);
     const connections = new Connections(daemon);
@@ -35,7 +38,10 @@ export class SamClient implements AsyncDisposable {
     );
   }
 
-  /** Lists the programs of the daemon, those that use this package, and those that use libsam; at most 1000. */
+  /**
+   * Lists up to 1,000 supervised programs. The list includes programs that the daemon supervises, programs that use
+   * this package, and programs that use libsam.
+   */
   async list(): Promise<readonly ProgramEntry[]> {
     return (await this.survey()).programs;
   }
@@ -60,33 +66,34 @@ export class SamClient implements AsyncDisposable {
   }
 
   /**
-   * Ends a program, and resolves when it is gone. For a program that has failed, this deletes the record. Throws
-   * ServiceError with NOT_EXIST for an unknown id, NOT_SUPPORTED if libsam supervises the program, and FAILED_OPERATION
-   * if its supervisor died meanwhile.
+   * Stops a program, and resolves when it has exited. If the program has already failed, the method deletes its record.
+   * @throws ServiceError NOT_EXIST if the id is unknown, NOT_SUPPORTED if libsam supervises the program, or
+   * FAILED_OPERATION if the program's supervisor died in the meantime
    */
   async stop(id: string): Promise<void> {
     await this.channel.call(SamRequest.stop, Program, { id }, empty);
   }
 
   /**
-   * Starts a program of the daemon's configuration that does not run. Throws ServiceError with NOT_EXIST for an unknown
-   * id.
+   * Starts a program that is defined in the daemon's configuration and is not running.
+   * @throws ServiceError NOT_EXIST if the id is unknown
    */
   async start(id: string): Promise<void> {
     await this.channel.call(SamRequest.start, Program, { id }, empty);
   }
 
   /**
-   * Ends a program of the daemon's configuration if it runs, and starts it. Throws ServiceError with NOT_EXIST for an
-   * unknown id, and BAD_OPERATION for a singleton that is not on this node.
+   * Restarts a program that is defined in the daemon's configuration, or starts it if it is not running.
+   * @throws ServiceError NOT_EXIST if the id is unknown, or BAD_OPERATION if the program is a singleton that is not on
+   * this node
    */
   async restart(id: string): Promise<void> {
     await this.channel.call(SamRequest.restart, Program, { id }, empty);
   }
 
   /**
-   * Whether corosync.conf or an `environment_file` has errors, or has changed in a way for which a reload restarts this
-   * program. False if the daemon cannot tell, as one of an earlier release.
+   * Returns true if corosync.conf or an `environment_file` contains errors, or has changed so that a reload would
+   * restart this program. Returns false if the daemon cannot tell, for example because it runs an earlier release.
    */
   async isOutdated(id: string): Promise<boolean> {
     try {
@@ -98,9 +105,15 @@ export class SamClient implements AsyncDisposable {
   }
 
   /**
-   * Moves a singleton to a node, by default to the next standby, and resolves when it runs there. Throws ServiceError
-   * with NOT_EXIST if no node has it, BAD_OPERATION if there is no such standby, EXIST during another move,
-   * NO_RESOURCES without quorum, and FAILED_OPERATION if it has not started there.
+   * Moves a singleton to the node `to`, by default to the next standby node. The promise resolves when the program runs
+   * on that node.
+   *
+   * The method throws a ServiceError with one of these codes:
+   * - NOT_EXIST: no node has the singleton.
+   * - BAD_OPERATION: there is no such standby node.
+   * - EXIST: another move is in progress.
+   * - NO_RESOURCES: the partition has no quorum.
+   * - FAILED_OPERATION: the program did not start on the new node.
    */
   async move(id: string, to = 0): Promise<void> {
     await this.channel.call(SamRequest.move, MoveProgram, { id, to }, empty);

@@ -13,11 +13,13 @@ interface Question {
   reject(error: CoterieError): void;
 }
 
-/** The supervised side of a program, which `register` creates. */
+/** The interface through which a supervised program communicates with its supervisor. `register` returns it. */
 export class Supervised {
-  /** The number of this start of the program, from 1. */
+  /**
+   * The number of times that the program has been started, including this time. The first instance has the number 1.
+   */
   readonly instance: number;
-  /** The heartbeat timeout in milliseconds after {@link start}; 0 for no limit. */
+  /** The heartbeat timeout that applies after {@link start}, in milliseconds. 0 means that there is no timeout. */
   readonly interval: number;
   private readonly socket: Socket;
   private readonly questions: Question[] = [];
@@ -27,7 +29,8 @@ export class Supervised {
   private readonly rhythm = ownTime.timer(() => void this.checkHealth());
 
   /**
-   * @param environment has the variables of the supervisor. They are deleted, so that child processes do not use them
+   * @param environment contains the variables that the supervisor has set. The constructor deletes these variables, so
+   * that child processes do not use them.
    */
   constructor(environment: NodeJS.ProcessEnv) {
     this.instance = Number(environment[Variable.instance]);
@@ -47,8 +50,8 @@ export class Supervised {
   }
 
   /**
-   * Begins supervision: from now on a missed heartbeat or any exit is a failure. If quorum is required, the promise
-   * resolves once the node has it.
+   * Starts supervision. From then on, a missed heartbeat or any exit counts as a failure. If the program requires
+   * quorum, the promise resolves once the node has quorum.
    */
   async start(): Promise<void> {
     await this.ask('start');
@@ -56,21 +59,25 @@ export class Supervised {
     if (this.check !== undefined) await this.checkHealth();
   }
 
-  /** Ends supervision: the program may now stop its heartbeats, or exit. */
+  /** Ends supervision. The program may then stop sending heartbeats, or exit. */
   async stop(): Promise<void> {
     this.started = false;
     this.rhythm.stop();
     await this.ask('stop');
   }
 
-  /** Sends a heartbeat. After {@link start}, it is needed at least every {@link interval} milliseconds. */
+  /**
+   * Sends a heartbeat. After {@link start}, the program must call this method at least every {@link interval}
+   * milliseconds.
+   */
   beat(): void {
     this.socket.write('beat\n');
   }
 
   /**
-   * Sends heartbeats by health checks. After {@link start}, `check` is called three times in each interval. If it
-   * returns false or throws, or does not finish within the interval, the program counts as silent.
+   * Sends heartbeats automatically for as long as a health check passes. After {@link start}, `check` is called three
+   * times per interval. If it returns false, throws, or does not finish within the interval, the program counts as
+   * having missed its heartbeat.
    */
   healthCheck(check: () => unknown): void {
     if (this.interval === 0) {
@@ -83,7 +90,10 @@ export class Supervised {
     if (this.started) void this.checkHealth();
   }
 
-  /** Kills this process without a warning, and records it as failed. It is not restarted, whatever the policy is. */
+  /**
+   * Kills this process without a warning signal, and records the program as failed. The program is not restarted,
+   * regardless of the policy.
+   */
   markFailed(): void {
     this.socket.write('failed\n');
   }
@@ -93,12 +103,15 @@ export class Supervised {
     await this.ask(`warn ${checkArgument('signal', signal, 'string')}`);
   }
 
-  /** Stores up to 1 MiB of data for later instances. A string is stored as UTF-8. Undefined deletes the data. */
+  /**
+   * Stores up to 1 MiB of data that later instances of the program can restore. A string is stored as UTF-8. Pass
+   * undefined to delete the data.
+   */
   async store(data: string | ArrayBufferView | ArrayBuffer | undefined): Promise<void> {
     await this.ask(`store ${Buffer.from(bytesFrom('data', data ?? '')).toString('base64')}`);
   }
 
-  /** Returns the data that this or an earlier instance has stored last. */
+  /** Returns the data that was most recently stored by this instance of the program or by an earlier instance. */
   async restore(): Promise<Uint8Array | undefined> {
     const data = await this.ask('load');
     return data === '' ? undefined : Buffer.from(data, 'base64');

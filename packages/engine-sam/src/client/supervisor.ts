@@ -22,25 +22,33 @@ const SUPERVISE_OPTIONS = {
   stopOn: 'object',
 } as const;
 
-/** The terms of a program. `defaultTerms` has the defaults, and the default environment is that of this process. */
+/**
+ * The command of a program and the settings for its supervision. Omitted settings are taken from `defaultTerms`, except
+ * for the environment, which defaults to this process's environment.
+ */
 export type ProgramTerms = Pick<Terms, 'command'> & Partial<Omit<Terms, 'user'>>;
 
 export interface SuperviseOptions extends Omit<SamClientOptions, 'signal'> {
-  /** The name in the record; by default that of the program's file. */
+  /** The name under which the node lists the program. Default: the name of the program's file. */
   readonly name?: string;
-  /** Whether the program appears in the record of its node (`coterie sam list`). The default is true. */
+  /**
+   * Whether the node lists the program among its supervised programs, which `coterie sam list` shows. Default: true.
+   */
   readonly recorded?: boolean;
   /** Called after each change of the status. */
   readonly onChange?: (status: Status) => void;
   /** Receives log lines about the program. By default they are dropped. */
   readonly log?: (line: string) => void;
-  /** Signals to this process that end the program, even if they are repeated. The default is none. */
+  /**
+   * The signals that stop the program when this process receives them, even if it receives them repeatedly. Default:
+   * none.
+   */
   readonly stopOn?: readonly NodeJS.Signals[];
 }
 
 export interface Status {
   readonly state: RecordedState;
-  /** The reason for the state; '' while the program runs. */
+  /** The reason for the current state. It is an empty string while the program is running. */
   readonly reason: string;
   readonly pid: number | undefined;
   readonly instance: number;
@@ -48,7 +56,7 @@ export interface Status {
 }
 
 export interface Outcome {
-  /** Whether the program failed. False if it exited successfully or was asked to end. */
+  /** Whether the program failed. False if it exited successfully or was asked to stop. */
   readonly failed: boolean;
   readonly reason: string;
   /** How the program's last process ended. Undefined if it never ran. */
@@ -57,8 +65,8 @@ export interface Outcome {
 
 /**
  * Starts a program and supervises it from this process.
- *
- * @throws CoterieError COTERIE_E_CLIENT_* if there is no daemon, which is needed for the record and for quorum
+ * @throws CoterieError COTERIE_E_CLIENT_* if no daemon is running. The daemon is needed to list the program and to
+ * check quorum.
  */
 export async function supervise(terms: ProgramTerms, options: SuperviseOptions = {}): Promise<Supervisor> {
   const supervisor = new Supervisor(
@@ -69,7 +77,7 @@ export async function supervise(terms: ProgramTerms, options: SuperviseOptions =
   return supervisor;
 }
 
-/** A supervised program, with this process as its supervisor. */
+/** Runs a program and supervises it from this process. */
 export class Supervisor implements AsyncDisposable {
   /** Resolves when the program has ended and will not be restarted. */
   readonly ended: Promise<Outcome>;
@@ -87,7 +95,7 @@ export class Supervisor implements AsyncDisposable {
   private aliveSinceReport = false;
   private settle!: (outcome: Outcome) => void;
 
-  /** Use {@link supervise} instead. */
+  /** Do not call this constructor directly. Use {@link supervise} instead. */
   constructor(
     terms: ProgramTerms,
     private readonly options: SuperviseOptions,
@@ -114,7 +122,7 @@ export class Supervisor implements AsyncDisposable {
     return { state: recordedState(this.supervision), reason, pid: process?.pid, instance, restarts };
   }
 
-  /** Ends the program and all processes that it has started. Resolves when they are gone. */
+  /** Stops the program and all processes that it has started. The promise resolves when they have all exited. */
   async stop(): Promise<void> {
     await this.supervision.stop();
     await this.ended;

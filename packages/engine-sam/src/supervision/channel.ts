@@ -14,7 +14,9 @@
 export const Variable = {
   /** The file descriptor of the channel. */
   descriptor: 'COTERIE_SAM_FD',
-  /** The number of this start of the program, from 1. */
+  /**
+   * The number of times that the program has been started, including this time. The first instance has the number 1.
+   */
   instance: 'COTERIE_SAM_INSTANCE',
   /** The heartbeat timeout in milliseconds; 0 for no limit. */
   interval: 'COTERIE_SAM_INTERVAL',

@@ -1,37 +1,50 @@
 /**
- * The events that count as a failure:
- * - `exit`: an end with another exit code than 0
- * - `pipe`: the same, and silence on the channel
- * - `library`: silence or any end, between the messages `start` and `stop` of the program (the rule of libsam)
+ * Selects what counts as a failure of the program:
+ * - `exit`: the program ends with an exit code other than 0.
+ * - `pipe`: the program ends with an exit code other than 0, or stops sending heartbeats.
+ * - `library`: the program stops sending heartbeats or ends for any reason, after it has sent `start` and before it has
+ *   sent `stop`. This is the rule that libsam uses.
  */
 export type Health = 'exit' | 'pipe' | 'library';
 
-/** A program, and how its supervisor treats it. Times are in milliseconds. */
+/** The command of a program and the settings for its supervision. All durations are in milliseconds. */
 export interface Terms {
   readonly command: readonly [string, ...string[]];
-  /** The user of the program; undefined for that of the supervisor. */
+  /** The user who runs the program. If undefined, the program runs as the supervisor's user. */
   readonly user?: string | undefined;
   readonly environment: Readonly<Record<string, string>>;
-  /** The working directory; undefined for that of the supervisor. */
+  /** The program's working directory. If undefined, the program uses the supervisor's working directory. */
   readonly directory?: string | undefined;
-  /** What to do after a failure: `restart` the program, or `quit`. `always` also restarts it after a success. */
+  /**
+   * What the supervisor does when the program ends. With `restart`, it restarts the program after a failure. With
+   * `always`, it also restarts the program after a successful exit. With `quit`, it does not restart the program.
+   */
   readonly policy: 'quit' | 'restart' | 'always';
   /** Whether the program may only run while this partition is quorate. */
   readonly requiresQuorum: boolean;
   readonly health: Health;
-  /** The heartbeat timeout: the longest silence on the channel. 0 for no limit. */
+  /**
+   * The heartbeat timeout in milliseconds, which is the longest time that the program may stay silent. 0 means that
+   * there is no timeout.
+   */
   readonly interval: number;
   /** The signal that asks the program to end, for example `SIGTERM`. */
   readonly warnSignal: string;
-  /** The time from the warning signal to SIGKILL. */
+  /** How long the supervisor waits after the warning signal before it sends SIGKILL, in milliseconds. */
   readonly killTimeout: number;
-  /** The time in which the program may end its workers, before they get the warning signal too. Default: 80 % of `killTimeout`. */
+  /**
+   * How long the program has to stop its own worker processes before they receive the warning signal too, in
+   * milliseconds. Default: 80 % of `killTimeout`.
+   */
   readonly workerDelay?: number | undefined;
-  /** The delay before the first restart. It doubles with each consecutive failure. */
+  /** The delay before the first restart, in milliseconds. The delay doubles with each consecutive failure. */
   readonly backoff: number;
-  /** The maximum backoff. A run that is healthy for longer than this resets the count of failures. */
+  /**
+   * The maximum delay before a restart, in milliseconds. If the program stays healthy for longer than this time, its
+   * count of failures is reset.
+   */
   readonly backoffMax: number;
-  /** The maximum number of consecutive restarts; Infinity for no limit. */
+  /** The maximum number of consecutive restarts. Infinity means that there is no limit. */
   readonly maxRestarts: number;
 }
 
@@ -44,7 +57,7 @@ export interface SupervisionTerms extends Terms {
   readonly lockGrace?: number | undefined;
 }
 
-/** The defaults for terms that are not given. */
+/** The default values of the supervision settings. */
 export const defaultTerms = {
   environment: {},
   policy: 'restart',

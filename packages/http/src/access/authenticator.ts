@@ -7,17 +7,18 @@ import type { Origins } from './origins.js';
 import type { Principal } from './principal.js';
 import type { Tokens } from './tokens.js';
 
-/** The identity of a user. Handlers get all its fields but `expires`. */
+/** The identity of an authenticated user. Handlers receive all its fields except `expires`. */
 export interface Authenticated extends Identity {
-  /** When the credential expires, in milliseconds since 1970. The user's streams end then. */
+  /** The time at which the credential expires, in milliseconds since 1970. The user's streams end at that time. */
   readonly expires?: number | undefined;
 }
 
 type Verdict = Authenticated | undefined | null;
 
 /**
- * Returns the end user who sent a request, or undefined to refuse it. If it throws, the client retries, unless the
- * error has the `statusCode` 401. While a stream is open, it is called again every 10 s.
+ * Returns the end user who sent a request, or undefined to refuse the request. If the function throws, the client
+ * retries the request, unless the error's `statusCode` is 401. While a stream is open, the function is called again
+ * every 10 seconds.
  */
 export type Authenticate = (request: IncomingMessage) => Verdict | Promise<Verdict>;
 

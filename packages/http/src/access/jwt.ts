@@ -6,21 +6,22 @@ import { remoteKeys } from './remote-keys.js';
 
 export interface JwtOptions {
   /**
-   * Public keys or certificates in PEM, a JSON Web Key Set as text, or the URL or file of either. For compatibility it
-   * also takes a shared secret that looks like none of these.
+   * The keys that verify tokens: public keys or certificates in PEM format, or a JSON Web Key Set as text. You can also
+   * pass the URL or the file that contains them. For compatibility, a value that resembles none of these is treated as
+   * a shared secret.
    */
   readonly key?: string | URL;
-  /** In place of `key`: a shared secret of at least 32 bytes. */
+  /** A shared secret of at least 32 bytes, to use instead of `key`. */
   readonly secret?: string | Uint8Array;
   /**
-   * The claims `iss` and `aud` that a token must have. Without them, tokens for any other service of the issuer would
-   * work here.
+   * The required value of a token's `iss` claim. `audience` is the required value of its `aud` claim. Without these
+   * checks, tokens that the issuer created for any other service would be accepted here.
    */
   readonly issuer: string;
   readonly audience: string;
   /**
-   * The claim with the audience, if tokens have no `aud`: `azp` for Clerk, and `client_id` for the access tokens of
-   * Cognito.
+   * The name of the claim that contains the audience, if the tokens have no `aud` claim. Use `azp` for Clerk, and
+   * `client_id` for Cognito access tokens.
    */
   readonly audienceClaim?: string | undefined;
 }
@@ -32,9 +33,10 @@ type KeySource = (fits: (key: VerificationKey) => boolean) => Promise<readonly V
 const CLOCK_TOLERANCE_SECONDS = 60;
 
 /**
- * An `authenticate` for JSON Web Tokens in the header `Authorization`. A token needs `sub` and `exp`. The identity has
- * its claims, and `sub` as `id`.
- * @throws TypeError for invalid options
+ * Creates an `authenticate` function that verifies the JSON Web Token in the `Authorization` header. A token must
+ * contain the claims `sub` and `exp`. The user's identity contains the token's claims except `exp`, `iat`, `nbf` and
+ * `jti`, and its `id` is the value of `sub`.
+ * @throws TypeError if the options are invalid
  */
 export function jwt(given: JwtOptions): Authenticate {
   const { issuer, audience, audienceClaim = 'aud' } = given;

@@ -3,14 +3,15 @@ import { invalidArgument } from '@coterie/sdk/portable';
 import type { Principal } from './principal.js';
 
 /**
- * A bearer token, optionally restricted to the names in `only`, such as `shop.order` or `shop.events.settled`. Call
- * hooks get `operator`, which by default is `sha256:` and the first 12 hexadecimal digits of the token's digest.
+ * A bearer token. `only` restricts the token to the listed calls and events, such as `shop.order` or
+ * `shop.events.settled`. `operator` is the name that call hooks receive. It defaults to `sha256:` followed by the first
+ * 12 hexadecimal digits of the token's digest.
  */
 export type Token =
   | string
   | { readonly token: string; readonly only: readonly string[]; readonly operator?: string };
 
-/** A token that has the name of its operator, and is not restricted. */
+/** An unrestricted bearer token, together with the name of the operator who uses it. */
 export interface NamedToken {
   readonly token: string;
   readonly operator: string;

@@ -34,11 +34,11 @@ const CALL_OPTIONS = [
 const MAX_LISTEN_WAIT_MS = 2000;
 
 /**
- * The typed client of an engine, for a program on any machine. It fails over between the nodes, and its commands take
- * effect once. It needs only `fetch`, and the type of the definition.
+ * Creates a typed client that calls an engine over HTTP, from a program on any machine. The client fails over between
+ * the nodes, and each command takes effect once. It needs only `fetch` and the type of the engine's definition.
  *
  * @example const shop = remote<typeof definition>({ engine: 'shop', urls, token });
- * @throws TypeError for invalid options
+ * @throws TypeError if the options are invalid
  */
 export function remote<D extends EngineDescription = EngineDescription>(
   options: RemoteOptions,

@@ -6,16 +6,26 @@ import type { Credential, UserBinding } from './user-binding.js';
 export interface RemoteOptions {
   /** The name of the engine. */
   readonly engine: string;
-  /** The base URLs of the nodes, each with its prefix: `https://node-1:8406`, `https://shop.example/api`. */
+  /**
+   * The base URLs of the nodes, including any path prefix, for example `https://node-1:8406` or
+   * `https://shop.example/api`.
+   */
   readonly urls: readonly string[];
   /**
-   * A bearer token, or a function that returns a current one. It is called for each request and before results are
-   * delivered: when it returns the token of another user, the former user's work ends.
+   * A bearer token, or a function that returns the current token. The function is called for each request, and again
+   * before results are delivered. If it returns the token of a different user, the client ends the work that it was
+   * doing for the previous user.
    */
   readonly token?: string | (() => string | Promise<string>);
-  /** Makes a page send its cookies instead of a token: to its own site, or with `include` also to others. */
+  /**
+   * Makes a web page send its cookies instead of a token. With `same-origin`, the page sends them only to its own site.
+   * With `include`, it also sends them to other sites.
+   */
   readonly credentials?: 'same-origin' | 'include';
-  /** How long a call keeps trying the nodes, in milliseconds. Default 30,000; capped at 12 hours. */
+  /**
+   * How long a call keeps trying to reach the nodes, in milliseconds. Values above 12 hours are reduced to 12 hours.
+   * Default: 30,000.
+   */
   readonly timeout?: number;
   /** Replaces the global `fetch`, for example to use a private certificate authority. */
   readonly fetch?: typeof fetch;

@@ -5,8 +5,8 @@ import { PROBLEM_JSON, REFUSED, UNAVAILABLE, type Problem } from './protocol.js'
 const BRAND = Symbol.for('@coterie/sdk/CoterieError@1');
 
 /**
- * A failure of a remote call. It has the codes of a local client's errors, and the data fields of the one that a
- * handler has thrown.
+ * The error of a failed remote call. It uses the same codes as the errors of a local client. If a handler threw the
+ * error, the data fields of the handler's error are copied to it.
  */
 export class RemoteError extends Error {
   override readonly name = 'RemoteError';

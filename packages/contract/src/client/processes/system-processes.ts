@@ -12,11 +12,11 @@ import { LineBudget, OutputPacer } from './output-pacer.js';
 import { PlainGroup } from './plain-group.js';
 
 export interface SystemProcessesOptions {
-  /** The standard input of the programs: empty, or that of this process. */
+  /** The standard input of the started programs. It is either empty or shared with this process. */
   readonly input: 'empty' | 'shared';
   /**
-   * Looks up a user's uid and primary group, and for `login` the name and home. Returns undefined if there is no such
-   * user.
+   * Looks up a user's uid and primary group, as well as the name and home folder that the option `login` needs. Returns
+   * undefined if there is no such user.
    */
   account?(
     user: string,
@@ -25,7 +25,7 @@ export interface SystemProcessesOptions {
     | undefined;
 }
 
-/** Starts and finds processes of this machine. */
+/** Starts processes on this machine, and finds processes that are already running. */
 export class SystemProcesses implements Processes {
   private readonly budget = new LineBudget();
 

@@ -31,9 +31,9 @@ interface Found {
 }
 
 /**
- * Finds, exports and repairs the rows of an engine with tables. Reads come from one node, even without
- * quorum. Changes are ordinary transactions, which only root and the user of the node may make, and which the
- * node logs. An invalid request fails with `COTERIE_E_CALL_INVALID`.
+ * An administrative client that finds, exports and repairs the rows of an engine with tables. It reads from a single
+ * node, even if that node has no quorum. Its changes are ordinary transactions, which the node logs. Only root and the
+ * user who runs the node may make changes. An invalid request fails with `COTERIE_E_CALL_INVALID`.
  */
 export class EngineAdmin implements AsyncDisposable {
   private constructor(
@@ -43,7 +43,7 @@ export class EngineAdmin implements AsyncDisposable {
 
   /**
    * Connects to an engine, by default on the local daemon.
-   * @throws CoterieError like the SDK's `connect`
+   * @throws CoterieError in the same cases as `connect` of `@coterie/sdk/client`
    */
   static async connect(
     { name, service = serviceOf(name) }: { readonly name: string; readonly service?: number },
@@ -60,14 +60,17 @@ export class EngineAdmin implements AsyncDisposable {
   }
 
   /**
-   * Returns a row in the shape of the node's code, or undefined. If a migration fails on the row, it is
-   * returned as stored, with its `shape`.
+   * Returns the row with this key, or undefined if there is no such row. The row is migrated to the shape that the
+   * node's code uses. If a migration fails, the row is returned as it is stored, and `shape` is set.
    */
   async get(table: string, key: unknown): Promise<TableRow | undefined> {
     return (await this.found({ kind: 'get', table, key })).items[0];
   }
 
-  /** Returns a page of the rows with these values in the first fields of an index, in the same shape as {@link get}. */
+  /**
+   * Returns one page of the rows that match `where`. The fields of `where` must be the leading fields of an index. Rows
+   * are migrated as in {@link get}.
+   */
   find(
     table: string,
     where: Readonly<Record<string, unknown>>,
@@ -77,8 +80,8 @@ export class EngineAdmin implements AsyncDisposable {
   }
 
   /**
-   * Takes a snapshot of a table. The node keeps it until it has been read, or this connection takes another
-   * or closes. A node keeps at most four.
+   * Takes a snapshot of a table. The node keeps the snapshot until it has been read, or until this connection closes or
+   * takes another snapshot. A node keeps at most four snapshots.
    */
   async snapshot(table: string): Promise<TableSnapshot> {
     type Begun = Omit<TableSnapshot, 'batches'> & { readonly prefix: string };
@@ -87,9 +90,9 @@ export class EngineAdmin implements AsyncDisposable {
   }
 
   /**
-   * Replaces a row. With `create`, also adds one.
-   * @param row in the shape of the node's code
-   * @returns false if there is no such row, and `create` is not set
+   * Replaces a row. If `create` is true, a missing row is added.
+   * @param row the new row, in the shape that the node's code uses
+   * @returns false if there is no such row and `create` is not set
    */
   set(table: string, key: unknown, row: unknown, { create = false } = {}): Promise<boolean> {
     return this.repair({ kind: 'set', table, key, row, create });
@@ -106,19 +109,19 @@ export class EngineAdmin implements AsyncDisposable {
   }
 
   /**
-   * Adds rows in one transaction. Existing rows are kept unless `replace` is set. The error for an invalid
-   * row has that row's index in `at`.
+   * Adds rows in one transaction. Existing rows are kept unless `replace` is set. If a row is invalid, the error's `at`
+   * property contains the index of that row.
    */
   load(table: string, rows: readonly TableRow[], { replace = false } = {}): Promise<LoadCounts> {
     return this.repair({ kind: 'load', ...loadOf(table, rows, replace) });
   }
 
-  /** A dry run of {@link load}, which changes nothing. */
+  /** Reports what {@link load} would do, without changing anything. */
   async tryLoad(table: string, rows: readonly TableRow[], { replace = false } = {}): Promise<LoadTrial> {
     return (await this.ask<LoadTrial>({ kind: 'try', ...loadOf(table, rows, replace) })).value;
   }
 
-  /** Deletes a table that no node declares, with its rows. */
+  /** Deletes a table and all its rows. The table must no longer be declared on any node. */
   async drop(table: string): Promise<void> {
     const client = this.client.withOptions({ timeout: DROP_TIMEOUT_MS });
     while ((await client.call(REPAIR, { kind: 'drop', table } satisfies Repair)) !== true);

@@ -27,34 +27,42 @@ import type { ActionBacklog, WorkSelection, WorkSlice } from '../../wire/reports
 /** The sizes of an engine's data on one node. */
 export interface EngineOverview {
   readonly tables: readonly { readonly name: string; readonly rows: number }[];
-  /** The bytes that count against `maxBytes`. */
+  /** The number of bytes that count towards `maxBytes`. */
   readonly bytes: number;
   /**
-   * `maxBytes`, or less if the smallest node lacks the memory. Absent, like `bookkeeping`, on a node of an
-   * earlier release.
+   * The effective size limit: `maxBytes`, or less if the smallest node does not have enough memory. A node that runs an
+   * earlier release reports neither this property nor `bookkeeping`.
    */
   readonly limitBytes?: number;
   /**
-   * The bytes of idempotency keys with their answers, the limit for these, the bytes of the errors of failed
-   * work, and the bytes kept for clients.
+   * The size of the engine's internal records, in bytes:
+   * - `keys`: the idempotency keys and their stored results
+   * - `keyLimit`: the limit for `keys`
+   * - `failures`: the errors of failed timers, cron jobs and actions
+   * - `callers`: the data that the engine keeps for its clients
    */
   readonly bookkeeping?: Readonly<Record<'keys' | 'keyLimit' | 'failures' | 'callers', number>>;
   /** The number of timers, cron jobs and actions whose last attempt has failed. */
   readonly failingActions: number;
-  /** For each action, the jobs that were due at the node's last count. Absent on a node of an earlier release. */
+  /**
+   * For each action, the jobs that were due when the node last counted them. Absent if the node runs an earlier
+   * release.
+   */
   readonly backlog?: readonly ActionBacklog[];
 }
 
 export interface PageRequest {
   /** The `next` cursor of the previous page. */
   readonly after?: string | undefined;
-  /** The maximum number of items on the page: up to 1,000, by default 50. A page of large items has fewer. */
+  /**
+   * The maximum number of items on the page, up to 1,000. A page contains fewer items if they are large. Default: 50.
+   */
   readonly limit?: number | undefined;
 }
 
 export interface InspectedPage<T> {
   readonly items: readonly T[];
-  /** The cursor to pass as `after`. Absent on the last page. */
+  /** The cursor to pass as `after` to read the next page. Absent on the last page. */
   readonly next?: string;
 }
 
@@ -64,8 +72,8 @@ export interface InspectedTimer {
   readonly name: string;
   readonly args: readonly unknown[];
   /**
-   * When the work is due. For a running action, the end of its lease. An invalid Date for work that is no
-   * longer retried.
+   * The time at which the work is due. For a running action, this is the time at which its lease ends. For work that is
+   * no longer retried, it is an invalid Date.
    */
   readonly due: Date;
 }
@@ -80,8 +88,8 @@ export interface FailingAction extends InspectedTimer {
 }
 
 /**
- * Shows an operator the data of an engine with tables, as one node has it now, even without quorum. Read-only
- * users are refused.
+ * A client with which an operator inspects an engine with tables. It shows the data that one node currently holds, even
+ * if that node has no quorum. The node refuses users with read-only access.
  */
 export class EngineInspector implements AsyncDisposable {
   private constructor(
@@ -91,7 +99,7 @@ export class EngineInspector implements AsyncDisposable {
 
   /**
    * Connects to an engine, by default on the local daemon.
-   * @throws CoterieError like the SDK's `connect`
+   * @throws CoterieError in the same cases as `connect` of `@coterie/sdk/client`
    */
   static async connect(
     { name, service = serviceOf(name) }: { readonly name: string; readonly service?: number },
@@ -121,8 +129,8 @@ export class EngineInspector implements AsyncDisposable {
   }
 
   /**
-   * Returns a page of a table's rows, in key order and in the shapes in which they are stored.
-   * @throws RangeError if the cursor is from another listing
+   * Returns one page of a table's rows in key order. The rows are returned as they are stored, without being migrated.
+   * @throws RangeError if the cursor belongs to another listing
    */
   async rows(table: string, page: PageRequest = {}): Promise<InspectedPage<{ key: unknown; row: unknown }>> {
     const storedAs = (await this.tables()).findLast(({ name }) => name === table)?.storedAs ?? table;
@@ -134,7 +142,7 @@ export class EngineInspector implements AsyncDisposable {
     }));
   }
 
-  /** Returns the fields of each index of a table. The list is empty on a node of an earlier release. */
+  /** Returns the fields of each index of a table. A node that runs an earlier release returns an empty list. */
   async indexes(table: string): Promise<readonly (readonly string[])[]> {
     return (await this.tables()).findLast(({ name }) => name === table)?.indexes ?? [];
   }
@@ -157,28 +165,31 @@ export class EngineInspector implements AsyncDisposable {
     });
   }
 
-  /** Retries failed work now. Returns false if no failed work has this number. */
+  /** Retries a failed timer, cron job or action immediately. Returns false if no failed work has this timer number. */
   async retry(timer: number): Promise<boolean> {
     return (await this.command(RETRY_ACTION, timer)) as boolean;
   }
 
   /**
-   * Deletes a job and aborts its running attempt, or deletes a timer that has failed or for which no member has code.
-   * Returns false if no such work has this number.
+   * Deletes a job and aborts its running attempt. It can also delete a timer that has failed, or whose handler no
+   * longer exists on any node. Returns false if no such job or timer has this number.
    */
   async drop(timer: number): Promise<boolean> {
     return (await this.command(DROP_ACTION, timer)) as boolean;
   }
 
-  /** Like {@link retry}, for all failed work or for that with this name. Returns the number of timers retried. */
+  /**
+   * Retries all failed work immediately, or only the failed work with the given name. Returns the number of timers that
+   * were retried. See {@link retry}.
+   */
   retryAll(name?: string): Promise<number> {
     return this.inSlices(RETRY_ACTION, { name });
   }
 
   /**
-   * Like {@link drop}, for all failed work or for that with this name. Work for which no member has code is
-   * deleted only by name. With a name and `pending`, it also deletes the work that is waiting or running. Returns the
-   * number of timers deleted.
+   * Deletes all failed work, or only the failed work with the given name. Work whose handler no longer exists on any
+   * node is deleted only if you give its name. If you give a name and set `pending`, waiting and running work is
+   * deleted too. Returns the number of timers that were deleted. See {@link drop}.
    */
   dropAll(name?: string, { pending = false }: { readonly pending?: boolean } = {}): Promise<number> {
     return this.inSlices(DROP_ACTION, { name, ...(pending && { pending }) });
@@ -193,10 +204,10 @@ export class EngineInspector implements AsyncDisposable {
   }
 
   /**
-   * Sets the engine's time to the clocks of its nodes. Timers keep their remaining durations.
-   * @param byMs `reset.byMs` of a report
-   * @returns false if the cluster has changed since that report: read a new one, which shows whether the reset took
-   * effect
+   * Resets the engine's time to match the clocks of its nodes. Timers keep their remaining durations.
+   * @param byMs the value of `reset.byMs` in a report from {@link clock}
+   * @returns false if the cluster has changed since that report. Read a new report to see whether the reset took
+   * effect.
    */
   async resetClock(byMs: number): Promise<boolean> {
     const reset = this.connection.call(RequestId.resetClock, f64, byMs, empty).then(() => true);

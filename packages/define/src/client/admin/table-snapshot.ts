@@ -13,11 +13,11 @@ type Texts = AsyncIterable<string> | Iterable<string>;
 const MAX_BATCH_ROWS = 1000;
 
 /**
- * Reads a table from the stored entries of its engine, as a backup has them. Only their redo log is kept in
- * memory.
- * @param entries returns the entries, and is called twice
- * @param storedAs the table's name in the store
- * @throws RangeError if the entries have no such table
+ * Reads a table from the entries that its engine has stored, such as the entries in a backup. Only the entries of the
+ * redo log are kept in memory.
+ * @param entries a function that returns the entries. It is called twice.
+ * @param storedAs the name under which the table is stored
+ * @throws RangeError if the entries contain no such table
  */
 export async function snapshotOfEntries(
   entries: () => AsyncIterable<Uint8Array>,
