@@ -22,6 +22,14 @@ describe('the options of join', () => {
     assert.equal(most({ token: 1000, token_max: 4000 }), 4000);
   });
 
+  it('hold the idle token sooner than a daemon, unless the user has configured its circulation', () => {
+    const linger = (totem: Record<string, number>) =>
+      on('shop-1', { settings: { totem } }).sections['totem']?.['token_linger'];
+    assert.equal(linger({ token: 1000 }), 1);
+    assert.equal(linger({ token_linger: 10 }), 10);
+    assert.equal(linger({ seqno_unchanged_const: 100 }), undefined);
+  });
+
   it('take a port behind a host or an address', () => {
     assert.deepEqual(on('x', { members: { 1: 'a:1', 2: '[fd00::2]:2', 3: 'fd00::3', 4: 'd' } }).nodes, [
       { nodeid: '1', ring0_addr: 'a', ring0_port: '1' },

@@ -30,8 +30,8 @@ function holdCancel(
 
 describe('the representative of an idle ring', () => {
   /** Node 1 has just sent a message. It will hold the 32nd token from then on. */
-  function representative(): PlayedRing {
-    const ring = new PlayedRing(settings, 1).install();
+  function representative(tokenLinger?: number): PlayedRing {
+    const ring = new PlayedRing({ ...settings, tokenLinger }, 1).install();
     ring.world.schedule.runFor(LINGER);
     ring.queue(1);
     ring.visit();
@@ -81,8 +81,8 @@ describe('the representative of an idle ring', () => {
   });
 
   /** As {@link representative}, 5 ms after another message, and after all idle visits but the last. */
-  function afterTwoMessages(): PlayedRing {
-    const ring = representative();
+  function afterTwoMessages(tokenLinger?: number): PlayedRing {
+    const ring = representative(tokenLinger);
     ring.visit();
     ring.world.schedule.runFor(5);
     ring.queue(1);
@@ -101,6 +101,12 @@ describe('the representative of an idle ring', () => {
     ring.world.schedule.runFor(LINGER + 1);
     ring.heard();
     assert.equal(ring.visit().token, undefined);
+  });
+
+  it('keeps the token circulating only between messages that are less than token_linger apart', () => {
+    assert.ok(afterTwoMessages(6).visit().token);
+    assert.equal(afterTwoMessages(5).visit().token, undefined);
+    assert.equal(afterTwoMessages(0).visit().token, undefined);
   });
 
   it('holds the token after eight times as many visits, however little time they take', () => {
