@@ -1,4 +1,4 @@
-import { missingSchemaOf, type SectionSchema } from '@coterie/config';
+import { collectDefinitions, missingSchemaOf, type SectionSchema } from '@coterie/config';
 import { CoterieError, type Clock, type Plugin, type Timers } from '@coterie/contract';
 import { engineIdentity } from '@coterie/contract/host';
 import type { PluginChoices } from './choices.js';
@@ -16,7 +16,7 @@ export const START_TIMEOUT = 10_000;
 export const STOP_TIMEOUT = 2000;
 
 const REBUILD =
-  'its schema lacks settings of its engines; run "coterie generate manifest" in its project, and install it again';
+  'its schema lacks settings of its engines; update the SDK and the CLI in its project, run "coterie generate manifest" there, and install it again';
 
 export interface LoadPorts {
   /** Imports the module with this absolute path. */
@@ -52,6 +52,7 @@ export async function loadPlugins(
   const problems: PluginProblem[] = [];
   const importTimes = new Map<string, number>();
   const schemas = new Map<string, SectionSchema>();
+  collectDefinitions();
   for (const found of packages) {
     const { manifest, packageName, version, entry, unusedDependencies } = found;
     const report: Report = (code, message) => problems.push(problemOf(packageName, code, message));
