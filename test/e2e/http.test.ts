@@ -182,7 +182,11 @@ describeWith(
     });
 
     it('accepts commas between grants, and warns about a grant that matches nothing', async () => {
-      writeFileSync(file('tokens'), `${TOKEN}\n${TOKEN}-3 operator=billing shop.stock, shop.ordr\n`);
+      writeFileSync(
+        file('tokens'),
+        `${TOKEN}\n${TOKEN}-3 operator=billing shop.stock, shop.ordr\n${TOKEN}-4, shop.stock\n`,
+      );
+      await logged(1, /COTERIE_W_HTTP_CREDENTIALS.*line 3: .* includes a comma/);
       await logged(1, /COTERIE_W_HTTP_GRANT.*billing names shop\.ordr/);
       assert.equal((await post(1, 'stock', '', `${TOKEN}-3`)).status, 200);
       assert.equal((await post(1, 'latest', '', `${TOKEN}-3`)).status, 403);

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import type { EngineDescription } from '@coterie/sdk/define';
 import { Tokens } from '../dist/access/tokens.js';
 import { warnOfUnmatchedGrants } from '../dist/access/unmatched-grants.js';
+import { secretsOf } from '../dist/daemon/credentials.js';
 import { tokensIn } from '../dist/daemon/token-file.js';
 
 const TOKEN = 'made-up-token-0123456789abcdef';
@@ -30,6 +31,26 @@ describe('A token file', () => {
 
   it("keeps other commas in an operator's name", () => {
     assert.deepEqual(read('operator=cn=ada,ou=ops').principal, { access: 'full', operator: 'cn=ada,ou=ops' });
+  });
+
+  function warningsAbout(line: string): string[] {
+    const said: string[] = [];
+    const files = { texts: { token_file: `# A comment\n${line}\n` }, faults: [] };
+    const { tokens } = secretsOf({} as never, files, (text) => said.push(text));
+    assert.ok(tokens.find(line.split(' ')[0]!), 'the token keeps working as it is written');
+    return said;
+  }
+
+  for (const line of ['T, kv.set', 'T,kv.set,kv.size', 'T,operator=ada', '"T" kv.set', "'T'"])
+    it(`warns that the token in the line ${line} includes a comma or quotes`, () => {
+      assert.deepEqual(warningsAbout(line.replace('T', TOKEN)), [
+        'COTERIE_W_HTTP_CREDENTIALS: token_file: line 2: a token extends to the first blank, so this one includes a comma or quotes',
+      ]);
+    });
+
+  it('does not warn about other commas and quotes', () => {
+    for (const line of [`${TOKEN},Z9 kv.set, kv.size,`, `"${TOKEN}`])
+      assert.deepEqual(warningsAbout(line), []);
   });
 
   it('skips and reports a line that has commas in place of names', () => {

@@ -49,7 +49,11 @@ export async function readFiles(section: Section): Promise<Files> {
   return { texts, faults };
 }
 
-export function secretsOf(section: Section, { texts, faults: unread }: Files): Secrets {
+export function secretsOf(
+  section: Section,
+  { texts, faults: unread }: Files,
+  warn?: (text: string) => void,
+): Secrets {
   const faults = [...unread];
   const attempt = <T>(setting: FileSetting, parse: (text: string) => T): T | undefined => {
     try {
@@ -61,7 +65,14 @@ export function secretsOf(section: Section, { texts, faults: unread }: Files): S
   const seen = new Set<string>();
   // The lesser right first, which a token in both files keeps.
   const [read, full] = (['read_token_file', 'token_file'] as const).map((setting) =>
-    attempt(setting, (text) => tokensIn(text, seen, (fault) => faults.push(`${setting}: ${fault}`))),
+    attempt(setting, (text) =>
+      tokensIn(
+        text,
+        seen,
+        (fault) => faults.push(`${setting}: ${fault}`),
+        (doubt) => warn?.(`COTERIE_W_HTTP_CREDENTIALS: ${setting}: ${doubt}`),
+      ),
+    ),
   );
   const claims = {
     issuer: section.jwt_issuer ?? '',

@@ -36,7 +36,7 @@ if (process.platform === 'linux' && getPriority() < 0) setPriority(0);
 
 const warn = (text: string): void => tell({ kind: 'warning', text });
 let files = await readFiles(section);
-const secrets = secretsOf(section, files);
+const secrets = secretsOf(section, files, warn);
 if (secrets.faults.length > 0) throw new Error(secrets.faults[0]);
 const origins = section.origins?.match(/[^\s,]+/g) ?? [];
 const limits = limitsOf(budgetOf(section.memory));
@@ -94,7 +94,7 @@ async function reread(): Promise<void> {
   const next = await readFiles(section);
   if (isDeepStrictEqual(next, files)) return;
   files = next;
-  const { tls, faults, ...credentials } = secretsOf(section, next);
+  const { tls, faults, ...credentials } = secretsOf(section, next, warn);
   for (const fault of faults.slice(0, MAX_LOGGED_FAULTS)) warn(`COTERIE_W_HTTP_CREDENTIALS: ${fault}`);
   if (server instanceof TlsServer && tls !== undefined) server.setSecureContext((tlsInUse = tls));
   checkGrants(credentials.tokens);

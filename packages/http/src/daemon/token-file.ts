@@ -2,13 +2,21 @@ import { faultOf, type TokenEntry } from '../access/tokens.js';
 
 const OPERATOR = 'operator=';
 const COMMA_BEFORE_GRANT = /,(?=[a-z][a-z0-9-]+\.|$)/;
+/** A token may contain any of these characters, so such a token is valid, but it is probably not what its owner has. */
+const DOUBTFUL_TOKEN = /,$|,operator=|,[a-z][a-z0-9-]+\.\w|^(["']).*\1$/;
 
 /**
  * Reads lines of the form `TOKEN [operator=WHO] [NAME...] [# comment]`. Blanks or commas separate the names.
  * @param seen the tokens of the lines so far. A later line cannot widen their rights.
  * @param skipped gets each line that is left out, without its text, which may be a secret
+ * @param doubted gets each line whose token seems to include a separator or quotes, also without its text
  */
-export function tokensIn(text: string, seen: Set<string>, skipped: (fault: string) => void): TokenEntry[] {
+export function tokensIn(
+  text: string,
+  seen: Set<string>,
+  skipped: (fault: string) => void,
+  doubted?: (doubt: string) => void,
+): TokenEntry[] {
   const tokens = new Set<TokenEntry>();
   text.split(/\r\n?|\n/).forEach((line, at) => {
     const [token, ...words] = line.replace(/(^|\s)#.*/s, '').match(/\S+/g) ?? [];
@@ -19,6 +27,8 @@ export function tokensIn(text: string, seen: Set<string>, skipped: (fault: strin
     const fault =
       faultOf(entry) ?? (seen.has(token) ? 'the token is listed with other rights too' : undefined);
     if (fault !== undefined) return skipped(`line ${at + 1}: ${fault}`);
+    if (DOUBTFUL_TOKEN.test(token))
+      doubted?.(`line ${at + 1}: a token extends to the first blank, so this one includes a comma or quotes`);
     seen.add(token);
     tokens.add(entry);
   });
