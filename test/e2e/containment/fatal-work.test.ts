@@ -103,7 +103,7 @@ for (const host of rotate(1, HOSTS))
       it(`costs one node if "remote" carries ${name} on, also when it is called again`, () =>
         run(async (deployment) => {
           const client = remoteOf(deployment);
-          const fatal = { code: 'COTERIE_E_CALL_FATAL' };
+          const fatal = { code: 'COTERIE_E_CALL_FATAL', message: new RegExp(`^${name} has ended a process`) };
           await assert.rejects(client[name](HUGE), fatal);
           const node = await mustHaveLostOne(deployment);
           for (const each of deployment.running)

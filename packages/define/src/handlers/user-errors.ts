@@ -15,7 +15,8 @@ export function errorForCaller(line: string, error: unknown): unknown {
     if (isOutOfRoom(error)) return error;
     // The caller may have made many calls, and an uncaught error shows only its message.
     const reason = error.kind === 'FATAL' && hasIdentity(line) ? 'no node runs this call' : error.message;
-    return new LimitError(error.kind, `${nameOf(line).slice(0, MAX_NAME_CHARS)}: ${reason}`);
+    const name = nameOf(line).slice(0, MAX_NAME_CHARS);
+    return reason.startsWith(`${name} has `) ? error : new LimitError(error.kind, `${name}: ${reason}`);
   }
   if (!hasIdentity(line) || !(error instanceof Error)) return error;
   if (error instanceof TemporaryError) return new Error('the call is not possible while the tables change');
