@@ -1,7 +1,13 @@
 import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import { once } from 'node:events';
+import { readdirSync, readFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
-import { inspect } from 'node:util';
-import { CfgClient } from '@coterie/engine-cfg/client';
+import { inspect, promisify } from 'node:util';
+import { AdminClient } from '@coterie/engine-admin/client';
+import { CfgClient, type ShutdownQuestion } from '@coterie/engine-cfg/client';
 import { CheckpointsClient } from '@coterie/engine-checkpoints/client';
 import { ConfdbClient, readKeys } from '@coterie/engine-confdb/client';
 import { ObjectClient } from '@coterie/engine-confdb/objects';
@@ -11,9 +17,20 @@ import { LocksClient } from '@coterie/engine-locks/client';
 import { QuorumClient } from '@coterie/engine-quorum/client';
 import { SamClient, supervise } from '@coterie/engine-sam/client';
 import { remote } from '@coterie/http/client';
-import { CsError, value } from '@coterie/sdk';
-import { defineEngine, event, use } from '@coterie/sdk/define';
+import { join as joinCluster } from '@coterie/member';
+import { CsError, empty, u64, value } from '@coterie/sdk';
+import { connect } from '@coterie/sdk/client';
+import {
+  defineEngine,
+  describeEngine,
+  EngineAdmin,
+  EngineInspector,
+  event,
+  table,
+  use,
+} from '@coterie/sdk/define';
 import { backup } from '@coterie/store-leveldb/client';
+import { ROOT } from '@coterie/test-support';
 import type { Cluster } from '@coterie/test-support/cluster/cluster';
 import { startRing } from '@coterie/test-support/cluster/with-ring';
 
@@ -30,12 +47,100 @@ const NO_OPTIONS = ['text', NaN, PROMISE];
 const NO_VALUE = ['on', 5, NaN, { id: 42 }, PROMISE];
 const ONE = value.u32(1);
 const BYTE = Uint8Array.of(1);
-const engine = defineEngine({ name: 'unused', tables: {}, events: { said: event() }, commands: {} });
+/** The request with which a program asks to be told of shutdowns. */
+const CFG_TRACK = 10;
+const TOKEN = 'a-token-for-the-test';
+const engine = defineEngine({
+  name: 'notes',
+  tables: { rows: table<{ text: string }>().index('text') },
+  events: { said: event() },
+  commands: { echo: (_, what: unknown) => what },
+  internal: { tidy: (): void => undefined },
+});
 const nothing = (): void => undefined;
 
-async function connectAll(runDir: string) {
+/** The names in the table for the objects of each type in the API reference. */
+const LABELS: Readonly<Record<string, readonly string[]>> = {
+  AdminClient: ['admin'],
+  CfgClient: ['cfg'],
+  CheckpointsClient: ['checkpoints'],
+  ClientBase: ['client', 'remote'],
+  ConfdbClient: ['confdb'],
+  ConfdbObject: ['object'],
+  CpgClient: ['cpg'],
+  EngineAdmin: ['data'],
+  EngineInspector: ['inspector'],
+  Group: ['group'],
+  HistoryClient: ['history'],
+  LockManager: ['manager'],
+  LocksClient: ['locks'],
+  Member: ['member'],
+  QuorumClient: ['quorum'],
+  SamClient: ['sam'],
+  ShutdownQuestion: ['question'],
+  Supervised: ['supervised'],
+  Table: ['table'],
+};
+
+/** Reads the API reference, and returns the names that the table has to use for all methods that have parameters. */
+function methodsWithParameters(): string[] {
+  const folder = join(ROOT, 'docs/api');
+  const pages = readdirSync(folder).filter((name) => /^(engine-|member|sdk-define)/.test(name));
+  const text = pages.map((name) => readFileSync(join(folder, name), 'utf8')).join('');
+  const types = text.matchAll(/^(?:export )?(?:declare )?(class|interface) (\w+).*?\{\n(.*?)^\}/gms);
+  return [...types].flatMap(([, kind, type = '', body = '']) => {
+    // Most interfaces describe options, or callbacks that a program implements.
+    if (kind === 'interface' && !(type in LABELS)) return [];
+    const methods = body.matchAll(/^ {4}(static )?(?!constructor)(\w+)(?:<.*>)?\((?!\))/gm);
+    return [...methods].flatMap(([, isStatic, name]) =>
+      ((isStatic ? undefined : LABELS[type]) ?? [type]).map((label) => `${label}.${name}`),
+    );
+  });
+}
+
+/** Runs a statement in a program that has `register` and the argument `x`, and throws the statement's error. */
+async function inProgram(statement: string, argument: unknown): Promise<void> {
+  const source = `import { register } from '@coterie/engine-sam/client';
+    const x = ${argument === PROMISE ? 'Promise.resolve()' : inspect(argument)};
+    try { ${statement}; } catch (error) { console.log(error.message); }
+    process.exit(0);`;
+  const args = ['--input-type=module', '--eval', source];
+  const { stdout } = await promisify(execFile)(process.execPath, args, { cwd: ROOT });
+  if (stdout !== '') throw new Error(stdout);
+}
+
+/** Returns the question about a shutdown that has been refused, so that the daemon keeps running. */
+async function questionOf(cfg: CfgClient, runDir: string): Promise<ShutdownQuestion> {
+  // `shutdowns` does not tell when the daemon knows of it. Until then, a silent program prevents the shutdown.
+  await using silent = await connect({ runDir, service: 1 });
+  await silent.call(CFG_TRACK, u64, 0n, empty);
+  let question: ShutdownQuestion | undefined;
+  const first = cfg.shutdowns().next();
+  void first.then(({ value: asked }) => (question = asked!));
+  while (question === undefined) await assert.rejects(cfg.shutdown(), { csError: CsError.BUSY });
+  return question;
+}
+
+/** Starts a member that runs the engine, and serves it over HTTP. */
+async function startMember() {
+  const member = (await joinCluster.local(1, { engines: [engine] }))[0]!;
+  await member.ready;
+  const server = createServer(member.http({ engines: [engine], tokens: { full: TOKEN } }));
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const urls = [`http://127.0.0.1:${(server.address() as AddressInfo).port}`];
+  const close = async (): Promise<void> => {
+    server.close().closeAllConnections();
+    await member.close();
+  };
+  return { member, http: { engine: engine.name, urls, token: TOKEN }, close };
+}
+
+type Embedded = Awaited<ReturnType<typeof startMember>>;
+
+async function connectAll(runDir: string, { member, http }: Embedded) {
   const daemon = { runDir };
   const clients = {
+    admin: await AdminClient.connect(daemon),
     cfg: await CfgClient.connect(daemon),
     checkpoints: await CheckpointsClient.connect(daemon),
     confdb: await ConfdbClient.connect(daemon),
@@ -45,15 +150,22 @@ async function connectAll(runDir: string) {
     objects: await ObjectClient.connect(daemon),
     quorum: await QuorumClient.connect(daemon),
     sam: await SamClient.connect(daemon),
-    defined: use(engine, daemon),
+    client: member.use(engine),
+    remote: remote<typeof engine>(http),
+    data: await EngineAdmin.connect(engine, member),
+    inspector: await EngineInspector.connect(engine, member),
   };
+  await clients.confdb.set('cfg.shutdown_timeout', value.u32(100));
   return {
     ...clients,
     daemon,
+    member,
+    http,
+    question: await questionOf(clients.cfg, runDir),
     group: await clients.cpg.join('group'),
     table: await clients.checkpoints.open('table'),
     object: await clients.objects.root.create('app'),
-    close: () => Promise.all(Object.values(clients).map((client) => client.close())),
+    close: () => Promise.all(Object.values(clients).map((client) => client[Symbol.asyncDispose]())),
   };
 }
 
@@ -61,19 +173,22 @@ describe('The clients, called from JavaScript', function () {
   this.timeout(120_000);
   const outerRunDir = process.env.COTERIE_RUN_DIR;
   let cluster: Cluster;
+  let embedded: Embedded;
   let c: Awaited<ReturnType<typeof connectAll>>;
 
   before(async () => {
     cluster = await startRing({ nodes: 1 });
     // A client that ignores its options must reach this daemon, and no other one on the machine.
     process.env.COTERIE_RUN_DIR = cluster.node(1).runDir;
-    c = await connectAll(cluster.node(1).runDir);
+    embedded = await startMember();
+    c = await connectAll(cluster.node(1).runDir, embedded);
   });
 
   after(async () => {
     if (outerRunDir === undefined) delete process.env.COTERIE_RUN_DIR;
     else process.env.COTERIE_RUN_DIR = outerRunDir;
     await c?.close();
+    await embedded?.close();
     await cluster?.dispose(false);
   });
 
@@ -112,6 +227,26 @@ describe('The clients, called from JavaScript', function () {
     );
   });
 
+  it('accept the loose calls to engines that have always worked', async () => {
+    const { service } = engine;
+    assert.equal((await describeEngine({ service } as never, c.member)).name, engine.name);
+    for (const client of [c.client, c.remote]) {
+      client.on('said', nothing, null as never)();
+      assert.equal(await client.withOptions({ timeout: '5000' as never }).echo(1), 1);
+    }
+    assert.equal(await c.data.set('rows', 'loose', { text: 'loose' }, { create: 1 as never }), true);
+    const page = { items: [{ key: 'loose', row: { text: 'loose' } }] };
+    assert.deepEqual(await c.inspector.rows('rows', { limit: '1' as never }), page);
+    const rows = c.inspector.rows.bind(c.inspector) as (table: string) => Promise<unknown>;
+    assert.deepEqual(await Promise.all(['rows'].map(rows)), [page]);
+  });
+
+  it('inspector.rows returns rows for a limit of Infinity or null', async () => {
+    await c.data.set('rows', 'listed', { text: 'listed' }, { create: true });
+    for (const limit of [Infinity, null as never])
+      assert.ok((await c.inspector.rows('rows', { limit })).items.some(({ key }) => key === 'listed'));
+  });
+
   const long = 'x'.repeat(2000);
   const limits: [method: string, call: () => Promise<unknown>, limit: RegExp][] = [
     ['cpg.join', () => c.cpg.join(long), /at most 128/],
@@ -126,6 +261,7 @@ describe('The clients, called from JavaScript', function () {
       assert.rejects(call, { csError: CsError.NAME_TOO_LONG, message }));
 
   const connecting = [
+    AdminClient,
     CfgClient,
     CheckpointsClient,
     ConfdbClient,
@@ -137,7 +273,18 @@ describe('The clients, called from JavaScript', function () {
     SamClient,
   ];
   const terms = { command: ['true'], policy: 'quit' } as const;
-  const refused: (readonly [method: string, argument: string, wrong: readonly unknown[], call: Call])[] = [
+  const inSupervised = (call: string) => (x: unknown) =>
+    inProgram(`await (await register({ interval: 60_000 })).${call}`, x);
+  const tokens = { full: TOKEN };
+  const NO_ENGINE = [...NO_TEXT, 'notes'];
+  const row = { text: 'a note' };
+  /** A regular expression stands for a message that does not have the usual form, `ARGUMENT: expected …`. */
+  const refused: (readonly [
+    method: string,
+    argument: string | RegExp,
+    wrong: readonly unknown[],
+    call: Call,
+  ])[] = [
     ...connecting.flatMap((client) => [
       [`${client.name}.connect`, 'options', NO_OPTIONS, (x: never) => client.connect(x)] as const,
       [`${client.name}.connect`, 'wait', NO_NUMBER, (wait: never) => client.connect({ wait })] as const,
@@ -208,28 +355,172 @@ describe('The clients, called from JavaScript', function () {
     ['supervise', 'interval', NO_NUMBER, (interval) => supervise({ ...terms, interval }, c.daemon)],
     ['backup', 'file', NO_TEXT, (x) => backup(x, c.daemon)],
     ['backup', 'options', NO_OPTIONS, (x) => backup(join(cluster.folder, 'backup'), x)],
-    ['use', 'engine', [...NO_TEXT, 'unused'], (x) => use(x, c.daemon)],
+    ['use', 'engine', NO_ENGINE, (x) => use(x, c.daemon)],
     ['use', 'daemon', NO_OPTIONS, (x) => use(engine, x)],
-    ['client.withOptions', 'timeout', NO_NUMBER, (timeout) => c.defined.withOptions({ timeout })],
-    ['client.on', 'listener', NO_FUNCTION, (x) => c.defined.on('said', x)],
-    ['client.onResync', 'listener', NO_FUNCTION, (x) => c.defined.onResync(x)],
+    ['describeEngine', 'engine', NO_ENGINE, (x) => describeEngine(x, c.member)],
+    ...(['client', 'remote'] as const).flatMap((kind): typeof refused => [
+      [`${kind}.call`, /no such command|not plain data/, NO_TEXT, (x) => c[kind].call(x)],
+      [`${kind}.call`, /echo: .*Promise is not plain data/, [PROMISE], (x) => c[kind].call('echo', x)],
+      [`${kind}.withOptions`, 'options', NO_OPTIONS, (x) => c[kind].withOptions(x)],
+      [
+        `${kind}.withOptions`,
+        /timeout: expected|a timeout of/,
+        NO_NUMBER,
+        (timeout) => c[kind].withOptions({ timeout }),
+      ],
+      [
+        `${kind}.withOptions`,
+        'signal',
+        [new AbortController(), PROMISE],
+        (signal) => c[kind].withOptions({ signal }),
+      ],
+      [
+        `${kind}.withOptions`,
+        /an idempotency key has 1 to 255 characters/,
+        NO_TEXT.slice(1),
+        (idempotencyKey) => c[kind].withOptions({ idempotencyKey }).echo(1),
+      ],
+      [
+        `${kind}.withOptions`,
+        /an identity is an object/,
+        [...NO_TEXT, 'ada'],
+        (auth) => c[kind].withOptions({ auth }),
+      ],
+      [`${kind}.on`, /has no event|event: expected/, NO_TEXT, (x) => c[kind].on(x, nothing)],
+      [`${kind}.on`, 'listener', NO_FUNCTION, (x) => c[kind].on('said', x)],
+      [`${kind}.on`, 'onError', ['work', { once: true }, PROMISE], (x) => c[kind].on('said', nothing, x)],
+      [`${kind}.events`, /has no event|event: expected/, NO_TEXT, (x) => void c[kind].events(x)],
+      [`${kind}.onResync`, 'listener', NO_FUNCTION, (x) => c[kind].onResync(x)],
+    ]),
+    ['client.withOptions', 'stale', NO_FLAG, (stale) => c.client.withOptions({ stale })],
+    ['client.withOptions', 'independent', NO_FLAG, (independent) => c.client.withOptions({ independent })],
     ['remote', 'options', NO_OPTIONS, (x) => remote(x)],
+    ['remote', 'engine', NO_TEXT, (x) => remote({ ...c.http, engine: x })],
+    ['remote', /"urls" must list/, [...NO_TEXT, 'http://127.0.0.1'], (urls) => remote({ ...c.http, urls })],
+    ['remote', /"token" is missing, or is not/, NO_TEXT, (token) => remote({ ...c.http, token })],
+    ['remote', /a timeout of/, NO_NUMBER, (timeout) => remote({ ...c.http, timeout })],
+    ['member.use', 'engine', NO_ENGINE, (x) => c.member.use(x)],
+    ['member.http', 'options', [...NO_OPTIONS, undefined], (x) => c.member.http(x)],
+    ['member.http', 'engines', [...NO_ENGINE, engine], (engines) => c.member.http({ engines, tokens })],
+    ['member.http', 'engine', NO_ENGINE, (x) => c.member.http({ engines: [x], tokens })],
+    ['member.onDiscarded', 'listener', [...NO_FUNCTION, undefined], (x) => c.member.onDiscarded(x)],
+    ...[EngineAdmin, EngineInspector].flatMap((client): typeof refused => [
+      [`${client.name}.connect`, 'engine', NO_ENGINE, (x) => client.connect(x, c.member)],
+      [`${client.name}.connect`, 'options', NO_OPTIONS, (x) => client.connect(engine, x)],
+    ]),
+    ...(['get', 'delete', 'snapshot', 'drop'] as const).map(
+      (method) =>
+        [
+          `data.${method}`,
+          /there is no table|in the field table/,
+          NO_TEXT,
+          (x: never) => c.data[method](x, 'key'),
+        ] as const,
+    ),
+    [
+      'data.get',
+      /a key (is|cannot be)|in the field key/,
+      [undefined, NaN, { id: 42 }, PROMISE],
+      (x) => c.data.get('rows', x),
+    ],
+    ['data.find', 'where', [undefined, NaN, 'a note', PROMISE], (x) => c.data.find('rows', x)],
+    [
+      'data.find',
+      /limit of a page is|in the field limit/,
+      NO_NUMBER,
+      (limit) => c.data.find('rows', row, { limit }),
+    ],
+    [
+      'data.set',
+      /a row cannot be|in the field row/,
+      [undefined, PROMISE],
+      (x) => c.data.set('rows', 'key', x, { create: true }),
+    ],
+    ['data.set', 'create', NO_FLAG, (create) => c.data.set('rows', 'key', row, { create })],
+    ['data.run', /no such internal command|in the field command/, NO_TEXT, (x) => c.data.run(x)],
+    ...(['load', 'tryLoad'] as const).flatMap((method): typeof refused => [
+      [`data.${method}`, 'rows', NO_TEXT, (x) => c.data[method]('rows', x)],
+      [`data.${method}`, 'replace', NO_FLAG, (replace) => c.data[method]('rows', [], { replace })],
+    ]),
+    ['inspector.rows', 'table', NO_TEXT, (x) => c.inspector.rows(x)],
+    ['inspector.indexes', 'table', NO_TEXT, (x) => c.inspector.indexes(x)],
+    ['inspector.timers', 'limit', NO_NUMBER, (limit) => c.inspector.timers({ limit })],
+    ['inspector.failingActions', 'options', NO_OPTIONS, (x) => c.inspector.failingActions(x)],
+    [
+      'inspector.retry',
+      /number of a timer|not plain data/,
+      [...NO_NUMBER, undefined],
+      (x) => c.inspector.retry(x),
+    ],
+    [
+      'inspector.drop',
+      /number of a timer|not plain data/,
+      [...NO_NUMBER, undefined],
+      (x) => c.inspector.drop(x),
+    ],
+    ['inspector.retryAll', 'name', NO_TEXT.slice(1), (x) => c.inspector.retryAll(x)],
+    ['inspector.dropAll', 'name', NO_TEXT.slice(1), (x) => c.inspector.dropAll(x)],
+    ['inspector.dropAll', 'pending', NO_FLAG, (pending) => c.inspector.dropAll('tidy', { pending })],
+    ['inspector.resetClock', 'byMs', [...NO_NUMBER, undefined], (x) => c.inspector.resetClock(x)],
+    [
+      'manager.request',
+      /the callback must be a function/,
+      NO_FUNCTION,
+      (x) => c.locks.manager.request('e', x),
+    ],
+    ['register', 'terms', NO_OPTIONS, (x) => inProgram('await register(x)', x)],
+    ['register', 'options', NO_OPTIONS, (x) => inProgram('await register({}, x)', x)],
+    ['register', 'interval', NO_NUMBER, (x) => inProgram('await register({ interval: x })', x)],
+    ['supervised.healthCheck', 'check', NO_FUNCTION, inSupervised('healthCheck(x)')],
+    [
+      'supervised.setWarnSignal',
+      /signal: expected|no such signal/,
+      [undefined, 15, 'TERM', PROMISE],
+      inSupervised('setWarnSignal(x)'),
+    ],
+    ['supervised.store', 'data', [42, { id: 42 }, PROMISE], inSupervised('store(x)')],
+    ['admin.apply', 'text', NO_TEXT, (x) => c.admin.apply(x, { dryRun: true })],
+    ['admin.apply', 'options', NO_OPTIONS, (x) => c.admin.apply('', x)],
+    [
+      'admin.apply',
+      /dryRun must be boolean|Promise .at "dryRun"/,
+      NO_FLAG,
+      (dryRun) => c.admin.apply('', { dryRun }),
+    ],
+    ['admin.stop', 'node', [...NO_NUMBER, '2', undefined], (x) => c.admin.stop(x)],
+    ['question.answer', 'mind', NO_FLAG, (x) => c.question.answer(x)],
     ['cfg.nodeState', 'node', NO_NUMBER, (x) => c.cfg.nodeState(x)],
     ['cfg.kill', 'node', [...NO_NUMBER, '2', undefined], (x) => c.cfg.kill(x, 'a test')],
     ['cfg.shutdowns', 'options', NO_OPTIONS, (x) => c.cfg.shutdowns(x)],
     ['cfg.shutdown', 'how', ['now', NaN, PROMISE], (x) => c.cfg.shutdown(x)],
   ];
   for (const [method, argument, wrong, call] of refused)
-    it(`${method} names a wrong ${argument}, and what it expects`, async () => {
-      const message = new RegExp(`${argument}.*(expected|a timeout of|NaN ms)`);
-      for (const each of wrong)
-        await assert.rejects(
-          async () => call(each as never),
-          (error: Error) => {
-            assert.match(error.message, message, `${inspect(each)} gives: ${error.message}`);
-            return true;
-          },
-          `${inspect(each)} is accepted`,
+    it(`${method} refuses a wrong argument with a message that has "${argument}"`, async () => {
+      const message =
+        typeof argument === 'string' ? new RegExp(`${argument}.*(expected|a timeout of|NaN ms)`) : argument;
+      const unexplained: string[] = [];
+      for (const each of wrong) {
+        const outcome = await (async () => call(each as never))().then(
+          () => 'it is accepted',
+          (error: Error) => error.message,
         );
+        if (!message.test(outcome))
+          unexplained.push(`${each === PROMISE ? 'a promise' : inspect(each, { depth: 0 })}: ${outcome}`);
+      }
+      assert.ok(unexplained.length === 0, unexplained.join('\n'));
     });
+
+  it('are in the table with each public method that has parameters', () => {
+    const methods = methodsWithParameters();
+    const tested = new Set(refused.map(([method]) => method));
+    assert.deepEqual(
+      methods.filter((method) => !tested.has(method)),
+      [],
+    );
+    // This fails if the format of the reference changes, so that methods are no longer found.
+    assert.deepEqual(
+      [...tested].filter((method) => method.includes('.') && !methods.includes(method)),
+      [],
+    );
+  });
 });

@@ -1,5 +1,13 @@
 import { CoterieError, CsError, empty, type NodeId } from '@coterie/sdk';
-import { Channel, Connections, ServiceError, retry, type DaemonOptions } from '@coterie/sdk/client';
+import {
+  Channel,
+  Connections,
+  ServiceError,
+  checkDaemonOptions,
+  retry,
+  type DaemonOptions,
+} from '@coterie/sdk/client';
+import { checkArgument, checkOptions } from '@coterie/sdk/portable';
 import './errors.js';
 import {
   AdminRequest,
@@ -24,7 +32,8 @@ export class AdminClient implements AsyncDisposable {
   ) {}
 
   /** @throws CoterieError COTERIE_E_CLIENT_*, as `connect` of the SDK */
-  static async connect({ signal, ...daemon }: DaemonOptions = {}): Promise<AdminClient> {
+  static async connect(options: DaemonOptions = {}): Promise<AdminClient> {
+    const { signal, ...daemon } = checkDaemonOptions(options);
     const connections = new Connections(daemon);
     const service = { service: SERVICE, requests: AdminRequest, plugin: '@coterie/engine-admin' };
     return new AdminClient(connections, await Channel.open(connections, service, signal));
@@ -41,9 +50,9 @@ export class AdminClient implements AsyncDisposable {
    * @throws CoterieError COTERIE_E_APPLY with all reasons
    */
   async apply(text: string, options: ApplyOptions = {}): Promise<ApplyResult> {
-    if (Buffer.byteLength(text) > MAX_LENGTH)
+    if (Buffer.byteLength(checkArgument('text', text, 'string')) > MAX_LENGTH)
       throw new CoterieError('COTERIE_E_APPLY', `the file has more than ${MAX_LENGTH / 1024} KiB`);
-    const given = Object.entries(options).filter(([, value]) => value !== undefined);
+    const given = Object.entries(checkOptions(options)).filter(([, value]) => value !== undefined);
     const request = { ...Object.fromEntries(given), text };
     const { failures, ...result } = await retry(
       () => this.channel.call(AdminRequest.apply, ApplyRequest, request, ApplyAnswer),

@@ -3,6 +3,7 @@ import { httpHandler, type HttpHandler, type HttpOptions } from '@coterie/http';
 import type { CoterieError, Limit, NodeId, Problem } from '@coterie/sdk';
 import type { DaemonOptions, StreamSocket } from '@coterie/sdk/client';
 import { use, type EngineClient, type EngineDescription } from '@coterie/sdk/define';
+import { checkArgument, wrongArgument } from '@coterie/sdk/portable';
 import { ended } from './ended.js';
 import { HEALTH_URL, readinessOf, type Readiness } from './health.js';
 import { askMonitor } from './monitor-client.js';
@@ -113,6 +114,8 @@ export class Member implements AsyncDisposable {
    * @throws CoterieError COTERIE_E_MEMBER_OPTIONS, or TypeError for the tokens
    */
   http(options: HttpOptions): HttpHandler {
+    const { engines } = checkArgument('options', options, 'object');
+    if (!Array.isArray(engines)) throw wrongArgument('engines', 'an array', engines);
     for (const engine of options.engines) this.mustRun(engine);
     const handler = httpHandler(options, { open: this.open }, (problem) => this.node.report(problem), {
       report: (limit, count) => this.node.refused(limit, count),
@@ -136,6 +139,7 @@ export class Member implements AsyncDisposable {
    * running.
    */
   onDiscarded(listener: (reason: string) => void): () => void {
+    checkArgument('listener', listener, 'function');
     const removed = new AbortController();
     const signal = AbortSignal.any([removed.signal, this.ending.signal]);
     const open = (): StreamSocket => this.connect().unref();
@@ -176,7 +180,8 @@ export class Member implements AsyncDisposable {
     return this.close();
   }
 
-  private mustRun({ name }: { readonly name: string }): void {
+  private mustRun(engine: { readonly name: string }): void {
+    const name = checkArgument('engine.name', checkArgument('engine', engine, 'object').name, 'string');
     if (this.lacks(name))
       throw refused(`this member does not run the engine ${name}: add it to "engines" of join`);
   }

@@ -118,6 +118,7 @@ export function clientOn<D extends EngineDescription>(
     call: (name, ...args) => caller.call(name, args, options),
     on(name, listener, onError) {
       checkArgument('listener', listener, 'function');
+      if (onError) checkArgument('onError', onError, 'function');
       try {
         return subscriptions.on(name, receiverOf(name, options), listener, onError);
       } catch (error) {
@@ -165,6 +166,7 @@ function checked(engine: string, options: CallOptions): ClientOptions {
     throw invalidArgument(`${engine}: "${unknown}" is not one of ${CALL_OPTIONS.join(', ')}`);
   if (!((options.timeout ?? 1) > 0))
     throw argumentOutOfRange(`${engine}: a timeout of ${options.timeout} ms`);
+  checkOptions(options, { stale: 'flag', independent: 'flag' });
   if (options.operator !== undefined && !isOperatorName(options.operator))
     throw invalidArgument(`${engine}: an operator has 1 to 100 printable ASCII characters, and no blanks`);
   // `auth: undefined` is refused: a missing user must not become a program with all rights.

@@ -17,7 +17,7 @@ import {
 } from '@coterie/contract/client';
 import { checkArgument, wrongArgument } from '@coterie/contract/portable';
 import { clientOn, type EngineClient, type UseOptions } from './client.js';
-import { serviceOf, versionsOf } from '../definition/identify.js';
+import { addressOf, versionsOf } from '../definition/identify.js';
 import type { EngineDescription } from '../definition/spec.js';
 import { CLIENT_HOSTS, type ClientHost, type Link } from './host.js';
 import { Loopback } from './loopback.js';
@@ -55,9 +55,10 @@ export function use<D extends EngineDescription>(
  * @throws CoterieError like `connect`
  */
 export async function describeEngine(
-  { name, service = serviceOf(name) }: { readonly name: string; readonly service?: number },
+  engine: { readonly name: string; readonly service?: number },
   daemon: DaemonOptions = {},
 ): Promise<EngineDescription> {
+  const { service } = addressOf(engine);
   const connection = await connect({ ...checkDaemonOptions(daemon), service, requests: RequestId });
   try {
     return (await connection.call(RequestId.describe, empty, undefined, JsonResponse)) as EngineDescription;

@@ -1,3 +1,4 @@
+import { checkArgument } from '@coterie/contract/portable';
 import type { EngineDefinition } from './spec.js';
 import type { Version } from './version.js';
 
@@ -15,6 +16,15 @@ export function serviceOf(name: string): number {
   let hash = 0x811c9dc5;
   for (const byte of Buffer.from(name)) hash = Math.imul(hash ^ byte, 0x01000193);
   return FIRST_SERVICE + ((hash >>> 0) % (0x10000 - FIRST_SERVICE));
+}
+
+/** Returns the name and the service number of the engine that a program has passed to a client. */
+export function addressOf(engine: {
+  readonly name: string;
+  readonly service?: number;
+}): Required<typeof engine> {
+  const { name, service } = checkArgument('engine', engine, 'object');
+  return { name, service: service ?? serviceOf(checkArgument('engine.name', name, 'string')) };
 }
 
 export function versionsOf(value: unknown): readonly Version[] | undefined {

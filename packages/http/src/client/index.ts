@@ -96,10 +96,11 @@ export function remote<D extends EngineDescription = EngineDescription>(
           newListeners.size > 0 ? Promise.all(newListeners) : undefined,
         ),
       withOptions: (more) => clientWith({ ...own, ...checked(checkOptions(more)) }) as ClientBase,
-      events: (event) => subscribe({ event }, own),
+      events: (event) => subscribe({ event: checkArgument('event', event, 'string') }, own),
       on(event, listener, onError = warn) {
         checkArgument('listener', listener, 'function');
-        const inbox = subscribe({ event }, own);
+        if (onError) checkArgument('onError', onError, 'function');
+        const inbox = subscribe({ event: checkArgument('event', event, 'string') }, own);
         (async () => {
           for await (const payload of inbox) queueMicrotask(() => listener(payload));
         })().catch((error: Error) => queueMicrotask(() => onError(error)));

@@ -1,6 +1,7 @@
-import { connect, type Connection, type DaemonOptions } from '@coterie/contract/client';
+import { checkDaemonOptions, connect, type Connection, type DaemonOptions } from '@coterie/contract/client';
+import { checkArgument, wrongArgument } from '@coterie/contract/portable';
 import type { ClientBase } from '../client.js';
-import { serviceOf } from '../../definition/identify.js';
+import { addressOf } from '../../definition/identify.js';
 import type { InspectedPage, PageRequest } from './inspector.js';
 import { use } from '../use.js';
 import {
@@ -46,11 +47,12 @@ export class EngineAdmin implements AsyncDisposable {
    * @throws CoterieError like the SDK's `connect`
    */
   static async connect(
-    { name, service = serviceOf(name) }: { readonly name: string; readonly service?: number },
+    engine: { readonly name: string; readonly service?: number },
     daemon: DaemonOptions = {},
   ): Promise<EngineAdmin> {
+    const { name, service } = addressOf(engine);
     return new EngineAdmin(
-      await connect({ ...daemon, service, requests: RequestId }),
+      await connect({ ...checkDaemonOptions(daemon), service, requests: RequestId }),
       use({ name, service, commands: [], queries: [], events: [], arity: {} }, daemon),
     );
   }
@@ -68,12 +70,12 @@ export class EngineAdmin implements AsyncDisposable {
   }
 
   /** Returns a page of the rows with these values in the first fields of an index, in the same shape as {@link get}. */
-  find(
+  async find(
     table: string,
     where: Readonly<Record<string, unknown>>,
     { after, limit = 50 }: PageRequest = {},
   ): Promise<InspectedPage<TableRow>> {
-    return this.found({ kind: 'find', table, where, after, limit });
+    return this.found({ kind: 'find', table, where: checkArgument('where', where, 'object'), after, limit });
   }
 
   /**
@@ -91,8 +93,8 @@ export class EngineAdmin implements AsyncDisposable {
    * @param row in the shape of the node's code
    * @returns false if there is no such row, and `create` is not set
    */
-  set(table: string, key: unknown, row: unknown, { create = false } = {}): Promise<boolean> {
-    return this.repair({ kind: 'set', table, key, row, create });
+  async set(table: string, key: unknown, row: unknown, { create = false } = {}): Promise<boolean> {
+    return this.repair({ kind: 'set', table, key, row, create: checkArgument('create', create, 'flag') });
   }
 
   /** Deletes a row. Returns false if there is no such row. */
@@ -109,7 +111,7 @@ export class EngineAdmin implements AsyncDisposable {
    * Adds rows in one transaction. Existing rows are kept unless `replace` is set. The error for an invalid
    * row has that row's index in `at`.
    */
-  load(table: string, rows: readonly TableRow[], { replace = false } = {}): Promise<LoadCounts> {
+  async load(table: string, rows: readonly TableRow[], { replace = false } = {}): Promise<LoadCounts> {
     return this.repair({ kind: 'load', ...loadOf(table, rows, replace) });
   }
 
@@ -152,8 +154,9 @@ export class EngineAdmin implements AsyncDisposable {
 }
 
 function loadOf(table: string, rows: readonly TableRow[], replace: boolean): Load {
+  if (!Array.isArray(rows)) throw wrongArgument('rows', 'an array', rows);
   // An undefined shape would take the whole call off the fast encoding.
   const listOf = ({ key, row, shape }: TableRow): LoadedRow =>
     shape === undefined ? [key, row] : [key, row, shape];
-  return { table, rows: rows.map(listOf), replace };
+  return { table, rows: rows.map(listOf), replace: checkArgument('replace', replace, 'flag') };
 }

@@ -1,9 +1,15 @@
 import { CsError, empty, f64 } from '@coterie/contract';
-import { connect, type Connection, type DaemonOptions, unless } from '@coterie/contract/client';
-import { argumentOutOfRange } from '@coterie/contract/portable';
+import {
+  checkDaemonOptions,
+  connect,
+  type Connection,
+  type DaemonOptions,
+  unless,
+} from '@coterie/contract/client';
+import { argumentOutOfRange, checkArgument, checkOptions } from '@coterie/contract/portable';
 import type { ActionFailure } from '../../storage/action-rows.js';
 import type { ClockReport } from '../../wire/reports.js';
-import { serviceOf } from '../../definition/identify.js';
+import { addressOf } from '../../definition/identify.js';
 import type { Sizes } from '../../storage/quota.js';
 import { ask } from './ask.js';
 import type { EngineSchema } from '../../wire/repair-types.js';
@@ -11,6 +17,7 @@ import { decodeKey } from '../../storage/keys.js';
 import { Prefix, type Pair } from '../../storage/keyspace.js';
 import { named, parseCatalog, validRowPrefix } from '../../definition/catalog.js';
 import { storedRow } from '../../handlers/rows.js';
+import { MAX_SCAN_PAIRS } from '../../storage/scan.js';
 import { timerOf } from '../../storage/timer-queue.js';
 import { use } from '../use.js';
 import { readValue } from '../../wire/values.js';
@@ -94,11 +101,12 @@ export class EngineInspector implements AsyncDisposable {
    * @throws CoterieError like the SDK's `connect`
    */
   static async connect(
-    { name, service = serviceOf(name) }: { readonly name: string; readonly service?: number },
+    engine: { readonly name: string; readonly service?: number },
     daemon: DaemonOptions = {},
   ): Promise<EngineInspector> {
+    const { name, service } = addressOf(engine);
     return new EngineInspector(
-      await connect({ ...daemon, service, requests: RequestId }),
+      await connect({ ...checkDaemonOptions(daemon), service, requests: RequestId }),
       async (command, which) => {
         await using client = use({ name, service, commands: [], queries: [], events: [], arity: {} }, daemon);
         return await client.call(command, which);
@@ -125,6 +133,8 @@ export class EngineInspector implements AsyncDisposable {
    * @throws RangeError if the cursor is from another listing
    */
   async rows(table: string, page: PageRequest = {}): Promise<InspectedPage<{ key: unknown; row: unknown }>> {
+    checkArgument('table', table, 'string');
+    page = checkOptions(page, {}, arguments.length > 2);
     const storedAs = (await this.tables()).findLast(({ name }) => name === table)?.storedAs ?? table;
     const { tables } = parseCatalog(await this.get(Prefix.catalog));
     const prefix = validRowPrefix(named(tables, storedAs) ?? { name: storedAs });
@@ -136,6 +146,7 @@ export class EngineInspector implements AsyncDisposable {
 
   /** Returns the fields of each index of a table. The list is empty on a node of an earlier release. */
   async indexes(table: string): Promise<readonly (readonly string[])[]> {
+    checkArgument('table', table, 'string');
     return (await this.tables()).findLast(({ name }) => name === table)?.indexes ?? [];
   }
 
@@ -199,6 +210,7 @@ export class EngineInspector implements AsyncDisposable {
    * effect
    */
   async resetClock(byMs: number): Promise<boolean> {
+    byMs = checkArgument('byMs', byMs, 'number');
     const reset = this.connection.call(RequestId.resetClock, f64, byMs, empty).then(() => true);
     return unless(false, [CsError.BAD_OPERATION], reset);
   }
@@ -208,6 +220,7 @@ export class EngineInspector implements AsyncDisposable {
   }
 
   private async inSlices(command: string, selection: WorkSelection): Promise<number> {
+    checkOptions(selection, { name: 'string', pending: 'flag' });
     let total = 0;
     for (let from: number | undefined = 0; from !== undefined;) {
       const slice = (await this.command(command, { ...selection, from })) as WorkSlice;
@@ -240,13 +253,14 @@ export class EngineInspector implements AsyncDisposable {
 
   private async page<T>(
     prefix: string,
-    { after = '', limit = 50 }: PageRequest,
+    request: PageRequest,
     read: (pair: Pair) => T | Promise<T>,
   ): Promise<InspectedPage<T>> {
+    const { after = '', limit } = checkOptions(request, { after: 'string', limit: 'number' });
     const last = Buffer.from(after, 'base64url').toString();
     if (after !== '' && !last.startsWith(prefix))
       throw argumentOutOfRange('the cursor is not from this listing');
-    const { pairs, hasMore } = await this.scan(prefix, last, limit);
+    const { pairs, hasMore } = await this.scan(prefix, last, Math.min(limit ?? 50, MAX_SCAN_PAIRS));
     const items: T[] = [];
     for (const pair of pairs) items.push(await read(pair));
     const next = hasMore ? pairs.at(-1)?.[0] : undefined;
