@@ -8,7 +8,6 @@ export { settingsByCapabilities, transportNamed } from './capabilities.js';
 export type * from './configuration.js';
 export { parseCorosyncConf, type Section } from './corosync-conf.js';
 export { didYouMean } from './did-you-mean.js';
-export { collectDefinitions } from './earlier-definitions.js';
 export { definitionsIn, withEngineSettings } from './engine-sections.js';
 export { declarationsOf, missingSchemaOf, withSchemas, type Installed } from './installed.js';
 export { keyFileOf } from './key.js';

@@ -33,3 +33,4 @@ export { BlockPool } from './client/block-pool.js';
 export { shown } from './configuration/shown.js';
 export { type Inflow, SocketInflow, streamInflow } from './client/inflow.js';
 export { WriteBuffer } from './client/write-buffer.js';
+export { collectDefinitions, collectedDefinitions } from './plugin/definition-list.js';
