@@ -30,6 +30,7 @@ export interface ViewChange extends View {
   readonly left: readonly NodeId[];
 }
 
+/** Returns whether two ring ids identify the same ring. */
 export function sameRing(a: RingId, b: RingId): boolean {
   return a.sequence === b.sequence && a.representative === b.representative;
 }

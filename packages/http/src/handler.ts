@@ -11,6 +11,7 @@ import { budgetOf, limitsOf } from './limits.js';
 import { batched, warnings } from './refusals.js';
 import type { EngineAddress } from './served-engine.js';
 
+/** The options of {@link httpHandler} and `member.http`. */
 export interface HttpOptions {
   /**
    * The engines to serve. Each item is a definition from `defineEngine`, or an object with an engine's name and service

@@ -58,6 +58,7 @@ export interface ServiceOptions {
   readonly plugin?: string;
 }
 
+/** The options of {@link connect}, which select the daemon and the service. */
 export interface ConnectOptions extends DaemonOptions, ServiceOptions {}
 
 /**

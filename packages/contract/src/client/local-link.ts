@@ -12,6 +12,7 @@ import { ServiceError } from './service-error.js';
  */
 export type Soon = (step: () => void) => void;
 
+/** Creates a {@link Soon} function that schedules its steps with the given timers. */
 export function soonOn(timers: Timers): Soon {
   const steps: (() => void)[] = [];
   const turn = timers.timer(() => {

@@ -53,6 +53,7 @@ export class ReconnectPolicy {
     this.lostAt = now;
   }
 
+  /** Returns whether the client should try to connect again after this error. */
   retries(error: unknown, now: number): boolean {
     const failure = failureOf(error);
     if (failure === undefined) return false;

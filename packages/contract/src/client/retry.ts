@@ -10,6 +10,7 @@ const BUSY_DELAY_MS = 20;
 /** The delay between attempts to connect to a daemon that does not respond, in milliseconds. */
 export const RECONNECT_DELAY_MS = 200;
 
+/** The options of {@link retry}. */
 export interface RetryOptions {
   /**
    * How long to keep retrying after the first failure, in milliseconds. Then the last error is thrown. Default 10,000.

@@ -49,6 +49,7 @@ function scalar<T>(
   return type === undefined ? made : inlined(made, inlineScalar(type));
 }
 
+/** An unsigned 8-bit integer. */
 export const u8 = scalar<number>(
   1,
   'Uint8',
@@ -56,6 +57,7 @@ export const u8 = scalar<number>(
   (from, at) => from.getUint8(at),
   (into, at, value) => into.setUint8(at, value),
 );
+/** A signed 8-bit integer. */
 export const i8 = scalar<number>(
   1,
   'Int8',
@@ -63,6 +65,7 @@ export const i8 = scalar<number>(
   (from, at) => from.getInt8(at),
   (into, at, value) => into.setInt8(at, value),
 );
+/** An unsigned 16-bit integer in little-endian byte order. */
 export const u16 = scalar<number>(
   2,
   'Uint16',
@@ -70,6 +73,7 @@ export const u16 = scalar<number>(
   (from, at) => from.getUint16(at, true),
   (into, at, value) => into.setUint16(at, value, true),
 );
+/** A signed 16-bit integer in little-endian byte order. */
 export const i16 = scalar<number>(
   2,
   'Int16',
@@ -77,6 +81,7 @@ export const i16 = scalar<number>(
   (from, at) => from.getInt16(at, true),
   (into, at, value) => into.setInt16(at, value, true),
 );
+/** An unsigned 32-bit integer in little-endian byte order. */
 export const u32 = scalar<number>(
   4,
   'Uint32',
@@ -84,6 +89,7 @@ export const u32 = scalar<number>(
   (from, at) => from.getUint32(at, true),
   (into, at, value) => into.setUint32(at, value, true),
 );
+/** A signed 32-bit integer in little-endian byte order. */
 export const i32 = scalar<number>(
   4,
   'Int32',
@@ -91,6 +97,7 @@ export const i32 = scalar<number>(
   (from, at) => from.getInt32(at, true),
   (into, at, value) => into.setInt32(at, value, true),
 );
+/** An unsigned 64-bit integer in little-endian byte order. Its value is a bigint. */
 export const u64 = scalar<bigint>(
   8,
   'BigUint64',
@@ -98,6 +105,7 @@ export const u64 = scalar<bigint>(
   (from, at) => from.getBigUint64(at, true),
   (into, at, value) => into.setBigUint64(at, value, true),
 );
+/** A signed 64-bit integer in little-endian byte order. Its value is a bigint. */
 export const i64 = scalar<bigint>(
   8,
   'BigInt64',
@@ -105,6 +113,7 @@ export const i64 = scalar<bigint>(
   (from, at) => from.getBigInt64(at, true),
   (into, at, value) => into.setBigInt64(at, value, true),
 );
+/** A 32-bit floating-point number in little-endian byte order. */
 export const f32 = scalar<number>(
   4,
   'Float32',
@@ -112,6 +121,7 @@ export const f32 = scalar<number>(
   (from, at) => from.getFloat32(at, true),
   (into, at, value) => into.setFloat32(at, value, true),
 );
+/** A 64-bit floating-point number in little-endian byte order. */
 export const f64 = scalar<number>(
   8,
   'Float64',

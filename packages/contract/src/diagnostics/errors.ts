@@ -542,4 +542,5 @@ export const errors = {
 // oxlint-disable-next-line typescript/no-empty-object-type -- packages extend it
 export interface DeclaredErrors {}
 
+/** Any error code in {@link errors} or {@link DeclaredErrors}. */
 export type ErrorCode = keyof typeof errors | keyof DeclaredErrors;

@@ -66,6 +66,7 @@ export interface Engine {
   dump?(): unknown;
 }
 
+/** The name and the service number of an engine. */
 export interface EngineIdentity {
   readonly name: string;
   /**
@@ -96,6 +97,7 @@ export interface EngineIdentity {
  */
 export type FailurePolicy = 'continue' | 'disable' | 'restart' | 'stop';
 
+/** The options of the {@link ServiceEngine} decorator. */
 export interface EngineOptions extends EngineIdentity {
   /**
    * What happens when a handler throws. Defaults to `continue`. The policy does not apply to request handlers, because
@@ -110,6 +112,7 @@ export interface EngineOptions extends EngineIdentity {
   readonly handlerTimeout?: number;
 }
 
+/** The options of the {@link Request} decorator. */
 export interface RequestOptions<T = never> {
   /**
    * Whether backpressure applies to the request, because it needs room in the send queue. While the queue is full or
@@ -172,6 +175,7 @@ export interface RequestHandler extends Required<
   readonly method: string | symbol;
 }
 
+/** The options of the {@link Delivery} decorator. */
 export interface DeliveryOptions {
   /**
    * With `safe`, the message is delivered to the engine only after every ring member has received it, which takes about
@@ -284,10 +288,12 @@ export function engineIdentity(type: Class): EngineOptions | undefined {
   return Reflect.getOwnMetadata(ENGINE, type) as EngineOptions | undefined;
 }
 
+/** Returns the handlers that an engine class has declared with {@link Request}. */
 export function requestHandlers(type: Class): readonly RequestHandler[] {
   return (Reflect.getMetadata(REQUESTS, type.prototype as object) as RequestHandler[] | undefined) ?? [];
 }
 
+/** Returns the handlers that an engine class has declared with {@link Delivery}. */
 export function deliveryHandlers(type: Class): readonly DeliveryHandler[] {
   return (Reflect.getMetadata(DELIVERIES, type.prototype as object) as DeliveryHandler[] | undefined) ?? [];
 }

@@ -64,10 +64,15 @@ export interface Plugin {
   readonly local?: Pick<PluginDefinition, 'name' | 'schema'> & { readonly module: string | undefined };
 }
 
+/** The argument of {@link definePlugin}, which lists everything that the plugin adds to a node. */
 export interface PluginDefinition {
+  /** The plugin's engine classes. For a definition from `defineEngine`, pass its `engine` property. */
   engines?: readonly Injectable<object & Engine>[];
+  /** The plugin's transport classes, keyed by their names in `totem.transport`. */
   transports?: Readonly<Record<string, TransportClass>>;
+  /** The classes of the plugin's front-ends, through which programs connect to the node. */
   frontEnds?: readonly Injectable<FrontEnd>[];
+  /** The services that the plugin offers to other plugins. Create each item with `provide`. */
   provides?: readonly Provision[];
   /**
    * The name under which the plugin's log lines, counters and settings appear. It applies to a member's plugin that has
@@ -78,6 +83,10 @@ export interface PluginDefinition {
   schema?: { readonly type: 'object'; readonly [keyword: string]: unknown } | undefined;
 }
 
+/**
+ * Defines a plugin, which adds engines, transports, front-ends or services to a node. Export the result as `plugin`
+ * from the module that the package's manifest names as its `entry`.
+ */
 export function definePlugin(definition: PluginDefinition): Plugin {
   const { name, schema, provides = [] } = definition;
   return {

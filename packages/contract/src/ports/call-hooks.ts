@@ -42,6 +42,7 @@ export interface EngineCall {
   readonly essential?: true;
 }
 
+/** The outcome of a call, as it is reported to a call hook. */
 export interface CallOutcome {
   /**
    * How the call ended. Apart from `ok` and `failed`, the values are:
@@ -74,6 +75,7 @@ export interface CallHook {
    */
   check?(call: EngineCall): string | undefined;
 }
+/** The extension point through which a plugin registers a {@link CallHook}. */
 export const CallHooks = extensionPoint<CallHook>('@coterie/CallHooks');
 
 /**

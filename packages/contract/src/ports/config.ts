@@ -63,9 +63,13 @@ export interface ConfiguredNode {
   /** The node's address on each link. Absent if the transport has one link. */
   readonly links?: readonly MemberLink[];
 }
+/** The nodes that are configured for this cluster. The list can change when the configuration is reloaded. */
 export interface Nodelist {
+  /** All listed nodes, whether or not they are currently in the ring. */
   readonly nodes: readonly ConfiguredNode[];
+  /** The entry for this node. */
   readonly local: ConfiguredNode;
+  /** Calls `listener` after each reload that changes the nodelist. Returns a function that removes the listener. */
   onReload(listener: () => void): () => void;
 }
 export const Nodelist = token<Nodelist>('Nodelist');

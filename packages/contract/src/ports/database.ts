@@ -27,6 +27,7 @@ export type DatabaseValue =
   | { readonly type: 11; readonly value: string }
   | { readonly type: 12; readonly value: Uint8Array };
 
+/** A change to one key of the database. `old` is the previous value, and `value` is the new value. */
 export interface DatabaseChange {
   readonly kind: 'add' | 'modify' | 'delete';
   readonly key: string;

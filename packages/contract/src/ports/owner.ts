@@ -58,6 +58,7 @@ export interface Owner {
 }
 export const Owner = token<Owner>('@coterie/Owner');
 
+/** An owner that `Owner.child` creates. You can end it before its parent ends. */
 export interface ChildOwner extends Owner {
   /**
    * Ends the owner, and resolves when its resources have been released.

@@ -31,6 +31,7 @@ export interface ProgramToStart {
   readonly keeper?: KeeperOptions | undefined;
 }
 
+/** The options for a program that runs under a keeper, which is the parent process of a supervised program. */
 export interface KeeperOptions {
   /**
    * Whether to follow a program that forks into the background. If the leader exits with code 0, one of its processes
@@ -106,6 +107,7 @@ export interface ProcessIdentity {
   readonly keeper?: string | undefined;
 }
 
+/** The callbacks that report what happens to a program's processes. */
 export interface ProcessListener {
   /**
    * Called when the group's leader has ended; other processes of the group may still run. Called once, and only after

@@ -20,6 +20,7 @@ export interface Timer {
   readonly running: boolean;
 }
 
+/** Creates timers. Use this port instead of `setTimeout`, so that tests can simulate the passage of time. */
 export interface Timers {
   /** Creates a stopped timer that calls `expire` each time it expires. An engine's timers end with the engine. */
   timer(expire: () => void): Timer;
@@ -33,6 +34,10 @@ export interface Random {
 }
 export const Random = token<Random>('Random');
 
+/**
+ * Writes to the node's log. An engine's logger marks each line with the engine's name. Each logging method takes a
+ * message and, optionally, structured fields to log with it.
+ */
 export interface Logger {
   error(message: string, fields?: Record<string, unknown>): void;
   warn(message: string, fields?: Record<string, unknown>): void;
@@ -59,6 +64,7 @@ export interface Counter {
   value: number;
 }
 
+/** Creates an engine's counters. The executive publishes their values in the database as `stats.NAME.*`. */
 export interface Counters {
   /** Returns the engine's counter with this name. Each call with the same name returns the same object. */
   counter(name: string): Counter;

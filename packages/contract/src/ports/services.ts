@@ -38,6 +38,7 @@ export interface GroupProcess {
   readonly pid: number;
 }
 
+/** The callbacks that receive the messages and membership changes of a process group. */
 export interface GroupListener {
   /**
    * Called for each message, including this member's own messages. All members of the group receive the messages in the
@@ -53,6 +54,7 @@ export interface GroupListener {
   ended?(reason: Error): void;
 }
 
+/** A plugin's membership in a process group. */
 export interface ProcessGroupMember {
   /**
    * Sends a message to the group.
@@ -74,6 +76,7 @@ export interface ProcessGroups {
 }
 export const ProcessGroups = token<ProcessGroups>('@coterie/ProcessGroups', '@coterie/engine-cpg');
 
+/** A cluster-wide lock that a plugin currently holds. */
 export interface HeldLock {
   /**
    * The fencing token. Every later holder of the lock receives a higher token. The token also increases when the ring

@@ -11,6 +11,7 @@ import { token } from './token.js';
 export const Session = struct({ node: u32, life: u32, client: u32 });
 export type Session = Infer<typeof Session>;
 
+/** Returns whether two values identify the same session. */
 export function sameSession(a: Session, b: Session): boolean {
   return a.client === b.client && a.node === b.node && a.life === b.life;
 }

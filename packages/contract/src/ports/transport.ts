@@ -23,6 +23,7 @@ export interface PacketBatch {
   readonly senders?: Uint32Array;
 }
 
+/** The callbacks through which a transport reports received packets and changes of its interface to the ring. */
 export interface TransportEvents {
   /**
    * Passes received packets to the ring, and never throws. Call it from the event loop, never from inside `broadcast`,
@@ -64,6 +65,7 @@ export interface MemberLink {
   readonly port: number;
 }
 
+/** The status of one of this node's links. */
 export interface LinkStatus {
   readonly link: number;
   readonly address: string;
@@ -76,6 +78,7 @@ export interface LinkStatus {
   readonly peers?: readonly PeerStatus[];
 }
 
+/** The status of the connection to one other member over one link. */
 export interface PeerStatus {
   readonly nodeId: NodeId;
   readonly address: string;
@@ -153,6 +156,10 @@ export interface Transport {
    * known address.
    */
   unicast(member: NodeId, slab: Slab, offset: number, length: number): boolean;
+  /**
+   * Passes all packets that `broadcast` and `unicast` have queued to the network, in the order in which they were
+   * queued. It must not call `received` synchronously.
+   */
   flush(): void;
   /**
    * Synchronously passes all packets that have arrived so far to `received`. The ring calls this method whenever the
@@ -346,6 +353,7 @@ export interface KnetSettings extends Encryption {
   };
 }
 
+/** The settings of one link of the knet transport. */
 export interface KnetLinkSettings {
   /** The link number (`linknumber`), from 0 to 7. */
   readonly link: number;

@@ -2,6 +2,7 @@ import type { NodeId } from '../ring.js';
 import type { SyncDelivery, Synchroniser } from '../ports/cluster.js';
 import type { DiskHealth, DurableState } from './durable-state.js';
 
+/** The options of `replicate` and `replicateEntries`. */
 export interface ReplicationOptions {
   /**
    * Whether the state survives a stop of all nodes. Each node stores the state in its state folder, and
@@ -32,6 +33,7 @@ export interface ReplicationOptions {
   readonly compare?: boolean | (() => unknown);
 }
 
+/** The synchroniser that `replicate` and `replicateEntries` return. */
 export interface StateSynchroniser extends Synchroniser {
   /**
    * The health of the members' disks, if the state is durable. Refuse changes while it is `failing`, because no change

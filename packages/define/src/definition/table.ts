@@ -116,7 +116,9 @@ export interface EngineTable<Row, K = string, Indexes = AnyIndex> extends Readon
   K,
   Indexes
 > {
+  /** Adds a row, or replaces the row that has this key. Returns the table. */
   set(key: K, row: Row): this;
+  /** Deletes the row with this key. Returns false if there was no such row. */
   delete(key: K): boolean;
   /**
    * Deletes all rows. After a large table has been cleared, calls that use the table wait until all its rows have been

@@ -4,6 +4,7 @@ import { bearerOf, unauthorised, type Authenticate } from './authenticator.js';
 import { keysOf, secretOf, type VerificationKey } from './jwt-keys.js';
 import { remoteKeys } from './remote-keys.js';
 
+/** The options of {@link jwt}. */
 export interface JwtOptions {
   /**
    * The keys that verify tokens: public keys or certificates in PEM format, or a JSON Web Key Set as text. You can also

@@ -3,6 +3,7 @@ import { REFUSED, TYPED_JSON, UNAVAILABLE, USER_HEADER } from './protocol.js';
 import { RemoteError, failureOf, tokenFailure } from './remote-error.js';
 import type { Credential, UserBinding } from './user-binding.js';
 
+/** The options of `remote`. */
 export interface RemoteOptions {
   /** The name of the engine. */
   readonly engine: string;

@@ -122,6 +122,7 @@ export class EngineInspector implements AsyncDisposable {
     );
   }
 
+  /** Returns the sizes of the engine's data on this node. */
   async overview(): Promise<EngineOverview> {
     const count = async (key: string): Promise<number> => Number((await this.get(key)) ?? 0);
     const { tables } = parseCatalog(await this.get(Prefix.catalog));
