@@ -99,6 +99,24 @@ describe('defineEngine', () => {
         new RegExp(message),
       ));
 
+  const withAction = { name: 'least', tables: {}, commands: {}, actions: { send: () => undefined } };
+  const maps =
+    'tables commands queries internal actions actionOptions cron maxAttempts queryTimeout schemas returns events settings inject';
+  for (const key of maps.split(' '))
+    it(`refuses "${key}" unless it is an object with entries by name`, () => {
+      for (const value of [3, true, 'send', () => 3, new Map([['send', 3]])])
+        assert.throws(
+          () => defineEngine({ ...withAction, [key]: value }),
+          new RegExp(`"${key}" must be an object`),
+        );
+    });
+
+  it('refuses a number as the options of an action, and accepts options that a condition has turned off', () => {
+    const define = (options: object): unknown => defineEngine({ ...withAction, ...options });
+    assert.throws(() => define({ actionOptions: { send: 5000 } }), /the options of send are/);
+    define({ cron: false, maxAttempts: undefined, actionOptions: { send: false } });
+  });
+
   it('gives the compiler the types of tables, indexes and timers, and hides internal commands', async () => {
     const typed = defineEngine({
       name: 'typed',

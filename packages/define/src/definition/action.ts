@@ -48,7 +48,7 @@ export function actionsOf(
       const { timeout = 30_000, concurrency = 16, backoff = {}, ...unknown } = options[name] ?? {};
       demand(typeof run === 'function', `the action ${name} must be a function`);
       demand(
-        Object.keys(unknown).length === 0,
+        typeof (options[name] || {}) === 'object' && Object.keys(unknown).length === 0,
         `the options of ${name} are timeout, concurrency and backoff`,
       );
       demand(timeout >= 1 && timeout <= MAX_TIMEOUT_MS, `the timeout of ${name} is 1 ms to 24 hours`);

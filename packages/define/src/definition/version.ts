@@ -81,6 +81,9 @@ export function handlerLimitMs({ spec }: Version): number {
 
 const OPTIONS =
   'name service commands queries events gone schemas settings secrets inject durable version upgrade onFailure handlerTimeout';
+/** The options that have an entry for each name. */
+const MAPS =
+  'tables commands queries internal actions actionOptions cron maxAttempts queryTimeout schemas returns events settings inject';
 /** The members of every client, and those that JavaScript looks for in any object. */
 const OF_CLIENTS = ['call', 'on', 'events', 'onResync', 'close', 'then'];
 const OF_CONTEXTS = ['state', 'now', 'settings', 'caller', 'random', 'after', 'cancel', 'emit'];
@@ -129,6 +132,14 @@ export function versionOf(
   demand((spec.tables === undefined) !== (spec.state === undefined), 'it needs either "tables" or "state"');
   for (const key of Object.keys(spec))
     demand(known.includes(key), `"${key}" is not known; known are ${known.join(', ')}`);
+  for (const key of MAPS.split(' ')) {
+    // A condition may turn an option off, as in `cron: isProduction && { ... }`.
+    const value: unknown = Reflect.get(spec, key) || {};
+    demand(
+      typeof value === 'object' && !(value instanceof Map),
+      `"${key}" must be an object with entries by name: { name: ... }`,
+    );
+  }
   demand(isWithin(spec.service ?? 1024, 1024, 65535), 'a service number is 1024 to 65535');
   demand(
     spec.tables !== undefined || isSynchronous(spec.state),
@@ -216,10 +227,6 @@ export function versionOf(
     demand(isWithin(most, 1, Infinity), `"maxAttempts" of ${key} must be a whole number from 1`);
   }
   const queryTimeouts = new Map(Object.entries(spec.queryTimeout ?? {}));
-  demand(
-    typeof (spec.queryTimeout ?? {}) === 'object',
-    '"queryTimeout" has the milliseconds of queries by name',
-  );
   for (const [key, limitMs] of queryTimeouts) {
     demand(Object.hasOwn(queries, key), `"queryTimeout" names ${key}, which is no query`);
     demand(isWithin(limitMs, 10, MAX_QUERY_TIMEOUT_MS), `"queryTimeout" of ${key} is 10 to 600,000 ms`);
