@@ -1,4 +1,4 @@
-import { types } from 'node:util';
+import { inspect, types } from 'node:util';
 import { attempt, CoterieError } from '@coterie/contract';
 import { abortAttempt, cancelTimer, setActionId } from '../storage/action-rows.js';
 import { InvalidCallError, LimitError } from '../wire/limit-error.js';
@@ -143,7 +143,9 @@ export function effectsContext(
     after: (milliseconds: number, ...call: [string, ...unknown[]]) => {
       const { writes, now } = running();
       if (!Number.isFinite(milliseconds))
-        throw new RangeError(`after: ${String(milliseconds)} is not a delay`);
+        throw new RangeError(
+          `after: the delay must be a number of milliseconds, not ${inspect(milliseconds)}`,
+        );
       return schedule(version, environment, writes, now + Math.max(0, milliseconds), call);
     },
     emit: (name: string, payload: unknown) => {
@@ -165,7 +167,7 @@ export function schedule(
 ): number {
   const [name] = call;
   if (!commands.has(name) && !actions.has(name))
-    throw new TypeError(`after: there is no command ${String(name)}`);
+    throw new TypeError(`after: there is no command or action ${String(name)}`);
   const timer = addTimer(writes, due, name, writeValue(call));
   if (actions.has(name)) setActionId(writes, timer, environment.randomId());
   return timer;
