@@ -26,6 +26,7 @@ function queueOf(options: ActionOptions, maxAttempts?: number) {
       add: ({ after }, ...names: string[]) => names.map((name) => after(0, 'work', name)),
       later: ({ after }) => [after(1e9, 'note'), after(1e9, 'work', 'later')],
       cancel: ({ cancel }, timer: number, options?: object) => cancel(timer, options!),
+      schedule: ({ after }, delay: unknown, name: string) => after(delay as number, name as 'note'),
       cancelAll: ({ cancel }, timers: number[]) => timers.map(cancel),
     },
   });
@@ -73,6 +74,15 @@ describe('a job', function () {
       gate.dispatchEvent(new Event('open'));
       await c.run(30_000);
       assert.deepEqual([runs(), failing()], [['a 1', 'a 2'], 0]);
+    });
+
+    it('fails if it then awaits a call', async () => {
+      const gate = new EventTarget();
+      await begin(({ call }) => once(gate, 'open').then(() => call('note')), { maxAttempts: 1 });
+      await c.run(TIMEOUT_MS + MARGIN_MS);
+      gate.dispatchEvent(new Event('open'));
+      await c.run(MARGIN_MS);
+      assert.equal(failing(), 1);
     });
 
     const reactions: Record<string, (signal: AbortSignal, gate: EventTarget) => Promise<unknown>> = {
@@ -151,6 +161,41 @@ describe('a job', function () {
       assert.deepEqual([c.alive(other), runs()], [undefined, ['a 1']]);
     });
 
+    /** Starts a job, and returns the signals of its attempts. */
+    async function signalsOfJob(): Promise<AbortSignal[]> {
+      const signals: AbortSignal[] = [];
+      await begin((context) => (signals.push(context.signal), untilAborted(context)), options);
+      return signals;
+    }
+
+    it('is aborted on a paused node once that node finds that it has lost the lease', async () => {
+      const signals = await signalsOfJob();
+      const paused = holder();
+      c.node(paused).process.pause(15_000);
+      // The node misses the packets of the ring change, so it rejoins without ever losing quorum.
+      c.partition(
+        [paused],
+        c.ids.filter((id) => id !== paused),
+      );
+      await c.run(14_000);
+      c.heal();
+      await c.run(15_000);
+      assert.deepEqual([runs(), failing()], [['a 1', 'a 2'], 0]);
+      assert.match(String(signals[0]!.reason), /has lost the lease/);
+      assert.equal(signals[1]!.aborted, false);
+    });
+
+    it('is not aborted by a ring change in which its node keeps the lease', async () => {
+      const signals = await signalsOfJob();
+      for (const other of c.ids.filter((id) => id !== holder())) {
+        c.node(other).process.pause(15_000);
+        await c.run(30_000);
+        await c.use(queue, other).later();
+        await restart(c, other);
+      }
+      assert.deepEqual([runs(), signals[0]!.aborted], [['a 1'], false]);
+    });
+
     it('is charged from the second loss of a node in a row, and so reaches maxAttempts', async () => {
       await begin(hang, options);
       const failures: number[] = [];
@@ -209,6 +254,13 @@ describe('a job', function () {
       [true, false, false],
     );
     assert.deepEqual([await client.cancel(a!, { abort: true }), failing()], [false, 0]);
+  });
+
+  it('cannot be scheduled with a wrong name or delay, and the error names the mistake', async () => {
+    await begin(() => undefined);
+    await assert.rejects(c.use(queue).schedule(0, 'wrok'), /there is no command or action wrok/);
+    await assert.rejects(c.use(queue).schedule('1000', 'work'), /number of milliseconds, not '1000'/);
+    await assert.rejects(c.use(queue).schedule(undefined, 'work'), /number of milliseconds, not undefined/);
   });
 
   it('can be dropped while it waits, unlike the timer of a command', async () => {

@@ -198,6 +198,7 @@ export class DefinedEngine implements Engine {
   onSynchronised(): void {
     this.replica.complete = true;
     this.clock.resume();
+    this.tablesForm?.runner.abortUnleased();
     this.tablesForm?.synchronised();
     this.watches.changed();
     this.announce();

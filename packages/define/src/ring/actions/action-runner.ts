@@ -97,7 +97,7 @@ export class ActionRunner {
     for (const attempt of plan.leased) this.held.set(keyOf(attempt), attempt);
     return (safe) => {
       for (const attempt of plan.leased) {
-        if (safe && this.accepts) this.pool.submit(attempt);
+        if (safe && this.accepts && attempt.aborted === undefined) this.pool.submit(attempt);
         else this.ended(attempt, { kind: 'unstarted' });
       }
       for (const attempt of safe ? plan.cancelled : [])
@@ -109,6 +109,15 @@ export class ActionRunner {
   abort(error: string): void {
     this.pool.handBack();
     for (const attempt of this.running.keys()) this.abortAttempt(attempt, { kind: 'interrupted', error });
+  }
+
+  /** Aborts the attempts whose leases the other nodes have ended. A paused node can rejoin without losing quorum. */
+  abortUnleased(): void {
+    const own = allLeases(this.own.keyspace()).filter(([, node]) => node === this.ports.Cluster.nodeId);
+    const leased = new Set(own.map(([timer, , number]) => keyOf({ timer, number })));
+    for (const [key, attempt] of this.held)
+      if (!leased.has(key))
+        this.abortAttempt(attempt, { kind: 'interrupted', error: 'its node has lost the lease on its job' });
   }
 
   /**
