@@ -151,7 +151,13 @@ for (const host of rotate(0, HOSTS))
         }
         await deployment.client(1).call('after', 'leaveBehind');
         const logs = (): string => NODES.map((node) => deployment.log(node)).join('');
-        await deployment.until(() => /after the end of its attempt: .*after the end/.test(logs()), logs);
+        await deployment.until(
+          () =>
+            /action leaveBehind has failed after the end of its attempt: .*after the end.*"await" missing/.test(
+              logs(),
+            ),
+          logs,
+        );
         await allMustServe(deployment);
       }));
 

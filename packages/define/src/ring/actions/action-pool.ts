@@ -73,7 +73,7 @@ export class ActionPool {
       services,
       warn: (message) => this.warn(message),
       hostOf: (service) => loopback.host(service),
-      strayError: (error) => this.strayError(error),
+      strayError: (error, action) => this.strayError(error, action),
       loaded: () => this.loadEnded(undefined),
       unusable: (reason) => void (this.isStopped || this.loadEnded(reason)),
       changed: () => this.dispatch(),
@@ -190,8 +190,12 @@ export class ActionPool {
     else this.ports.Logger.warn(message, { code: LOSS_CODE });
   }
 
-  private strayError(error: string): void {
-    this.complaints.warn(`an action has failed after the end of its attempt: ${error}`, 'stray');
+  private strayError(error: string, action: string | undefined): void {
+    const who = action === undefined ? 'an action' : `the action ${action}`;
+    this.complaints.warn(
+      `${who} has failed after the end of its attempt: ${error}. Is an "await" missing?`,
+      who,
+    );
   }
 
   private loadEnded(failure: string | undefined): void {

@@ -90,9 +90,10 @@ export class ActionProcess {
     this.pinger = owner.timers.timer(() => this.ping());
     this.child.on('error', ({ message }) => this.end(`its process cannot start: ${message}`));
     // Not `close`: a process that an action has started may hold the descriptors.
-    this.child.on('exit', (status, signal) =>
-      setImmediate(() => this.end(`its process has ended with ${signal ?? `exit code ${status}`}`)),
-    );
+    this.child.on('exit', (status, signal) => {
+      const hint = signal === 'SIGABRT' ? ', probably because its heap was full' : '';
+      setImmediate(() => this.end(`its process has ended with ${signal ?? `exit code ${status}`}${hint}`));
+    });
     this.read<FromChild>(MESSAGES_FD, (message) => this.receive(message));
     this.read<AttemptOperation>(OPERATIONS_FD, (operation) =>
       this.services.perform(operation, (outcome) => this.stream(OPERATIONS_FD)!.write(frameOf(outcome))),
@@ -199,7 +200,14 @@ export class ActionProcess {
     if (!this.isReady) this.owner.unusable(error);
     const attempts = [...this.running.values()];
     this.running.clear();
-    const crash: Outcome = { kind: attempts.length > 1 ? 'interrupted' : 'failed', error, isolate: true };
+    const crash: Outcome =
+      attempts.length > 1
+        ? {
+            kind: 'interrupted',
+            error: `${error}; another job in that process may be the cause`,
+            isolate: true,
+          }
+        : { kind: 'failed', error, isolate: true };
     for (const attempt of attempts) this.owner.ended(attempt, blame?.(attempt) ?? crash);
     this.owner.changed();
   }
@@ -242,7 +250,7 @@ export class ActionProcess {
       case 'stopped':
         return this.stopped?.();
       case 'strayError':
-        return this.owner.strayError(message.error);
+        return this.owner.strayError(message.error, message.action);
       case 'unusable':
         return this.end(message.reason);
       default:

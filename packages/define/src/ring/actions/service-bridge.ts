@@ -16,7 +16,7 @@ import { ProcessOwners } from './process-owners.js';
 export interface BridgePorts {
   readonly injection: Injection;
   readonly services: PerProcessServices | undefined;
-  strayError(error: string): void;
+  strayError(error: string, action?: string): void;
   warn(message: string): void;
 }
 

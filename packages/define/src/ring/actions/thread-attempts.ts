@@ -42,7 +42,7 @@ export class ThreadAttempts {
       if (attempt.outcome === undefined) owner.ended(attempt, outcomeOf(failure));
     };
     const abort = runHere(this.contexts, complete, order, finish, (error) =>
-      owner.strayError(explain(error)),
+      owner.strayError(explain(error), order.name),
     );
     return {
       abort(reason) {

@@ -37,7 +37,8 @@ let socket: Socket;
 let dependent: Dependent | undefined;
 const exit = (): void => killGroup(process);
 const send = (message: FromChild): void => void socket.write(frameOf(message));
-const late = (error: unknown): void => send({ kind: 'strayError', error: explain(error) });
+const late = (error: unknown, action?: string): void =>
+  send({ kind: 'strayError', error: explain(error), action });
 
 const outcomes = new FrameParser<Outcome>();
 const users = new AsyncLocalStorage<User>();

@@ -31,7 +31,7 @@ export function runHere(
   run: ActionFunction,
   order: AttemptOrder,
   ended: Ended,
-  late: (error: unknown) => void,
+  late: (error: unknown, action: string) => void,
 ): Abort {
   const controller = new AbortController();
   const { signal } = controller;
@@ -44,7 +44,7 @@ export function runHere(
     ended(thrown.length > 0 ? failureOf(thrown[0]) : undefined);
     controller.abort(...thrown);
   };
-  const stray = (error: unknown): void => (hasEnded || isAborted ? late(error) : end(error));
+  const stray = (error: unknown): void => (hasEnded || isAborted ? late(error, order.name) : end(error));
   claimingStrayErrors(stray, () => {
     // The author's code must not run inside the delivery of a message.
     Promise.resolve()

@@ -67,7 +67,7 @@ export type FromChild =
   | { readonly kind: 'started'; readonly attempt: number }
   | { readonly kind: 'timedOut'; readonly attempt: number }
   | { readonly kind: 'ended'; readonly attempt: number; readonly failure: AttemptFailure | undefined }
-  | { readonly kind: 'strayError'; readonly error: string }
+  | { readonly kind: 'strayError'; readonly error: string; readonly action: string | undefined }
   /** Any uncaught error of a process that has services, one of which may have raised it. */
   | { readonly kind: 'uncaught'; readonly name: string; readonly message: string; readonly stack: string }
   | { readonly kind: 'loss'; readonly attempt: number | undefined; readonly loss: string }
