@@ -1,8 +1,13 @@
 /** Decides which of the members of a host a process runs, or shares with another process. */
+import { getEnvironmentData } from 'node:worker_threads';
 import { onAbort } from '@coterie/sdk/portable';
 import type { MemberConfiguration } from './configuration.js';
 import type { Log } from './log.js';
+import { refused } from './refused.js';
 import { openRunFolder, type RunFolder } from './run-folder.js';
+
+/** Whether a node has started this process or thread for its handlers. A node here would take a replica's place. */
+const runsHandlers = getEnvironmentData('@coterie/sdk/runs-handlers') === true;
 
 /** One of the members that this program may be. */
 export interface Choice extends RunFolder {
@@ -11,6 +16,7 @@ export interface Choice extends RunFolder {
 
 /** The first member that no other process runs, or else the first one. */
 export async function chooseMember(options: MemberConfiguration, log: Log): Promise<Choice> {
+  if (runsHandlers) return runningMember(options, log);
   const { candidates } = options;
   if (candidates.length > 1)
     for (const node of candidates) {
@@ -24,6 +30,19 @@ export async function chooseMember(options: MemberConfiguration, log: Log): Prom
   return { node: candidates[0], ...(await openRunFolder(options, candidates[0], log)) };
 }
 
+/** @throws CoterieError COTERIE_E_MEMBER_OPTIONS if no other process runs one of the members */
+async function runningMember(options: MemberConfiguration, log: Log): Promise<Choice> {
+  for (const node of options.candidates.length > 0 ? options.candidates : [undefined]) {
+    const opened = await openRunFolder(options, node, log);
+    if (opened.election?.role === 'secondary') return { node, ...opened };
+    opened.election?.release();
+  }
+  throw refused(
+    'join cannot start a node in a process or thread that runs the actions or queries of an engine. In an action, reach ' +
+      'the cluster through "call" and "use" of its context, and do not import the module that calls join.',
+  );
+}
+
 /**
  * Waits until this process is elected to run one of the host's other members, whose process has ended. PM2's reload
  * starts each new worker while all members still run. Returns undefined once `signal` has aborted.
@@ -34,6 +53,7 @@ export async function awaitVacancy(
   log: Log,
   signal: AbortSignal,
 ): Promise<Choice | undefined> {
+  if (runsHandlers) return undefined;
   const won = new AbortController();
   const over = AbortSignal.any([signal, won.signal]);
   let choice: Choice | undefined;

@@ -18,9 +18,11 @@ export interface Launch extends Pick<LoadedCode, 'source' | 'modules'> {
 /**
  * The function with which a thread or process begins. It is text, because an installation may have replaced any file.
  * A thread that reads modules from their files also gets a function that says whether one has changed.
+ * The environment data tells `join`, here and in any thread that starts from here, not to run a node.
  */
 export const LAUNCHER = `async ({ main, source, modules }) => {
-  const { isMainThread } = process.getBuiltinModule('node:worker_threads');
+  const { isMainThread, setEnvironmentData } = process.getBuiltinModule('node:worker_threads');
+  setEnvironmentData('@coterie/sdk/runs-handlers', true);
   process.argv[1] = process.getBuiltinModule('node:url').fileURLToPath(main);
   const hasChanged = modules && (await (await import(modules.loader)).replay(modules.logs, !isMainThread));
   await (await import(main)).main(source, hasChanged);
