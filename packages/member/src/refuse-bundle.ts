@@ -21,6 +21,7 @@ export function refuseBundle(): void {
     'the member cannot run from a bundle: it loads its thread, its engines and their native parts from node_modules. ' +
       'Mark "coterie" and "@coterie/*" as external, and ship node_modules with the bundle. ' +
       'esbuild: --packages=external; webpack: externals; Rollup and Vite: external; Next.js: serverExternalPackages. ' +
+      'SvelteKit bundles devDependencies, so list "coterie" under dependencies in package.json. ' +
       'See docs/building/frameworks.md.',
   );
 }

@@ -58,6 +58,7 @@ describeWith([prebuilds], 'A program with a member, and other tools', function (
       assert.equal(await refused.ended(), 1);
       const [flags] = refused.all(/^CoterieError: .* esbuild: ([^;]+);/gm);
       assert.ok(flags, refused.said);
+      assert.match(refused.said, /SvelteKit bundles devDependencies/);
       await bundle(...flags.split(' '));
       await app.run(process.execPath, file).says(/^leads$/m);
     });
