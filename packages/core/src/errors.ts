@@ -20,7 +20,8 @@ export const errors = declareErrors({
   COTERIE_W_PLUGIN_SCHEMA: {
     meaning:
       "The configuration schema in a package lacks settings that the package's engines define. The node reads these settings from the code, but commands that do not run plugin code do not recognise them.",
-    remedy: 'Build the package, run "coterie generate manifest" in its folder, and reinstall the package.',
+    remedy:
+      'Update the SDK and the CLI in the project of the package. Then build the package, run "coterie generate manifest" in its folder, and reinstall it.',
   },
   COTERIE_W_PLUGIN_VERSION: {
     meaning:

@@ -70,10 +70,13 @@ function filler(project: Project): (text: string) => string {
 /** The settings of a daemon's section `totem` for the encryption of packets. */
 function protection({ encrypt, directory }: Project): string[] {
   if (!encrypt) {
-    return ['# Plaintext: only on a network between the nodes that can be trusted.', 'crypto_cipher: none'];
+    return [
+      '# Packets are not encrypted, so the network between the nodes must be trusted.',
+      'crypto_cipher: none',
+    ];
   }
   return [
-    '# Packets between the nodes are encrypted, with a key that each of them needs.',
+    '# Packets between the nodes are encrypted. Every node needs the same key.',
     'crypto_cipher: aes256',
     'crypto_hash: sha256',
     `keyfile: ${join(directory, KEY)}`,

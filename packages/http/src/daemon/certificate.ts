@@ -48,7 +48,7 @@ export function expiryProblem({ cert }: TlsPair, now: number): Problem | undefin
     const which = at === 0 ? 'The TLS certificate' : `Certificate ${at + 1} of the TLS chain`;
     return {
       what: `${which} of the HTTP API ${event} ${new Date(time).toUTCString()}.`,
-      hint: 'Clients refuse a certificate that is not valid. Replace tls_cert_file, which the daemon reads again by itself.',
+      hint: 'Clients refuse a certificate that is not valid. Replace the file that tls_cert_file names. The daemon reloads it automatically.',
     };
   }
   return undefined;

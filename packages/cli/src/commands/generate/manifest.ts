@@ -31,7 +31,7 @@ interface PackageJson {
 export default class GenerateManifest extends Command {
   static override summary = 'Update the manifest of an engine from its definition';
   static override description =
-    'A daemon reads the key "coterie" of package.json before it runs any code. This command imports the built entry of the package around the current folder, and writes the name, the service number, the versions and the schema of the settings that defineEngine has there. For a plugin made by definePlugin, it writes the list of its engines, and adds their settings to the schema of the plugin. The name and the rest of that schema are yours.';
+    "The manifest is the \"coterie\" key of package.json, which a daemon reads before it runs any code. Build the package first, because this command imports the entry module of the package in or above the current folder. If that module exports an engine from defineEngine, the command writes the engine's name, service number and versions to the manifest, and the schema of its settings to config.schema.json. If the module exports a plugin from definePlugin, the command lists the plugin's engines in the manifest, and adds their settings to the plugin's schema. In that case, it leaves the plugin's name and the rest of the schema unchanged.";
 
   async run(): Promise<void> {
     await this.parse(GenerateManifest);
