@@ -141,6 +141,7 @@ export class TablesForm implements Form {
 
   synchronised(): void {
     this.checkShapes();
+    this.gauges.membersChanged();
     this.feed.update();
     if (!this.replica.tables.started) return;
     this.report();

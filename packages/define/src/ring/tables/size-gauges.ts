@@ -3,6 +3,7 @@ import { fullProblem } from '../limits/full-problem.js';
 import type { Ports } from '../ports.js';
 import type { Replica } from '../replica.js';
 import { Prefix } from '../../storage/keyspace.js';
+import { named } from '../../definition/catalog.js';
 import { storedIn, type TableSchema } from '../../definition/table-schema.js';
 
 const REFRESH_MS = 500;
@@ -11,6 +12,8 @@ const REFRESH_MS = 500;
 export class SizeGauges {
   private readonly timer: Timer;
   private readonly tables = new Set<string>();
+  /** The tables that a member has ever lacked. The others get no gauge for that. */
+  private readonly lacked = new Set<string>();
 
   constructor(
     private readonly engine: string,
@@ -23,6 +26,15 @@ export class SizeGauges {
 
   changed(): void {
     if (!this.timer.running) this.timer.start(REFRESH_MS);
+  }
+
+  /** Shows how many members lack each table. Commands may depend on that, so it does not wait for the timer. */
+  membersChanged(): void {
+    for (const { name, storedAs } of this.schemas) {
+      const { length } = this.replica.peers.codes.filter(({ tables }) => !named(tables, storedAs));
+      if (length > 0) this.lacked.add(name);
+      if (this.lacked.has(name)) this.ports.Counters.counter(`table.${name}.lacking_members`).value = length;
+    }
   }
 
   stop(): void {
