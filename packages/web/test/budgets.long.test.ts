@@ -153,16 +153,16 @@ describe('The budgets of the engine web', function () {
     const [c, one] = await running(small);
     await flood(one, HOUR_MS);
     await times(3, () => hit(one, 'regular'));
-    // Their buckets have three slots each.
-    const keys = Array.from({ length: 1500 }, (_, at) => `key ${at}`);
+    // The buckets have about 1,500 slots.
+    const keys = Array.from({ length: 2000 }, (_, at) => `key ${at}`);
     await times(keys.length, (at) => hit(one, keys[at]!));
     const slots = [...tablesOf(c).hits].flatMap(([id, { value }]) =>
-      id.startsWith('#slots') ? (value as unknown[]) : [],
+      id.startsWith('@') ? (value as unknown[]) : [],
     );
     assert.ok(slots.length < keys.length - 20, `${slots.length}`);
-    assert.ok(Math.min(...(await times(keys.length, (at) => hit(one, keys[at]!)))) >= 2);
     await one.returnHit(' regular');
     assert.equal(await hit(one, 'regular'), 3);
+    assert.ok(Math.min(...(await times(keys.length, (at) => hit(one, keys[at]!)))) >= 2);
   });
 
   it('remove the counts that a string as windowMs has left for good', async () => {

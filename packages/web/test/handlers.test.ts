@@ -236,8 +236,8 @@ describe('The handlers of the engine web', () => {
   describe('for hits', () => {
     const hit = (s: Scratch, id: string, limit: number = 0): ReturnType<typeof reserveHits> =>
       reserveHits(s, id, WINDOW_MS, limit);
-    /** Leaves the limiter room for one row. */
-    const shrink = (s: Scratch): void => void (s.limit = 10 * bytesOf(' a', 1));
+    /** Leaves the limiter room for one row, and for one bucket with a few compact counts. */
+    const shrink = (s: Scratch): void => void (s.limit = 30 * bytesOf(' a', 1));
 
     it(
       'count in a window that begins with the first hit',

@@ -7,6 +7,8 @@ import { measure, PAGE_BYTES } from './usage.js';
 const SHARES: Readonly<Record<Name, number>> = { sessions: 0.55, cache: 0.15, hits: 0.1 };
 /** A table may exceed its budget by this factor while an eviction continues, and for rows that exist already. */
 export const RESERVE = 1.15;
+/** The compact counts get half of the limiter's budget, but at most this much. */
+const MAX_COMPACT_BYTES = 4 * 2 ** 20;
 /** One command evicts at most so many rows, and leaves the rest to a timer. */
 const MAX_EVICTED_ROWS = 200;
 
@@ -15,6 +17,15 @@ type Evicting = Exclude<Name, 'hits'>;
 /** The engine's limit follows the smallest voter's memory. Its gauge is 0 until it is first measured, 0.5 s after a start. */
 export function budgetOf({ counters }: Context, name: Name): number {
   return Math.floor((counters.counter('data.limit_bytes').value || Infinity) * SHARES[name]);
+}
+
+export function compactBudgetOf(context: Context): number {
+  return Math.min(budgetOf(context, 'hits') / 2, MAX_COMPACT_BYTES);
+}
+
+/** The size up to which a table takes ordinary rows. */
+export function rowBudgetOf(context: Context, name: Name): number {
+  return budgetOf(context, name) - (name === 'hits' ? compactBudgetOf(context) : 0);
 }
 
 /**

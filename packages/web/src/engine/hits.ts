@@ -1,8 +1,9 @@
-import { budgetOf } from './budgets.js';
-import { put, remove } from './rows.js';
+import { rowBudgetOf } from './budgets.js';
+import { addCompactHit, compactCount, resetCompactCounts, returnCompactHits } from './compact-counts.js';
+import { put, remove, removePage } from './rows.js';
 import { addSharedHit, returnSharedHits, sharedCount } from './shared-counters.js';
-import { live, type Context, type Name, type Reading } from './tables.js';
-import { measure, PAGE_ROWS } from './usage.js';
+import { live, type Context, type Count, type Name, type Reading } from './tables.js';
+import { bytesOf, measure, PAGE_ROWS } from './usage.js';
 import { HITS_FULL, warnIfNearlyFull } from './warnings.js';
 
 /** A replica reserves less than this share of the hits that a limit has left. So the last 100 are counted singly. */
@@ -29,13 +30,15 @@ export function reserveHits(
   removeInvalidRows(context);
   warnIfNearlyFull(context, 'hits');
   const row = live(hits, id, now);
-  if (row === undefined && measure(context, 'hits').bytes >= budgetOf(context, 'hits')) {
+  if (row === undefined && measure(context, 'hits').bytes + bytesOf(id, 1) > rowBudgetOf(context, 'hits')) {
     context.refusals?.report(HITS_FULL, 0);
-    addSharedHit(context, id, windowMs);
-    const { used = 1, expires = now } = sharedCount(context, id, windowMs) ?? {};
+    // A node of an earlier release would miss a compact count, and admit the key's requests a second time.
+    const hasEarlierNode = context.counters.counter('table.compact.lacking_members').value > 0;
+    (hasEarlierNode ? addSharedHit : addCompactHit)(context, id, windowMs);
+    const { used = 1, expires = now } = countWithoutRow(context, id, windowMs) ?? {};
     return { next: used, last: used, ttl: expires - now, expires };
   }
-  const shared = row === undefined ? sharedCount(context, id, windowMs) : undefined;
+  const shared = row === undefined ? countWithoutRow(context, id, windowMs) : undefined;
   const used = (row?.value as number | undefined) ?? shared?.used ?? 0;
   const expires = row?.expires ?? (shared?.hasSlot ? shared.expires : now + windowMs);
   const block = Math.min(used + FIRST_BLOCK, Math.floor((limit - used - 1) * BLOCK_SHARE));
@@ -47,13 +50,32 @@ export function reserveHits(
 export function returnHit(context: Context, id: string): void {
   const { value, expires = 0 } = live(context.hits, id, context.now) ?? {};
   if (typeof value === 'number' && value > 0) put(context, 'hits', id, { value: value - 1, expires });
-  else returnSharedHits(context, id, 1);
+  else if (!returnCompactHits(context, id, 1)) returnSharedHits(context, id, 1);
 }
 
 /** Removes a row of any table, and with a key's count also its slot. */
 export function removeRow(context: Context, name: Name, id: string): boolean {
-  if (name === 'hits') returnSharedHits(context, id, Infinity);
+  if (name === 'hits') for (const take of [returnCompactHits, returnSharedHits]) take(context, id, Infinity);
   return remove(context, name, id);
+}
+
+/** Removes a page of the rows of any table, and with a limiter's shared counters also its compact counts. */
+export function removeRows(
+  context: Context,
+  name: Name,
+  prefix: string,
+  after: string | null,
+): string | null {
+  if (name === 'hits' && after === null) resetCompactCounts(context, prefix);
+  return removePage(context, name, prefix, after);
+}
+
+/** After an upgrade, a key can have hits in both formats. */
+function countWithoutRow(context: Reading, id: string, windowMs: number): Count | undefined {
+  const [compact, earlier] = [compactCount(context, id), sharedCount(context, id, windowMs)];
+  if (compact === undefined || earlier === undefined) return compact ?? earlier;
+  const expires = Math.max(compact.expires, earlier.expires);
+  return { used: compact.used + earlier.used, expires, hasSlot: compact.hasSlot && earlier.hasSlot };
 }
 
 /** Removes the counts that 0.1.7 stored with a string as their expiry, which never expire. Each hit checks one page, once. */
@@ -75,6 +97,6 @@ export function counted(
   const row = live(hits, id, now);
   const count = row
     ? { used: row.value as number, expires: row.expires }
-    : sharedCount(context, id, windowMs);
+    : countWithoutRow(context, id, windowMs);
   return count && { used: count.used, expires: count.expires, ttl: count.expires - now };
 }

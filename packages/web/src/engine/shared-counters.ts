@@ -1,6 +1,6 @@
 /*
- * A full limiter evicts no count, because a flood of keys would then reset that of an attacker. Further keys are hashed,
- * with a salt, into a fixed number of buckets instead. So a key's count can be too high, but never too low.
+ * The counts of a full limiter in the format of 0.1.7 and 0.1.8. Each prefix has buckets of its own, so their total size
+ * has no bound. They are always read, but written only while the ring has a node that cannot read compact counts.
  *
  * A bucket has slots, each with the exact count of one key, and shared counters. If it runs out of slots, the lowest
  * count moves to the counters, so a flood displaces its own keys first. The counters of one period, which is as long as
@@ -12,7 +12,7 @@
 import { createHash } from 'node:crypto';
 import { budgetOf } from './budgets.js';
 import { put, remove } from './rows.js';
-import { live, type Context, type Reading, type Slot } from './tables.js';
+import { live, type Context, type Count, type Reading, type Slot } from './tables.js';
 
 const BUCKETS = 1024;
 const COUNTERS_IN_ROW = 64;
@@ -33,11 +33,7 @@ export function sharedPrefix(id: string): string {
 }
 
 /** The count of a key that has no row, and the end of its window. Undefined if it is 0. */
-export function sharedCount(
-  context: Reading,
-  id: string,
-  windowMs: number,
-): { used: number; expires: number; hasSlot: boolean } | undefined {
+export function sharedCount(context: Reading, id: string, windowMs: number): Count | undefined {
   const place = placeOf(context, id);
   if (place === undefined) return undefined;
   const at = place.fingerprint % COUNTERS_IN_ROW;
@@ -107,7 +103,7 @@ function rowOf({ prefix, bucket }: Place, part: number | 'slots'): string {
   return `${prefix}${part} ${bucket}`;
 }
 
-/** Undefined if the limiter has never been full. */
+/** Undefined if no hit was ever stored in this format. */
 function placeOf({ usage }: Reading, id: string): Place | undefined {
   const salt = usage.get('salt');
   if (salt === undefined) return undefined;

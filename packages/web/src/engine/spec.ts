@@ -2,8 +2,8 @@ import { Counters, Random, Refusals } from '@coterie/sdk';
 import type { CallsOf, EngineDefinition } from '@coterie/sdk/define';
 import { evict } from './budgets.js';
 import { cached, cachedIds, renewCached, setCached } from './cache.js';
-import { counted, removeRow, reserveHits, returnHit } from './hits.js';
-import { expire, removePage } from './rows.js';
+import { counted, removeRow, removeRows, reserveHits, returnHit } from './hits.js';
+import { expire } from './rows.js';
 import { extendSession, saveSession, session, sessionIds } from './sessions.js';
 import { tables } from './tables.js';
 
@@ -23,7 +23,7 @@ export const spec = {
     setCached,
     renewCached,
     remove: removeRow,
-    removePage,
+    removePage: removeRows,
   },
   queries: { session, sessionIds, counted, cached, cachedIds },
 };

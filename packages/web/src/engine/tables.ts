@@ -12,8 +12,28 @@ export interface Row<Value = unknown> {
   usedAt?: number;
 }
 
-/** The count of a key that has no row of its own. */
+/** The count of a key that has no row of its own. Without a slot, `expires` is not the end of the key's own window. */
+export interface Count {
+  readonly used: number;
+  readonly expires: number;
+  readonly hasSlot: boolean;
+}
+
+/** A slot in the format of 0.1.8. */
 export type Slot = [fingerprint: number, count: number, expires: number];
+
+/** A slot, or a part of a lane's base count, in a bucket of compact counts. */
+export type Entry = [lane: number, fingerprint: number, count: number, expires: number];
+
+/** How keys are assigned to the buckets of compact counts. */
+export interface Layout {
+  readonly salt: number;
+  readonly buckets: number;
+  /** The lane of each prefix. */
+  readonly lanes: Record<string, number>;
+  /** No bucket expires later. */
+  expires: number;
+}
 
 export type Cached = [key: string, text: string];
 
@@ -38,8 +58,9 @@ export type Name = 'sessions' | 'hits' | 'cache';
 
 export const tables = {
   sessions: table<Row<string>>().index('unusedSince'),
-  /** A key's count, or the shared counters or the slots of a bucket. */
-  hits: table<Row<number | number[] | Slot[]>>(),
+  /** A key's count, a bucket of compact counts, or shared counters or slots in the format of 0.1.8. */
+  hits: table<Row<number | Entry[] | number[] | Slot[]>>(),
+  compact: table<Layout>(),
   cache: table<Row<Cached>>().index('timer'),
   budgets: table<Usage>(),
   /** `cache` has the bytes of the cache as `@acme/web` counts them, and `salt` that of the shared counters. */

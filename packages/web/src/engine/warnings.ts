@@ -1,6 +1,6 @@
 /* The warnings of full budgets. Each write to such a budget reports one, which the node then shows for five minutes. */
 import type { Limit } from '@coterie/sdk';
-import { budgetOf } from './budgets.js';
+import { rowBudgetOf } from './budgets.js';
 import type { Context } from './tables.js';
 
 const WARNING_SHARE = 0.8;
@@ -14,7 +14,11 @@ const NEARLY_FULL = {
     what: 'The sessions use over 80 % of their budget.',
     hint: FOR_SESSIONS,
   },
-  hits: { name: 'hits_nearly_full', what: 'The rate limits use over 80 % of their budget.', hint: FOR_HITS },
+  hits: {
+    name: 'hits_nearly_full',
+    what: 'The rate limits use over 80 % of their budget for ordinary counts.',
+    hint: FOR_HITS,
+  },
 } satisfies Record<string, Limit>;
 
 export const SESSIONS_FULL: Limit = {
@@ -36,6 +40,6 @@ export const HITS_FULL: Limit = {
 };
 
 export function warnIfNearlyFull(context: Context, name: keyof typeof NEARLY_FULL): void {
-  if ((context.budgets.get(name)?.bytes ?? 0) >= budgetOf(context, name) * WARNING_SHARE)
+  if ((context.budgets.get(name)?.bytes ?? 0) >= rowBudgetOf(context, name) * WARNING_SHARE)
     context.refusals?.report(NEARLY_FULL[name], 0);
 }
