@@ -182,6 +182,7 @@ for (const kind of ['Redis', 'this release', 'a ring with 0.1.8'] as const)
           await call(index, 'emit', 'after');
           await settle();
           assert.deepEqual([late.notes.at(-1), late.disconnects], ['after', 0]);
+          if (backends[index] === ROOT) assert.deepEqual(programs[index]!.lines(/client disconnected/), []);
           const expected = ['after', 'before', ...(sent ? [sent] : []), 'meanwhile'];
           for (const { notes, disconnects } of clients.slice(0, -1))
             assert.deepEqual([notes.toSorted(), disconnects], [expected, 0]);

@@ -10,7 +10,7 @@ export interface ReplicaOptions {
   readonly peers: readonly string[];
   /** The checkout of Coterie to run, or the URL of a Redis server. */
   readonly backend: string;
-  /** A broadcast that the replica sends as soon as it has started, before its member is ready. */
+  /** A broadcast that the replica sends as soon as it has started, before its member is ready. It then also reads a session. */
   readonly greeting?: string | undefined;
 }
 
@@ -29,6 +29,8 @@ async function connect(): Promise<{ adapter: unknown; ready?: Promise<void>; clo
   const { SessionStore } = (await load('web/session')) as typeof import('coterie/web/session');
   const member = await join({ cluster: 'web', members: peers, node: index, key: false, engines: [web] });
   const sessions = new SessionStore(member);
+  // A replica that listens at once gets requests before its member is ready. They may time out at the first start.
+  if (greeting !== undefined) sessions.get('early').catch(() => undefined);
   const ready = member.ready.then(() => sessions.set(`${index}`, { cookie: {} } as never));
   return { adapter: createAdapter(member), ready, close: () => member.close() };
 }

@@ -155,6 +155,9 @@ export class EngineCustody implements Custody, RingFollower {
     const sameVoters = before?.voters.join() === voters.join();
     if (before?.kind === kind && before.reason === reason && before.unready === unready && sameVoters) return;
     participation.verdict = verdict;
+    // The first writable verdict comes before the state transfer begins, so only its end shows that it was in effect.
+    if (before?.kind === 'writable' && kind !== 'writable' && participation.backlog === undefined)
+      participation.wasWritable = true;
     const matters = participation.custodian?.dormant !== true;
     if (matters && kind === 'waiting' && participation.excluded === undefined)
       guard.log.warn(`accepts no writes: it ${reason}`, { code: 'COTERIE_W_STATE_WAITS' });

@@ -50,6 +50,8 @@ export class Participation {
   speakers: readonly NodeId[] = [];
   /** Whether its replicated state accepts writes. If this is undefined, quorum alone decides. */
   verdict: CustodyVerdict | undefined = undefined;
+  /** Whether the engine has accepted writes on this node before the current verdict. */
+  wasWritable = false;
   /** Undefined if the engine has no epochs. */
   custodian: Custodian | undefined = undefined;
   /** Undefined if the engine has no durable state. */
@@ -61,6 +63,11 @@ export class Participation {
 
   constructor(readonly range: WireRange = { min: 1, max: 1 }) {
     this.wire = range.min;
+  }
+
+  /** Whether it gets its state before it has ever accepted a write on this node, as after each start. */
+  get isStarting(): boolean {
+    return this.backlog !== undefined && this.verdict !== undefined && !this.wasWritable;
   }
 
   /** Why the engine cannot serve programs, or undefined if it can. */

@@ -184,7 +184,9 @@ export class LocalClientRouter implements ClientRouter {
     const client = new LocalClient(handle, connection, this.reserve, ({ pid, uid }, reason) => {
       const cause = reason === SESSIONS_ENDED ? { code: SESSIONS_ENDED_CODE } : undefined;
       const fields = { engine: service.running.identity.name, pid, uid, ...cause };
-      this.ports.log[this.leaving ? 'info' : 'warn'](`client disconnected: ${reason}`, fields);
+      // The clients of an engine that is still starting have only waited for it, so they lose nothing.
+      const isRoutine = this.leaving || service.running.participation.isStarting;
+      this.ports.log[isRoutine ? 'info' : 'warn'](`client disconnected: ${reason}`, fields);
       connection.close(reason);
       this.closed(handle);
       if (client.ending === 'behind') this.refusals.report(UNREAD_EVENTS);
