@@ -12,9 +12,10 @@ const ROWS = /^table\.(\w+)\.rows$/;
 const DATA = /^data\.(\w*bytes|failing_actions)$/;
 const BACKLOG = /^backlog\.([\w-]+)\.(due|oldest_ms)$/;
 const CLOCK = /^clock\.(?:node\.(\d+)|engine)\.(ahead|behind)_ms$/;
+const LACKED = /^table\.\w+\.lacking_members$/;
 
 export function isOfDefinedEngine(name: string): boolean {
-  return [CALL, ROWS, DATA, BACKLOG, CLOCK].some((pattern) => pattern.test(name));
+  return [CALL, ROWS, DATA, BACKLOG, CLOCK, LACKED].some((pattern) => pattern.test(name));
 }
 
 /** The numbers of each command and action. */
