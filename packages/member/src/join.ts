@@ -19,11 +19,13 @@ import { mayRunInTestThread, testThreadWarning } from './test-runner.js';
 import type { ThreadData } from './thread.js';
 
 /**
- * Makes this program a member of a cluster, without a daemon. Resolves when it is on a ring, alone or with others: that
- * ring need not be quorate, so await `member.ready` or ask a client.
+ * Makes this program a member of a cluster, without a daemon. The promise resolves when the member has joined a ring,
+ * either alone or with other members. That ring may not have quorum yet. To wait for quorum, await `member.ready` or
+ * make a call through a client.
  *
  * @example const member = await join({ cluster: 'shop', members: { 1: 'shop-1', 2: 'shop-2', 3: 'shop-3' }, key });
- * @throws CoterieError COTERIE_E_MEMBER_OPTIONS with all problems, COTERIE_E_MEMBER_ENDED
+ * @throws CoterieError COTERIE_E_MEMBER_OPTIONS if the options are invalid. The message lists all problems.
+ * @throws CoterieError COTERIE_E_MEMBER_ENDED if the member ends before it has joined a ring
  */
 export function join(options: JoinOptions | DiscoverOptions): Promise<Member> {
   return joinWith(options, { isTest: false });

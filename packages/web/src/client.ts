@@ -16,7 +16,7 @@ const MISTAKEN = ['prefix', 'ttl', 'exact', 'maxBytes', 'client', 'sendCommand',
 
 export type Client = EngineClient<Web>;
 
-/** A member, the promise that `join` returns, or where the daemon is. */
+/** The node that an adapter uses: a member, the promise that `join` returns, or the address of a daemon. */
 export type Node = DaemonOptions | PromiseLike<DaemonOptions>;
 
 const clients = new WeakMap<Node, Client>();

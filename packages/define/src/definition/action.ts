@@ -1,17 +1,19 @@
 import { token } from '@coterie/contract';
 
-/** The limits of one action. */
+/** The timeout, concurrency limit and retry delays of one action. */
 export interface ActionOptions {
   /**
-   * Milliseconds after which the signal of an attempt aborts. Time that the attempt spends waiting for a process, or
-   * behind another job, does not count. 1 ms to 24 hours. Default 30,000.
+   * The time limit of an attempt, in milliseconds, after which the attempt's signal aborts. Time that the attempt
+   * spends waiting for a process or for another job does not count. The limit must be between 1 ms and 24 hours.
+   * Default: 30,000.
    */
   readonly timeout?: number;
-  /** The maximum number of attempts that run at once in the whole cluster. 1 to 256. Default 16. */
+  /** The maximum number of attempts that run concurrently in the whole cluster, from 1 to 256. Default: 16. */
   readonly concurrency?: number;
   /**
-   * The delay before a failed job is retried, in milliseconds. It begins at `first` (default 1,000), and doubles with
-   * each failure up to `max` (default 600,000, or `first` if that is longer). Each is 1 ms to 30 days.
+   * The delay before a failed job is retried, in milliseconds. The delay starts at `first` and doubles with each
+   * failure until it reaches `max`. Both values must be between 1 ms and 30 days. `first` defaults to 1,000. `max`
+   * defaults to 600,000, or to `first` if `first` is greater.
    */
   readonly backoff?: { readonly first?: number; readonly max?: number };
 }
