@@ -1,5 +1,6 @@
 import type { SettingValues } from '../definition/spec.js';
-import { failed, resolve, type HandlerEnvironment } from './invocation.js';
+import { failed, resolve } from './invocation.js';
+import type { QueryEnvironment } from './remote-environment.js';
 import { MAX_INTERVALS_OF_A_WATCH, ReadSet, cover } from './read-set.js';
 import { STAMP } from '../storage/memory/directory.js';
 import { Prefix, type Keyspace } from '../storage/keyspace.js';
@@ -36,7 +37,10 @@ export class QueryRunner {
   private sortedUnsafeKeys: string[] | undefined;
 
   /** @param environment its `injected` may lack objects. A query that asks for one of them has no outcome. */
-  constructor(version: Version, environment: HandlerEnvironment) {
+  constructor(
+    version: Version,
+    private readonly environment: QueryEnvironment,
+  ) {
     const injected = (): object => this.completed(environment.injected(version), version);
     this.runtime = new Runtime(
       version,
@@ -123,6 +127,7 @@ export class QueryRunner {
   }
 
   private begin(keyspace: Keyspace): Transaction {
+    this.environment.begin?.();
     this.needsNode = false;
     this.snapshot.isHeld = true;
     return (this.runtime.transaction = new Transaction(keyspace, this.catalog, this.now, undefined));

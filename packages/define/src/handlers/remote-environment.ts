@@ -4,11 +4,31 @@ import { describe, type HandlerEnvironment } from './invocation.js';
 import type { Report } from './query-job.js';
 
 const BUG_TYPES = [TypeError, ReferenceError, RangeError];
+/** These limit one run of a query. The ring's thread writes each line, and a loop can send more than it can write. */
+const MAX_LINES = 1000;
+const MAX_CHARS = 1_000_000;
+const DROPPED = `a query has logged more than ${MAX_LINES} lines or ${MAX_CHARS} characters in one run: its further lines are dropped`;
+
+export interface QueryEnvironment extends HandlerEnvironment {
+  /** Called before each run of a query. */
+  begin?(): void;
+}
 
 /** The environment of queries outside the ring's thread. The logger is its only injected object. */
-export function remoteEnvironment(report: (report: Report) => void): HandlerEnvironment {
-  const logger = loggerOf((level, message) => report({ kind: 'log', level, message: String(message) }));
+export function remoteEnvironment(report: (report: Report) => void): QueryEnvironment {
+  let [lines, chars] = [0, 0];
+  const isOverLimit = (): boolean => lines > MAX_LINES || chars > MAX_CHARS;
+  const logger = loggerOf((level, text) => {
+    if (isOverLimit()) return;
+    const message = String(text);
+    lines++;
+    chars += message.length;
+    report(
+      isOverLimit() ? { kind: 'log', level: 'warn', message: DROPPED } : { kind: 'log', level, message },
+    );
+  });
   return {
+    begin: () => void (lines = chars = 0),
     injected: ({ spec }) =>
       Object.fromEntries(
         Object.entries(spec.inject ?? {}).flatMap(([key, token]) =>

@@ -1,6 +1,7 @@
 /** Defines another engine for each query string. Its `import` says what goes wrong meanwhile. */
 import { existsSync, writeFileSync } from 'node:fs';
 import { BroadcastChannel, threadId } from 'node:worker_threads';
+import { Logger } from '@coterie/contract';
 import { defineEngine } from '../../dist/define-engine.js';
 import { table } from '../../dist/definition/table.js';
 
@@ -33,12 +34,16 @@ if (options.has('also')) await import(options.get('also')!);
 
 defineEngine({
   name: options.get('name')!,
+  inject: { log: Logger },
   tables: { rows: table<number>() },
   commands: {},
   queries: {
     thread: () => threadId,
     url: () => import.meta.url,
     loops: spin,
+    logs({ log }, lines: number, chars: number) {
+      for (let count = 0; count < lines; count++) log.info('x'.repeat(chars));
+    },
     blocks: () => block(Infinity),
     hoards: () => allocate(Infinity).length,
     keeps: (_, mebibytes: number) => kept.push(allocate(mebibytes)),

@@ -44,7 +44,7 @@ class Engine {
       code: loadedCode({ name, version: 1, modules: [this.url] }),
       timers: { timer: (expire) => systemTimers.timer(() => guarded(expire)) },
       hold: () => (this.holds++, { ...view, release: () => this.holds-- }),
-      report: (report) => this.errors.push(String(Reflect.get(report, 'error'))),
+      report: (report) => this.errors.push(String(report.kind === 'log' ? report.message : report.error)),
       loadEnded: (jobs) => jobs.forEach((job) => job.done({ outcome: undefined })),
     };
     this.lane = new ThreadLane(owner, pool);
@@ -132,6 +132,22 @@ describe('a pool of two query threads', function () {
       const thread = await good.ask('thread');
       await assert.rejects(bad.ask(query), error);
       assert.deepEqual([await good.ask('thread'), good.errors], [thread, []]);
+    });
+
+  for (const [lines, chars, passed] of [
+    [1000, 1, 1000],
+    [50_000, 1, 1000],
+    [2, 500_000, 2],
+    [20, 500_000, 2],
+  ] as const)
+    it(`passes on ${passed} of ${lines} log lines of length ${chars} from each run of a query`, async () => {
+      const engine = new Engine('talkative');
+      for (let run = 0; run < 2; run++) {
+        await engine.ask('logs', lines, chars);
+        const logged = engine.errors.splice(0);
+        if (passed < lines) assert.match(logged.pop()!.slice(0, 200), /further lines are dropped/);
+        assert.equal(logged.length, passed);
+      }
     });
 
   it("repeats a query that has found the heap full of another engine's objects", async () => {
