@@ -130,7 +130,7 @@ export class ConfdbClient implements AsyncDisposable {
    * Tracks changes of `key`, or of all keys that start with it, until the loop over them ends or this client is closed.
    */
   async track(key: string, options: TrackOptions = {}): Promise<AsyncGenerator<DatabaseChange, void>> {
-    const { prefix, signal } = checkOptions(options, { prefix: 'flag' }, arguments.length > 2);
+    const { prefix, signal } = checkOptions(options, { prefix: 'flag' }, arguments.length > 2, []);
     const connection = await this.channel.connected(signal);
     const clientHandle = ++this.trackers;
     const events = connection.collect<ChangeEvent>(

@@ -172,7 +172,7 @@ export class ConfdbObject {
    * loop has a connection of its own.
    */
   async track(options: ObjectTrackOptions = {}): Promise<AsyncGenerator<ObjectChange, void>> {
-    const { recursive, signal } = checkOptions(options, { recursive: 'flag' });
+    const { recursive, signal } = checkOptions(options, { recursive: 'flag' }, false, []);
     const own = new Connections(this.session.connections);
     try {
       const connection = await own.connect(OBJECTS, signal);

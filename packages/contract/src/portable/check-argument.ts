@@ -18,6 +18,8 @@ const KINDS = {
 } satisfies Record<string, [string, (value: unknown) => boolean]>;
 
 const NEGATIVE_WORDS: readonly unknown[] = ['false', '0', 'no', 'off'];
+/** The lists of known options that a warning has named. Each method warns only once. */
+const warned = new Set<string>();
 
 /**
  * Validates an argument at run time, for callers that use JavaScript without type checks. Returns the argument. If the
@@ -37,6 +39,8 @@ export function checkArgument<T>(name: string, value: T, kind: ArgumentKind): T 
  * are allowed, because programs often pass the same object to several methods.
  * @param isCallback whether the method may be used as a callback of `map` or `forEach`, which pass an index instead of
  * the options
+ * @param others the method's options that are not in `kinds`. If you pass them, any other property causes a process
+ * warning. Otherwise only a name that differs in case from one in `kinds` does.
  * @returns the options, with numeric strings converted to numbers
  * @throws TypeError under the same conditions as {@link checkArgument}
  */
@@ -44,16 +48,30 @@ export function checkOptions<T extends object>(
   options: T,
   kinds: OptionKinds<T> = {},
   isCallback = false,
+  others?: readonly string[],
 ): T {
   if (isCallback && typeof options !== 'object') return {} as T;
   checkArgument('options', options, 'object');
   checkArgument('signal', (options as { signal?: unknown }).signal, 'signal');
+  for (const name in options)
+    if (!(name in kinds) && name !== 'signal' && !others?.includes(name)) warnOfUnknown(name, kinds, others);
   for (const name in kinds) {
     const value = options[name] ?? undefined;
     if (value !== undefined && !Object.is(checkArgument(name, value, kinds[name]!), value))
       options = { ...options, [name]: Number(value) };
   }
   return options;
+}
+
+function warnOfUnknown(name: string, kinds: object, others: readonly string[] | undefined): void {
+  const known = [...Object.keys(kinds), ...(others ?? []), 'signal'];
+  if (!others && !known.some((each) => each.toLowerCase() === name.toLowerCase())) return;
+  const list = known.join(', ');
+  if (warned.has(list)) return;
+  warned.add(list);
+  globalThis.process?.emitWarning?.(
+    `Coterie ignores the unknown option "${name}". The known options include: ${list}.`,
+  );
 }
 
 /**

@@ -75,7 +75,7 @@ export class Table<T> implements AsyncIterable<readonly [string, Entry<T>]>, Asy
 
   /** Returns an entry, or undefined if there is no such key. @throws UnreadableEntry */
   async get(key: string, options: ReadOptions = {}): Promise<Entry<T> | undefined> {
-    const { fresh, signal } = checkOptions(options, { fresh: 'flag' }, arguments.length > 2);
+    const { fresh, signal } = checkOptions(options, { fresh: 'flag' }, arguments.length > 2, []);
     const bytes = this.keyOf(key);
     const call = callOf(signal);
     // An unconfirmed barrier has changed nothing, so it is repeated.
@@ -97,7 +97,11 @@ export class Table<T> implements AsyncIterable<readonly [string, Entry<T>]>, Asy
   set(key: string, value: T, options: WriteOptions & { readonly ifVersion: number }): Promise<number | false>;
   set(key: string, value: T, options?: WriteOptions): Promise<number>;
   async set(key: string, value: T, options: WriteOptions = {}): Promise<number | false> {
-    const request = this.writeOf(key, value, checkOptions(options, CHANGE_OPTIONS));
+    const request = this.writeOf(
+      key,
+      value,
+      checkOptions(options, CHANGE_OPTIONS, false, ['ifVersion', 'ttl']),
+    );
     const { signal } = options;
     try {
       return await this.handle.write(
@@ -121,7 +125,7 @@ export class Table<T> implements AsyncIterable<readonly [string, Entry<T>]>, Asy
       ifVersion = ANY_VERSION,
       soon,
       signal,
-    } = checkOptions(options, CHANGE_OPTIONS, arguments.length > 2);
+    } = checkOptions(options, CHANGE_OPTIONS, arguments.length > 2, ['ifVersion']);
     const request = { ifVersion, flags: soon ? WriteFlag.soon : 0, key: this.keyOf(key) };
     return await this.handle.write(({ connection, id }) => {
       const message = { ...request, table: id };
@@ -181,7 +185,7 @@ export class Table<T> implements AsyncIterable<readonly [string, Entry<T>]>, Asy
   watch(options?: WatchOptions & { readonly notices?: false }): AsyncGenerator<Change<T>, void>;
   watch(options: WatchOptions & { readonly notices: true }): AsyncGenerator<Change<T> | Notice, void>;
   watch(options: WatchOptions = {}): AsyncGenerator<Change<T> | Notice, void> {
-    bytesFrom('prefix', checkOptions(options, { notices: 'flag' }).prefix ?? '');
+    bytesFrom('prefix', checkOptions(options, { notices: 'flag' }, false, ['prefix']).prefix ?? '');
     const connections = new Connections(this.connections);
     return connections.loop(new Watch(this.handle.terms, this.decoder, options).changes(connections));
   }

@@ -74,7 +74,7 @@ export class CpgClient implements AsyncDisposable {
    */
   async join(name: string | Uint8Array, options: JoinOptions = {}): Promise<Group> {
     const key = encodeName(name);
-    options = checkOptions(options, JOIN_OPTIONS, arguments.length > 2);
+    options = checkOptions(options, JOIN_OPTIONS, arguments.length > 2, ['pid']);
     const { signal } = options;
     const connection = await this.connections.connect(CPG, signal);
     const group = new Group(connection, key, options);

@@ -158,7 +158,7 @@ export class LocksClient implements AsyncDisposable {
   async acquire(name: string, options: LockOptions): Promise<Lock | undefined>;
   async acquire(name: string, options: LockOptions = {}): Promise<Lock | undefined> {
     checkName(name);
-    options = checkOptions(options, LOCK_OPTIONS, arguments.length > 2);
+    options = checkOptions(options, LOCK_OPTIONS, arguments.length > 2, []);
     // A program whose lock was stolen before it knew asks again. Two that steal from each other must not do so forever.
     for (let terms = options; ; terms = { ...options, steal: false }) {
       const lock = await this.claim(name, terms);
