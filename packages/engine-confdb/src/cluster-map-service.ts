@@ -1,5 +1,6 @@
 import { type ClusterMap, CsError, Database, type DatabaseValue, inject } from '@coterie/sdk';
 import { ServiceError } from '@coterie/sdk/client';
+import { checkArgument } from '@coterie/sdk/portable';
 import { explainKey, written } from './answers.js';
 import type { Change } from './change.js';
 import { CLUSTER, Replicated, type ReplicatedMap } from './replicated-map.js';
@@ -38,8 +39,10 @@ export class ClusterMapService implements ClusterMap {
    */
   private async submit(change: Change, no?: CsError): Promise<boolean> {
     checked(change.key);
-    if ('value' in change) checkRange(change.key, change.value);
-    if ('expected' in change) checkRange(change.key, change.expected);
+    if (change.kind === 'set') checkRange(change.key, change.value);
+    if (change.kind === 'exchange')
+      for (const each of [change.value, change.expected])
+        if (each !== undefined) checkRange(change.key, each);
     // Submit the change in a later microtask, because the caller may be a delivery handler.
     await Promise.resolve();
     const error = await new Promise<CsError>((resolve) => this.map.submit(change, resolve));
@@ -52,7 +55,7 @@ export class ClusterMapService implements ClusterMap {
 }
 
 function checked(key: string): string {
-  if (key.startsWith(CLUSTER)) return key;
+  if (checkArgument('key', key, 'string').startsWith(CLUSTER)) return key;
   throw new ServiceError(
     'COTERIE_E_CLIENT_REQUEST',
     CsError.INVALID_PARAM,
@@ -61,8 +64,7 @@ function checked(key: string): string {
 }
 
 /** Throws if the value has no type, or if it is a number that would overflow its type when it is encoded. */
-function checkRange(key: string, given: DatabaseValue | undefined): void {
-  if (given === undefined) return;
+function checkRange(key: string, given: DatabaseValue): void {
   if (codecOf(given?.type)?.check?.(given.value as number | bigint) === undefined)
     return void written(given, `the value of ${key}`);
   throw new ServiceError(

@@ -10,6 +10,7 @@ import {
   Timers,
 } from '@coterie/sdk';
 import { LocalLink, ServiceError, bytesFrom, isBusy, soonOn, type Soon } from '@coterie/sdk/client';
+import { checkArgument } from '@coterie/sdk/portable';
 import {
   ClientEvent,
   ClientRequest,
@@ -43,7 +44,7 @@ export class GroupsService {
   }
 
   forOwner(owner: Owner): ProcessGroups {
-    return { join: (group, listener) => this.join(owner, group, boundTo(owner, listener)) };
+    return { join: async (group, listener) => this.join(owner, group, boundTo(owner, listener)) };
   }
 
   private async join(owner: Owner, group: string, listener: GroupListener): Promise<ProcessGroupMember> {
@@ -75,6 +76,9 @@ export class GroupsService {
 }
 
 function boundTo(owner: Owner, listener: GroupListener): GroupListener {
+  checkArgument('listener', listener, 'object');
+  for (const name of ['message', 'members', 'ended'] as const)
+    if (listener[name]) checkArgument(name, listener[name], 'function');
   const where = 'a listener of a group';
   return {
     message: owner.bind(where, (data, from) => listener.message?.(data, from)),

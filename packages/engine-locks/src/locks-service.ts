@@ -11,7 +11,7 @@ import {
 } from '@coterie/sdk';
 import { isBusy, LocalLink, ServiceError, type Soon, soonOn } from '@coterie/sdk/client';
 import { checkName } from './client/check-name.js';
-import { onAbort } from '@coterie/sdk/portable';
+import { checkArgument, checkOptions, onAbort } from '@coterie/sdk/portable';
 import './errors.js';
 import {
   Claim,
@@ -68,9 +68,16 @@ export class LocksService {
     ending: AbortSignal,
     name: string,
     work: (lock: HeldLock) => T | Promise<T>,
-    { mode = 'exclusive', signal }: Parameters<Locks['request']>[2] = {},
+    options: Parameters<Locks['request']>[2] = {},
   ): Promise<T> {
     checkName(name);
+    checkArgument('work', work, 'function');
+    const { mode = 'exclusive', signal } = checkOptions(
+      options,
+      { mode: ['exclusive', 'shared'] },
+      false,
+      [],
+    );
     signal?.throwIfAborted();
     const held = new AbortController();
     const lost = owner.bind('the signal of a lock', (why: string, options?: ErrorOptions) =>

@@ -1,4 +1,5 @@
 import { inject, type NodeId, type VoteCount, type Votes as VotesPort } from '@coterie/sdk';
+import { wrongArgument } from '@coterie/sdk/portable';
 import { NodeFlag } from './nodes.js';
 import { Primary, type PrimaryComponent } from './primary.js';
 import type { Votes } from './votes.js';
@@ -12,6 +13,8 @@ export class CountedVotes implements VotesPort {
   }
 
   quorateWithout(nodes: readonly NodeId[]): boolean {
+    if (!nodes?.every?.(Number.isInteger))
+      throw wrongArgument('nodes', 'an array of node ids as numbers', nodes);
     return this.primary.quorateWithout?.(nodes) ?? true;
   }
 

@@ -57,6 +57,36 @@ describe('An engine that injects the reference engines', () => {
     );
   });
 
+  it('learns whether quorum survives the loss of nodes', () => {
+    const losses = [[], [2], [2, 3]].map((nodes) => on(1).votes.quorateWithout!(nodes));
+    assert.deepEqual(losses, [true, true, false]);
+  });
+
+  describe('with a wrong argument', () => {
+    const wrong = (argument: unknown): never => argument as never;
+    const work = (): void => undefined;
+    const mistakes: [call: (builder: Builder) => unknown, message: RegExp][] = [
+      [({ votes }) => votes.quorateWithout!(wrong(['2', '3'])), /^nodes: expected an array of node ids/],
+      [({ votes }) => votes.quorateWithout!(wrong('2,3')), /^nodes: expected an array of node ids/],
+      [({ votes }) => votes.quorateWithout!([NaN]), /^nodes: expected an array of node ids/],
+      [({ votes }) => votes.quorateWithout!(wrong(Promise.resolve([2]))), /"await" missing/],
+      [({ map }) => map.get(wrong(17)), /^key: expected a string/],
+      [({ map }) => map.delete(wrong(undefined)), /^key: expected a string/],
+      [({ map }) => map.set('cluster.a', wrong(undefined)), /^the value of cluster.a: expected a value with/],
+      [({ map }) => map.set('cluster.a', wrong('on')), /^the value of cluster.a: expected a value with/],
+      [({ groups }) => groups.join('news', wrong(undefined)), /^listener: expected an object/],
+      [({ groups }) => groups.join('news', wrong(work)), /^listener: expected an object/],
+      [({ groups }) => groups.join('news', { message: wrong('a') }), /^message: expected a function/],
+      [({ locks }) => locks.request('a', wrong(undefined)), /^work: expected a function/],
+      [({ locks }) => locks.request('a', work, wrong('shared')), /^options: expected an object/],
+      [({ locks }) => locks.request('a', work, { mode: wrong('read') }), /^mode: expected one of/],
+      [({ locks }) => locks.request('a', work, { signal: wrong(100) }), /^signal: expected an AbortSignal/],
+    ];
+    for (const [call, message] of mistakes)
+      it(`gets an error that names the argument: ${String(call).replace(/.*=> /, '')}`, () =>
+        assert.rejects(outcome((async () => call(on(1)))()), { code: 'COTERIE_E_ARGUMENT', message }));
+  });
+
   describe('confdb', () => {
     const KEY = 'cluster.mode';
 
@@ -72,6 +102,9 @@ describe('An engine that injects the reference engines', () => {
         [true, false],
       );
     });
+
+    it('names the allowed characters if a key has a space', () =>
+      assert.rejects(outcome(on(1).map.set('cluster.a b', value.u32(1))), /characters of A-Z a-z 0-9/));
 
     it('refuses a change without quorum, a key of one node, and a number outside its type', async () => {
       await assert.rejects(on(1).map.set('totem.token', value.u32(1)), { csError: CsError.INVALID_PARAM });
