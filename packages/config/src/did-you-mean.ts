@@ -2,6 +2,12 @@ import { distance } from 'fastest-levenshtein';
 
 /** ` Did you mean "token"?` if one of the names is similar enough, otherwise an empty text. */
 export function didYouMean(name: string, known: Iterable<string>): string {
+  const meant = closestName(name, known);
+  return meant === undefined ? '' : ` Did you mean "${meant}"?`;
+}
+
+/** Returns the most similar of the known names, or undefined if none is similar enough. */
+export function closestName(name: string, known: Iterable<string>): string | undefined {
   let best: string | undefined;
   let least = Math.min(3, Math.ceil(name.length / 3)) + 1;
   for (const candidate of known) {
@@ -11,5 +17,5 @@ export function didYouMean(name: string, known: Iterable<string>): string {
       best = candidate;
     }
   }
-  return best === undefined ? '' : ` Did you mean "${best}"?`;
+  return best;
 }

@@ -72,7 +72,13 @@ function check(root: Section, input: LoadInput, problems: Problems): MutableConf
   const ofPlugins = new Map(
     [...input.pluginSchemas].filter(([name, schema]) => !isShared(name) || hasSecrets(schema)),
   );
-  const { resolved, visible, hidden } = resolveSettings(root, ofPlugins, input, problems);
+  const { resolved, visible, hidden } = resolveSettings(
+    root,
+    ofPlugins,
+    [...schemas.keys()],
+    input,
+    problems,
+  );
   const hiddenByLine = new Map(hidden.map((setting) => [setting.line, setting]));
   for (const [name, schema] of schemas)
     sections.set(

@@ -56,6 +56,20 @@ describe('Settings of plugins', () => {
         assert.deepEqual(configuration.secrets.keysOf('pg'), Object.keys(configuration.section('pg')));
       });
 
+    it('are hidden in a section whose name is a misspelling of theirs, unlike its other keys', () => {
+      const text = `${totem}${threeNodes}pgg {\npassword: hunter2\nport: 1\n}\nother {\npassword: public\n}\n`;
+      const configuration = load(text, input()).configuration!;
+      assert.doesNotMatch(inspect(configuration, { depth: null, maxArrayLength: null }), /hunter2/);
+      const values = ['pgg.port', 'other.password'].map((key) => configuration.keys.get(key)?.value);
+      assert.deepEqual(values, ['1', 'public']);
+      assert.deepEqual(configuration.section('pg'), {});
+    });
+
+    it('are not read from a file for a misspelt section', () => {
+      const { configuration } = load(`${totem}${threeNodes}pgg {\npassword_file: ./absent\n}\n`, input());
+      assert.equal(configuration?.keys.get('pgg.password_file')?.value, './absent');
+    });
+
     for (const lines of [
       'password: hunter',
       'password = hunter2',

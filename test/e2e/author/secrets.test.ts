@@ -116,6 +116,14 @@ describe('A secret setting of a daemon', function () {
     }
   });
 
+  it('is not changed by "db set", which warns about that only for the section of a plugin', async () => {
+    assert.match(await coterie('db', 'set', 'vault.password', 'other'), /does not change a setting of vault/);
+    assert.equal(await coterie('db', 'get', 'vault.password'), 'other\n');
+    await coterie('db', 'delete', 'vault.password');
+    for (const key of ['notes.colour', 'cluster.vault.colour', 'quorum.cancel_wait_for_all'])
+      assert.doesNotMatch(await coterie('db', 'set', key, '1', '--type', 'u8'), /does not change/);
+  });
+
   it('is not in the output of config apply, doctor or report', async () => {
     writeFileSync(file('new.conf'), conf.text.replace('hunter1', 'hunter6'));
     assertRedacted(await coterie('config', 'apply', file('new.conf'), '--dry-run'), /\+password: \(hidden\)/);

@@ -1,5 +1,6 @@
 import type { LoadInput, SectionSchema } from '../configuration.js';
 import type { Entry, Section } from '../corosync-conf.js';
+import { closestName } from '../did-you-mean.js';
 import type { Problems } from '../problems.js';
 import { shown } from '../text.js';
 import { assignedName, parseEnvironment, type Doubt } from './environment-file.js';
@@ -41,10 +42,14 @@ export interface ResolvedSettings {
   readonly hidden: readonly HiddenSetting[];
 }
 
-/** Finds the secrets in the sections that have these schemas, and reads the files and variables that they refer to. */
+/**
+ * Finds the secrets in the sections that have these schemas, and reads the files and variables that they refer to.
+ * @param known the names of all sections. A misspelt section has the secrets of the closest one, but no references.
+ */
 export function resolveSettings(
   root: Section,
   schemas: ReadonlyMap<string, SectionSchema>,
+  known: readonly string[],
   input: LoadInput,
   problems: Problems,
 ): ResolvedSettings {
@@ -56,7 +61,7 @@ export function resolveSettings(
     const cursorAt = (name: string): SchemaCursor | undefined => {
       if (path.length > 0) return cursor?.child(name);
       const [first = '', ...rest] = name.split('.');
-      const schema = schemas.get(first);
+      const schema = schemas.get(known.includes(first) ? first : (closestName(first, known) ?? first));
       return schema && rest.reduce((outer, key) => outer.child(key), new SchemaCursor(schema));
     };
     for (const item of section.items) {
@@ -67,7 +72,7 @@ export function resolveSettings(
         visible.items.push(withoutSecrets!);
         continue;
       }
-      const target = cursor && targetOf(item.key, cursor);
+      const target = cursor && schemas.has(path[0]!.split('.')[0]!) ? targetOf(item.key, cursor) : undefined;
       const key = target ?? item.key;
       const { isSecret = false, hasVariables = false } = cursorAt(key) ?? {};
       const name = [...path, key].join('.');

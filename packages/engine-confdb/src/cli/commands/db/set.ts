@@ -45,6 +45,13 @@ export default class DbSet extends DatabaseCommand {
         throw new CoterieError('COTERIE_E_DB_CHANGED', `${key} ${reason}: it was not changed`);
       }
     }
+    const [section] = key.slice(0, 200).split('.');
+    const owners = [`runtime.plugins.${section}.section`, `runtime.services.${section}.service_id`];
+    // As in corosync, the quorum engine follows its keys.
+    if (section !== 'quorum' && (await Promise.all(owners.map((each) => database.get(each)))).some(Boolean))
+      process.stderr.write(
+        `warning: this key does not change a setting of ${section}, and every client can read its value. To change a setting, edit corosync.conf and run "coterie config apply".\n`,
+      );
     return { key, ...plainValue(value) };
   }
 }
