@@ -2,6 +2,7 @@ import { CoterieError, type ErrorCode } from '@coterie/sdk';
 import { useReservedConnections } from '@coterie/sdk/client';
 import { printableJson } from '@coterie/sdk/portable';
 import { Args, Flags, Command as OclifCommand, ux } from '@oclif/core';
+import type { Input, ParserOutput } from '@oclif/core/interfaces';
 import { runDirOf, type OnSkipped } from './daemon.js';
 import { whenHung } from './hang.js';
 import { outputWritten } from './output.js';
@@ -13,7 +14,9 @@ export const NOT_QUORATE = 2;
 
 const MAX_U32 = 0xffff_ffff;
 
-/** A node id or a number of votes. oclif's own integers report a wrong value with a stack trace. */
+type Values = Record<string, unknown>;
+
+/** A node id or a number of votes. */
 export const numberArg = Args.custom<number>({
   parse: async (text) => {
     const number = /^\d{1,10}$/.test(text) ? Number(text) : 0;
@@ -38,6 +41,17 @@ export abstract class Command extends OclifCommand {
       process.exit(1);
     });
     return runDir;
+  }
+
+  /** oclif's parsers of arguments, such as `Args.integer`, throw a plain `Error`, which would count as a defect. */
+  protected override parse<F extends Values, B extends Values, A extends Values>(
+    options?: Input<F, B, A>,
+    argv?: string[],
+  ): Promise<ParserOutput<F, B, A>> {
+    return super.parse(options, argv).catch((error: Error) => {
+      const isUsage = error?.constructor === Error && errorCode(error) === undefined;
+      throw isUsage ? new CoterieError('COTERIE_E_USAGE', error.message, { cause: error }) : error;
+    });
   }
 
   /** JSON leaves some characters as they are that can control a terminal. */

@@ -46,6 +46,8 @@ describe('an engine of defineEngine', () => {
       client.echo(() => 1),
       { ...invalid, message: 'ledger.echo: a function is not plain data' },
     );
+    await assert.rejects(client.echo({ id: Promise.resolve(1) }), /field id: is an "await" missing\?/);
+    await assert.rejects(client.withOptions({ idempotencyKey: 17 as never }).echo(1), /must be a string of/);
     await assert.rejects(client.echo('x'.repeat(1_000_001)), invalid);
     const value = new Map<unknown, unknown>([
       [1n, new Set([new Date(5), Buffer.from('b'), 'x'.repeat(900_000)])],

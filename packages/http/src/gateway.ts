@@ -314,7 +314,10 @@ export class Gateway {
   private open(name: string): Promise<Served> {
     const address = this.addresses.get(name);
     if (address === undefined)
-      throw new Refusal(404, `this node serves ${[...this.addresses.keys()].join(', ')}`);
+      throw new Refusal(
+        404,
+        `unknown engine. The configured engines are: ${[...this.addresses.keys()].join(', ')}`,
+      );
     if (this.closing !== undefined) throw stopping();
     if (!this.served.has(name)) {
       const opened = ServedEngine.open(address, this.daemon).then((engine) => ({

@@ -25,6 +25,11 @@ const plugins: Record<string, Record<string, string>> = {
     'doctor.js': "export const check = () => { throw new Error('out of order'); };",
   },
   sound: {
+    'commands/repeat.js': `import { Args, Command } from '${KIT}';
+      export default class extends Command {
+        static args = { times: Args.integer(), word: Args.string({ parse: async (word) => word.missing() }) };
+        async run() { throw new Error('a defect after ' + (await this.parse()).args.times); }
+      }`,
     'commands/greet/world.js': command("this.log('hello');"),
     'doctor.js': `import { writeFileSync } from 'node:fs';
       writeFileSync('checked', '');
@@ -77,6 +82,13 @@ describe('The commands and doctor checks of plugins', function () {
   it('run beside broken ones, without a word about these', async () => {
     assert.deepEqual(await run('greet', 'world'), { code: 0, out: 'hello\n', err: '' });
     assert.deepEqual(await run('fine'), { code: 7, out: '', err: '' });
+  });
+
+  it('report a wrong argument as a usage error, and only a defect with its stack', async () => {
+    const err = 'COTERIE_E_USAGE: Expected an integer but received: x\n';
+    assert.deepEqual(await run('repeat', 'x'), { code: 1, out: '', err });
+    assert.match((await run('repeat', '2')).err, /^Error: a defect after 2\n +at /);
+    assert.match((await run('repeat', '2', 'word')).err, /^TypeError: .*\n +at /);
   });
 
   it('are suggested for a mistyped command', async () => {

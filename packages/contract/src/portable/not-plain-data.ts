@@ -10,6 +10,7 @@ export function notPlainData(value: object | symbol, whole?: unknown): string {
   // Leading positions are mostly those of a call's envelope, which its author does not know.
   const path = pathTo(value, whole, new Set())?.replace(/^(\[\d+\])*\.?/, '');
   const field = path ? `, in the field ${oneLine(path.slice(0, MAX_PATH_CHARS))}` : '';
+  if (value instanceof Promise) return `a promise is not plain data${field}: is an "await" missing?`;
   const isConvertible = whole !== undefined && typeof value === 'object';
   const remedy = isConvertible
     ? ': convert it to a string, a number or a plain object'

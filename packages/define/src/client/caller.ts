@@ -248,7 +248,7 @@ export class Caller {
     if (key === undefined || this.queryNames.has(name)) return call;
     // `migrate` is idempotent by itself, and nodes recognise it only without a key.
     if (call === MIGRATE_LINE && this.engine.tables !== undefined) return call;
-    if (!isIdempotencyKey(key)) throw new TypeError('an idempotency key has 1 to 255 characters');
+    if (!isIdempotencyKey(key)) throw new TypeError('idempotencyKey must be a string of 1 to 255 characters');
     return encodeKeyedCommand({ call, key, expires });
   }
 

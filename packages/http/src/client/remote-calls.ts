@@ -183,7 +183,7 @@ function requestOf(
 ): Pick<Call, 'body' | 'ownKey'> {
   const { auth, idempotencyKey: key, idempotencyExpires: expires } = options;
   if (key !== undefined && !(typeof key === 'string' && key.length > 0 && key.length <= 255))
-    throw invalid(`${name}: an idempotency key has 1 to 255 characters`);
+    throw invalid(`${name}: idempotencyKey must be a string of 1 to 255 characters`);
   const inBody = key !== undefined && !/^[ -~]+$/.test(key);
   const envelope = { args, ...(auth && { auth }), ...(inBody && { idempotencyKey: key }) };
   const body = serialised(name, auth !== undefined || inBody ? envelope : args);

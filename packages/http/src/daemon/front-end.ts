@@ -71,6 +71,7 @@ export class HttpFrontEnd implements FrontEnd {
     const missing = engines.filter(({ service }) => Number.isNaN(service)).map(({ name }) => name);
     if (missing.length > 0)
       this.log.warn(`COTERIE_W_HTTP_START: the daemon runs no engine ${missing.join(', ')}`);
+    const served = names.filter((name) => !missing.includes(name)).join(', ') || 'no engine';
     const workerData: ServerData = {
       section,
       engines: engines.map((engine) => (missing.includes(engine.name) ? { name: engine.name } : engine)),
@@ -82,7 +83,7 @@ export class HttpFrontEnd implements FrontEnd {
     }));
     thread.on('error', ({ message }: Error) => this.thread === thread && this.failed(message));
     thread.on('message', (note: ServerNote) => {
-      if (note.kind === 'listening') this.listening(section);
+      if (note.kind === 'listening') this.listening(section, served);
       else if (note.kind === 'warning') this.log.warn(note.text);
       else if (note.kind === 'refused') this.refusals?.report(note.limit, note.count);
       else if ('problem' in note && this.thread === thread)
@@ -90,7 +91,7 @@ export class HttpFrontEnd implements FrontEnd {
     });
   }
 
-  private listening({ listen, engines, tls_cert_file: certificate }: Section): void {
+  private listening({ listen, tls_cert_file: certificate }: Section, engines: string): void {
     this.setFault(undefined);
     this.log.info(`serves ${engines} at ${certificate === undefined ? 'http' : 'https'}://${listen}/`);
     if (certificate === undefined && !/^(127\.|\[::1\]|localhost:)/.test(listen))
