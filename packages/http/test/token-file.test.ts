@@ -41,16 +41,15 @@ describe('A token file', () => {
     return said;
   }
 
-  for (const line of ['T, kv.set', 'T,kv.set,kv.size', 'T,operator=ada', '"T" kv.set', "'T'"])
+  for (const line of ['T, kv.set', 'T,kv.set,kv.size', 'T,operator=ada', 'T,Z9', '"T" kv.set', "'T'"])
     it(`warns that the token in the line ${line} includes a comma or quotes`, () => {
       assert.deepEqual(warningsAbout(line.replace('T', TOKEN)), [
         'COTERIE_W_HTTP_CREDENTIALS: token_file: line 2: a token extends to the first blank, so this one includes a comma or quotes',
       ]);
     });
 
-  it('does not warn about other commas and quotes', () => {
-    for (const line of [`${TOKEN},Z9 kv.set, kv.size,`, `"${TOKEN}`])
-      assert.deepEqual(warningsAbout(line), []);
+  it('does not warn about commas after the token, or a single quote', () => {
+    for (const line of [`${TOKEN} kv.set, kv.size,`, `"${TOKEN}`]) assert.deepEqual(warningsAbout(line), []);
   });
 
   it('skips and reports a line that has commas in place of names', () => {

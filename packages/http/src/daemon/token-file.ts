@@ -3,7 +3,7 @@ import { faultOf, type TokenEntry } from '../access/tokens.js';
 const OPERATOR = 'operator=';
 const COMMA_BEFORE_GRANT = /,(?=[a-z][a-z0-9-]+\.|$)/;
 /** A token may contain any of these characters, so such a token is valid, but it is probably not what its owner has. */
-const DOUBTFUL_TOKEN = /,$|,operator=|,[a-z][a-z0-9-]+\.\w|^(["']).*\1$/;
+const DOUBTFUL_TOKEN = /,|^(["']).*\1$/;
 
 /**
  * Reads lines of the form `TOKEN [operator=WHO] [NAME...] [# comment]`. Blanks or commas separate the names.
