@@ -360,7 +360,12 @@ describe('The clients, called from JavaScript', function () {
     ['describeEngine', 'engine', NO_ENGINE, (x) => describeEngine(x, c.member)],
     ...(['client', 'remote'] as const).flatMap((kind): typeof refused => [
       [`${kind}.call`, /no such command|not plain data/, NO_TEXT, (x) => c[kind].call(x)],
-      [`${kind}.call`, /echo: .*Promise is not plain data/, [PROMISE], (x) => c[kind].call('echo', x)],
+      [
+        `${kind}.call`,
+        /echo: .*promise is not plain data: is an "await" missing/,
+        [PROMISE],
+        (x) => c[kind].call('echo', x),
+      ],
       [`${kind}.withOptions`, 'options', NO_OPTIONS, (x) => c[kind].withOptions(x)],
       [
         `${kind}.withOptions`,
@@ -376,7 +381,7 @@ describe('The clients, called from JavaScript', function () {
       ],
       [
         `${kind}.withOptions`,
-        /an idempotency key has 1 to 255 characters/,
+        /idempotencyKey must be a string of 1 to 255 characters/,
         NO_TEXT.slice(1),
         (idempotencyKey) => c[kind].withOptions({ idempotencyKey }).echo(1),
       ],

@@ -16,7 +16,7 @@ import {
 import { KEY, PATIENCE } from '@coterie/test-support/members/member-program';
 import { text } from '@coterie/test-support/sources';
 import { describeFrameworks } from './frameworks.js';
-import { releaseTarball } from './release-tarball.js';
+import { releaseTarball } from '@coterie/test-support/projects/release-tarball';
 
 const PAGE = 'docs/building/frameworks.md';
 

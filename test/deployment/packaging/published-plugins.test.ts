@@ -7,7 +7,7 @@ import { minimalConf } from '@coterie/test-support/cluster/corosync-conf';
 import { MemberProgram } from '@coterie/test-support/members/member-program';
 import { LocalRegistry } from '@coterie/test-support/projects/registry';
 import { changeJson, Publisher } from './published-plugins.js';
-import { releaseTarball } from './release-tarball.js';
+import { releaseTarball } from '@coterie/test-support/projects/release-tarball';
 
 const COTERIE = `node ${join(ROOT, 'packages/cli/bin/coterie.js')}`;
 const REPLACE = { '@coterie/engine-quorum': '@acme/quorum' };

@@ -8,7 +8,7 @@ import { freeUdpPort, rotate } from '@coterie/test-support';
 import { files, text } from '@coterie/test-support/sources';
 import { documentedImports } from './documented-imports.js';
 import { packHello } from './hello-plugin.js';
-import { releaseTarball } from './release-tarball.js';
+import { releaseTarball } from '@coterie/test-support/projects/release-tarball';
 import { User } from './user.js';
 
 const ENGINE = `import { defineEngine, table } from 'coterie';

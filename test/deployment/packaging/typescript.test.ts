@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { oneIn, oneOf, ROOT } from '@coterie/test-support';
 import { ManualProject, projectFiles } from '@coterie/test-support/manual/manual-project';
 import { lintPackage } from './package-lint.js';
-import { releaseTarball } from './release-tarball.js';
+import { releaseTarball } from '@coterie/test-support/projects/release-tarball';
 
 const EXPORTS = `import { defineEngine, event, identity, join, remote, table, use } from 'coterie';
 export const tables = { rows: table<{ id: string }>({ indexes: ['id'] }), any: table<number>() };

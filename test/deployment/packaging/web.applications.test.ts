@@ -7,7 +7,7 @@ import { KEY } from '@coterie/test-support/members/member-program';
 import { RunningProgram } from '@coterie/test-support/members/running-program';
 import { LocalRegistry } from '@coterie/test-support/projects/registry';
 import { io as connect, type Socket } from 'socket.io-client';
-import { releaseTarball } from './release-tarball.js';
+import { releaseTarball } from '@coterie/test-support/projects/release-tarball';
 import { CHAT, FASTIFY, NEST } from './web.applications.js';
 
 const PACKAGES = [

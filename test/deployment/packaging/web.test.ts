@@ -16,7 +16,7 @@ import { minimalConf } from '@coterie/test-support/cluster/corosync-conf';
 import { listingsOf } from '@coterie/test-support/manual/manual';
 import { KEY } from '@coterie/test-support/members/member-program';
 import { LocalRegistry } from '@coterie/test-support/projects/registry';
-import { releaseTarball } from './release-tarball.js';
+import { releaseTarball } from '@coterie/test-support/projects/release-tarball';
 
 const [install, program, addPlugin] = listingsOf('docs/reference/web.md').map(({ code }) => code);
 

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { ROOT, temporaryFolder, until } from '@coterie/test-support';
 import { type Typed, Walkthrough } from '@coterie/test-support/manual/walkthrough';
 import { LocalRegistry } from '@coterie/test-support/projects/registry';
-import { releaseTarball } from '../../deployment/packaging/release-tarball.js';
+import { releaseTarball } from '@coterie/test-support/projects/release-tarball';
 import { Release } from '../release.js';
 
 describe('The guide "Write an engine for operators"', function () {

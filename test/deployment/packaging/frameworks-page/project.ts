@@ -7,7 +7,7 @@ import { temporaryFolder, until } from '@coterie/test-support';
 import { endingWithParent } from '@coterie/test-support/launch';
 import { MemberProgram } from '@coterie/test-support/members/member-program';
 import { text } from '@coterie/test-support/sources';
-import { releaseTarball } from '../release-tarball.js';
+import { releaseTarball } from '@coterie/test-support/projects/release-tarball';
 
 const PAGE = 'docs/building/frameworks.md';
 const COMMAND_TIMEOUT_MS = 600_000;

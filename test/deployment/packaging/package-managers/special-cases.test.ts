@@ -6,7 +6,7 @@ import { minimalConf } from '@coterie/test-support/cluster/corosync-conf';
 import { commitOf, releasedProject } from '@coterie/test-support/projects/released';
 import { releases } from '@coterie/test-support/projects/releases';
 import { COTERIE, MANAGERS, pluginCode, pluginsOf } from '../plugin-registry.js';
-import { releaseTarball } from '../release-tarball.js';
+import { releaseTarball } from '@coterie/test-support/projects/release-tarball';
 import { setUp } from './setup.js';
 
 describe('Plugins with install scripts, in workspaces and across an upgrade:', function () {

@@ -1,6 +1,6 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { builtBy } from '@coterie/test-support/projects/checkout';
+import { builtBy } from './checkout.js';
 
 /** The path of the tarball that a release of this clone would have. */
 export function releaseTarball(): string {
