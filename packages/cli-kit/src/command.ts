@@ -25,13 +25,16 @@ export const numberArg = Args.custom<number>({
   },
 });
 
-/** An oclif command that prints an error under `--json` as `{ error: { code, message } }`. */
+/**
+ * The base class for commands. It extends oclif's `Command`, and with `--json` prints an error as
+ * `{ error: { code, message } }`.
+ */
 export abstract class Command extends OclifCommand {
   readonly #ended = new AbortController();
 
   /**
-   * Ends this process with COTERIE_E_CLIENT_TIMEOUT if the daemon stops responding. Use it in read-only commands.
-   * Returns `runDir`.
+   * Makes this process exit with the error COTERIE_E_CLIENT_TIMEOUT if the daemon stops responding. Use this method in
+   * read-only commands. Returns `runDir` unchanged.
    */
   protected exitIfHung(runDir: string): string {
     void whenHung(runDir, this.#ended.signal).then(async (error) => {
@@ -54,7 +57,7 @@ export abstract class Command extends OclifCommand {
     });
   }
 
-  /** JSON leaves some characters as they are that can control a terminal. */
+  /** Prints a value as JSON. It also escapes terminal control characters that `JSON.stringify` leaves unescaped. */
   protected override logJson(json: unknown): void {
     const lines = (JSON.stringify(json, undefined, 2) ?? '').split('\n');
     ux.stdout(lines.map(printableJson).join('\n'));
@@ -72,7 +75,7 @@ export abstract class Command extends OclifCommand {
   }
 }
 
-/** A command that talks to a daemon of this machine. */
+/** The base class for commands that connect to a daemon on this machine. It adds the flags `--run-dir` and `--node`. */
 export abstract class DaemonCommand extends Command {
   static override baseFlags = {
     'run-dir': Flags.string({
@@ -90,8 +93,9 @@ export abstract class DaemonCommand extends Command {
   };
 
   /**
-   * A read-only command may pick one of several clusters that run on this machine. Any other command refuses to guess.
-   * It may also use the connections that a full daemon reserves for administrators.
+   * Set this property to true if the command changes nothing. If several clusters run on this machine, a read-only
+   * command may choose one of them, whereas any other command refuses to guess. A read-only command may also use the
+   * connections that a daemon reserves for administrators when it has reached its connection limit.
    */
   protected readOnly = false;
 
@@ -120,7 +124,12 @@ function reportSkipped(nodes: readonly number[], instead: number): void {
   process.stderr.write(`${paint.quiet(`${stopped} not running: using node ${instead} instead`)}\n`);
 }
 
-/** @throws CoterieError COTERIE_E_USAGE if the text is too long for a message to the daemon */
+/**
+ * Checks that a text fits into a message to the daemon.
+ * @param what the name of the text, for the error message
+ * @param bytes the maximum length in bytes of UTF-8
+ * @throws CoterieError COTERIE_E_USAGE if the text is too long
+ */
 export function checkLength(what: string, text: string, bytes: number): void {
   const length = Buffer.byteLength(text);
   if (length > bytes) {
@@ -128,7 +137,10 @@ export function checkLength(what: string, text: string, bytes: number): void {
   }
 }
 
-/** The code of an error that the user or the cluster caused; undefined for a defect of the command. */
+/**
+ * Returns the code of an error that the user or the cluster caused. Returns undefined for any other error, which
+ * indicates a bug in the command.
+ */
 export function errorCode(error: unknown): ErrorCode | undefined {
   if (error instanceof CoterieError) return error.code;
   // An error of any copy of oclif.

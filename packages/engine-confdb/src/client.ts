@@ -20,27 +20,36 @@ const NO_BYTES = new Uint8Array(0);
 
 export interface ConfdbClientOptions extends DaemonOptions {
   /**
-   * The map to use. `icmap` is the default and has everything but the statistics. `stats` has the statistics. `cluster`
-   * has only the keys below `cluster.`, which all members share.
+   * The map to use:
+   * - `icmap` (the default) contains everything except the statistics.
+   * - `stats` contains the statistics.
+   * - `cluster` contains only the keys that start with `cluster.`, which all ring members share.
    */
   readonly map?: keyof typeof MapNumber;
 }
 
 export interface TrackOptions {
-  /** Tracks all keys that start with the given one. */
+  /** If true, all keys that start with the given key are tracked. */
   readonly prefix?: boolean;
   readonly signal?: AbortSignal;
 }
 
 /**
- * Reads and writes the daemon's database by key. Methods throw a ServiceError (of '@coterie/sdk/client') with the
- * answer of the service: ACCESS (the key is read-only), NAME_TOO_LONG (the key is invalid), INVALID_PARAM (the value
- * does not fit its type), NO_RESOURCES (too many iterators or trackers). They also throw the errors of
- * `Connection.call`.
+ * A client that reads and writes the daemon's database by key.
  *
- * A key below `cluster.` changes on all members: the promise resolves when all of them have the change. After TIMEOUT
- * it may or may not last. TRY_AGAIN means that nothing has changed, because the node is not quorate, waits for the
- * latest map, or the ring was changing. NO_SPACE means that these keys and their values would have more than 4 MiB.
+ * Methods can throw the errors of `Connection.call`. If the service refuses a request, they throw a ServiceError (from
+ * `@coterie/sdk/client`) with one of these codes:
+ * - ACCESS: the key is read-only.
+ * - NAME_TOO_LONG: the key is invalid.
+ * - INVALID_PARAM: the value does not fit its type.
+ * - NO_RESOURCES: there are too many iterators or trackers.
+ *
+ * Keys that start with `cluster.` are shared by all ring members. A write to such a key resolves when all members have
+ * received the change. It can also fail with these codes:
+ * - TIMEOUT: the change may or may not last.
+ * - TRY_AGAIN: nothing has changed, because the node has no quorum or is waiting for the latest cluster map, or because
+ *   the ring was changing.
+ * - NO_SPACE: the shared keys and their values would exceed 4 MiB.
  */
 export class ConfdbClient implements AsyncDisposable {
   private trackers = 0n;
@@ -50,7 +59,10 @@ export class ConfdbClient implements AsyncDisposable {
     private readonly channel: Channel,
   ) {}
 
-  /** @throws CoterieError COTERIE_E_CLIENT_*, as `connect` of the SDK */
+  /**
+   * Connects to the local daemon, or to the daemon or member that you specify.
+   * @throws CoterieError COTERIE_E_CLIENT_* in the same cases as `connect` of `@coterie/sdk/client`
+   */
   static async connect(options: ConfdbClientOptions = {}): Promise<ConfdbClient> {
     const { map = 'icmap', signal, ...daemon } = checkDaemonOptions(options);
     checkArgument('map', map, Object.keys(lib.MapNumber));
@@ -58,7 +70,7 @@ export class ConfdbClient implements AsyncDisposable {
     return new ConfdbClient(connections, await openMap(connections, map, signal));
   }
 
-  /** Returns the value of a key; undefined if there is no such key. */
+  /** Returns the value of a key, or undefined if there is no such key. */
   get(key: string): Promise<DatabaseValue | undefined> {
     return getValue(this.channel, key);
   }
@@ -75,8 +87,9 @@ export class ConfdbClient implements AsyncDisposable {
   }
 
   /**
-   * Sets the key to `value` if it has exactly the expected value and type. Undefined stands for a missing key, so this
-   * can also create and delete keys. Returns false, and changes nothing, if the key has another value.
+   * Sets the key to `value` if its current value and type are exactly as `expected`. Undefined represents a missing
+   * key, so the method can also create and delete keys. If the key has a different value, the method changes nothing
+   * and returns false.
    */
   async compareAndSet(
     key: string,
@@ -98,8 +111,8 @@ export class ConfdbClient implements AsyncDisposable {
   }
 
   /**
-   * Adds `step` (i32) to an integer, which may wrap around. Throws NOT_EXIST for a missing key, and INVALID_PARAM for
-   * another type.
+   * Adds `step`, a signed 32-bit integer, to an integer value. The result may wrap around.
+   * @throws ServiceError NOT_EXIST if the key does not exist, or INVALID_PARAM if its value is not an integer
    */
   async adjust(key: string, step: number): Promise<void> {
     await this.channel.call(MapRequest.adjust, lib.Adjust, { key, step }, empty);
@@ -127,7 +140,8 @@ export class ConfdbClient implements AsyncDisposable {
   }
 
   /**
-   * Tracks changes of `key`, or of all keys that start with it, until the loop over them ends or this client is closed.
+   * Tracks changes to `key`. With the option `prefix`, it tracks all keys that start with `key`. Tracking continues
+   * until you leave the loop over the changes or close this client.
    */
   async track(key: string, options: TrackOptions = {}): Promise<AsyncGenerator<DatabaseChange, void>> {
     const { prefix, signal } = checkOptions(options, { prefix: 'flag' }, arguments.length > 2, []);

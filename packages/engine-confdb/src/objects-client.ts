@@ -16,12 +16,12 @@ const OBJECTS = { service: 70, requests: ObjectsRequest, plugin: '@coterie/engin
 export type ObjectClientOptions = DaemonOptions;
 
 export interface ObjectTrackOptions {
-  /** Tracks all objects below this one too. */
+  /** If true, all descendants of the object are tracked too. */
   readonly recursive?: boolean;
   readonly signal?: AbortSignal;
 }
 
-/** A change of a key of a tracked object, or of a direct child of one. */
+/** A change to a key or to a direct child of a tracked object. */
 export type ObjectChange =
   /** A key has changed. If it was deleted, `value` is its last value. */
   | {
@@ -30,19 +30,21 @@ export type ObjectChange =
       readonly key: string;
       readonly value: DatabaseValue;
     }
-  /** `parent` is the handle of the object above. */
+  /** An object was created. `parent` is the handle of its parent. */
   | { readonly kind: 'created'; readonly parent: bigint; readonly object: ConfdbObject }
-  /** `name` is that of the destroyed object. */
+  /** An object was destroyed. `name` is the name that it had. */
   | { readonly kind: 'destroyed'; readonly parent: bigint; readonly name: string }
-  /** This node reloads its configuration. Only trackers of the root get this event. */
+  /** This node is reloading its configuration. Only trackers of the root object receive this event. */
   | { readonly kind: 'reload'; readonly phase: keyof typeof ReloadPhase };
 
 /**
- * The daemon's database as a tree of objects with keys, as programs for confdb.h of corosync 1.4 see it. Methods throw
- * a ServiceError (of '@coterie/sdk/client') with the answer of the service. ACCESS: the object or key does not exist,
- * is read-only, or has an invalid name. NO_RESOURCES: the connection has too many searches (64). TRY_AGAIN, only below
- * the object `cluster`: the node is not quorate or the ring is changing. They also throw the errors of
- * `Connection.call`.
+ * A client that presents the daemon's database as a tree of objects with keys, like the confdb.h API of corosync 1.4.
+ *
+ * Methods can throw the errors of `Connection.call`. If the service refuses a request, they throw a ServiceError (from
+ * `@coterie/sdk/client`) with one of these codes:
+ * - ACCESS: the object or key does not exist, is read-only, or has an invalid name.
+ * - NO_RESOURCES: the connection has reached its limit of 64 open searches.
+ * - TRY_AGAIN: the node has no quorum, or the ring is changing. This occurs only below the object `cluster`.
  */
 export class ObjectClient implements AsyncDisposable {
   readonly root: ConfdbObject;
@@ -51,14 +53,20 @@ export class ObjectClient implements AsyncDisposable {
     this.root = new ConfdbObject(session, ROOT, '');
   }
 
-  /** @throws CoterieError COTERIE_E_CLIENT_*, as `connect` of the SDK */
+  /**
+   * Connects to the local daemon, or to the daemon or member that you specify.
+   * @throws CoterieError COTERIE_E_CLIENT_* in the same cases as `connect` of `@coterie/sdk/client`
+   */
   static async connect(options: ObjectClientOptions = {}): Promise<ObjectClient> {
     const { signal, ...daemon } = checkDaemonOptions(options);
     const connections = new Connections(daemon);
     return new ObjectClient({ connections, connection: await connections.connect(OBJECTS, signal) });
   }
 
-  /** Reloads the configuration of this node only. ACCESS means that the file has errors and nothing has changed. */
+  /**
+   * Reloads the configuration of this node only.
+   * @throws ServiceError ACCESS if the file contains errors. Nothing has changed in that case.
+   */
   async reload(): Promise<void> {
     await this.session.connection.call(ObjectsRequest.reload, lib.Nothing, undefined, lib.ReloadAnswer);
   }
@@ -72,20 +80,25 @@ export class ObjectClient implements AsyncDisposable {
   }
 }
 
-/** A client's connections, and the one that it uses for requests. */
+/** A client's set of connections, and the connection that the client uses for requests. */
 interface Session {
   readonly connections: Connections;
   readonly connection: Connection;
 }
 
-/** An object of the tree. If it no longer exists, all its methods throw ACCESS. */
+/**
+ * An object in the database tree. If the object no longer exists, its methods throw a ServiceError with the code
+ * ACCESS, except for {@link get}, which returns undefined.
+ */
 export class ConfdbObject {
-  /** Use {@link ObjectClient.root} and the methods of objects instead. */
+  /**
+   * Do not call this constructor directly. Start from {@link ObjectClient.root}, and use the methods of its objects.
+   */
   constructor(
     private readonly session: Session,
-    /** The handle. All clients of this daemon use the same one, and it is never given to another object. */
+    /** The object's handle. It is the same for all clients of this daemon, and is never reused for another object. */
     readonly handle: bigint,
-    /** The name; empty for the root. Other children of the same parent may have the same name. */
+    /** The object's name, which is empty for the root. Several children of one parent may have the same name. */
     readonly name: string,
   ) {}
 
@@ -95,7 +108,7 @@ export class ConfdbObject {
     return this.at(parent, (await this.describe(parent)).name);
   }
 
-  /** Creates an object below this one, even if there are others with this name. */
+  /** Creates a child object, even if other children already have the same name. */
   async create(name: string): Promise<ConfdbObject> {
     const request = { object: this.handle, name };
     const { object } = await this.call(ObjectsRequest.create, lib.NameIn, request, lib.ObjectHandle);
@@ -103,29 +116,29 @@ export class ConfdbObject {
   }
 
   /**
-   * Deletes the object with all keys and objects below it. If one of them is read-only, it throws ACCESS and deletes
-   * nothing.
+   * Deletes this object with all its keys and descendants. If any of them is read-only, the method deletes nothing and
+   * throws a ServiceError with the code ACCESS.
    */
   async destroy(): Promise<void> {
     await this.call(ObjectsRequest.destroy, lib.ObjectHandle, { object: this.handle }, lib.Nothing);
   }
 
-  /** The direct children with this name, in the order of their numbers. */
+  /** Yields the direct children that have this name, in numerical order. */
   find(name: string): AsyncGenerator<ConfdbObject, void> {
     return this.search(name);
   }
 
   /**
-   * The direct children by name and number, as they are at the start. Objects that are deleted during the loop are left
-   * out.
+   * Yields the direct children that exist when the loop starts, ordered by name and then by number. Objects that are
+   * deleted during the loop are skipped.
    */
   objects(): AsyncGenerator<ConfdbObject, void> {
     return this.search('');
   }
 
   /**
-   * The keys of this object, by name. If keys are added or deleted during the loop, it may miss some keys or yield them
-   * twice.
+   * Yields the keys of this object and their values, ordered by name. If keys are added or deleted during the loop,
+   * some keys may be missed or yielded twice.
    */
   async *keys(): AsyncGenerator<{ readonly name: string; readonly value: DatabaseValue }, void> {
     for (let position = 0; ; position++) {
@@ -136,7 +149,7 @@ export class ConfdbObject {
     }
   }
 
-  /** Returns the value of a key; undefined if the key or the object does not exist. */
+  /** Returns the value of a key, or undefined if the key or the object does not exist. */
   async get(key: string): Promise<DatabaseValue | undefined> {
     const request = { object: this.handle, name: key };
     const stored = await undefinedAtEnd(this.call(ObjectsRequest.get, lib.NameIn, request, lib.Stored));
@@ -168,8 +181,8 @@ export class ConfdbObject {
   }
 
   /**
-   * Yields changes of this object's keys and of its direct children, until the loop ends or the client is closed. The
-   * loop has a connection of its own.
+   * Yields changes to this object's keys and to its direct children, until you leave the loop or close the client. Each
+   * loop uses its own connection.
    */
   async track(options: ObjectTrackOptions = {}): Promise<AsyncGenerator<ObjectChange, void>> {
     const { recursive, signal } = checkOptions(options, { recursive: 'flag' }, false, []);

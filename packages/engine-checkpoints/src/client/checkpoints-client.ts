@@ -28,39 +28,46 @@ const TABLE_OPTIONS = {
 } as const;
 
 export interface TableOptions<T> {
-  /** The codec of the values, such as `json()` or `json(schema)` of '@coterie/sdk/json'. Default: values are bytes. */
+  /**
+   * The codec for the values, such as `json()` or `json(schema)` from `@coterie/sdk/json`. By default, values are
+   * bytes.
+   */
   readonly value?: Codec<T>;
   /**
-   * How long the table stays after the last program has closed it or ended, in milliseconds. Default: a new table stays
-   * until it is unlinked, and an existing one keeps its setting.
+   * How long the table is kept after the last program has closed it or exited, in milliseconds. By default, a new table
+   * is kept until it is unlinked, and an existing table keeps its current setting.
    */
   readonly keepFor?: number;
   /**
-   * If true, the table survives a stop of all nodes, and a write resolves when it is on the disks of a majority. An
-   * existing table becomes durable, and stays so. `open` throws NOT_SUPPORTED if this node has no state folder or no
-   * store. Default: a new table lives in memory only.
+   * If true, the table survives a shutdown of all nodes, and a write resolves only when a majority of the nodes has
+   * stored it on disk. An existing table becomes durable permanently. `open` throws NOT_SUPPORTED if this node has no
+   * state folder or no durable store. By default, a new table is kept in memory only.
    */
   readonly durable?: boolean;
   /** Whether to create a missing table. If false, `open` throws NOT_EXIST instead. Default true. */
   readonly create?: boolean;
   /**
-   * Called for each entry that a loop or a watch skips because the codec cannot decode it. Default: a process warning
-   * about the first one.
+   * Called for each entry that a loop or a watch skips because the codec cannot decode it. By default, the client emits
+   * a process warning for the first such entry.
    */
   readonly onUnreadable?: (error: UnreadableEntry) => void;
   readonly signal?: AbortSignal;
 }
 
 /**
- * Named tables in the memory of all nodes. Methods throw a ServiceError (of '@coterie/sdk/client') with the answer of
- * the service: TRY_AGAIN (nothing has changed: this partition has not been quorate for ten seconds), TIMEOUT (the
- * change can still be lost), NO_SPACE, NAME_TOO_LONG, TOO_BIG. They also throw the errors of `Connection.call`. After a
- * lost connection the client reconnects and reopens its tables.
+ * A client for named tables that are replicated in the memory of all nodes. After a lost connection, the client
+ * reconnects and reopens its tables.
+ *
+ * Methods can throw the errors of `Connection.call`. If the service refuses a request, they throw a ServiceError (from
+ * `@coterie/sdk/client`) with one of these codes:
+ * - TRY_AGAIN: this partition has had no quorum for ten seconds. Nothing has changed.
+ * - TIMEOUT: the change is not confirmed, and can still be lost.
+ * - NO_SPACE, NAME_TOO_LONG or TOO_BIG: the request exceeds a limit.
  */
 export class CheckpointsClient implements AsyncDisposable {
   /**
-   * Resolves with undefined after {@link close}, and with the reason if the daemon has been gone for ten seconds. Later
-   * calls still try to reach it.
+   * Resolves with undefined after {@link close}, or with an error if the daemon has been unreachable for ten seconds.
+   * In that case, later calls still try to reconnect.
    */
   readonly closed: Connection['closed'];
   private readonly handles = new Set<Handle>();
@@ -72,7 +79,10 @@ export class CheckpointsClient implements AsyncDisposable {
     this.closed = this.stayConnected();
   }
 
-  /** @throws CoterieError COTERIE_E_CLIENT_*, as `connect` of the SDK */
+  /**
+   * Connects to the local daemon, or to the daemon or member that you specify.
+   * @throws CoterieError COTERIE_E_CLIENT_* in the same cases as `connect` of `@coterie/sdk/client`
+   */
   static async connect(options: DaemonOptions = {}): Promise<CheckpointsClient> {
     const { signal, ...daemon } = checkDaemonOptions(options);
     const connections = new Connections(daemon);
@@ -85,9 +95,9 @@ export class CheckpointsClient implements AsyncDisposable {
   }
 
   /**
-   * Opens a table. It stays open until its `close`, or until this client is closed. On a member, this waits for quorum
-   * until `signal` aborts.
-   * @param name up to 256 bytes in UTF-8
+   * Opens a table. The table stays open until you close it or close this client. On a member, the method waits for
+   * quorum until `signal` aborts.
+   * @param name the table's name, up to 256 bytes in UTF-8
    */
   async open<T = Uint8Array>(name: string, options: TableOptions<T> = {}): Promise<Table<T>> {
     const { length } = bytesFrom('name', name);
@@ -117,8 +127,8 @@ export class CheckpointsClient implements AsyncDisposable {
   }
 
   /**
-   * Frees the name of a table. Programs that have it open can keep using it, and it is deleted when the last of them
-   * closes it. Returns false if there was no such table.
+   * Removes a table's name, so that the name can be reused. Programs that have the table open can keep using it, and it
+   * is deleted when the last of them closes it. Returns false if there was no such table.
    */
   async unlink(name: string): Promise<boolean> {
     const request = { name: bytesFrom('name', name) };

@@ -26,32 +26,34 @@ const CHANGE_OPTIONS = { soon: 'flag' } as const;
 
 export interface ReadOptions {
   /**
-   * Makes the read linearizable: it sees all writes that were acknowledged before on any node, and none that can still
-   * be lost. Requires quorum. By default the read returns this node's copy, which may lag a little.
+   * If true, the read is linearizable: it sees every write that was acknowledged earlier on any node, and no write that
+   * can still be lost. Such a read requires quorum. By default, a read returns this node's copy, which may lag
+   * slightly.
    */
   readonly fresh?: boolean;
   readonly signal?: AbortSignal;
 }
 
 export interface ChangeOptions {
-  /** Makes the change only if the entry has this version, or, with 0, if it is missing. */
+  /** Makes the change only if the entry has this version. With 0, makes the change only if the entry does not exist. */
   readonly ifVersion?: number;
   /**
-   * Resolves without waiting until the change is safe on all nodes. The change is lost if this node fails right
-   * afterwards. Default false.
+   * If true, the promise resolves without waiting for the change to be safe on all nodes. The change is lost if this
+   * node fails immediately afterwards. Default: false.
    */
   readonly soon?: boolean;
   readonly signal?: AbortSignal;
 }
 
 export interface WriteOptions extends ChangeOptions {
-  /** Milliseconds after which the entry expires. */
+  /** The time after which the entry expires, in milliseconds. */
   readonly ttl?: number;
 }
 
 /**
- * A table of the cluster. Keys have up to 1,024 bytes in UTF-8, values up to 64 MiB. The table outlives lost
- * connections. For each error of a write, `mayHaveTakenEffect` tells whether it is safe to retry.
+ * A table that is replicated across the cluster. A key can be up to 1,024 bytes long in UTF-8, and a value up to 64
+ * MiB. The object remains usable after a lost connection. If a write fails, use `mayHaveTakenEffect` to find out
+ * whether it is safe to retry.
  */
 export class Table<T> implements AsyncIterable<readonly [string, Entry<T>]>, AsyncDisposable {
   readonly name: string;
@@ -66,14 +68,17 @@ export class Table<T> implements AsyncIterable<readonly [string, Entry<T>]>, Asy
   }
 
   /**
-   * Whether this node has no quorum, or the client no connection. If so, reads may be out of date, including those that
-   * find no key.
+   * True if this node has no quorum or the client has no connection. Reads may then be out of date, including reads
+   * that find no entry.
    */
   get stale(): boolean {
     return this.handle.channel.state?.stale ?? true;
   }
 
-  /** Returns an entry, or undefined if there is no such key. @throws UnreadableEntry */
+  /**
+   * Returns the entry with this key, or undefined if there is no such entry.
+   * @throws UnreadableEntry if the table's codec cannot decode the value
+   */
   async get(key: string, options: ReadOptions = {}): Promise<Entry<T> | undefined> {
     const { fresh, signal } = checkOptions(options, { fresh: 'flag' }, arguments.length > 2, []);
     const bytes = this.keyOf(key);
@@ -89,10 +94,9 @@ export class Table<T> implements AsyncIterable<readonly [string, Entry<T>]>, Asy
   }
 
   /**
-   * Writes an entry and returns its version. Returns false if {@link ChangeOptions.ifVersion} does not hold: nothing
-   * has changed then. The promise resolves when the change is safe on all nodes of the ring.
-   *
-   * @throws TypeError if the codec could not read the value back
+   * Writes an entry and returns its new version. The promise resolves when the change is safe on all nodes of the ring.
+   * If the condition {@link ChangeOptions.ifVersion} is not met, the method changes nothing and returns false.
+   * @throws TypeError if the codec would not be able to decode the value again
    */
   set(key: string, value: T, options: WriteOptions & { readonly ifVersion: number }): Promise<number | false>;
   set(key: string, value: T, options?: WriteOptions): Promise<number>;
@@ -119,7 +123,10 @@ export class Table<T> implements AsyncIterable<readonly [string, Entry<T>]>, Asy
     }
   }
 
-  /** Deletes an entry. Returns false if there was none, or if {@link ChangeOptions.ifVersion} does not hold. */
+  /**
+   * Deletes an entry. Returns false if there was no such entry, or if the condition {@link ChangeOptions.ifVersion} is
+   * not met.
+   */
   async delete(key: string, options: ChangeOptions = {}): Promise<boolean> {
     const {
       ifVersion = ANY_VERSION,
@@ -138,7 +145,7 @@ export class Table<T> implements AsyncIterable<readonly [string, Entry<T>]>, Asy
     }, signal);
   }
 
-  /** The number of entries, and the bytes of all values. */
+  /** Returns the number of entries and the total size of their values in bytes. */
   async status(): Promise<{ readonly entries: number; readonly size: number }> {
     const { entries, size } = await this.handle.read(({ connection, id }) =>
       connection.call(CheckpointsRequest.status, wire.Table, { table: id }, wire.Status),
@@ -147,8 +154,8 @@ export class Table<T> implements AsyncIterable<readonly [string, Entry<T>]>, Asy
   }
 
   /**
-   * Yields each entry that exists when the loop begins, once. Skips entries that are deleted meanwhile or are
-   * unreadable.
+   * Iterates once over each entry that exists when the loop starts. Entries that are deleted during the loop, or that
+   * cannot be decoded, are skipped.
    */
   async *[Symbol.asyncIterator](): AsyncGenerator<readonly [string, Entry<T>], void> {
     const seen = new Set<string>();
@@ -177,10 +184,12 @@ export class Table<T> implements AsyncIterable<readonly [string, Entry<T>]>, Asy
   }
 
   /**
-   * Yields all existing entries, and then each later change. If a long value changes several times, the older changes
-   * may be skipped. After a lost connection the watch resumes with the difference between the table and what it has
-   * yielded. The loop ends when it is left or the client is closed, and throws COTERIE_E_CLIENT_LOST if the daemon
-   * stays away for ten seconds. Each watch has its own connection.
+   * Yields all existing entries, and then each later change. If a large value changes several times, the older changes
+   * may be skipped. Each watch uses its own connection.
+   *
+   * After a lost connection, the watch resumes by yielding the differences between the table and the entries that it
+   * has already yielded. The watch ends when you leave the loop or close the client. It throws COTERIE_E_CLIENT_LOST if
+   * the daemon is unreachable for ten seconds.
    */
   watch(options?: WatchOptions & { readonly notices?: false }): AsyncGenerator<Change<T>, void>;
   watch(options: WatchOptions & { readonly notices: true }): AsyncGenerator<Change<T> | Notice, void>;

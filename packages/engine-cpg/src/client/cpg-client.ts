@@ -34,9 +34,9 @@ const JOIN_OPTIONS = {
 export type CpgConnectOptions = DaemonOptions;
 
 /**
- * A client for closed process groups. Each membership has its own connection, because the service requires that. The
- * connection of this object is for queries, and is reopened after a loss. A membership ends with its connection,
- * because the other members have seen the process leave.
+ * A client for closed process groups. The service requires a separate connection for each group membership. A
+ * membership ends when its connection is lost, because the other members have then seen the process leave. The client's
+ * own connection is used for queries, and is reopened if it is lost.
  */
 export class CpgClient implements AsyncDisposable {
   private readonly joined = new Set<Group>();
@@ -47,7 +47,10 @@ export class CpgClient implements AsyncDisposable {
     private readonly channel: Channel,
   ) {}
 
-  /** @throws CoterieError COTERIE_E_CLIENT_*, as `connect` of '@coterie/sdk/client' */
+  /**
+   * Connects to the local daemon, or to the daemon or member that you specify.
+   * @throws CoterieError COTERIE_E_CLIENT_* in the same cases as `connect` of `@coterie/sdk/client`
+   */
   static async connect(options: CpgConnectOptions = {}): Promise<CpgClient> {
     const { signal, ...daemon } = checkDaemonOptions(options);
     const connections = new Connections(daemon);
@@ -59,18 +62,20 @@ export class CpgClient implements AsyncDisposable {
     return this.channel.nodeId;
   }
 
-  /** Resolves at the end of the connection: with the reason if it was lost, or with undefined after {@link close}. */
+  /**
+   * Resolves when the connection ends. The value is the reason if the connection was lost, or undefined after
+   * {@link close}.
+   */
   get closed(): Connection['closed'] {
     return this.channel.connection.closed;
   }
 
   /**
-   * Joins a group, which is created if it does not exist. Resolves when this process is a member. A group ends with its
-   * last member.
-   *
-   * @param name up to 128 bytes; a string is encoded as UTF-8
-   * @throws ServiceError EXIST (this process is a member already; it can join again with another `pid`), NAME_TOO_LONG,
-   * NO_RESOURCES (the group has 128 members), TRY_AGAIN.
+   * Joins a group, and resolves when this process has become a member. A group is created when its first member joins,
+   * and ceases to exist when its last member leaves.
+   * @param name the group's name, up to 128 bytes. A string is encoded as UTF-8.
+   * @throws ServiceError EXIST (this process is already a member, but it can join again with another `pid`),
+   * NAME_TOO_LONG, NO_RESOURCES (the group already has 128 members) or TRY_AGAIN
    */
   async join(name: string | Uint8Array, options: JoinOptions = {}): Promise<Group> {
     const key = encodeName(name);
@@ -89,7 +94,7 @@ export class CpgClient implements AsyncDisposable {
     return group;
   }
 
-  /** The members of a group, in order of node id and pid; an empty list if there is no such group. */
+  /** Returns the members of a group, ordered by node id and pid. The list is empty if there is no such group. */
   async membership(name: string | Uint8Array): Promise<Process[]> {
     const { members } = await this.channel.ask(
       ClientRequest.MEMBERSHIP,
@@ -100,7 +105,10 @@ export class CpgClient implements AsyncDisposable {
     return members.map(({ nodeId, pid }) => ({ nodeId, pid }));
   }
 
-  /** All processes in all groups of the ring, group by group, as they were when the loop began. */
+  /**
+   * Yields the members of all groups in the ring, one group after another. The result reflects the moment at which the
+   * loop started.
+   */
   async *groups(): AsyncGenerator<Process & { readonly group: string }, undefined> {
     const connection = await this.channel.connected();
     const handle = await connection.call(

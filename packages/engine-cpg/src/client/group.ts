@@ -25,7 +25,7 @@ import { Assembly } from './assembly.js';
 import { change, type ConfigurationEvent, type GroupEvent, type Process, type RingEvent } from './events.js';
 import { decodeName } from './names.js';
 
-/** Callbacks for events. Each runs when its event arrives, before the next one is read. */
+/** Callbacks for a group's events. Each callback runs as soon as its event arrives, before the next event is read. */
 export interface GroupHandlers {
   /**
    * Called for each message. The callback may keep `data` and `from`. For `stable`, see {@link DeliverEvent.stable}.
@@ -36,11 +36,14 @@ export interface GroupHandlers {
 }
 
 export interface JoinOptions extends GroupHandlers {
-  /** The u32 that identifies this process among those of its node. Default: its process id. */
+  /**
+   * An unsigned 32-bit number that distinguishes this process from the other processes on its node. Default: the
+   * process id.
+   */
   readonly pid?: number;
   /**
-   * The maximum number of events buffered for the iteration. At half of it, further events queue in the daemon. Default
-   * 8,192.
+   * The maximum number of events that are buffered for the iterator. When the buffer is half full, further events queue
+   * up in the daemon. Default: 8,192.
    */
   readonly limit?: number;
   /** Aborts the join. */
@@ -49,9 +52,9 @@ export interface JoinOptions extends GroupHandlers {
 
 export interface SendOptions {
   /**
-   * Requests safe delivery: the members get the message once every node of the ring has it, and {@link
-   * DeliverEvent.stable} says whether that is certain. This takes about two rotations of the token, during which later
-   * messages of the group wait. Default false.
+   * If true, the message uses safe delivery: the members receive it only after it has reached every node of the ring.
+   * {@link DeliverEvent.stable} tells them whether that is certain. Safe delivery takes about two rotations of the
+   * token, during which the group's later messages wait. Default: false.
    */
   readonly safe?: boolean;
 }
@@ -62,16 +65,18 @@ const REQUEST_HEAD_BYTES = 64;
 const LEAVE_TIMEOUT_MS = 5000;
 
 /**
- * A membership in a process group. Its events begin with this process's own join. Read them with `for await`, which can
- * be left and continued later, or pass callbacks to `join`. Members that only send have to do one of the two as well,
- * because the daemon disconnects clients that do not read.
+ * This process's membership in a process group. The first event reports the process's own join.
  *
- * After {@link leave}, the last event is the configuration without this process. If the connection to the daemon is
- * lost, the iteration throws the reason, and {@link closed} resolves with it. The other members then get
- * `process-down`.
+ * Read the events with `for await`, or pass callbacks to `join`. You can leave the loop and continue it later. Even a
+ * member that only sends must read its events in one of these ways, because the daemon disconnects clients that do not
+ * read.
+ *
+ * After {@link leave}, the last event is the configuration that no longer includes this process. If the connection to
+ * the daemon is lost, the iteration throws the reason, and {@link closed} resolves with the same reason. The other
+ * members then see this process leave with the reason `process-down`.
  */
 export class Group implements AsyncIterable<GroupEvent>, AsyncDisposable {
-  /** The members in the last configuration that has arrived. */
+  /** The members of the group, according to the most recent configuration event that has arrived. */
   members: readonly Process[] = [];
   /** This process, as the other members see it. */
   readonly self: Process;
@@ -92,7 +97,10 @@ export class Group implements AsyncIterable<GroupEvent>, AsyncDisposable {
    */
   private stable: boolean | undefined;
 
-  /** Use `CpgClient.join` instead. @param key the name, with one character for each byte */
+  /**
+   * Do not call this constructor directly. Use `CpgClient.join` instead.
+   * @param key the group's name, as a string with one character for each byte
+   */
   constructor(
     private readonly connection: Connection,
     private readonly key: string,
@@ -110,7 +118,7 @@ export class Group implements AsyncIterable<GroupEvent>, AsyncDisposable {
   }
 
   /**
-   * Resolves at the end of the membership: with the reason if the connection was lost, or with undefined after `leave`.
+   * Resolves when the membership ends. The value is the reason if the connection was lost, or undefined after `leave`.
    */
   get closed(): Connection['closed'] {
     return this.connection.closed;
@@ -132,14 +140,17 @@ export class Group implements AsyncIterable<GroupEvent>, AsyncDisposable {
   }
 
   /**
-   * Sends a message to all members, this process included. All of them get the messages in the same order. A message of
-   * up to 1,047,552 bytes is sent at once. Under backpressure, a promise is returned: wait for it before you send more.
-   * A longer message is fragmented, and the receivers reassemble it. Do not change `data` until the promise resolves.
-   * Messages that are sent in the meantime wait, and also return a promise.
+   * Sends a message to all members, including this process. All members receive the messages in the same order.
    *
-   * @param data a string is sent as UTF-8, and a typed array as the bytes of its memory
-   * @throws ServiceError NOT_EXIST after {@link leave}.
-   * @throws CoterieError COTERIE_E_CLIENT_OVERFLOW, _LOST, _CLOSED.
+   * A message of up to 1,047,552 bytes is sent immediately. Under backpressure, the method returns a promise, which you
+   * should await before you send more.
+   *
+   * A longer message is split into fragments, which the receivers reassemble. In this case, do not modify `data` until
+   * the returned promise has resolved. Messages that you send in the meantime wait for their turn, and those calls
+   * return a promise too.
+   * @param data the message. A string is sent as UTF-8, and a typed array is sent as its underlying bytes.
+   * @throws ServiceError NOT_EXIST after {@link leave}
+   * @throws CoterieError COTERIE_E_CLIENT_OVERFLOW, _LOST or _CLOSED
    */
   send(data: string | ArrayBufferView | ArrayBuffer, options: SendOptions = {}): Promise<void> | undefined {
     const bytes = bytesFrom('data', data);
@@ -151,8 +162,8 @@ export class Group implements AsyncIterable<GroupEvent>, AsyncDisposable {
   }
 
   /**
-   * Leaves the group. Resolves when the daemon has accepted that. The last event is the configuration without this
-   * process.
+   * Leaves the group, and resolves when the daemon has accepted the request. The last event is the configuration that
+   * no longer includes this process.
    */
   async leave(): Promise<void> {
     while (this.sending !== undefined) await this.sending.catch(() => {});
@@ -162,7 +173,10 @@ export class Group implements AsyncIterable<GroupEvent>, AsyncDisposable {
     await retry(() => this.connection.call(ClientRequest.LEAVE, Leave, request, empty));
   }
 
-  /** The events that were not read yet. @throws TypeError if the group was joined with callbacks */
+  /**
+   * Iterates over the events that have not been read yet.
+   * @throws TypeError if the group was joined with callbacks
+   */
   [Symbol.asyncIterator](): AsyncIterator<GroupEvent, undefined> {
     const { events } = this;
     if (events === undefined) throw invalidArgument(`group ${this.name} was joined with callbacks`);

@@ -39,22 +39,23 @@ export type LocksConnectOptions = DaemonOptions;
 export interface LockOptions {
   /** The mode in which to hold the lock. Default: `exclusive`. */
   readonly mode?: LockMode;
-  /** If true, the request gets the lock at once or not at all. Default false. */
+  /** If true, the request does not wait: the lock is granted either immediately or not at all. Default: false. */
   readonly ifAvailable?: boolean;
   /** If true, the request takes the lock from its holders, whose signals abort. Default false. */
   readonly steal?: boolean;
   /**
-   * If true, and this program dies with the lock or loses it, nobody else gets the lock until somebody calls {@link
-   * LocksClient.purge}. Use it for resources that an unfinished change leaves damaged. Default false.
+   * If true, the lock stays blocked when this program dies while holding it, or loses it. No other program can then
+   * acquire the lock until someone calls {@link LocksClient.purge}. Use this option for a resource that an unfinished
+   * change would leave damaged. Default: false.
    */
   readonly keep?: boolean;
   /** Aborts the wait for the lock. It has no effect once the program holds the lock. */
   readonly signal?: AbortSignal;
 }
 
-/** Options with which a request can end without the lock. */
+/** The options of a request that may complete without acquiring the lock. */
 export type IfAvailable = LockOptions & { readonly ifAvailable: true };
-/** Options with which a request waits until the program has the lock. */
+/** The options of a request that waits until the lock is granted. */
 export type Waits = LockOptions & { readonly ifAvailable?: false };
 
 /** A program that holds a lock or waits for it. */
@@ -69,22 +70,22 @@ export interface LockInfo {
 export interface HeldLock extends LockInfo {
   /** The fencing token. */
   readonly fence: bigint;
-  /** Whether the holder asked for `keep`, and has died or lost the lock. */
+  /** True if the holder acquired the lock with the option `keep`, and has since died or lost the lock. */
   readonly orphan: boolean;
 }
 
 export interface LockReport {
   readonly held: readonly HeldLock[];
-  /** The waiting requests, for each lock in the order in which they will get it. */
+  /** The waiting requests. The requests for each lock are listed in the order in which they will be granted. */
   readonly pending: readonly LockInfo[];
 }
 
 /**
- * A client for cluster-wide locks. All its locks use one connection, which is reopened on demand. If the connection
- * ends, the client loses its locks, and waiting requests are retried.
+ * A client for cluster-wide locks. All its locks share one connection, which is reopened on demand. If the connection
+ * ends, the client loses the locks that it holds, and retries the requests that were waiting.
  */
 export class LocksClient implements AsyncDisposable {
-  /** The same locks through the standard Web Locks API, as a replacement for `navigator.locks`. */
+  /** Provides the same locks through the standard Web Locks API, as a replacement for `navigator.locks`. */
   readonly manager: LockManager = new LockManager({
     claim: (name, options) =>
       this.claim(name, options).catch((error: unknown) => {
@@ -100,7 +101,10 @@ export class LocksClient implements AsyncDisposable {
     private readonly channel: Channel<Link>,
   ) {}
 
-  /** @throws CoterieError COTERIE_E_CLIENT_*, as `connect` of '@coterie/sdk/client' */
+  /**
+   * Connects to the local daemon, or to the daemon or member that you specify.
+   * @throws CoterieError COTERIE_E_CLIENT_* in the same cases as `connect` of `@coterie/sdk/client`
+   */
   static async connect(options: LocksConnectOptions = {}): Promise<LocksClient> {
     const { signal, ...daemon } = checkDaemonOptions(options);
     const connections = new Connections({ leases: true, ...daemon });
@@ -111,14 +115,11 @@ export class LocksClient implements AsyncDisposable {
   }
 
   /**
-   * Waits for a lock, calls `callback` with it, and releases the lock when `callback` has finished. Returns what
-   * `callback` has returned.
-   *
-   * The work has to stop when `lock.signal` aborts. With `ifAvailable`, `callback` gets undefined if another program
-   * has the lock.
-   *
-   * @throws CoterieError COTERIE_E_LOCK_LOST if the lock was lost before `callback` had finished. Otherwise as
-   * {@link acquire}.
+   * Waits for a lock, calls `callback` with it, and releases the lock when `callback` has finished. Returns the
+   * callback's result. The callback must stop its work when `lock.signal` aborts. With `ifAvailable`, `callback`
+   * receives undefined if the lock cannot be granted immediately.
+   * @throws CoterieError COTERIE_E_LOCK_LOST if the lock is lost before `callback` has finished. The method can also
+   * throw the errors of {@link acquire}.
    */
   async request<T>(name: string, callback: (lock: Lock) => T | Promise<T>): Promise<T>;
   async request<T>(name: string, options: Waits, callback: (lock: Lock) => T | Promise<T>): Promise<T>;
@@ -145,13 +146,13 @@ export class LocksClient implements AsyncDisposable {
   }
 
   /**
-   * Waits for a lock. Programs get it in the order in which they have asked. With `ifAvailable`, resolves with
-   * undefined if another program holds the lock or waits for it.
-   *
-   * @param name 1 to 255 bytes of UTF-8
-   * @throws ServiceError NO_RESOURCES (too many claims), NAME_TOO_LONG, INVALID_PARAM (no name), TRY_AGAIN
-   * (`ifAvailable`, and this partition has no quorum).
-   * @throws CoterieError COTERIE_E_LOCK_ORPHAN: with `keep`, an earlier program has died with the lock.
+   * Waits for a lock and returns it. Programs acquire a lock in the order in which they requested it. With
+   * `ifAvailable`, the method returns undefined if another program holds the lock or is waiting for it.
+   * @param name the lock's name, 1 to 255 bytes in UTF-8
+   * @throws ServiceError NO_RESOURCES (too many locks are held or requested), NAME_TOO_LONG, INVALID_PARAM (the name is
+   * empty) or TRY_AGAIN (`ifAvailable` is set and this partition has no quorum)
+   * @throws CoterieError COTERIE_E_LOCK_ORPHAN if this request sets `keep`, and an earlier holder that also set `keep`
+   * has died or lost the lock
    */
   async acquire(name: string, options: IfAvailable): Promise<Lock | undefined>;
   async acquire(name: string, options?: Waits): Promise<Lock>;
@@ -166,7 +167,10 @@ export class LocksClient implements AsyncDisposable {
     }
   }
 
-  /** Returns the holders and waiters of one lock, or by default of all locks, as this node knows them. */
+  /**
+   * Returns the programs that hold or wait for the named lock, as this node knows them. Without a name, the report
+   * covers all locks.
+   */
   async query(name = '', options: { readonly signal?: AbortSignal } = {}): Promise<LockReport> {
     checkName(name);
     const { signal } = checkOptions(options, {}, arguments.length > 2);
@@ -179,7 +183,10 @@ export class LocksClient implements AsyncDisposable {
     };
   }
 
-  /** Removes the orphans of a lock, which programs with `keep` have left behind. Returns false if there were none. */
+  /**
+   * Unblocks a lock by removing its orphans. An orphan is a holder that used the option `keep` and then died or lost
+   * the lock. Returns false if the lock had no orphans.
+   */
   async purge(name: string): Promise<boolean> {
     checkName(name);
     const purged = this.use(({ connection }) => connection.call(LockRequest.purge, Purge, { name }, empty));
@@ -191,9 +198,9 @@ export class LocksClient implements AsyncDisposable {
   }
 
   /**
-   * Yields the lock's current holder, and then each new one. Yields undefined while nobody holds it, or this partition
-   * has no quorum. A slow reader gets only the latest holder. The loop ends when the client is closed, and throws if
-   * the daemon is gone.
+   * Yields the lock's current holder, and then each new holder. Yields undefined while nobody holds the lock, or while
+   * this partition has no quorum. A slow reader receives only the latest holder. The loop ends when the client is
+   * closed, and throws if the daemon is gone.
    */
   leader(
     name: string,
@@ -208,11 +215,13 @@ export class LocksClient implements AsyncDisposable {
   }
 
   /**
-   * Takes part in a leader election: waits for the lock, calls `work` with it, and stands again if the lock is lost.
-   * Resolves when `work` finishes without having lost the lock, when the options' `signal` aborts, or when the client
-   * is closed. While the daemon is gone, it keeps trying to reconnect.
+   * Takes part in a leader election. The method waits for the lock and then calls `work`. If the lock is lost, the
+   * method waits for it again. While the daemon is unreachable, the method keeps trying to reconnect.
    *
-   * @param work must stop when its signal aborts, which happens when the lock is lost or the options' `signal` aborts
+   * The promise resolves when `work` finishes while it still holds the lock, when `options.signal` aborts, or when the
+   * client is closed.
+   * @param work the leader's task. It must stop when its signal aborts, which happens when the lock is lost or
+   * `options.signal` aborts.
    */
   async lead(name: string, work: Leadership): Promise<void>;
   async lead(name: string, options: LeadOptions, work: Leadership): Promise<void>;
@@ -232,7 +241,7 @@ export class LocksClient implements AsyncDisposable {
     return this.channel.connection.descriptor;
   }
 
-  /** Releases all locks, and disconnects. Requests that wait fail with COTERIE_E_CLIENT_CLOSED. */
+  /** Releases all locks and disconnects. Waiting requests fail with COTERIE_E_CLIENT_CLOSED. */
   close(): Promise<void> {
     return this.connections.close();
   }
