@@ -103,7 +103,7 @@ const counts: Record<string, SectionSchema> = {
   ),
   token_linger: whole(
     'uint16',
-    "While messages are less than this many milliseconds apart, the token keeps circulating between them instead of being held. This shortens the wait of the next message, but costs CPU time on every node. Only the representative's value takes effect, so use the same value on all nodes. corosync ignores this setting. Default: 10. Programs that call join use 1, unless they set `seqno_unchanged_const`.",
+    "While messages are less than this many milliseconds apart, the token keeps circulating between them instead of being held. This shortens the wait of the next message, but costs CPU time on every node. Only the representative's value takes effect, so use the same value on all nodes. corosync ignores this setting. Default: 10. For a member (a node inside your program), the default is 0 unless the program sets `seqno_unchanged_const`.",
   ),
   quarantine: toggle(
     ['yes', 'no'],

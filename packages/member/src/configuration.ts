@@ -20,8 +20,6 @@ const MIN_STALL_TIMEOUT_MS = 100;
 const MAX_TIMER_MS = 2 ** 31 - 1;
 /** The limit up to which repeated pauses lengthen the default token timeout. */
 const TOKEN_MAX_MS = 16 * SHORT_TOKEN_MS;
-/** Members share their CPU quota with a program, so they circulate an idle token only between back-to-back messages. */
-const TOKEN_LINGER_MS = 1;
 /** The settings with which a user chooses how long a failover takes. */
 const TIMEOUT_KEYS = [
   'token',
@@ -92,8 +90,9 @@ export function configurationOf(
       interface: [{ linknumber: 0, mcastport: port }],
       // No daemon is ever in such a ring, and the timeout must not depend on how many replicas a node knows.
       ...(discover && { token: SHORT_TOKEN_MS, token_coefficient: 0 }),
-      // A user who has chosen the number of idle rotations relies on the token's circulation.
-      ...(settings['totem']?.['seqno_unchanged_const'] === undefined && { token_linger: TOKEN_LINGER_MS }),
+      // An idle token would use up the CPU quota that a member shares with its program. However, a user who has set the
+      // number of idle rotations relies on them.
+      ...(settings['totem']?.['seqno_unchanged_const'] === undefined && { token_linger: 0 }),
       ...(!hasTimeouts && { token_max: TOKEN_MAX_MS }),
     },
     quorum: { provider: 'corosync_votequorum' },

@@ -25,7 +25,7 @@ describe('the options of join', () => {
   it('hold the idle token sooner than a daemon, unless the user has configured its circulation', () => {
     const linger = (totem: Record<string, number>) =>
       on('shop-1', { settings: { totem } }).sections['totem']?.['token_linger'];
-    assert.equal(linger({ token: 1000 }), 1);
+    assert.equal(linger({ token: 1000 }), 0);
     assert.equal(linger({ token_linger: 10 }), 10);
     assert.equal(linger({ seqno_unchanged_const: 100 }), undefined);
   });
