@@ -1,9 +1,9 @@
 /*
  * Measures what three members use at rest and for one durable write over HTTP, and compares that with the last release
- * and etcd. Writes arrive evenly spaced at `--rate`, and at random times at each of `--random-rates`. Each product runs
- * alone in its own namespaces, so that all packets and new threads belong to the product or to its client.
+ * and etcd. Writes arrive evenly spaced at `--rate`, and at random times at each of `--random-rates`. The benchmark runs
+ * in its own namespaces, so that all packets and new threads belong to the products or to their client.
  *
- * usage: npm run bench -- cost [--seconds 10 --rate 20 --random-rates 30,150,300,1000 --warm-up 6000 --only Coterie
+ * usage: npm run bench -- cost [--seconds 15 --rate 20 --random-rates 30,150,300,1000 --warm-up 6000 --only Coterie
  *   --folder /var/tmp]
  */
 import { execFileSync } from 'node:child_process';
@@ -16,10 +16,9 @@ import { releasedProject, RELEASES } from '@coterie/test-support/projects/releas
 import { atRandomTimes } from './arrivals.js';
 import { Cluster } from './durable/cluster.js';
 import { copyMember, httpProducts } from './http/products.js';
-import { percentiles } from './report.js';
+import { median, percentiles } from './report.js';
 
 const WARM_UP_WRITERS = 3;
-const SETTLE_MS = 3000;
 /** V8 collects and shrinks its heaps some seconds after the last work. */
 const BEFORE_REST_MS = 25_000;
 /** Neither the ring's representative, nor in most runs etcd's leader. */
@@ -27,7 +26,7 @@ const NODE = 2;
 
 const { values } = parseArgs({
   options: {
-    seconds: { type: 'string', default: '10' },
+    seconds: { type: 'string', default: '15' },
     rate: { type: 'string', default: '20' },
     'random-rates': { type: 'string', default: '30,150,300,1000' },
     'warm-up': { type: 'string', default: '6000' },
@@ -38,10 +37,19 @@ const { values } = parseArgs({
 const seconds = Number(values.seconds);
 const rate = Number(values.rate);
 
-function counters(cluster: Cluster): Record<string, number> {
+type Figures = Record<string, number>;
+
+/** The packets that each cluster sends in a second at rest. All clusters share the interface that counts the packets. */
+const idlePackets = new Map<Cluster, number>();
+
+function counters(cluster: Cluster): Figures {
+  const ofOthers = [...idlePackets].reduce(
+    (sum, [each, packets]) => sum + (each === cluster ? 0 : packets),
+    0,
+  );
   const loopback = /lo:\s*\d+\s+(\d+)/.exec(readFileSync('/proc/net/dev', 'latin1'))!;
   return {
-    packets: Number(loopback[1]),
+    packets: Number(loopback[1]) - (ofOthers * performance.now()) / 1000,
     'wake-ups': cluster.wakeUps,
     // The last field is the last id that a process or a thread has got.
     'new threads': Number(readFileSync('/proc/loadavg', 'latin1').split(' ').at(-1)),
@@ -57,7 +65,7 @@ async function spent(
   cluster: Cluster,
   units: number,
   work: () => Promise<readonly number[]>,
-): Promise<Record<string, number>> {
+): Promise<Figures> {
   const before = counters(cluster);
   const durations = await work();
   const figures = Object.entries(counters(cluster)).map(([name, count]): [string, number] => [
@@ -79,13 +87,32 @@ function write(cluster: Cluster, node: number): Promise<unknown> {
 async function paced(cluster: Cluster): Promise<number[]> {
   const durations: number[] = [];
   const start = performance.now();
-  for (let done = 1; done <= seconds * rate; done++) {
+  for (let done = 1; done <= rate; done++) {
     const sent = performance.now();
     await write(cluster, NODE);
     durations.push(performance.now() - sent);
     await sleep(Math.max(0, start + (1000 * done) / rate - performance.now()));
   }
   return durations;
+}
+
+/**
+ * Lets each cluster work for one second in turn, because the speed of a virtual machine changes from minute to minute.
+ * Adds the medians of all turns to the table.
+ */
+async function inTurns(
+  title: string,
+  writes: number,
+  work: (cluster: Cluster) => Promise<readonly number[]>,
+): Promise<void> {
+  const turns = new Map([...clusters.keys()].map((name): [string, Figures[]] => [name, []]));
+  for (let round = 0; round < seconds; round++)
+    for (const [name, cluster] of clusters)
+      turns.get(name)!.push(await spent(cluster, writes, () => work(cluster)));
+  for (const [name, all] of turns)
+    table[`${name}: ${title}`] = Object.fromEntries(
+      Object.keys(all[0]!).map((column) => [column, median(all.map((figures) => figures[column]!))!]),
+    );
 }
 
 const release = RELEASES.at(-1)!;
@@ -100,26 +127,31 @@ execFileSync('ip', ['link', 'set', 'lo', 'up']);
 const released = temporaryFolder('coterie-bench-');
 copyMember(released, checkout);
 const products = { [release.name]: (await httpProducts(released)).Coterie, ...(await httpProducts()) };
-const table: Record<string, Record<string, number>> = {};
-for (const [name, product] of Object.entries(products).filter(([each]) => each.includes(values.only))) {
-  await using cluster = new Cluster(product, values.folder);
-  await cluster.start();
-  await Promise.all(
-    Array.from({ length: WARM_UP_WRITERS }, async (_, at) => {
-      for (let done = 0; done < Number(values['warm-up']); done += WARM_UP_WRITERS)
-        await write(cluster, at + 1);
-    }),
-  );
-  await sleep(SETTLE_MS);
-  table[`${name}: a write, at ${rate} a second`] = await spent(cluster, seconds * rate, () => paced(cluster));
-  for (const perSecond of values['random-rates'].split(',').map(Number))
-    table[`${name}: a write, at ${perSecond} a second at random times`] = await spent(
-      cluster,
-      seconds * perSecond,
-      () => atRandomTimes(perSecond, 1000 * seconds, () => write(cluster, NODE)),
+const table: Record<string, Figures> = {};
+const clusters = new Map<string, Cluster>();
+try {
+  for (const [name, product] of Object.entries(products).filter(([each]) => each.includes(values.only))) {
+    const cluster = new Cluster(product, values.folder);
+    clusters.set(name, cluster);
+    await cluster.start();
+    await Promise.all(
+      Array.from({ length: WARM_UP_WRITERS }, async (_, at) => {
+        for (let done = 0; done < Number(values['warm-up']); done += WARM_UP_WRITERS)
+          await write(cluster, at + 1);
+      }),
     );
-  await sleep(BEFORE_REST_MS);
-  table[`${name}: a second at rest`] = await spent(cluster, seconds, () => sleep(1000 * seconds, []));
+    await sleep(BEFORE_REST_MS);
+    const atRest = await spent(cluster, seconds, () => sleep(1000 * seconds, []));
+    table[`${name}: a second at rest`] = atRest;
+    idlePackets.set(cluster, atRest['packets']!);
+  }
+  await inTurns(`a write, at ${rate} a second`, rate, paced);
+  for (const perSecond of values['random-rates'].split(',').map(Number))
+    await inTurns(`a write, at ${perSecond} a second at random times`, perSecond, (cluster) =>
+      atRandomTimes(perSecond, 1000, () => write(cluster, NODE)),
+    );
+} finally {
+  for (const cluster of clusters.values()) await cluster[Symbol.asyncDispose]();
 }
 rmSync(released, { recursive: true });
 console.log(`${cpus().length} x ${cpus()[0]!.model}, Node ${process.version}; sums of three nodes`);
