@@ -316,7 +316,7 @@ export class Gateway {
     if (address === undefined)
       throw new Refusal(
         404,
-        `unknown engine. The configured engines are: ${[...this.addresses.keys()].join(', ')}`,
+        `unknown engine. According to its configuration, this node serves ${[...this.addresses.keys()].join(', ')}`,
       );
     if (this.closing !== undefined) throw stopping();
     if (!this.served.has(name)) {

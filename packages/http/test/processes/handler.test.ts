@@ -71,7 +71,7 @@ describe('the HTTP handler of a member', function () {
     [401, /send a token/, '/counter/sum', undefined, { authorization: '' }],
     [401, /not known/, '/openapi.json', undefined, { authorization: `Bearer ${FULL}x` }],
     [403, /read-only/, '/counter/add', '["a", 1]', { authorization: `Bearer ${READ}` }],
-    [404, /configured engines are: counter/, '/locks/x'],
+    [404, /configuration, this node serves counter/, '/locks/x'],
     [404, /no such command/, '/counter/reset', ''],
     [404, /no such command/, '/counter/$drop', '[1]'],
     [404, /no such command/, '/counter/constructor', ''],
