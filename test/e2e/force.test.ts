@@ -72,9 +72,6 @@ describeWith([program('setpriv')], 'Daemons whose state is on a node that is los
       assert.equal(forced.code, 0, forced.output);
       assert.equal(await write(2), undefined);
       assert.equal(await readiness(), 'ready\n');
-      assert.match(
-        cluster.node(1).log(),
-        /was forced to continue without node 3: it starts with an empty state/,
-      );
+      assert.match(cluster.node(1).log(), /forced on without node 3: it begins empty/);
     }));
 });

@@ -132,10 +132,7 @@ describe('durable state in doubt', function () {
       d.c.ids.map((id) => d.key(id, 'state.code')),
       ['conflict', undefined, 'conflict'],
     );
-    assert.match(
-      String(d.key(2, 'state.waiting')),
-      /on node [13] and on node [13]: run "coterie status" on those nodes/,
-    );
+    assert.match(String(d.key(2, 'state.waiting')), /on node [13] and on node [13]: see the status there/);
   });
 
   it('replaces an unused history by a restored one, also if the ring changes during the transfer', async () => {
@@ -223,7 +220,7 @@ describe('durable state in doubt', function () {
       d.c.start();
       await d.c.run(LONG_MS);
       assert.equal(d.key(3, 'state.code'), 'lostFiles');
-      assert.match(String(d.key(3, 'state.force')), /writes that only nodes 1 2 held: it goes on from epoch/);
+      assert.match(String(d.key(3, 'state.force')), /writes that only nodes 1 2 had: it goes on from epoch/);
       d.acknowledged.pop();
       d.force(3);
       await d.intact();

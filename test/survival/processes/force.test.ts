@@ -24,7 +24,7 @@ describeWith(NEEDS, '"coterie force" with durable state', function () {
       await trial.until('a ring that waits', waits);
 
       const preview = await driver.coterie(3, 'force', '--dry-run');
-      assert.match(preview.output, /ledger gives up the writes that only node 1 held.*Nothing was changed/);
+      assert.match(preview.output, /ledger gives up the writes that only node 1 had.*Nothing was changed/);
       await trial.until('a ring that still waits', waits);
 
       trial.run.fleet.oracle.forced(false);

@@ -30,9 +30,9 @@ export function verdictOf(decision: EpochDecision, self: NodeId, disksAreLate: b
     (node) => !voting.has(node) || !decision.says(node, Flag.stored),
   );
   const holders = named(absent.length > 0 ? absent : emptied);
-  const force = `gives up the writes that only ${holders} held: ${startOf(decision)}`;
+  const force = `gives up the writes that only ${holders} had: ${startOf(decision)}`;
   if (absent.length === 0) {
-    const reason = `waits for an operator: the files of ${holders} are damaged or missing, and may have contained later writes`;
+    const reason = `waits for an operator: the files of ${holders} are damaged or missing, and may have had later writes`;
     return { kind: 'waiting', code: 'lostFiles', reason, force };
   }
   const idle = absent.filter((node) => round.view.members.includes(node));
@@ -56,8 +56,8 @@ export function verdictOfConflict({ supporters, others }: Conflict, me: NodeId, 
   const reason = `has acknowledged writes in different histories, on ${named(supporters)} and on ${named(others)}`;
   const id = historyOf(own);
   if (id === undefined || ![...supporters, ...others].includes(me))
-    return { kind: 'waiting', reason: `${reason}: run "coterie status" on those nodes` };
-  const force = `gives up the state of this node (epoch ${id.epoch}, founded ${date(id)}): its durable part is set aside as a backup`;
+    return { kind: 'waiting', reason: `${reason}: see the status there` };
+  const force = `gives up the state of this node, of epoch ${id.epoch}, founded ${date(id)}: its durable part is set aside as a backup`;
   return { kind: 'waiting', code: 'conflict', reason, force };
 }
 
@@ -65,7 +65,7 @@ export function verdictOfConflict({ supporters, others }: Conflict, me: NodeId, 
 export function lossOf(decision: EpochDecision): string | undefined {
   const { reason, source } = decision;
   if (reason === 'founded' && decision.missed.length > decision.absent.length)
-    return `discovery has given up ${named(decision.missed)}, which may have held the only copy of its state: it starts with an empty state`;
+    return `discovery has given up ${named(decision.missed)}, which may have had the only copy of its state: it begins empty`;
   if (reason === 'continued' && mayHaveMissedEpochs(decision))
     return `discovery has given up replicas that may have had later writes: ${startOf(decision)}`;
   if (reason === 'reset' && decision.some(Flag.used))
@@ -73,10 +73,8 @@ export function lossOf(decision: EpochDecision): string | undefined {
   if (reason !== 'forced' && source?.origin !== Origin.partialDisk) return undefined;
   const { absent } = decision;
   const without = absent.length > 0 ? ` without ${named(absent)}` : '';
-  if (reason === 'forced') return `was forced to continue${without}: ${startOf(decision)}`;
-  return absent.length > 0
-    ? `continues from the state on disk${without}: changes that were only in memory are lost`
-    : undefined;
+  if (reason === 'forced') return `forced on${without}: ${startOf(decision)}`;
+  return absent.length > 0 ? `goes on from the disks${without}: what was in memory only is gone` : undefined;
 }
 
 /**
@@ -109,15 +107,15 @@ export function whyDiscarded(own: Report, winner: Report, changedInMinority: boo
     return 'split brain: both sides of a partition had quorum';
   if (!has(own, Flag.used)) return undefined;
   if (!sameHistory(ours, theirs))
-    return `its state, founded ${date(ours)}, conflicts with another state, founded ${date(theirs)}`;
+    return `its state, founded ${date(ours)}, has met one that was founded ${date(theirs)}`;
   const last = wasForcedOut(winner, own) ? own.log?.lastWrite : own.log?.commit;
   const isAhead =
     contains(winner.log, last) === false || (ours.generation < theirs.generation && ours.epoch > fork);
-  return isAhead ? `the other nodes have continued without its state from epoch ${ours.epoch}` : undefined;
+  return isAhead ? `the others have gone on without its state of epoch ${ours.epoch}` : undefined;
 }
 
 function startOf({ source }: EpochDecision): string {
-  if (source === undefined) return 'it starts with an empty state';
+  if (source === undefined) return 'it begins empty';
   return `it goes on from ${source.id.epoch === 0 ? 'the backup' : `epoch ${source.id.epoch}`}`;
 }
 

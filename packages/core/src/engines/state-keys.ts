@@ -110,7 +110,7 @@ export class StateKeys {
     const blocked = ofRing === undefined ? engines.filter(waitsForOperator) : [];
     const effects = blocked.map(
       ({ identity, participation }) =>
-        `${identity.name} ${participation.verdict!.force ?? 'gives up the writes that only absent nodes held'}`,
+        `${identity.name} ${participation.verdict!.force ?? 'gives up the writes that only absent nodes had'}`,
     );
     this.showProblems(all);
     this.show('runtime.state.code', blocked[0]?.participation.verdict!.code ?? '');

@@ -110,7 +110,7 @@ for (const folders of [false, true]) {
       for (const id of d.c.ids) d.c.crash(id);
       d.c.start();
       await d.ready();
-      assert.equal(d.logged(1, /no member has its latest state: it starts with an empty state/), folders);
+      assert.equal(d.logged(1, /no member has its latest state: it begins empty/), folders);
       assert.ok(await d.write(2));
     });
 
@@ -128,7 +128,7 @@ for (const folders of [false, true]) {
       const event = String(d.key(2, 'state.discarded'));
       assert.match(
         event,
-        /checkpoints: this node discards its state, because its state, founded .* conflicts with another state/,
+        /checkpoints: this node discards its state, because its state, founded .* has met one/,
       );
       assert.ok(d.logged(2, /error this node discards/));
       const file = /to the file (\S+)/.exec(event)?.[1];
@@ -150,7 +150,7 @@ for (const folders of [false, true]) {
       assert.ok(await d.write(3));
       d.c.heal();
       await d.intact();
-      assert.ok(d.logged(1, /discards its state, because the other nodes have continued without/));
+      assert.ok(d.logged(1, /discards its state, because the others have gone on without/));
     });
   });
 }
