@@ -130,10 +130,9 @@ const defers: Scenario = {
     await site.node(2).stop();
     site.node(2).start();
     await site.logs(1, /disk has not stored/);
-    await site.poll('node 2 without quorum', async () =>
-      site.node(2).client.quorum?.quorate === false ? undefined : 'node 2 has not given up quorum',
-    );
-    await site.logs(2, /waits for the disk of node 1/);
+    await site.logs(2, /has no quorum while it waits for the disk of node 1/);
+    // The program on node 2 cannot report this, because the node may resign before it has accepted any client.
+    await site.logs(2, /This node is not in the primary component/);
 
     await recover(site, 1);
     await site.formed();
