@@ -84,7 +84,7 @@ describeWith([program('setpriv')], 'The files that a start loads', function () {
 
   it('are bundles for all commands', () => {
     run('help', 'bin/coterie.js', '--help');
-    check('help', { files: 275, kilobytes: 2900, without: /\/node_modules\/@oclif\/core\/lib\// });
+    check('help', { files: 275, kilobytes: 2700, without: /\/node_modules\/@oclif\/core\/lib\// });
   });
 
   it('are few for a daemon, and for coterie status', async () => {

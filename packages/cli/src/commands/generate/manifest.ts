@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { Command } from '@coterie/cli-kit';
 import { projectAt } from '@coterie/cli-kit/internal';
-import { definitionsIn, type SectionSchema, withEngineSettings } from '@coterie/config';
+import type { SectionSchema } from '@coterie/config';
 import { exportOf, packageFiles, readPackageJson } from '@coterie/core/project';
 import type { Plugin } from '@coterie/sdk';
 import { attempt } from '@coterie/sdk/internal';
@@ -47,6 +47,7 @@ export default class GenerateManifest extends Command {
       const { name = '', config, service, services = service ? [service] : [] } = json!.coterie!;
       const found = await servicesOf(plugin, services);
       if (found.length === 0) throw usage(`${entry} does not export a "plugin" with an engine`);
+      const { definitionsIn, withEngineSettings } = await import('@coterie/config');
       const engines = definitionsIn(plugin as Plugin);
       const path = config ?? (engines.some(({ schema }) => schema !== undefined) ? SCHEMA : undefined);
       if (path !== undefined && engines.length > 0)
