@@ -73,9 +73,7 @@ for (const release of releases) {
         const missing = Object.entries(formats.prefixes).filter(
           ([, prefix]) => !new RegExp(`\n${prefix}[^\t\n]*\t`).test(files['backup']!),
         );
-        // write-member.ts interrupts no job yet, so the pins do not cover the count of interruptions.
-        const unexpected = missing.filter(([kind]) => kind !== 'interruptions');
-        assert.deepEqual(unexpected, [], 'write-member.ts has to write these');
+        assert.deepEqual(missing, [], 'write-member.ts has to write these');
       });
     }
 

@@ -56,6 +56,17 @@ export async function writeMemberState(build: Build, stateDir: string, backupFil
   await first.shop?.remind(HOUR / 2, 'reminded');
   const timer = await first.shop?.remind(7 * 24 * HOUR, 'next week');
   await first.shop?.arrive();
+  if (hasActions) {
+    // The stop interrupts this job, which stores a count of its interruptions. The job then hangs again in the second life.
+    await first.shop!.start('hang');
+    await using inspector = await define.EngineInspector.connect({ name: 'shop' }, first.member);
+    // The time of a running job is the end of its lease, which lies in the future.
+    const isRunning = async (): Promise<boolean> =>
+      (await inspector.timers({ limit: 1000 })).items.some(
+        (each) => Object.values(each).includes('hang') && +each.due > Date.now() + 5000,
+      );
+    await until(isRunning, () => 'a running action', PATIENCE);
+  }
   await Promise.all([first.tally.close(), first.shop?.close()]);
   await first.member.close();
 
@@ -71,7 +82,7 @@ export async function writeMemberState(build: Build, stateDir: string, backupFil
       );
     await until(isStuck, () => 'a migration that is stuck', PATIENCE);
     if (hasActions) {
-      await Promise.all([shop.start('fail'), shop.start('hang')]);
+      await shop.start('fail');
       await using inspector = await define.EngineInspector.connect({ name: 'shop' }, member);
       const fails = async (): Promise<boolean> => (await inspector.overview()).failingActions === 1;
       await until(fails, () => 'a failing action', PATIENCE);
