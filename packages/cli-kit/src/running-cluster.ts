@@ -71,8 +71,10 @@ function isRunning({ pid, runs }: RunningCluster): boolean {
   return existsSync(runs) && isAlive(pid);
 }
 
-/** Also true for a process of another user. */
+/** Returns whether a process runs, even if it belongs to another user. */
 export function isAlive(pid: number): boolean {
+  // A killed process accepts signals until its parent collects its exit status, which a container's init may never do.
+  if (attempt(() => /^State:\s+Z/m.test(readFileSync(`/proc/${pid}/status`, 'latin1')))) return false;
   try {
     process.kill(pid, 0);
     return true;

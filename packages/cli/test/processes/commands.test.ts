@@ -9,6 +9,7 @@ import { printable } from '@coterie/cli-kit';
 import { claim, runDirOf } from '@coterie/cli-kit/internal';
 import { CoterieError } from '@coterie/sdk';
 import { defaultRunDir, membersRunDir } from '@coterie/sdk/client';
+import { until } from '@coterie/test-support';
 import { CommandHelp, Config } from '@oclif/core';
 import { discovery } from '../../dist/discovery.js';
 import { Coterie } from '../coterie.js';
@@ -272,6 +273,31 @@ describe('The daemon that a command talks to', () => {
     assert.deepEqual([chosen, reported], [nodes[2]!.runDir, [[1, 2], 3]]);
     assert.equal(runDirOf({ node: 1 }, project), nodes[0]!.runDir);
     release();
+  });
+
+  it('is not a killed node whose parent has yet to collect its exit status', async () => {
+    const runs = join(project, 'runs');
+    const nodes = [4, 5].map((nodeId) => ({ nodeId, runDir: join(runs, `${nodeId}`) }));
+    // The shell becomes a `sleep`, which never waits for its child.
+    const parent = spawn('sh', ['-c', 'sleep 600 & echo $!; exec sleep 600']);
+    const pid = Number(String(await once(parent.stdout, 'data')));
+    for (const [i, each] of [pid, process.pid].entries()) {
+      mkdirSync(nodes[i]!.runDir);
+      writeFileSync(join(nodes[i]!.runDir, 'coteried.pid'), `${each}\n`);
+    }
+    const release = claim(project, { pid: process.pid, runs, configuration: 'corosync.conf', nodes });
+    const stat = (of: number): string => readFileSync(`/proc/${of}/stat`, 'utf8');
+    try {
+      await until(() => stat(parent.pid!).includes('(sleep)'), 'the end of the shell');
+      assert.equal(runDirOf({}, project), nodes[0]!.runDir);
+      process.kill(pid, 'SIGKILL');
+      await until(() => stat(pid).includes(') Z '), 'a zombie');
+      assert.equal(runDirOf({}, project), nodes[1]!.runDir);
+    } finally {
+      process.kill(pid, 'SIGKILL');
+      parent.kill('SIGKILL');
+      release();
+    }
   });
 });
 
