@@ -31,6 +31,7 @@ const CLOCK_CHECK_MS = 1100;
  * clients connected and an action running. `backupFile` is of the same moment.
  */
 export async function writeMemberState(build: Build, stateDir: string, backupFile: string): Promise<Answers> {
+  const began = performance.now();
   setClock(WRITTEN_AT);
   const define = await build.load<typeof Define>('sdk/dist/define/index.js');
   const { join: joinCluster } = await build.load<typeof import('@coterie/member')>('member/dist/index.js');
@@ -63,7 +64,8 @@ export async function writeMemberState(build: Build, stateDir: string, backupFil
     // The time of a running job is the end of its lease, which lies in the future.
     const isRunning = async (): Promise<boolean> =>
       (await inspector.timers({ limit: 1000 })).items.some(
-        (each) => Object.values(each).includes('hang') && +each.due > Date.now() + 5000,
+        (each) =>
+          Object.values(each).includes('hang') && +each.due > WRITTEN_AT + (performance.now() - began) + 5000,
       );
     await until(isRunning, () => 'a running action', PATIENCE);
   }
