@@ -2,13 +2,13 @@ import assert from 'node:assert/strict';
 import { mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { QuorumClient } from '@coterie/engine-quorum/client';
 import { until } from '@coterie/test-support';
 import { Deployment, type Host, NODES, type StartOptions } from '@coterie/test-support/members/deployment';
 import { BACKGROUND } from './engine.js';
 import { Load } from './load.js';
 import type { Sample } from './measures.js';
 import { descendantsOf, diskUsage, largestUsage, processUsage, shmUsage } from './resources.js';
+import { readRecords, RingLog } from './ring-log.js';
 import { merge, Tally, type Counts, type Results } from './tally.js';
 import type { Client } from './work.js';
 
@@ -30,13 +30,14 @@ const urlOf = (module: string): string => JSON.stringify(new URL(module, import.
 
 /** Three daemons or members under load. */
 export class LoadedDeployment {
-  rings = 0;
   restarts = 0;
+  readonly ringLog = new RingLog(OLD_NODE);
   private readonly tally = new Tally();
   private readonly load: Load;
   private readonly observers: readonly Client[];
   private readonly readySince = new Map(NODES.map((node) => [node, performance.now()]));
   private readonly shmFiles = new Map(NODES.map((node) => [node, new Set<string>()]));
+  private reading = Promise.resolve();
 
   private constructor(
     readonly deployment: Deployment,
@@ -64,11 +65,11 @@ export class LoadedDeployment {
     const program = `import { loadMember } from ${urlOf('member-load.js')};
       loadMember(member.use(plugin), ${JSON.stringify(reports)}, ${rate});`;
     const test = async (deployment: Deployment): Promise<void> => {
-      await using quorum = await QuorumClient.connect({ runDir: deployment.runDir(OLD_NODE) });
       const cluster = new LoadedDeployment(deployment, options, { program }, reports);
-      // The watch fails when its client closes, and a node that ends is reported by `sample`.
-      cluster.countRings(quorum).catch(() => undefined);
-      await run(cluster).finally(() => cluster.load.stop());
+      await cluster
+        .readRingChanges()
+        .then(() => run(cluster))
+        .finally(() => cluster.load.stop());
     };
     await Deployment.of(host, source, { program, patience: PATIENCE_MS }, test);
   }
@@ -77,13 +78,29 @@ export class LoadedDeployment {
   async restartNext(): Promise<void> {
     const node = NODES.filter((id) => id !== OLD_NODE)[this.restarts % 2]!;
     const graceful = [0, 3].includes(this.restarts % 4);
-    this.assertRunning();
+    // A node forgets its ring changes when it ends.
+    await this.readRingChanges();
     this.readySince.delete(node);
+    // A read that has begun meanwhile may still use the node.
+    await this.reading;
+    this.ringLog.restart = { node, signal: graceful ? 'SIGTERM' : 'SIGKILL' };
     await (graceful ? this.deployment.stop(node) : this.deployment.kill(node));
     this.deployment.start(node, this.startOptions);
     await this.deployment.ready(node);
     this.readySince.set(node, performance.now());
+    await this.readRingChanges();
+    this.ringLog.restart = undefined;
     this.restarts++;
+  }
+
+  /** Collects the records of all nodes that are ready. The calls take turns, so that the records arrive in order. */
+  readRingChanges(): Promise<void> {
+    return (this.reading = this.reading.then(async () => {
+      this.assertRunning();
+      for (const node of NODES)
+        if (this.readySince.has(node))
+          this.ringLog.add(node, await readRecords(this.deployment.runDir(node), PATIENCE_MS));
+    }));
   }
 
   sample(seconds: number): Sample[] {
@@ -139,13 +156,5 @@ export class LoadedDeployment {
         this.deployment.running.includes(node),
         `${this.deployment.host} ${node} has ended by itself`,
       );
-  }
-
-  private async countRings(quorum: QuorumClient): Promise<void> {
-    let last: unknown;
-    for await (const { ring } of quorum.watch()) {
-      if (last !== undefined && !isDeepStrictEqual(ring, last)) this.rings++;
-      last = ring;
-    }
   }
 }

@@ -11,6 +11,7 @@ const { values } = parseArgs({
     rate: { type: 'string', default: '1' },
     'restart-seconds': { type: 'string', default: '60' },
     samples: { type: 'string', default: 'build/soak.jsonl' },
+    rings: { type: 'string', default: 'build/soak-rings.jsonl' },
   },
 });
 
@@ -22,7 +23,7 @@ function positive(option: 'minutes' | 'rate' | 'restart-seconds'): number {
 
 const seconds = 60 * positive('minutes');
 const options = { seconds, rate: positive('rate'), restartSeconds: positive('restart-seconds'), periods: 3 };
-mkdirSync(dirname(values.samples), { recursive: true });
+for (const file of [values.samples, values.rings]) mkdirSync(dirname(file), { recursive: true });
 writeFileSync(values.samples, '');
 console.log(`The soak takes ${values.minutes} minutes. Its samples go to ${values.samples}.`);
 
@@ -31,6 +32,10 @@ const { samples, clusters } = await soak({
   hosts: ['daemon', 'member'],
   onSample: (sample) => appendFileSync(values.samples, `${JSON.stringify(sample)}\n`),
 });
+const changes = clusters.flatMap(({ host, ringChanges }) =>
+  ringChanges.map((change) => ({ host, ...change })),
+);
+writeFileSync(values.rings, changes.map((change) => `${JSON.stringify(change)}\n`).join(''));
 const all = levels(samples, seconds);
 const failures = [
   ...clusters.flatMap(({ host, violations }) => violations.map((text) => `${host}s: ${text}`)),

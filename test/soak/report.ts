@@ -1,4 +1,5 @@
 import { MEASURES, MIB, type Measure, type Sample } from './measures.js';
+import type { RingChange } from './ring-log.js';
 import type { ClusterResults } from './soak.js';
 import type { Counts } from './tally.js';
 import { judge, type Band, type Verdict } from './verdict.js';
@@ -41,14 +42,21 @@ export function formatLevels(all: readonly Level[]): string {
     .join('\n');
 }
 
-export function formatResults({ host, restarts, rings, done, tolerated }: ClusterResults): string {
+export function formatResults({ host, restarts, ringChanges, done, tolerated }: ClusterResults): string {
   const list = (counts: Counts): string =>
     Object.entries(counts)
       .map(([name, count]) => `${name} ${count}`)
       .join(', ') || 'none';
+  const others = ringChanges.filter(({ restart }) => restart === undefined);
   return [
-    `${host}s: ${restarts} restarts, ${rings} ring changes (a restart explains up to two)`,
+    `${host}s: ${restarts} restarts, ${ringChanges.length} ring changes, of which ${others.length} have another cause`,
+    ...others.map(formatChange),
     `  done: ${list(done)}`,
     `  tolerated: ${list(tolerated)}`,
   ].join('\n');
+}
+
+function formatChange({ time, ring, joined, left, causes }: RingChange): string {
+  const reasons = Object.entries(causes).map(([node, code]) => `${code} on node ${node}`);
+  return `  ${time} ring ${ring}, joined: ${joined || 'none'}, left: ${left || 'none'}; ${reasons.join(', ')}`;
 }

@@ -4,6 +4,7 @@ import { Clock } from './clock.js';
 import { LoadedDeployment } from './loaded-deployment.js';
 import type { Sample } from './measures.js';
 import { processUsage } from './resources.js';
+import type { RingChange } from './ring-log.js';
 import type { Results } from './tally.js';
 
 export interface SoakOptions {
@@ -22,7 +23,7 @@ export interface SoakOptions {
 export interface ClusterResults extends Results {
   readonly host: Host;
   readonly restarts: number;
-  readonly rings: number;
+  readonly ringChanges: readonly RingChange[];
 }
 
 export interface Soak {
@@ -53,6 +54,7 @@ export async function soak(options: SoakOptions): Promise<Soak> {
     const [idle] = await clock.run(
       Promise.all(all.map((cluster) => findIdleWork(cluster, clock, options.periods))),
       clock.every(SAMPLE_MS / 1000, sample),
+      ...all.map((cluster) => clock.every(SAMPLE_MS / 1000, () => cluster.readRingChanges())),
       ...all.map((cluster) => clock.every(options.restartSeconds, () => cluster.restartNext())),
     );
     await Promise.all(all.map((cluster) => cluster.drain()));
@@ -76,7 +78,9 @@ async function findIdleWork(cluster: LoadedDeployment, clock: Clock, periods: nu
 }
 
 async function resultsOf(cluster: LoadedDeployment, idle: readonly string[]): Promise<ClusterResults> {
-  const { restarts, rings, deployment } = cluster;
+  const { restarts, ringLog, deployment } = cluster;
+  await cluster.readRingChanges();
   const results = await cluster.results();
-  return { ...results, violations: [...results.violations, ...idle], host: deployment.host, restarts, rings };
+  const violations = [...results.violations, ...idle, ...ringLog.gaps];
+  return { ...results, violations, host: deployment.host, restarts, ringChanges: ringLog.changes };
 }

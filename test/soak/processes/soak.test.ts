@@ -11,9 +11,11 @@ describe('A short soak', function () {
     const hosts = rotate('soak', HOSTS);
     const { clusters, samples } = await soak({ hosts, seconds: 35, rate: 1, restartSeconds: 10, periods: 1 });
     assert.equal(clusters.length, hosts.length);
-    for (const { host, violations, restarts, rings } of clusters) {
+    for (const { host, violations, restarts, ringChanges } of clusters) {
       assert.deepEqual(violations, [], host);
-      assert.ok(restarts > 0 && rings >= restarts, `${host}s: ${restarts} restarts, ${rings} ring changes`);
+      const recorded = new Set(ringChanges.flatMap(({ restart }) => restart ?? [])).size;
+      const summary = `${host}s: ${restarts} restarts, ${JSON.stringify(ringChanges)}`;
+      assert.ok(restarts > 0 && ringChanges.length >= restarts && recorded > 0, summary);
       const last = samples.findLast(({ subject }) => subject === `${host} 1`)!;
       assert.deepEqual(
         Object.keys(MEASURES).filter((measure) => !(measure in last)),
