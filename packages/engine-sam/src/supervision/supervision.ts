@@ -1,4 +1,3 @@
-import { constants } from 'node:os';
 import {
   CHANNEL_FD,
   type Clock,
@@ -12,7 +11,8 @@ import {
   type Timer,
   type Timers,
 } from '@coterie/sdk';
-import { DATA_LIMIT, Variable } from './channel.js';
+import { ChannelProtocol } from './channel-protocol.js';
+import { Variable } from './channel.js';
 import { describeEnd } from './describe-end.js';
 import { isProgramMissing } from './start-failure.js';
 import type { SupervisionTerms } from './terms.js';
@@ -104,9 +104,17 @@ export class Supervision {
   private leasedUntil: number | undefined;
   private failuresInARow = 0;
   private warnSignal: string;
-  private stored: Uint8Array | undefined;
   private finished: (() => void)[] = [];
   private readonly steady: (() => void)[] = [];
+  private readonly protocol = new ChannelProtocol({
+    start: () => this.beginChecking(),
+    stop: () => this.endChecking(),
+    failed: () => this.markFailed(),
+    warn: (signal) => {
+      this.warnSignal = signal;
+      this.extendLease();
+    },
+  });
   private readonly listener: ProcessListener = {
     identified: () => this.enter(this.phase, this.reason),
     line: (text) => this.line(text),
@@ -480,41 +488,12 @@ export class Supervision {
     for (const resolve of this.finished.splice(0)) resolve();
   }
 
+  /** Any line counts as a heartbeat, even if the protocol refuses it. */
   private line(text: string): void {
-    const [kind, argument = '', ...more] = text.trim().split(' ');
-    const say = (answer: string) => this.group?.say(answer);
     this.passed();
     this.ports.messageReceived();
     if (this.phase === 'running' && this.timer.running) this.watch();
-    if (more.length > 0) return say('refused too many words');
-    switch (kind) {
-      case 'beat':
-        return;
-      case 'start':
-        return this.beginChecking();
-      case 'stop':
-        if (this.phase === 'running') this.timer.stop();
-        this.checking = this.startAsked = false;
-        this.extendLease();
-        this.ports.changed();
-        return say('ok');
-      case 'failed':
-        if (this.phase === 'running') this.markFailed();
-        return;
-      case 'warn':
-        if (!Object.hasOwn(constants.signals, argument)) return say('refused no such signal');
-        this.warnSignal = argument;
-        this.extendLease();
-        return say('ok');
-      case 'store':
-        if (argument.length > Math.ceil(DATA_LIMIT / 3) * 4) return say('refused too much data');
-        this.stored = Buffer.from(argument, 'base64');
-        return say('ok');
-      case 'load':
-        return say(`ok ${Buffer.from(this.stored ?? []).toString('base64')}`.trimEnd());
-      default:
-        return say('refused unknown word');
-    }
+    this.protocol.receive(text, (answer) => this.group?.say(answer));
   }
 
   /** Handles the program's `start` message. The program receives the response when it is allowed to continue. */
@@ -530,8 +509,17 @@ export class Supervision {
     this.ports.changed();
   }
 
+  /** Handles the program's `stop` message. */
+  private endChecking(): void {
+    if (this.phase === 'running') this.timer.stop();
+    this.checking = this.startAsked = false;
+    this.extendLease();
+    this.ports.changed();
+  }
+
   /** Kills the program without a warning and does not restart it, as sam_mark_failed does. */
   private markFailed(): void {
+    if (this.phase !== 'running') return;
     this.endReason = 'failed';
     this.killAt = this.ports.clock.now();
     this.enter('ending', 'it reported a failure');
