@@ -21,32 +21,19 @@ export const RingMessage = {
 /** Sequence 0: there was no quorum. */
 const Accepted = struct({ sequence: safeU64, representative: u32 });
 
-export const OpenMessage = struct({
-  session: Session,
-  accepted: Accepted,
-  limits: Limits,
-  keepFor: safeU64,
-  create: u32,
-  nameSize: u32,
-  name: bytes('nameSize'),
-});
+/** The first fields of each message that depends on quorum. */
+const PROPOSAL = { session: Session, accepted: Accepted };
+/** The last fields of a message about a table's name or about one key. */
+const NAME = { nameSize: u32, name: bytes('nameSize') };
+const KEY = { keySize: u32, key: bytes('keySize') };
+
+export const OpenMessage = struct({ ...PROPOSAL, limits: Limits, keepFor: safeU64, create: u32, ...NAME });
 export const CloseMessage = struct({ session: Session, table: safeU64 });
-export const UnlinkMessage = struct({
-  session: Session,
-  accepted: Accepted,
-  nameSize: u32,
-  name: bytes('nameSize'),
-});
-export const KeepMessage = struct({
-  session: Session,
-  accepted: Accepted,
-  table: safeU64,
-  keepFor: safeU64,
-});
+export const UnlinkMessage = struct({ ...PROPOSAL, ...NAME });
+export const KeepMessage = struct({ ...PROPOSAL, table: safeU64, keepFor: safeU64 });
 /** `until` is `expires` in the agreed time. */
 export const WriteMessage = struct({
-  session: Session,
-  accepted: Accepted,
+  ...PROPOSAL,
   table: safeU64,
   ifVersion: safeU64,
   expires: safeU64,
@@ -60,24 +47,14 @@ export const WriteMessage = struct({
   data: bytes('dataSize'),
 });
 export const ExpireMessage = struct({
-  session: Session,
-  accepted: Accepted,
+  ...PROPOSAL,
   table: safeU64,
   expires: safeU64,
   until: f64,
   flags: u32,
-  keySize: u32,
-  key: bytes('keySize'),
+  ...KEY,
 });
-export const DeleteMessage = struct({
-  session: Session,
-  accepted: Accepted,
-  table: safeU64,
-  ifVersion: safeU64,
-  flags: u32,
-  keySize: u32,
-  key: bytes('keySize'),
-});
-export const CatchUpMessage = struct({ session: Session, accepted: Accepted });
+export const DeleteMessage = struct({ ...PROPOSAL, table: safeU64, ifVersion: safeU64, flags: u32, ...KEY });
+export const CatchUpMessage = struct(PROPOSAL);
 /** The table that nobody has had open since the change `closed` ends at `until`. The first of these messages counts. */
 export const RetainMessage = struct({ table: safeU64, closed: safeU64, until: f64 });
