@@ -10,20 +10,15 @@ export const ReloadMessage = { present: 0, check: 1, verdict: 2, keyStep: 3, key
 
 const validators = new URL('validators.cjs', import.meta.url);
 const lines = { type: 'array', items: { type: 'string' } };
-const report = {
-  type: 'object',
-  properties: { changed: lines, warnings: lines, errors: lines },
-  required: ['changed', 'warnings', 'errors'],
-};
+const report = { changed: lines, warnings: lines, errors: lines };
 const text = { type: 'string' };
-const protection = {
-  type: 'object',
-  properties: { method: text, fingerprint: text },
-  required: ['method', 'fingerprint'],
-};
+const protection = object({ method: text, fingerprint: text });
 const settings = { type: 'object', additionalProperties: text };
-const unlisted = { type: 'boolean' };
-const verdict = { ...report, properties: { ...report.properties, protection, settings, unlisted } };
+const verdict = object(report, { protection, settings, unlisted: { type: 'boolean' } });
+
+function object(required: object, optional: object = {}): object {
+  return { type: 'object', properties: { ...required, ...optional }, required: Object.keys(required) };
+}
 
 /** Tells that the sender takes part, in the ring that is being synchronised. */
 export const Present = struct({ ring: struct({ representative: u32, sequence: safeU64 }) });
@@ -61,28 +56,12 @@ export interface ReloadResult {
 }
 
 const ids = { type: 'array', items: { type: 'integer' } };
-const nodeReport = {
-  ...report,
-  properties: { node: { type: 'integer' }, ...report.properties },
-  required: ['node', ...report.required],
-};
-export const ReloadAnswer = struct({
-  result: json<ReloadResult>(
-    {
-      type: 'object',
-      properties: {
-        applied: { type: 'boolean' },
-        nodes: { type: 'array', items: nodeReport },
-        differences: lines,
-        uncompared: ids,
-        removed: ids,
-        unreached: ids,
-      },
-      required: ['applied', 'nodes'],
-    },
-    validators,
-  ),
-});
+const nodeReport = object({ node: { type: 'integer' }, ...report });
+const result = object(
+  { applied: { type: 'boolean' }, nodes: { type: 'array', items: nodeReport } },
+  { differences: lines, uncompared: ids, removed: ids, unreached: ids },
+);
+export const ReloadAnswer = struct({ result: json<ReloadResult>(result, validators) });
 
 /** A step of a key rotation, from the node that a program has asked. `round` is its number of this rotation. */
 export interface KeyStep {
@@ -102,18 +81,10 @@ export interface KeyAnswer extends Omit<KeyStep, 'sealed'> {
 const step = {
   round: { type: 'integer' },
   step: { type: 'string', enum: ['offer', 'stage', 'install', 'cancel'] },
-  publicKey: text,
 };
-export const KeyStep = json<KeyStep>(
-  { type: 'object', properties: { ...step, sealed: settings }, required: ['round', 'step'] },
-  validators,
-);
+export const KeyStep = json<KeyStep>(object(step, { publicKey: text, sealed: settings }), validators);
 export const KeyAnswer = json<KeyAnswer>(
-  {
-    type: 'object',
-    properties: { ...step, asker: { type: 'integer' }, error: text },
-    required: ['round', 'step', 'asker'],
-  },
+  object({ ...step, asker: { type: 'integer' } }, { publicKey: text, error: text }),
   validators,
 );
 /** Why a rotation has failed, a line each. */
