@@ -1,7 +1,7 @@
 import type { PeerStatus } from '@coterie/sdk';
 import { compatible } from './compatible.js';
 import { engineCalls, isOfDefinedEngine } from './engine-calls.js';
-import { counter, gauge, histogram, type Give, type Metric } from './metric.js';
+import { counter, gauge, histogram, ofEachMatch, ofEachPlugin, type Give, type Metric } from './metric.js';
 import { nodeName, type PluginCount, type Reading } from './reading.js';
 
 export type { Metric } from './metric.js';
@@ -16,15 +16,10 @@ const PACKETS = [
   'token_hold_cancel',
 ] as const;
 
+const REFUSALS = /^limit\.(\w+)\.refusals$/;
+
 /** Reads a counter of the ring: `stats.srp.NAME`. */
 const ring = (name: string) => (node: Reading, give: Give) => give(count(node, `stats.srp.${name}`));
-
-/** Reads the number that each plugin has counted under this name: `stats.PLUGIN.NAME`. */
-const ofEachPlugin =
-  (wanted: string) =>
-  ({ plugins }: Reading, give: Give) => {
-    for (const { plugin, name, value } of plugins) if (name === wanted) give(value, plugin);
-  };
 
 /** Reads a measurement of each path that is up. */
 const ofEachPath =
@@ -319,12 +314,7 @@ export const catalogue: readonly Metric[] = [
     'coterie_refusals_total',
     ['source', 'limit'],
     'Requests and connections that were refused because a limit was reached; `coterie status` says what to do',
-    ({ plugins }, give) => {
-      for (const { plugin, name, value } of plugins) {
-        const limit = REFUSALS.exec(name)?.[1];
-        if (limit !== undefined) give(value, plugin, limit);
-      }
-    },
+    ofEachMatch(REFUSALS),
   ),
   gauge(
     'coterie_program_state',
@@ -383,7 +373,6 @@ export const catalogue: readonly Metric[] = [
 
 /** The counters that have metrics of their own. */
 const COMMON = new Set(['failures', 'slow_handlers', 'restarts', 'divergences']);
-const REFUSALS = /^limit\.(\w+)\.refusals$/;
 
 /** A metric for each name under which plugins count something themselves. */
 export function pluginMetrics({ plugins }: Reading): readonly Metric[] {

@@ -1,4 +1,4 @@
-import { counter, gauge, type Buckets, type Give, type Metric } from './metric.js';
+import { counter, gauge, ofEachMatch, ofEachPlugin, type Buckets, type Give, type Metric } from './metric.js';
 import type { Reading } from './reading.js';
 
 /*
@@ -10,12 +10,13 @@ const CALL = /^call\.([\w-]+)\.(count|errors|microseconds|ms_\d+)$/;
 const BOOKKEEPING = /^data\.(key|failure|caller)_bytes$/;
 const ROWS = /^table\.(\w+)\.rows$/;
 const DATA = /^data\.(\w*bytes|failing_actions)$/;
-const BACKLOG = /^backlog\.([\w-]+)\.(due|oldest_ms)$/;
+const DUE = /^backlog\.([\w-]+)\.due$/;
+const OLDEST = /^backlog\.([\w-]+)\.oldest_ms$/;
 const CLOCK = /^clock\.(?:node\.(\d+)|engine)\.(ahead|behind)_ms$/;
 const LACKED = /^table\.\w+\.lacking_members$/;
 
 export function isOfDefinedEngine(name: string): boolean {
-  return [CALL, ROWS, DATA, BACKLOG, CLOCK, LACKED].some((pattern) => pattern.test(name));
+  return [CALL, ROWS, DATA, DUE, OLDEST, CLOCK, LACKED].some((pattern) => pattern.test(name));
 }
 
 /** The numbers of each command and action. */
@@ -34,21 +35,6 @@ function calls({ plugins }: Reading): { labels: [string, string]; numbers: Map<s
 const ofEachCall = (what: string) => (node: Reading, give: Give) => {
   for (const { labels, numbers } of calls(node)) give(numbers.get(what) ?? 0, ...labels);
 };
-
-const ofEachEngine =
-  (wanted: string) =>
-  ({ plugins }: Reading, give: Give) => {
-    for (const { plugin, name, value } of plugins) if (name === wanted) give(value, plugin);
-  };
-
-const ofEachBacklog =
-  (wanted: string, unit: number) =>
-  ({ plugins }: Reading, give: Give) => {
-    for (const { plugin, name, value } of plugins) {
-      const [, action, what] = BACKLOG.exec(name) ?? [];
-      if (what === wanted) give(value / unit, plugin, action!);
-    }
-  };
 
 function durationsOf(numbers: ReadonlyMap<string, number>): Buckets {
   const buckets = [...numbers]
@@ -84,58 +70,48 @@ export const engineCalls: readonly Metric[] = [
     help: "Time from the arrival of a command until its answer, or the duration of an action's attempt",
     each: (node) => calls(node).map(({ labels, numbers }) => [labels, durationsOf(numbers)]),
   },
-  gauge('coterie_table_rows', ['engine', 'table'], 'Rows of an engine table', ({ plugins }, give) => {
-    for (const { plugin, name, value } of plugins) {
-      const [, table] = ROWS.exec(name) ?? [];
-      if (table !== undefined) give(value, plugin, table);
-    }
-  }),
+  gauge('coterie_table_rows', ['engine', 'table'], 'Rows of an engine table', ofEachMatch(ROWS)),
   gauge(
     'coterie_engine_data_bytes',
     ['engine'],
     'Size of the data that counts towards the `maxBytes` limit of an engine with tables',
-    ofEachEngine('data.bytes'),
+    ofEachPlugin('data.bytes'),
   ),
   gauge(
     'coterie_engine_data_limit_bytes',
     ['engine'],
     "Limit for the engine's data: `maxBytes`, or less if the smallest node does not have enough memory",
-    ofEachEngine('data.limit_bytes'),
+    ofEachPlugin('data.limit_bytes'),
   ),
   gauge(
     'coterie_engine_bookkeeping_bytes',
     ['engine', 'kind'],
     'Memory used for bookkeeping. `key`: results that are kept so that a repeated command runs only once; `failure`: errors of failed timers or jobs; `caller`: records of clients',
-    ({ plugins }, give) => {
-      for (const { plugin, name, value } of plugins) {
-        const [, kind] = BOOKKEEPING.exec(name) ?? [];
-        if (kind !== undefined) give(value, plugin, kind);
-      }
-    },
+    ofEachMatch(BOOKKEEPING),
   ),
   gauge(
     'coterie_engine_key_limit_bytes',
     ['engine'],
     'Limit for the memory that idempotency keys may use',
-    ofEachEngine('data.key_limit_bytes'),
+    ofEachPlugin('data.key_limit_bytes'),
   ),
   gauge(
     'coterie_failing_actions',
     ['engine'],
     'Actions whose last attempt has failed',
-    ofEachEngine('data.failing_actions'),
+    ofEachPlugin('data.failing_actions'),
   ),
   gauge(
     'coterie_due_jobs',
     ['engine', 'action'],
     'Jobs that are due and have not started, in the whole cluster',
-    ofEachBacklog('due', 1),
+    ofEachMatch(DUE),
   ),
   gauge(
     'coterie_oldest_due_job_seconds',
     ['engine', 'action'],
     'How long the oldest job that has not started has been due',
-    ofEachBacklog('oldest_ms', 1000),
+    ofEachMatch(OLDEST, 1000),
   ),
   gauge(
     'coterie_clock_error_seconds',

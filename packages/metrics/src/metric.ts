@@ -35,8 +35,6 @@ export interface Histograms extends Described {
 
 export type Metric = Numbers | Histogram | Histograms;
 
-type Read<T> = (node: Reading) => T;
-
 export function gauge(name: string, labels: readonly string[], help: string, read: Numbers['read']): Numbers {
   return { type: 'gauge', name, labels, help, read };
 }
@@ -50,6 +48,26 @@ export function counter(
   return { type: 'counter', name, labels, help, read };
 }
 
-export function histogram(name: string, help: string, read: Read<Durations>): Histogram {
+export function histogram(name: string, help: string, read: Histogram['read']): Histogram {
   return { type: 'histogram', name, labels: [], help, read };
+}
+
+/** Reads the number that each plugin has counted under this name: `stats.PLUGIN.NAME`. */
+export function ofEachPlugin(wanted: string): Numbers['read'] {
+  return ({ plugins }, give) => {
+    for (const { plugin, name, value } of plugins) if (name === wanted) give(value, plugin);
+  };
+}
+
+/**
+ * Reads the plugins' numbers whose names match `pattern`. The labels are the plugin and the pattern's first group.
+ * @param divisor converts the numbers to the unit of the metric
+ */
+export function ofEachMatch(pattern: RegExp, divisor: number = 1): Numbers['read'] {
+  return ({ plugins }, give) => {
+    for (const { plugin, name, value } of plugins) {
+      const label = pattern.exec(name)?.[1];
+      if (label !== undefined) give(value / divisor, plugin, label);
+    }
+  };
 }
