@@ -13,24 +13,24 @@ export const generatorFlags = {
   'dry-run': Flags.boolean({ summary: 'List the files without writing them' }),
 };
 
-interface Options extends Pick<Choices, 'service' | 'encrypt' | 'lowLevel'> {
-  readonly packageName: string | undefined;
-  readonly flags: { directory?: string | undefined; yes: boolean; 'dry-run': boolean };
-}
+/** The flags that only some kinds of project have. */
+type KindFlags = Pick<Choices, 'service' | 'encrypt'> & { readonly 'low-level'?: boolean };
 
 /** Writes a project from a template. On a terminal, it asks for missing options. */
 export abstract class GenerateCommand extends Command {
   static override enableJsonFlag = true;
+  // Each subclass has to declare these again, because oclif's parser ignores inherited static properties.
+  static override args = generatorArgs;
+  static override flags = generatorFlags;
 
-  protected async write(kind: Kind, { packageName, flags, ...choices }: Options): Promise<Generated> {
+  protected abstract readonly kind: Kind;
+
+  async run(): Promise<Generated> {
+    const { args, flags } = await this.parse(this.ctor as typeof GenerateCommand);
     const { directory, yes, 'dry-run': dryRun } = flags;
-    const answers = await askFor({
-      kind,
-      directory,
-      yes,
-      ...choices,
-      ...(packageName ? { packageName } : {}),
-    });
+    const { service, encrypt, 'low-level': lowLevel } = flags as KindFlags;
+    const wanted = { kind: this.kind, directory, yes, service, encrypt, lowLevel };
+    const answers = await askFor({ ...wanted, ...(args.name ? { packageName: args.name } : {}) });
     const generated = generate({ ...answers, dryRun }, process.cwd());
     this.log(describe(generated, dryRun));
     return generated;

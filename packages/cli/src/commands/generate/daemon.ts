@@ -1,4 +1,3 @@
-import type { Generated } from 'create-coterie';
 import { Flags } from '@oclif/core';
 import { GenerateCommand, generatorArgs, generatorFlags } from '../../generate/command.js';
 
@@ -17,8 +16,5 @@ export default class GenerateDaemon extends GenerateCommand {
     }),
   };
 
-  async run(): Promise<Generated> {
-    const { args, flags } = await this.parse(GenerateDaemon);
-    return this.write('daemon', { packageName: args.name, encrypt: flags.encrypt, flags });
-  }
+  protected readonly kind = 'daemon';
 }

@@ -1,5 +1,4 @@
 import { Flags } from '@oclif/core';
-import type { Generated } from 'create-coterie';
 import { GenerateCommand, generatorArgs, generatorFlags } from '../../generate/command.js';
 
 export default class GenerateEngine extends GenerateCommand {
@@ -19,9 +18,5 @@ export default class GenerateEngine extends GenerateCommand {
     }),
   };
 
-  async run(): Promise<Generated> {
-    const { args, flags } = await this.parse(GenerateEngine);
-    const { service, 'low-level': lowLevel } = flags;
-    return this.write('engine', { packageName: args.name, service, lowLevel, flags });
-  }
+  protected readonly kind = 'engine';
 }

@@ -1,4 +1,3 @@
-import type { Generated } from 'create-coterie';
 import { GenerateCommand, generatorArgs, generatorFlags } from '../../generate/command.js';
 
 export default class GenerateService extends GenerateCommand {
@@ -9,8 +8,5 @@ export default class GenerateService extends GenerateCommand {
   static override args = generatorArgs;
   static override flags = generatorFlags;
 
-  async run(): Promise<Generated> {
-    const { args, flags } = await this.parse(GenerateService);
-    return this.write('service', { packageName: args.name, flags });
-  }
+  protected readonly kind = 'service';
 }
