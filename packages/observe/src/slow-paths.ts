@@ -3,6 +3,7 @@ import {
   u32,
   value,
   type Database,
+  type Infer,
   type LinkStatus,
   type NodeEvent,
   type NodeId,
@@ -13,14 +14,10 @@ import { MirroredKeys } from './mirrored-keys.js';
 import type { NodeState } from './observations.js';
 
 const Path = struct({ node: u32, milliseconds: u32 });
+type SlowPath = Infer<typeof Path>;
 
 /** Milliseconds from which a round trip is reported. */
 const NOTABLE = 25;
-
-interface SlowPath {
-  readonly node: NodeId;
-  readonly milliseconds: number;
-}
 
 /**
  * The members tell each other their long round trips, because one node cannot tell a slow member from a slow path. Each

@@ -3,6 +3,7 @@ import { join, resolve } from 'node:path';
 import { Command, Flags, paint, printable } from '@coterie/cli-kit';
 import { addedProject, packageFiles, readPackageJson } from '@coterie/core/project';
 import { CoterieError } from '@coterie/sdk';
+import type { Interfaces } from '@oclif/core';
 import type { Candidate, ChangeOptions } from 'create-coterie';
 import { configurationOf } from '../doctor/configuration-file.js';
 import { usage } from '../usage.js';
@@ -26,12 +27,6 @@ export const changeFlags = {
   'ignore-scripts': Flags.boolean({ summary: 'Do not run the install scripts of packages' }),
 };
 
-interface ChangeFlags {
-  readonly project: string | undefined;
-  readonly config: string | undefined;
-  readonly 'ignore-scripts': boolean;
-}
-
 /** Changes the plugins of a project, unless a daemon would not start with them. */
 export abstract class ChangeCommand extends Command {
   /** Whether the command may change a project whose plugins have errors both before and afterwards. */
@@ -39,7 +34,7 @@ export abstract class ChangeCommand extends Command {
 
   /** Returns the plugins that the project has afterwards. */
   protected change(
-    flags: ChangeFlags,
+    flags: Interfaces.InferredFlags<typeof changeFlags>,
     apply: (folder: string, options: ChangeOptions) => void,
   ): Probed['plugins'] {
     const project = pluginProject(flags.project);

@@ -1,4 +1,4 @@
-import type { Snapshot } from '../status/snapshot.js';
+import type { NodeStatus, Snapshot } from '../status/snapshot.js';
 
 /** The counters of a node at one moment. */
 export interface Sample {
@@ -11,10 +11,7 @@ export interface Sample {
 }
 
 /** What this node hears from a node in a second. */
-export interface NodeRates {
-  readonly nodeId: number;
-  readonly name: string | undefined;
-  readonly member: boolean;
+export interface NodeRates extends Pick<NodeStatus, 'nodeId' | 'name' | 'member'> {
   readonly messages: number;
   readonly bytes: number;
   /** Mean round trip in milliseconds over the fastest link; undefined if the transport does not measure it. */

@@ -1,8 +1,8 @@
-import type { ProcessEnd, ProcessGroup, Processes, Timer, Timers } from '@coterie/sdk';
+import type { ProcessEnd, ProcessGroup, Timer } from '@coterie/sdk';
 import { describeEnd } from '../supervision/describe-end.js';
 import { isFaultOfProgram } from '../supervision/start-failure.js';
 import { termsOf, type ProcessSection } from './configured.js';
-import type { SpawnQueue } from './spawn-queue.js';
+import type { Ports } from './program.js';
 
 /** A program fails after so many intervals without a successful check. */
 const MAX_MISSES = 3;
@@ -34,11 +34,7 @@ export class HealthProbe {
 
   constructor(
     private readonly section: ProcessSection,
-    private readonly ports: {
-      readonly processes: Processes;
-      readonly timers: Timers;
-      readonly spawns: SpawnQueue;
-    },
+    private readonly ports: Pick<Ports, 'processes' | 'timers' | 'spawns'>,
     private readonly listener: HealthListener,
   ) {
     this.interval = ports.timers.timer(() => this.intervalOver());

@@ -1,8 +1,6 @@
 import { formatRing, type NodeId } from '@coterie/sdk';
 import type { TraceEvent } from '../trace/event.js';
-import type { Checker, Report } from './checker.js';
-
-type Quorum = Extract<TraceEvent, { kind: 'quorum' }>;
+import type { Checker, Kind, Report } from './checker.js';
 
 /** Gives `CutOffChecker` facts about the simulation that the trace does not contain. */
 export interface Circumstances {
@@ -22,7 +20,7 @@ export interface Circumstances {
 /** The present life of a node. */
 interface Life {
   /** What its programs were told last. */
-  verdict?: Quorum;
+  verdict?: Kind<'quorum'>;
   /** When it was operational last; Infinity while it is. */
   workedAt: number;
   /** For each node, the sequence of the last ring that it shared with this one. */
@@ -59,12 +57,12 @@ export class CutOffChecker implements Checker {
 
   finish(): void {}
 
-  private changed(life: Life, { state, at }: Extract<TraceEvent, { kind: 'state' }>): void {
+  private changed(life: Life, { state, at }: Kind<'state'>): void {
     if (state === 'operational') life.workedAt = Infinity;
     else if (life.workedAt === Infinity) life.workedAt = at;
   }
 
-  private acts(event: Quorum, report: Report): void {
+  private acts(event: Kind<'quorum'>, report: Report): void {
     const { members, ring } = event;
     for (const [id, { verdict, workedAt }] of this.lives) {
       if (!verdict?.quorate || members.includes(id) || verdict.ring.sequence >= ring.sequence) continue;

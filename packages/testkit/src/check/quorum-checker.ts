@@ -1,10 +1,8 @@
 import { formatRing, type NodeId } from '@coterie/sdk';
 import type { TraceEvent } from '../trace/event.js';
 import { getOrCreate } from '../get-or-create.js';
-import type { Checker, Report } from './checker.js';
+import type { Checker, Kind, Report } from './checker.js';
 import { sameNodes } from './rings.js';
-
-type Quorum = Extract<TraceEvent, { kind: 'quorum' }>;
 
 /** A ring for which programs have received a verdict of quorum. */
 interface Ring {
@@ -61,7 +59,7 @@ export class QuorumChecker implements Checker {
     if (name !== undefined && present?.size === 0) this.rings.delete(name);
   }
 
-  private verdict(event: Quorum, report: Report): void {
+  private verdict(event: Kind<'quorum'>, report: Report): void {
     const name = formatRing(event.ring);
     const ring = this.rings.get(name);
     // Ignore verdicts from before the first synchronisation, and about rings that all nodes have left.
@@ -73,7 +71,7 @@ export class QuorumChecker implements Checker {
     if (event.quorate) this.checkOthers(name, ring, event, report);
   }
 
-  private checkOthers(name: string, ring: Ring, event: Quorum, report: Report): void {
+  private checkOthers(name: string, ring: Ring, event: Kind<'quorum'>, report: Report): void {
     if (!inForce(ring)) return;
     for (const [otherName, other] of this.rings) {
       if (other === ring || !inForce(other) || other.members.some((id) => ring.members.includes(id)))

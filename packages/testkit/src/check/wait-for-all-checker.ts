@@ -1,8 +1,6 @@
 import { formatRing, type NodeId } from '@coterie/sdk';
 import type { TraceEvent } from '../trace/event.js';
-import type { Checker, Report } from './checker.js';
-
-type Quorum = Extract<TraceEvent, { kind: 'quorum' }>;
+import type { Checker, Kind, Report } from './checker.js';
 
 /** Milliseconds that a goodbye takes at most, from the word that a node is leaving to its end. */
 const GOODBYE = 10_000;
@@ -17,7 +15,7 @@ export class WaitForAllChecker implements Checker {
   private readonly up = new Set<NodeId>();
   /** Those that need not wait any more. */
   private readonly released = new Set<NodeId>();
-  private early: Quorum | undefined;
+  private early: Kind<'quorum'> | undefined;
 
   /** @param nodes the number of nodes in the cluster, including `nonVoters` */
   constructor(

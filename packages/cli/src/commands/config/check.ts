@@ -1,16 +1,7 @@
 import { Args, Command, Flags, paint } from '@coterie/cli-kit';
-import type { Problem } from '@coterie/config';
-import type { PluginProblem } from '@coterie/core';
 import { distrustOf } from '../../plugins/commands.js';
 import { planOf, pluginProject, projectFlag } from '../../plugins/project.js';
-import { notRehearsed, rehearseInChild } from '../../plugins/rehearsal.js';
-
-interface CheckResult {
-  readonly file: string;
-  readonly problems: readonly Problem[];
-  /** Problems of the project's plugins. A broken plugin leaves its section of the file unchecked. */
-  readonly pluginProblems: readonly PluginProblem[];
-}
+import { notRehearsed, rehearseInChild, type Rehearsal } from '../../plugins/rehearsal.js';
 
 export default class ConfigCheck extends Command {
   static override summary = 'List all problems of a corosync.conf';
@@ -29,7 +20,7 @@ export default class ConfigCheck extends Command {
     project: projectFlag(),
   };
 
-  async run(): Promise<CheckResult> {
+  async run(): Promise<Rehearsal & { readonly file: string }> {
     const { args, flags } = await this.parse(ConfigCheck);
     // "--help" imports every command, and would be slow with the executive.
     const { formatProblem, readConfiguration } = await import('@coterie/config');

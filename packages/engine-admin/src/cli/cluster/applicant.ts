@@ -14,13 +14,7 @@ export interface Applicant {
 export const NAME = /^[A-Za-z0-9][\w.-]{0,127}$/;
 
 /** Checks what goes into the configuration of all nodes. */
-export function applicantOf({
-  name,
-  addresses,
-}: {
-  readonly name?: unknown;
-  readonly addresses?: unknown;
-}): Applicant {
+export function applicantOf({ name, addresses }: Partial<Record<keyof Applicant, unknown>>): Applicant {
   if (typeof name !== 'string' || !NAME.test(name))
     throw refusal('the host name may have only letters, digits, ".", "-" and "_"');
   const list: readonly unknown[] = Array.isArray(addresses) ? addresses : [];
