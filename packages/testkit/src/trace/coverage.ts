@@ -51,78 +51,60 @@ export class Coverage {
 
 /** An event that some states cannot meet: the states that can, and why the others cannot. */
 interface Confined {
-  readonly event: string;
+  readonly events: readonly string[];
   readonly states: readonly RingState[];
   readonly why: string;
 }
 
-const onlyGather = ['gather'] as const;
-const stoppedByCommit =
-  'started by gather only, stopped by commit, through which every way out of gather goes';
-const ownState = 'each of these causes belongs to one state';
+/** The rule for causes that can occur in only one state. */
+function onlyIn(state: RingState, ...reasons: readonly (keyof typeof gatherReasons)[]): Confined {
+  const events = reasons.map((reason) => `change: ${gatherReasons[reason]}`);
+  return { events, states: [state], why: 'each of these causes belongs to one state' };
+}
+
+/** The rule for the regular transition from one state to the next. */
+function transition(from: RingState, to: keyof typeof stateReasons): Confined {
+  const why = `this is the transition from ${from} to ${to}`;
+  return { events: [`change: ${stateReasons[to]}`], states: [from], why };
+}
+
 const confined: readonly Confined[] = [
   {
-    event: 'timer: token retransmit',
+    events: ['timer: token retransmit'],
     states: ['operational', 'commit', 'recovery'],
     why: 'stopped by gather, which has no token',
   },
   {
-    event: 'timer: merge',
+    events: ['timer: merge'],
     states: ['operational', 'recovery'],
     why: 'started by a token, stopped by gather; commit follows gather',
   },
-  ...['join', 'join delay', 'consensus'].map((timer) => ({
-    event: `timer: ${timer}`,
-    states: onlyGather,
-    why: stoppedByCommit,
-  })),
-  ...(
-    ['consensusTimeout', 'tokenLostInGather', 'foreignMessageInGather', 'foreignRingInGather'] as const
-  ).map((reason) => ({
-    event: `change: ${gatherReasons[reason]}`,
-    states: onlyGather,
-    why: ownState,
-  })),
-  ...(['tokenLost', 'foreignMessage', 'foreignRing', 'join'] as const).map((reason) => ({
-    event: `change: ${gatherReasons[reason]}`,
-    states: ['operational'] as const,
-    why: ownState,
-  })),
-  ...(['tokenLostInCommit', 'joinInCommit'] as const).map((reason) => ({
-    event: `change: ${gatherReasons[reason]}`,
-    states: ['commit'] as const,
-    why: ownState,
-  })),
-  { event: `change: ${gatherReasons.tokenLostInRecovery}`, states: ['recovery'], why: ownState },
   {
-    event: `change: ${gatherReasons.failedToReceive}`,
+    events: ['timer: join', 'timer: join delay', 'timer: consensus'],
+    states: ['gather'],
+    why: 'started by gather only, stopped by commit, through which every way out of gather goes',
+  },
+  onlyIn('gather', 'consensusTimeout', 'tokenLostInGather', 'foreignMessageInGather', 'foreignRingInGather'),
+  onlyIn('operational', 'tokenLost', 'foreignMessage', 'foreignRing', 'join'),
+  onlyIn('commit', 'tokenLostInCommit', 'joinInCommit'),
+  onlyIn('recovery', 'tokenLostInRecovery'),
+  {
+    events: [`change: ${gatherReasons.failedToReceive}`],
     states: ['operational', 'recovery'],
     why: 'a node detects this when it handles the regular token, which it ignores in gather and commit',
   },
   {
-    event: `change: ${gatherReasons.joinInRecovery}`,
+    events: [`change: ${gatherReasons.joinInRecovery}`],
     states: ['gather', 'recovery'],
     why: 'a join heard in recovery, which may have led back to gather already',
   },
-  {
-    event: `change: ${stateReasons.commit}`,
-    states: onlyGather,
-    why: 'this is the transition from gather to commit',
-  },
-  {
-    event: `change: ${stateReasons.recovery}`,
-    states: ['commit'],
-    why: 'this is the transition from commit to recovery',
-  },
-  {
-    event: `change: ${stateReasons.operational}`,
-    states: ['recovery'],
-    why: 'this is the transition from recovery to operational',
-  },
+  transition('gather', 'commit'),
+  transition('commit', 'recovery'),
+  transition('recovery', 'operational'),
 ];
 
 /** Returns the reason why the event can never occur in this state, or undefined if it can occur. */
 export function impossible(state: RingState, event: string): string | undefined {
-  const rule = confined.find((each) => each.event === event);
+  const rule = confined.find(({ events }) => events.includes(event));
   return rule?.states.includes(state) === false ? rule.why : undefined;
 }
