@@ -190,7 +190,7 @@ async function hostileRequests<E extends object>(bench: EngineBench<E>): Promise
   const random = new Prng(1);
   for (const { id } of requestHandlers(bench.subject.engine)) {
     const program = cluster.node(1).connect(bench.identity.service);
-    for (let n = 0; n < NONSENSE; n++) program.send(request(id, nonsense(random)));
+    for (let n = 0; n < NONSENSE; n++) program.request(id, raw, nonsense(random));
     await cluster.run(1000);
     program.disconnect();
   }
@@ -255,16 +255,6 @@ async function packetsOf<E extends object>(subject: EngineSubject<E>): Promise<r
   await bench.rest(cluster);
   await bench.change(cluster, 3, 2, 1);
   return packets;
-}
-
-/** A request as a program puts it on the wire: id and length as corosync has them, then the body. */
-function request(id: number, body: Uint8Array): Uint8Array {
-  const frame = new Uint8Array(16 + body.length);
-  const view = new DataView(frame.buffer);
-  view.setInt32(0, id, true);
-  view.setInt32(8, frame.length, true);
-  frame.set(body, 16);
-  return frame;
 }
 
 /** From all zero to all chance: what is mostly zero gets past the checks of lengths, and means something odd. */
