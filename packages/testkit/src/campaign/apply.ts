@@ -92,11 +92,7 @@ function perform(fault: Fault, target: FaultTarget): void {
       return workload.member(fault.node, fault.group)?.leave();
     case 'reload':
       return world.reload({ totem: { token: fault.token } });
-    case 'link':
-    case 'interface':
-    case 'newKey':
-    case 'intruder':
-    case 'wrongKey':
+    default:
       return applyLinkFault(fault, target);
   }
 }
