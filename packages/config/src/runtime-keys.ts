@@ -100,16 +100,9 @@ export function retune(configuration: Configuration, database: Pick<Database, 'g
   const faults = checkTiming(timing, (name) => (read(name) ?? 0) !== 0);
   if (faults.length > 0) return { faults: faults.map(({ message }) => message) };
   const get: Read = (key) => database.get(key);
-  const declared = transportSettings.declared && {
-    ...transportSettings.declared,
-    token: shortestToken(timing),
-  };
+  const retuned = { ...totem, ...totemSettings(timing, totem.nodeId, totem.netmtu, get) };
   return {
-    configuration: {
-      ...configuration,
-      totem: { ...totem, ...totemSettings(timing, totem.nodeId, totem.netmtu, get) },
-      transportSettings: withDeprecated({ ...transportSettings, ...(declared && { declared }) }),
-    },
+    configuration: withTransportToken({ ...configuration, totem: retuned }, shortestToken(timing)),
     keys: runtimeKeys(timing, configuration.section('totem'), transportSettings, get),
   };
 }
