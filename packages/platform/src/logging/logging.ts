@@ -206,6 +206,12 @@ export class Logging {
 
 /** The logger of one subsystem. */
 class Subsystem implements Logger {
+  readonly error = this.writer(METHODS.error);
+  readonly warn = this.writer(METHODS.warn);
+  readonly notice = this.writer(METHODS.notice);
+  readonly info = this.writer(METHODS.info);
+  readonly debug = this.writer(METHODS.debug);
+  readonly trace = this.writer(METHODS.trace);
   private thresholds: readonly number[];
 
   constructor(
@@ -221,30 +227,6 @@ class Subsystem implements Logger {
     this.thresholds = output.thresholds(this.tag);
   }
 
-  error(message: string, fields?: Record<string, unknown>): void {
-    this.line('error', message, fields);
-  }
-
-  warn(message: string, fields?: Record<string, unknown>): void {
-    this.line('warn', message, fields);
-  }
-
-  notice(message: string, fields?: Record<string, unknown>): void {
-    this.line('notice', message, fields);
-  }
-
-  info(message: string, fields?: Record<string, unknown>): void {
-    this.line('info', message, fields);
-  }
-
-  debug(message: string, fields?: Record<string, unknown>): void {
-    this.line('debug', message, fields);
-  }
-
-  trace(message: string, fields?: Record<string, unknown>): void {
-    this.line('trace', message, fields);
-  }
-
   enabled(level: 'debug' | 'trace'): boolean {
     return this.wanted(METHODS[level].weight);
   }
@@ -253,10 +235,11 @@ class Subsystem implements Logger {
     return this.thresholds.some((threshold) => weight >= threshold);
   }
 
-  private line(method: keyof typeof METHODS, message: string, fields?: Record<string, unknown>): void {
-    const level = METHODS[method];
-    if (!this.wanted(level.weight)) return;
-    this.output.write(this.thresholds, { ...level, text: logText(this.tag, message, fields, this.redact) });
+  private writer(level: Omit<Entry, 'text'>): Logger['info'] {
+    return (message, fields) => {
+      if (!this.wanted(level.weight)) return;
+      this.output.write(this.thresholds, { ...level, text: logText(this.tag, message, fields, this.redact) });
+    };
   }
 }
 
