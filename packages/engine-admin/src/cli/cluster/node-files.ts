@@ -10,6 +10,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import { defaultStateDir, makeFolderSync } from '@coterie/sdk/client';
 import { nodesOf, settingsOf } from '../../conf-text.js';
 import { refusal } from './refusal.js';
@@ -32,12 +33,7 @@ const SAMPLE = new Map([
 
 /** Returns whether nobody has changed a setting of the sample. */
 export function isSample(text: string): boolean {
-  const settings = [...settingsOf(text)];
-  return (
-    nodesOf(text).length === 1 &&
-    settings.length === SAMPLE.size &&
-    settings.every(([key, value]) => SAMPLE.get(key) === value)
-  );
+  return nodesOf(text).length === 1 && isDeepStrictEqual(settingsOf(text), SAMPLE);
 }
 
 /** Returns undefined if there is no such file. */
