@@ -1,5 +1,6 @@
 import type { NodeId } from '@coterie/sdk';
 import type { NodeHistory, HistoryRecord } from '@coterie/sdk/history';
+import { ofKind } from './records.js';
 
 /** A ring that took the place of another, as one of its members has seen it. Times are in milliseconds. */
 export interface Change {
@@ -117,7 +118,7 @@ export function withAbsences(all: readonly Change[], incident: Incident, ring?: 
 
 /** A node that is cut off does not see the changes that follow among the others. */
 export function withSequel(incident: Incident, histories: readonly NodeHistory[]): Incident {
-  const times = histories.flatMap(({ records }) => records.filter(isRing).map(({ at }) => at));
+  const times = histories.flatMap(({ records }) => ofKind(records, 'ring').map(({ at }) => at));
   let last = incident.to - AFTER;
   for (const at of times.sort((a, b) => a - b)) if (at > last && at - last < QUIET) last = at;
   return { ...incident, to: last + AFTER };
@@ -154,11 +155,10 @@ export function isGrowth({ left, joined }: Change): boolean {
  * tells how far their clocks are apart.
  */
 export function alignClocks(own: NodeHistory, others: readonly NodeHistory[]): NodeHistory[] {
-  const installed = new Map<string, number>();
-  for (const record of own.records) if (isRing(record)) installed.set(record.ring, record.at);
+  const installed = new Map(ofKind(own.records, 'ring').map(({ ring, at }) => [ring, at]));
   const aligned = others.map((history): NodeHistory => {
     const shifts = history.records.map((record) =>
-      isRing(record) && record.members.length > 1 && installed.has(record.ring)
+      record.kind === 'ring' && record.members.length > 1 && installed.has(record.ring)
         ? installed.get(record.ring)! - record.at
         : undefined,
     );
@@ -175,8 +175,4 @@ export function alignClocks(own: NodeHistory, others: readonly NodeHistory[]): N
     return { ...history, records };
   });
   return [own, ...aligned];
-}
-
-function isRing(record: HistoryRecord): record is HistoryRecord<'ring'> {
-  return record.kind === 'ring';
 }

@@ -1,6 +1,7 @@
 import type { NodeId } from '@coterie/sdk';
 import type { HistoryRecord, NodeHistory } from '@coterie/sdk/history';
 import { linkText } from './record-text.js';
+import { ofKind } from './records.js';
 import type { Finding } from './verdict.js';
 import type { Witness } from './witness.js';
 
@@ -20,10 +21,7 @@ export function isolated(
 ): Finding | undefined {
   const start = records.findLast(({ kind, at }) => kind === 'start' && at <= broke)?.at ?? -Infinity;
   const end = witness.incident.change.at + NOTICED;
-  const changes = records.filter(
-    (record): record is HistoryRecord<'link'> =>
-      record.kind === 'link' && record.at >= start && record.at <= end,
-  );
+  const changes = ofKind(records, 'link').filter(({ at }) => at >= start && at <= end);
   // A link that still works has records too, because it has lost its peers.
   const links = new Set(changes.map(({ link }) => link));
   const down = new Map<number, HistoryRecord<'link'>>();

@@ -1,6 +1,7 @@
 import type { NodeId } from '@coterie/sdk';
 import type { NodeHistory } from '@coterie/sdk/history';
 import type { Change } from './changes.js';
+import { ofKind } from './records.js';
 import type { Finding } from './verdict.js';
 import type { Witness } from './witness.js';
 
@@ -34,9 +35,7 @@ function quarantinedOutside({ records }: NodeHistory, change: Change): NodeId[] 
 /** Looks between the node's last ring before the change, and its return. */
 function quarantineOf(node: NodeId, { records }: NodeHistory, witness: Witness): Finding | undefined {
   const { change } = witness.incident;
-  const rings = records.filter(
-    (record) => record.kind === 'ring' && record.members.length > 1 && record.members.includes(node),
-  );
+  const rings = ofKind(records, 'ring').filter(({ members }) => members.length > 1 && members.includes(node));
   const from = rings.findLast(({ at }) => at < change.at)?.at ?? -Infinity;
   const to = rings.find(({ at }) => at >= change.at)?.at ?? Infinity;
   const found = records.find(

@@ -3,6 +3,7 @@ import type { HistoryRecord, NodeHistory } from '@coterie/sdk/history';
 import { isGrowth, type Change, type Incident } from './changes.js';
 import { isolated } from './isolation.js';
 import { crashed, ended, reportedDead, saidGoodbye, slowDisk, stalled, withdrew } from './node-faults.js';
+import { ofKind } from './records.js';
 import type { Cause, Finding } from './verdict.js';
 import { Witness } from './witness.js';
 
@@ -35,11 +36,9 @@ export class Subject {
     this.own = node;
     this.change = change;
     const earlier = records.filter(({ at }) => at <= change.at);
-    this.before = earlier.filter(
-      (record): record is HistoryRecord<'ring'> => record.kind === 'ring' && record.ring !== change.ring,
-    );
+    this.before = ofKind(earlier, 'ring').filter(({ ring }) => ring !== change.ring);
     this.installed = this.before.at(-1)?.at ?? incident.from;
-    const left = earlier.findLast((record): record is HistoryRecord<'left'> => record.kind === 'left');
+    const left = ofKind(earlier, 'left').at(-1);
     this.broke = left && left.at >= this.installed ? left.at - Math.max(0, left.age) : this.installed;
   }
 
@@ -143,9 +142,7 @@ export function ownRestart(
   const previous = starts.at(-2);
   const start = starts.at(-1);
   if (start === undefined) return undefined;
-  const rings = records.filter(
-    (record): record is HistoryRecord<'ring'> => record.kind === 'ring' && record.at >= start.at,
-  );
+  const rings = ofKind(records, 'ring').filter(({ at }) => at >= start.at);
   const back = rings.find(({ members }) => members.length > 1)?.at ?? Infinity;
   const hasLostAny = whole.change.at >= start.at && !isGrowth(whole.change);
   if (back < near.first.at || hasLostAny) return undefined;

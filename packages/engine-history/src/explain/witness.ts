@@ -1,6 +1,7 @@
 import type { NodeId } from '@coterie/sdk';
 import type { NodeHistory, HistoryRecord, RecordKind } from '@coterie/sdk/history';
 import type { Incident } from './changes.js';
+import { ofKind } from './records.js';
 import type { Finding } from './verdict.js';
 
 /** A record with the node that has written it, by id and by name. */
@@ -65,7 +66,7 @@ export class Witness {
   }
 
   of<K extends RecordKind>(node: NodeId, kind: K): HistoryRecord<K>[] {
-    return this.noted(node).filter((record) => record.kind === kind) as HistoryRecord<K>[];
+    return ofKind(this.noted(node), kind);
   }
 
   /** The records of this kind of these nodes, by default of all. */
@@ -75,11 +76,8 @@ export class Witness {
 
   /** The settings that were in force on a node at the end of the incident. */
   settings(node: NodeId): Readonly<Record<string, string>> | undefined {
-    const history = this.histories.find((each) => each.node === node);
-    const record = history?.records.findLast(
-      (each): each is HistoryRecord<'node'> => each.kind === 'node' && each.at <= this.incident.to,
-    );
-    return record?.settings;
+    const records = this.histories.find((each) => each.node === node)?.records ?? [];
+    return ofKind(records, 'node').findLast(({ at }) => at <= this.incident.to)?.settings;
   }
 
   /** When two nodes were first in one ring, as far as the history of the first goes back. */
