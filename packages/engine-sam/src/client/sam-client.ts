@@ -49,13 +49,8 @@ export class SamClient implements AsyncDisposable {
   /** @internal The result of {@link list}, and the singletons that are configured only on other nodes. */
   async survey(): Promise<{ programs: ProgramEntry[]; elsewhere: { id: string; node: number }[] }> {
     const { programs } = await this.channel.ask(SamRequest.list, empty, undefined, Programs);
-    const details = await this.channel
-      .ask(SamRequest.details, empty, undefined, Details)
-      .catch((error: unknown) => {
-        // A daemon of an earlier release refuses the request.
-        if (error instanceof ServiceError) return undefined;
-        throw error;
-      });
+    // A daemon of an earlier release refuses this request.
+    const details = await unlessRefused(this.channel.ask(SamRequest.details, empty, undefined, Details));
     const byId = new Map(details?.programs.map((each) => [each.id, each]));
     const listed = programs.map((program) => {
       const { node = 0, lastOutput = '' } = byId.get(program.id) ?? {};
@@ -96,12 +91,8 @@ export class SamClient implements AsyncDisposable {
    * restart this program. Returns false if the daemon cannot tell, for example because it runs an earlier release.
    */
   async isOutdated(id: string): Promise<boolean> {
-    try {
-      return (await this.channel.ask(SamRequest.outdated, Program, { id }, Outdated)).outdated === 1;
-    } catch (error) {
-      if (error instanceof ServiceError) return false;
-      throw error;
-    }
+    const answer = await unlessRefused(this.channel.ask(SamRequest.outdated, Program, { id }, Outdated));
+    return answer?.outdated === 1;
   }
 
   /**
@@ -126,4 +117,8 @@ export class SamClient implements AsyncDisposable {
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
   }
+}
+
+function unlessRefused<T>(answer: Promise<T>): Promise<T | undefined> {
+  return answer.catch((error: Error) => (error instanceof ServiceError ? undefined : Promise.reject(error)));
 }
