@@ -5,7 +5,6 @@ import { number, positions, text, time, words, type Keys } from './keys.js';
 import { pluginProblems } from './plugin-problems.js';
 import type {
   BrokenConnection,
-  EngineBug,
   FailingProgram,
   LinkStatus,
   NodeStatus,
@@ -16,7 +15,6 @@ import type {
   Snapshot,
   Stall,
   StateProblem,
-  SuspendedEngine,
 } from './snapshot.js';
 import { toleratedFailures } from './tolerance.js';
 
@@ -57,8 +55,8 @@ export function snapshot(keys: Keys, ring: RingStatus): Snapshot {
     otherWaits: text(keys, 'runtime.state.other_waits'),
     unwritable: text(keys, 'runtime.state.unwritable'),
     discarded: text(keys, 'runtime.state.discarded')?.replace(/^\d+: /, ''),
-    aside: suspendedEngines(keys),
-    bugs: engineBugs(keys),
+    aside: engineTexts(keys, 'held').map(({ engine, text: reason }) => ({ engine, reason })),
+    bugs: engineTexts(keys, 'diverged', 'failure'),
     pluginProblems: pluginProblems(keys),
     clocks: clockErrors(keys),
     failing: failingPrograms(keys),
@@ -265,13 +263,6 @@ function stall(keys: Keys): Stall | undefined {
   };
 }
 
-function suspendedEngines(keys: Keys): SuspendedEngine[] {
-  return positions(keys, 'runtime.services.').flatMap((engine) => {
-    const reason = text(keys, `runtime.services.${engine}.held`);
-    return reason === undefined ? [] : [{ engine, reason }];
-  });
-}
-
 function stateProblems(keys: Keys): StateProblem[] {
   const prefix = 'runtime.state.problem.';
   return [...keys.keys()].flatMap((key) => {
@@ -287,9 +278,13 @@ function stateProblems(keys: Keys): StateProblem[] {
   });
 }
 
-function engineBugs(keys: Keys): EngineBug[] {
+/** Reads the keys `runtime.services.ENGINE.KIND` of all engines. */
+function engineTexts<K extends string>(
+  keys: Keys,
+  ...kinds: K[]
+): { engine: string; kind: K; text: string }[] {
   return positions(keys, 'runtime.services.').flatMap((engine) =>
-    (['diverged', 'failure'] as const).flatMap((kind) => {
+    kinds.flatMap((kind) => {
       const found = text(keys, `runtime.services.${engine}.${kind}`);
       return found === undefined ? [] : [{ engine, kind, text: found }];
     }),
