@@ -19,23 +19,18 @@ export interface LineConditions {
   mtu: number;
 }
 
-const sound: Readonly<LineConditions> = {
-  cut: false,
-  flapping: 0,
-  loss: 0,
-  damage: 0,
-  delay: 0,
-  mtu: Infinity,
-};
+/** The conditions of a line without faults. */
+class SoundLine implements LineConditions {
+  cut = false;
+  flapping = 0;
+  loss = 0;
+  damage = 0;
+  delay = 0;
+  mtu = Infinity;
+}
 
 /** One direction of a link between two nodes. Tests may change its conditions at any time. */
-export class Line implements LineConditions {
-  cut = sound.cut;
-  flapping = sound.flapping;
-  loss = sound.loss;
-  damage = sound.damage;
-  delay = sound.delay;
-  mtu = sound.mtu;
+export class Line extends SoundLine {
   /** The last datagram that was sent on this line, together with its route, so that a test can send it again. */
   last: { readonly bytes: Uint8Array; readonly route: Route } | undefined;
   /** @internal When the last datagram arrives, of those that keep their order. */
@@ -47,7 +42,7 @@ export class Line implements LineConditions {
   }
 
   calm(): void {
-    Object.assign(this, sound);
+    Object.assign(this, new SoundLine());
   }
 }
 
