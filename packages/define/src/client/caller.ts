@@ -8,11 +8,10 @@ import {
   ServiceError,
   withEffect,
 } from '@coterie/contract/client';
-import { Calls, contextOf, type Call, type ClientOptions } from './calls.js';
+import { Calls, contextOf, type ClientOptions } from './calls.js';
 import { ContextLink } from './context-link.js';
 import type { EngineDescription } from '../definition/spec.js';
-import type { ClientHost, LocalReads } from './host.js';
-import { ListenBarrier } from './listen-barrier.js';
+import type { ClientHost } from './host.js';
 import { NO_VALUE } from '../handlers/query-job.js';
 import {
   Again,
@@ -20,12 +19,9 @@ import {
   AnswerBatch,
   Attach,
   CallBatch,
-  Deferred,
   encodeKeyedCommand,
   EventBatch,
   EventId,
-  Fence,
-  FenceResult,
   inBatches,
   isIdempotencyKey,
   Leave,
@@ -33,23 +29,16 @@ import {
   MIGRATE_LINE,
   Missed,
   NO_OP_CALL,
-  type QueryOutcome,
-  QueryRequest,
-  QueryResult,
   RequestId,
   WINDOW,
   withIdentity,
 } from '../wire/index.js';
-import { ParkedQueries } from './parked-queries.js';
+import { QuerySender } from './query-sender.js';
 import { ResendDelay } from './resend-delay.js';
 import type { Subscriptions } from './subscriptions.js';
 import { writeValue } from '../wire/values.js';
 
 const MAX_PENDING_CALLS = 100_000;
-/** The maximum number of queries in flight: their answers have to fit into the daemon's queue. */
-const QUERY_WINDOW = 32;
-/** How many of them may wait on the node, which saves a round trip. Further ones are parked if they have to wait. */
-const WAITING_WINDOW = 24;
 /** Limits the commands in flight, because a refusal makes the client resend them all. */
 const MAX_SENT_CHARS = 2 * 1024 * 1024;
 
@@ -64,24 +53,12 @@ const REFUSALS: Readonly<Record<number, string>> = {
 /**
  * The client's side of the protocol. It attaches its id to each connection, through the ring, and then sends
  * its commands in numbered batches. After any refusal or lost connection it attaches again, and resends all
- * unanswered commands: see `Callers`.
+ * unanswered commands: see `Callers`. A {@link QuerySender} sends its queries over the same connection.
  */
 export class Caller {
   private readonly commands = new Calls(({ signal }) => this.countSignal(signal, -1));
-  private readonly queries = new Calls(({ signal }, number) => {
-    this.countSignal(signal, -1);
-    this.asked.delete(number);
-    this.independent.delete(number);
-    this.parked.delete(number);
-  });
-  private readonly parked: ParkedQueries;
-  private readonly listenBarrier = new ListenBarrier();
-  /** Whether the node on this link has deferred a query, and so knows fences. */
-  private hasFences = false;
-  /** The queries in flight on this link. */
-  private readonly asked = new Set<number>();
-  /** The pending queries that may overtake those which wait for a command. */
-  private readonly independent = new Set<number>();
+  private readonly querySender: QuerySender;
+  private readonly queries: Calls;
   private readonly signals = new Map<AbortSignal, number>();
   private readonly queryNames: ReadonlySet<string>;
   private readonly policy = ReconnectPolicy.unbounded();
@@ -110,7 +87,18 @@ export class Caller {
     this.queryNames = new Set(engine.queries);
     this.id = host.id();
     this.pause = host.timer(() => this.flush());
-    this.parked = new ParkedQueries(host, WAITING_WINDOW, () => this.flush());
+    this.querySender = new QuerySender(host, {
+      ended: ({ signal }) => this.countSignal(signal, -1),
+      flush: () => this.flush(),
+      flushSoon: () => this.flushSoon(),
+      waitForQuorum: () => this.wait(NO_QUORUM),
+      waitForIndex: (query) => {
+        if (this.evict(this.queries, query, NO_INDEX)) return false;
+        this.waitReason = NO_INDEX;
+        return true;
+      },
+    });
+    this.queries = this.querySender.queries;
     this.expiry = host.timer(() => this.expire());
   }
 
@@ -123,7 +111,7 @@ export class Caller {
     if (value !== NO_VALUE) return Promise.resolve(value);
     const site = this.callSites ? new Error() : undefined;
     return new Promise((resolve, reject) => {
-      const { commands, queries } = this;
+      const { commands } = this;
       const {
         timeout = this.timeout,
         signal,
@@ -153,9 +141,8 @@ export class Caller {
           reject(error);
         },
       };
-      const isQuery = this.queryNames.has(name);
-      (isQuery ? queries : commands).add(call);
-      if (isQuery && independent) this.independent.add(queries.last);
+      if (this.queryNames.has(name)) this.querySender.add(call, independent);
+      else commands.add(call);
       this.countSignal(signal, 1);
       if (deadline < this.expiresAt) {
         this.expiresAt = deadline;
@@ -182,7 +169,7 @@ export class Caller {
   /** Sends the node the current list of events that the client listens to. */
   subscribe(): void {
     const { names } = this.subscriptions;
-    this.listenBarrier.listening(names);
+    this.querySender.listenBarrier.listening(names);
     this.link?.send(RequestId.listen, Listen, { events: names });
     this.flushSoon();
   }
@@ -190,8 +177,7 @@ export class Caller {
   async close(): Promise<void> {
     const { link, phase } = this;
     this.phase = 'closed';
-    this.link = undefined;
-    this.subscriptions.live.connected(undefined);
+    this.setLink(undefined);
     this.pause.stop();
     this.expiry.stop();
     this.fail(this.closed());
@@ -202,8 +188,10 @@ export class Caller {
     await link?.close();
   }
 
-  private get reads(): LocalReads | undefined {
-    return this.listenBarrier.hasPassed ? this.host.reads : undefined;
+  private setLink(link: ContextLink | undefined): void {
+    this.link = link;
+    this.querySender.connected(link);
+    this.subscriptions.live.connected(link);
   }
 
   /**
@@ -215,7 +203,7 @@ export class Caller {
     args: readonly unknown[],
     { linearizable, signal, identity, independent }: ClientOptions,
   ): unknown {
-    const { reads } = this;
+    const { reads } = this.querySender;
     const mustWait = this.commands.size > 0 && independent !== true;
     if (reads === undefined || mustWait || this.isClosed || !this.queryNames.has(name)) return NO_VALUE;
     const line =
@@ -276,76 +264,7 @@ export class Caller {
     }
     if (phase === 'attached') this.sendCommands(link);
     else if (phase === 'open' && commands.size > 0) this.attach(link);
-    this.sendQueries(link);
-    const fence = this.parked.takeFence();
-    if (fence !== undefined) link.send(RequestId.fence, Fence, fence);
-  }
-
-  private sendQueries(link: ContextLink): void {
-    const { commands, queries, parked } = this;
-    for (const [number, isFenced] of parked.ready) {
-      if (this.asked.size >= QUERY_WINDOW) return;
-      parked.ready.delete(number);
-      const query = queries.get(number)!;
-      this.ask(link, number, isFenced ? { ...query, linearizable: false, stale: true } : query);
-    }
-    for (; queries.unsent <= queries.last && this.asked.size < QUERY_WINDOW; queries.unsent++) {
-      const query = queries.get(queries.unsent);
-      if (query === undefined || this.asked.has(queries.unsent) || parked.has(queries.unsent)) continue;
-      // A query sees the commands that the program has made before it.
-      if (query.after >= commands.floor) return this.askIndependent(link);
-      this.ask(link, queries.unsent, query);
-    }
-  }
-
-  private askIndependent(link: ContextLink): void {
-    for (const number of this.independent) {
-      if (this.asked.size >= QUERY_WINDOW) return;
-      if (!this.asked.has(number)) this.ask(link, number, this.queries.get(number)!);
-    }
-  }
-
-  private ask(link: ContextLink, query: number, { line, context, linearizable, inline, stale }: Call): void {
-    const { reads } = this;
-    const mayWait = this.asked.size < WAITING_WINDOW;
-    if (linearizable && !mayWait && this.hasFences) return this.defer(query);
-    const onUnsafe = stale && !linearizable ? 'ignore' : mayWait ? undefined : 'defer';
-    const send = (): void =>
-      link.send(RequestId.query, QueryRequest, { query, call: line, linearizable, onUnsafe }, [context]);
-    this.asked.add(query);
-    this.listenBarrier.asked(query);
-    if (reads === undefined || linearizable) return send();
-    let isInFlush = true;
-    const done = (outcome: QueryOutcome | undefined): void => {
-      if (isInFlush) queueMicrotask(() => done(outcome));
-      else if (this.link === link) return outcome === undefined ? send() : this.queried({ query, outcome });
-    };
-    reads.run(line, inline, done);
-    isInFlush = false;
-  }
-
-  private defer(number: number): void {
-    const query = this.queries.get(number);
-    this.asked.delete(number);
-    this.independent.delete(number);
-    if (query !== undefined) this.parked.defer(number, query.linearizable);
-  }
-
-  private queried({ query, outcome }: QueryResult): void {
-    const { queries, parked } = this;
-    this.asked.delete(query);
-    this.listenBarrier.answered(query);
-    if (outcome.kind === 'answered') queries.answer(query, outcome.answer);
-    else if (outcome.kind === 'unavailable') {
-      if (parked.has(query)) parked.ready.set(query, false);
-      queries.rewind();
-      this.wait(NO_QUORUM);
-    } else if (queries.get(query) !== undefined && !this.evict(queries, query, NO_INDEX)) {
-      this.waitReason = NO_INDEX;
-      this.independent.delete(query);
-      parked.block(query);
-    }
-    this.flushSoon();
+    this.querySender.send(link, commands.floor);
   }
 
   private sendCommands(link: ContextLink): void {
@@ -419,8 +338,7 @@ export class Caller {
 
   private opened(link: ContextLink): void {
     if (this.phase === 'closed') return void link.close();
-    const { commands, queries, subscriptions, connected } = this;
-    this.link = link;
+    const { commands, subscriptions, connected } = this;
     this.phase = 'open';
     this.connected = true;
     this.waitReason = undefined;
@@ -443,25 +361,9 @@ export class Caller {
         this.wait(waitReason ?? NO_QUORUM);
       else this.flushSoon();
     });
-    link.on(EventId.result, QueryResult, (result) => this.queried(result));
-    link.on(EventId.deferred, Deferred, ({ query }) => {
-      this.hasFences = true;
-      this.defer(query);
-      this.flushSoon();
-    });
-    link.on(EventId.fenced, FenceResult, ({ fence, hasPassed }) => {
-      this.parked.fenceEnded(fence, hasPassed);
-      if (hasPassed) this.flushSoon();
-      else this.wait(NO_QUORUM);
-    });
     link.on(EventId.emitted, EventBatch, ({ lines }) => subscriptions.receive(lines));
     link.on(EventId.missed, Missed, () => subscriptions.resync());
-    subscriptions.live.connected(link);
-    this.asked.clear();
-    this.parked.reset();
-    this.listenBarrier.reset();
-    this.hasFences = false;
-    queries.rewind();
+    this.setLink(link);
     if (subscriptions.any) this.subscribe();
     this.flush();
     if (connected) subscriptions.resync();
@@ -499,8 +401,7 @@ export class Caller {
     if (this.phase === 'closed') return;
     const now = this.host.now();
     if (this.link !== undefined) this.policy.lost(now);
-    this.link = undefined;
-    this.subscriptions.live.connected(undefined);
+    this.setLink(undefined);
     this.phase = 'idle';
     const isTransient = isBusy(reason) || isLost(reason);
     if (!this.policy.retries(reason, now)) {
