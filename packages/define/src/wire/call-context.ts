@@ -1,5 +1,5 @@
 import type { EngineCall, TraceContext } from '@coterie/contract';
-import { Slots, named, slots } from './layout.js';
+import { inSlots, slots } from './layout.js';
 import { callsIn } from './lines.js';
 
 /*
@@ -15,8 +15,7 @@ const TRACESTATE = /^[ -~]{1,512}$/;
 const OPERATOR = /^[!-~]{1,100}$/;
 
 /** The contexts of the calls in the client's next request, in their order. */
-export const CallContexts = named<Slots, readonly string[]>(
-  Slots,
+export const CallContexts = inSlots<readonly string[]>(
   (contexts) => slots(0, 0, contexts.join('\n')),
   ({ text }) => callsIn(text),
 );

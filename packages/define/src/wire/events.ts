@@ -1,4 +1,4 @@
-import { Signal, Slots, named, slots } from './layout.js';
+import { Signal, inSlots, slots } from './layout.js';
 
 /* From a node to its client. */
 
@@ -19,8 +19,7 @@ export interface AnswerBatch {
   /** One line for each answer. */
   readonly lines: string;
 }
-export const AnswerBatch = named<Slots, AnswerBatch>(
-  Slots,
+export const AnswerBatch = inSlots<AnswerBatch>(
   ({ firstCall, lines }) => slots(firstCall, 0, lines),
   ({ first, text }) => ({ firstCall: first, lines: text }),
 );
@@ -33,8 +32,7 @@ export interface Again {
   /** What the refused calls wait for. Undefined if they wait for a ring with quorum. */
   readonly waitReason: string | undefined;
 }
-export const Again = named<Slots, Again>(
-  Slots,
+export const Again = inSlots<Again>(
   ({ firstCall, refusedCalls, waitReason }) => slots(firstCall, firstCall + refusedCalls, waitReason),
   ({ first, second, text }) => ({
     firstCall: first,
@@ -52,8 +50,7 @@ export interface QueryResult {
   readonly query: number;
   readonly outcome: QueryOutcome;
 }
-export const QueryResult = named<Slots, QueryResult>(
-  Slots,
+export const QueryResult = inSlots<QueryResult>(
   ({ query, outcome }) =>
     slots(query, Number(outcome.kind === 'waitsForIndex'), outcome.kind === 'answered' ? outcome.answer : ''),
   ({ first, second, text }) => ({
@@ -69,8 +66,7 @@ export const QueryResult = named<Slots, QueryResult>(
 export interface Deferred {
   readonly query: number;
 }
-export const Deferred = named<Slots, Deferred>(
-  Slots,
+export const Deferred = inSlots<Deferred>(
   ({ query }) => slots(query),
   ({ first }) => ({ query: first }),
 );
@@ -80,8 +76,7 @@ export interface FenceResult {
   /** False if the node has no quorum, or its ring changes. */
   readonly hasPassed: boolean;
 }
-export const FenceResult = named<Slots, FenceResult>(
-  Slots,
+export const FenceResult = inSlots<FenceResult>(
   ({ fence, hasPassed }) => slots(fence, Number(hasPassed)),
   ({ first, second }) => ({ fence: first, hasPassed: second === 1 }),
 );
@@ -90,8 +85,7 @@ export interface EventBatch {
   /** A line for each event. */
   readonly lines: string;
 }
-export const EventBatch = named<Slots, EventBatch>(
-  Slots,
+export const EventBatch = inSlots<EventBatch>(
   ({ lines }) => slots(0, 0, lines),
   ({ text }) => ({ lines: text }),
 );
@@ -104,8 +98,7 @@ export interface WatchResult {
   readonly watch: number;
   readonly answer: string;
 }
-export const WatchResult = named<Slots, WatchResult>(
-  Slots,
+export const WatchResult = inSlots<WatchResult>(
   ({ watch, answer }) => slots(watch, 0, answer),
   ({ first, text }) => ({ watch: first, answer: text }),
 );

@@ -55,9 +55,13 @@ export function slots(first = 0, second = 0, text = ''): Slots {
   return { first, second, text };
 }
 
+/** Returns the codec of a message that has the layout {@link Slots}. */
+export function inSlots<T>(write: (value: T) => Slots, read: (fields: Slots) => T): Codec<T> {
+  return named(Slots, write, read);
+}
+
 /** A message that says nothing but its id. */
-export const Signal: Codec<undefined> = named(
-  Slots,
+export const Signal: Codec<undefined> = inSlots(
   () => slots(),
   () => undefined,
 );

@@ -1,5 +1,5 @@
 import { readValue, writeValue } from './values.js';
-import { Slots, named, slots } from './layout.js';
+import { inSlots, slots } from './layout.js';
 
 /* What an administrator's tools ask of a node. */
 
@@ -49,8 +49,7 @@ export interface InspectRequest {
   readonly number: number;
   readonly inspection: Inspection;
 }
-export const InspectRequest = named<Slots, InspectRequest>(
-  Slots,
+export const InspectRequest = inSlots<InspectRequest>(
   ({ number, inspection }) => slots(number, 0, writeValue(inspection)),
   ({ first, text }) => ({ number: first, inspection: readValue(text) as Inspection }),
 );
@@ -61,8 +60,7 @@ export interface InspectResponse {
   /** Rows, or lines of the store, which may exceed the size limit of a value. */
   readonly lines: string;
 }
-export const InspectResponse = named<Slots, InspectResponse>(
-  Slots,
+export const InspectResponse = inSlots<InspectResponse>(
   ({ answer, lines }) => slots(0, 0, `${answer}\n${lines}`),
   ({ text }) => ({ answer: text.slice(0, text.indexOf('\n')), lines: text.slice(text.indexOf('\n') + 1) }),
 );

@@ -1,6 +1,6 @@
 import type { Codec } from '@coterie/contract';
 import { writeLine, type Pair } from '../storage/keyspace.js';
-import { Signal, Slots, named, slots } from './layout.js';
+import { Signal, inSlots, slots } from './layout.js';
 
 /* From a client to its node, and the responses. */
 
@@ -33,8 +33,7 @@ export interface Attach {
   /** Whether the request must be refused if the members have forgotten the caller. */
   readonly mustBeKnown: boolean;
 }
-export const Attach = named<Slots, Attach>(
-  Slots,
+export const Attach = inSlots<Attach>(
   ({ callerId, mustBeKnown }) => slots(Number(mustBeKnown), 0, callerId),
   ({ first, text }) => ({ callerId: text, mustBeKnown: first === 1 }),
 );
@@ -47,8 +46,7 @@ export interface CallBatch {
   /** One line for each call. */
   readonly lines: string;
 }
-export const CallBatch = named<Slots, CallBatch>(
-  Slots,
+export const CallBatch = inSlots<CallBatch>(
   ({ firstCall, oldestPending, lines }) => slots(firstCall, oldestPending, lines),
   ({ first, second, text }) => ({ firstCall: first, oldestPending: second, lines: text }),
 );
@@ -67,8 +65,7 @@ export interface QueryRequest {
    */
   readonly onUnsafe?: (typeof ON_UNSAFE)[number];
 }
-export const QueryRequest = named<Slots, QueryRequest>(
-  Slots,
+export const QueryRequest = inSlots<QueryRequest>(
   ({ query, call, linearizable, onUnsafe }) =>
     slots(query, ON_UNSAFE.indexOf(onUnsafe), linearizable ? LINEARIZABLE + call : call),
   ({ first, second, text }) => {
@@ -88,8 +85,7 @@ export interface Fence {
   readonly fence: number;
   readonly linearizable: boolean;
 }
-export const Fence = named<Slots, Fence>(
-  Slots,
+export const Fence = inSlots<Fence>(
   ({ fence, linearizable }) => slots(fence, Number(linearizable)),
   ({ first, second }) => ({ fence: first, linearizable: second === 1 }),
 );
@@ -98,8 +94,7 @@ export const Fence = named<Slots, Fence>(
 export type WatchRequest =
   | { readonly kind: 'begin'; readonly watch: number; readonly call: string }
   | { readonly kind: 'end'; readonly watch: number };
-export const WatchRequest = named<Slots, WatchRequest>(
-  Slots,
+export const WatchRequest = inSlots<WatchRequest>(
   (request) => slots(request.watch, 0, request.kind === 'begin' ? request.call : ''),
   ({ first: watch, text }) => (text === '' ? { kind: 'end', watch } : { kind: 'begin', watch, call: text }),
 );
@@ -108,8 +103,7 @@ export const WatchRequest = named<Slots, WatchRequest>(
 export interface Listen {
   readonly events: readonly string[];
 }
-export const Listen = named<Slots, Listen>(
-  Slots,
+export const Listen = inSlots<Listen>(
   ({ events }) => slots(0, 0, events.join('\n')),
   ({ text }) => ({ events: text === '' ? [] : text.split('\n', MAX_EVENT_NAMES) }),
 );
@@ -119,8 +113,7 @@ export interface Share {
   /** The name of a `BroadcastChannel`. */
   readonly channel: string;
 }
-export const Share = named<Slots, Share>(
-  Slots,
+export const Share = inSlots<Share>(
   ({ channel }) => slots(0, 0, channel),
   ({ text }) => ({ channel: text }),
 );
@@ -131,8 +124,7 @@ export interface ScanRequest {
   readonly after: string;
   readonly limit: number;
 }
-export const ScanRequest = named<Slots, ScanRequest>(
-  Slots,
+export const ScanRequest = inSlots<ScanRequest>(
   ({ prefix, after, limit }) => slots(limit, 0, `${prefix}\t${after}`),
   ({ first, text }) => {
     const [prefix = '', after = ''] = text.split('\t', 2);
@@ -144,8 +136,7 @@ export interface ScanPage {
   readonly pairs: readonly Pair[];
   readonly hasMore: boolean;
 }
-export const ScanPage = named<Slots, ScanPage>(
-  Slots,
+export const ScanPage = inSlots<ScanPage>(
   ({ pairs, hasMore }) =>
     slots(pairs.length, Number(hasMore), pairs.map((pair) => writeLine(...pair)).join('\n')),
   ({ first, second, text }) => ({
@@ -157,8 +148,7 @@ export const ScanPage = named<Slots, ScanPage>(
 );
 
 /** The response to `describe`, `clock` or `sizes`. */
-export const JsonResponse: Codec<unknown> = named(
-  Slots,
+export const JsonResponse: Codec<unknown> = inSlots(
   (value) => slots(0, 0, JSON.stringify(value)),
   ({ text }): unknown => JSON.parse(text),
 );
