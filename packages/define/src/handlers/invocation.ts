@@ -12,6 +12,7 @@ import {
   failure,
   hasIdentity,
   identityIn,
+  success,
   withoutIdentity,
   type Failure,
 } from '../wire/index.js';
@@ -171,6 +172,11 @@ export function schedule(
   const timer = addTimer(writes, due, name, writeValue(call));
   if (actions.has(name)) setActionId(writes, timer, environment.randomId());
   return timer;
+}
+
+/** The answer for a result. @throws Error unless the result is plain data within the limits */
+export function succeeded(result: unknown): string {
+  return success(writeValue(result));
 }
 
 export function invalid(message: string): string {

@@ -1,11 +1,10 @@
 import { claimingStrayErrors } from '@coterie/contract/host';
 import type { TimeLimit, TimeLimits } from './time-limit/port.js';
 import type { SettingValues } from '../definition/spec.js';
-import { effectsContext, invoke, type Invocation, type HandlerEnvironment } from './invocation.js';
+import { effectsContext, invoke, succeeded, type Invocation, type HandlerEnvironment } from './invocation.js';
 import { DEFAULT_MAX_BYTES, type QuotaSource } from '../storage/quota.js';
-import { writeValue } from '../wire/values.js';
 import { handlerLimitMs, type Version } from '../definition/version.js';
-import { success, type Repair } from '../wire/index.js';
+import { type Repair } from '../wire/index.js';
 import type { TableSchema } from '../definition/table-schema.js';
 import { injectedForHandlers } from './side-effects.js';
 import { TableView } from './table-view.js';
@@ -87,7 +86,7 @@ export class Runtime {
 
   /** @throws what the handler throws */
   answer(invocation: Invocation): string {
-    return success(writeValue(this.result(invocation)));
+    return succeeded(this.result(invocation));
   }
 
   /** Like {@link answer}, without serialising. */

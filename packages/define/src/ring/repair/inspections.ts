@@ -1,6 +1,6 @@
 import { attempt, type Client, type Cluster, CsError } from '@coterie/contract';
 import { isAdministrator } from '@coterie/contract/host';
-import { failed } from '../../handlers/invocation.js';
+import { failed, succeeded } from '../../handlers/invocation.js';
 import { InvalidCallError } from '../../wire/limit-error.js';
 import type { Replica } from '../replica.js';
 import { encodeKey } from '../../storage/keys.js';
@@ -11,11 +11,9 @@ import type { OpenTable } from '../../handlers/open-table.js';
 import { decodeRow, encodeRow, shapeOf } from '../../handlers/rows.js';
 import type { Runtime } from '../../handlers/runtime.js';
 import { Transaction } from '../../handlers/transaction.js';
-import { writeValue } from '../../wire/values.js';
 import {
   InspectResponse,
   RequestId,
-  success,
   type InspectRequest,
   type Inspection,
   type Load,
@@ -166,7 +164,7 @@ export class Inspections {
 function responseOf(work: () => Result): InspectResponse {
   try {
     const [value, lines = ''] = work();
-    return { answer: success(writeValue(value)), lines };
+    return { answer: succeeded(value), lines };
   } catch (error) {
     return { answer: failed(error, true), lines: '' };
   }

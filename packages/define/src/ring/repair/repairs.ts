@@ -1,7 +1,7 @@
 import { inspect } from 'node:util';
 import type { Client } from '@coterie/contract';
 import { isAdministrator } from '@coterie/contract/host';
-import { invalid, resolve } from '../../handlers/invocation.js';
+import { invalid, resolve, succeeded } from '../../handlers/invocation.js';
 import { enforce, type Trials } from '../isolation/trials.js';
 import { InvalidCallError } from '../../wire/limit-error.js';
 import type { Ports } from '../ports.js';
@@ -13,7 +13,7 @@ import type { Reply } from '../tables/machine.js';
 import type { Runtime } from '../../handlers/runtime.js';
 import type { Transaction } from '../../handlers/transaction.js';
 import { writeValue } from '../../wire/values.js';
-import { isSuccess, success, type Repair } from '../../wire/index.js';
+import { isSuccess, type Repair } from '../../wire/index.js';
 import { NO_ADMINISTRATOR, load, refusing, schemaNamed } from '../../handlers/repaired-rows.js';
 
 /** What to log once a call is committed. */
@@ -82,17 +82,17 @@ export class Repairs {
         throw new InvalidCallError('each row is a list of a key, a row and a shape');
       const counts = load(transaction, schemas, repair);
       const rows = counts.added + counts.replaced;
-      return { answer: success(writeValue(counts)), note: rows > 0 ? { table, rows } : undefined };
+      return { answer: succeeded(counts), note: rows > 0 ? { table, rows } : undefined };
     }
     const key = refusing(() => encodeKey(repair.key));
     const open = transaction.open(schema);
     if (open.stored(key) === undefined && (repair.kind === 'delete' || !repair.create))
-      return { answer: success(writeValue(false)), note: undefined };
+      return { answer: succeeded(false), note: undefined };
     if (repair.kind === 'delete') open.delete(key);
     else load(transaction, schemas, { table: repair.table, rows: [[repair.key, repair.row]], replace: true });
     const row = `the row ${inspect(repair.key, { breakLength: Infinity, maxStringLength: 200 })} of ${table}`;
     return {
-      answer: success(writeValue(true)),
+      answer: succeeded(true),
       note: { what: `has ${repair.kind === 'set' ? 'set' : 'deleted'} ${row}` },
     };
   }
@@ -111,10 +111,7 @@ export class Repairs {
     const { size } = open;
     if (size > 0) {
       open.clear(true);
-      return {
-        answer: success(writeValue(false)),
-        note: { what: `has deleted all ${size} rows of ${storedAs}` },
-      };
+      return { answer: succeeded(false), note: { what: `has deleted all ${size} rows of ${storedAs}` } };
     }
     transaction.writes.put(Prefix.rowCount + storedAs, undefined);
     transaction.alter((catalog) => {
@@ -123,7 +120,7 @@ export class Repairs {
       catalog.dropped.push(...table.indexes.map(({ id }) => id));
       catalog.tables.splice(catalog.tables.indexOf(table), 1);
     });
-    return { answer: success(writeValue(true)), note: { what: `has dropped the table ${storedAs}` } };
+    return { answer: succeeded(true), note: { what: `has dropped the table ${storedAs}` } };
   }
 
   private runInternal(transaction: Transaction, { command, args }: Repair & { kind: 'run' }): Outcome {

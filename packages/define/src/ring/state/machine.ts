@@ -7,6 +7,7 @@ import {
   invoke,
   nameOf,
   resolve,
+  succeeded,
   unusable,
   type Emitted,
   type Invocation,
@@ -17,7 +18,6 @@ import { Prefix } from '../../storage/keyspace.js';
 import { PagedStore } from '../../storage/paged-store.js';
 import { WriteSet } from '../../storage/write-set.js';
 import { deleteTimer, firstTimer, nextTimerId, putTimer, timerOf } from '../../storage/timer-queue.js';
-import { writeValue } from '../../wire/values.js';
 import type { Version } from '../../definition/version.js';
 import {
   ANY_FAILURE,
@@ -241,7 +241,7 @@ export class Machine {
     }
     try {
       const value = invoke(call, context);
-      return answered ? success(writeValue(value)) : success();
+      return answered ? succeeded(value) : success();
     } catch (error) {
       this.environment.threw(`${kind} ${call.name}`, error, answered);
       return failed(error, false);

@@ -1,9 +1,7 @@
 import type { NodeId } from '@coterie/contract';
-import { failed, invalid } from '../../handlers/invocation.js';
+import { failed, invalid, succeeded } from '../../handlers/invocation.js';
 import { notOnAllNodes, type Peers } from '../peers.js';
 import { firstWith } from '../../storage/keyspace.js';
-import { writeValue } from '../../wire/values.js';
-import { success } from '../../wire/index.js';
 import { advance, tasksOf, titleOf, type Task } from './backfills.js';
 import type { Batch } from './batch.js';
 import type { RunCall } from './call-queue.js';
@@ -83,7 +81,7 @@ export class SchemaChanges {
     if (stuck !== undefined && changed.length === 0)
       return failed(new Error(`${titleOf(stuck)} is stuck: ${stuck.backfill.error}`), true);
     const isRunning = tasks.length > 0 || batch.catalog.tables.some(({ clearing }) => clearing !== undefined);
-    return success(writeValue(isRunning ? 'running' : 'done'));
+    return succeeded(isRunning ? 'running' : 'done');
   }
 
   /** If another member has a migration that this node's code lacks, these are the nodes without it. */
