@@ -1,16 +1,6 @@
 import { decodeKey, encodePart, skipParts } from '../storage/keys.js';
 import { indexPrefix, type CatalogIndex } from '../definition/catalog.js';
-import {
-  BOUND_OPTIONS,
-  PAGE_OPTIONS,
-  RANGE_OPTIONS,
-  countIn,
-  intervalOf,
-  optionsOf,
-  pageOf,
-  scan,
-  type Order,
-} from './key-range.js';
+import { countIn, intervalOf, optionsOf, pageOf, scan, type Order } from './key-range.js';
 import type { OpenTable } from './open-table.js';
 import { TemporaryError } from './rows.js';
 import type { DeclaredIndex, TableSchema } from '../definition/table-schema.js';
@@ -31,7 +21,7 @@ export function indexView(
   const open = (): Order | undefined => orderOf(running(), table(), declared);
 
   function* range(given?: KeyRange<unknown>): Entries {
-    const options = optionsOf(given, RANGE_OPTIONS);
+    const options = optionsOf(given, 'range');
     const order = open();
     if (order === undefined) return;
     // A row that the loop moves ahead in the index must not come again (the Halloween problem).
@@ -57,11 +47,11 @@ export function indexView(
     range,
     get: (value) => (all(value).next().value as [unknown, unknown] | undefined)?.[1],
     page(given) {
-      const { keys, next } = indexKeys(running(), table(), declared, optionsOf(given, PAGE_OPTIONS));
+      const { keys, next } = indexKeys(running(), table(), declared, optionsOf(given, 'page'));
       return { items: keys.map(rowOf), next };
     },
     count(given) {
-      const options = optionsOf(given, BOUND_OPTIONS);
+      const options = optionsOf(given, 'bounds');
       const order = open();
       return order === undefined ? 0 : countIn(order, intervalOf(order, options));
     },

@@ -6,9 +6,9 @@ import type { KeyRange, PageRange } from '../definition/table.js';
 // The bundle would load an import at its first use, in a handler, whose time limit could leave it half loaded.
 const { createHash } = process.getBuiltinModule('node:crypto');
 
-export const BOUND_OPTIONS = ['gt', 'gte', 'lt', 'lte', 'prefix'];
-export const RANGE_OPTIONS = [...BOUND_OPTIONS, 'reverse', 'limit'];
-export const PAGE_OPTIONS = [...RANGE_OPTIONS, 'after'];
+const BOUNDS = ['gt', 'gte', 'lt', 'lte', 'prefix'];
+const RANGE = [...BOUNDS, 'reverse', 'limit'];
+const OPTIONS = { bounds: BOUNDS, range: RANGE, page: [...RANGE, 'after'] };
 const DEFAULT_PAGE_ROWS = 50;
 const CHECKSUM_BYTES = 4;
 
@@ -35,9 +35,10 @@ export interface Interval {
  */
 export function optionsOf<R extends object>(
   range: R | null | undefined,
-  known: readonly string[],
+  kind: keyof typeof OPTIONS,
 ): Partial<R> {
   if (range === undefined || range === null) return {};
+  const known = OPTIONS[kind];
   if (typeof range !== 'object' || Object.keys(range).some((key) => !known.includes(key)))
     throw new TypeError(`a range is an object with ${known.join(', ')}`);
   return range;

@@ -1,17 +1,7 @@
 import { decodeKey, encodeKey } from '../storage/keys.js';
 import { prefixEnd, type Pair } from '../storage/keyspace.js';
 import { indexView } from './index-view.js';
-import {
-  BOUND_OPTIONS,
-  PAGE_OPTIONS,
-  RANGE_OPTIONS,
-  countIn,
-  intervalOf,
-  optionsOf,
-  pageOf,
-  scan,
-  type Order,
-} from './key-range.js';
+import { countIn, intervalOf, optionsOf, pageOf, scan, type Order } from './key-range.js';
 import type { OpenTable } from './open-table.js';
 import type { TableSchema } from '../definition/table-schema.js';
 import type { KeyBounds, KeyRange, PageRange, TableIndex, TablePage } from '../definition/table.js';
@@ -70,13 +60,13 @@ export class TableView {
   }
 
   page(range?: PageRange<unknown>): TablePage<unknown, unknown> {
-    const { pairs, next } = pageOf(this.#order, optionsOf(range, PAGE_OPTIONS));
+    const { pairs, next } = pageOf(this.#order, optionsOf(range, 'page'));
     return { items: pairs.map(([key, stored]) => [decodeKey(key), this.#table.get(key, stored)]), next };
   }
 
   count(bounds?: KeyBounds<unknown>): number {
     const order = this.#order;
-    const interval = intervalOf(order, optionsOf(bounds, BOUND_OPTIONS));
+    const interval = intervalOf(order, optionsOf(bounds, 'bounds'));
     const isWhole = interval.from === order.space && interval.to === prefixEnd(order.space);
     return isWhole ? this.size : countIn(order, interval);
   }
@@ -120,7 +110,7 @@ export class TableView {
   }
 
   #scan(range?: Range): Iterable<Pair> {
-    const options = optionsOf(range, RANGE_OPTIONS);
+    const options = optionsOf(range, 'range');
     const order = this.#order;
     return scan(order, intervalOf(order, options), options.limit ?? Infinity);
   }
