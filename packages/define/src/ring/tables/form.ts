@@ -11,6 +11,7 @@ import { unusable, type HandlerEnvironment } from '../../handlers/invocation.js'
 import type { SuspectHandlers } from '../isolation/suspect-handlers.js';
 import { Trials } from '../isolation/trials.js';
 import { timeLimitOf, type Ports } from '../ports.js';
+import { ProblemReport } from '../problem-report.js';
 import { Feed } from '../reads/feed.js';
 import { NodePools } from '../reads/node-pools.js';
 import { NodeReads } from '../reads/node-reads.js';
@@ -22,13 +23,13 @@ import { Prefix } from '../../storage/keyspace.js';
 import type { Version } from '../../definition/version.js';
 import { TABLES_VERSION, type CallBatch, type Step } from '../../wire/index.js';
 import { Backlog } from '../work/backlog.js';
-import { WorkReport } from '../work/work-report.js';
+import { workProblems } from '../work/work-report.js';
 import { allSchemas } from '../../definition/catalog.js';
 import { Executor } from './executor.js';
 import { decodeRecord } from './record.js';
 import { Runtime } from '../../handlers/runtime.js';
 import { storedIn } from '../../definition/table-schema.js';
-import { SchemaReport } from './schema-report.js';
+import { schemaProblems } from './schema-report.js';
 import { SizeGauges } from './size-gauges.js';
 
 /** A command is a transaction on its caller's node, and the members apply its effects. */
@@ -43,8 +44,8 @@ export class TablesForm implements Form {
   readonly backlog: Backlog;
   private readonly repairs: Repairs;
   private readonly gauges: SizeGauges;
-  private readonly schemaReport: SchemaReport;
-  private readonly work: WorkReport;
+  private readonly schemaReport: ProblemReport;
+  private readonly work: ProblemReport;
   private readonly trials: Trials;
   private readonly executor: Executor;
   /** Whether this node has just started, or a member has left. */
@@ -82,8 +83,10 @@ export class TablesForm implements Form {
       report: () => void (report.running || report.start(0)),
     });
     this.gauges = new SizeGauges(engine.name, ports, replica, this.runtime.schemas);
-    this.schemaReport = new SchemaReport(engine.name, ports, replica, this.runtime.schemas);
-    this.work = new WorkReport(engine.name, ports, () => replica.tables.store, replica.peers);
+    const mismatches = schemaProblems(engine.name, replica, this.runtime.schemas);
+    this.schemaReport = new ProblemReport(engine.name, ports, mismatches, () => replica.complete);
+    const stuckWork = workProblems(engine.name, () => replica.tables.store, replica.peers);
+    this.work = new ProblemReport(engine.name, ports, stuckWork);
     this.backlog = new Backlog(engine.name, [...version.actions.keys()], ports, {
       store: () => replica.tables.store,
       now: () => sender.now(),

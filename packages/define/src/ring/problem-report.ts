@@ -1,0 +1,35 @@
+import { type Problem, reportProblem, type Timer } from '@coterie/contract';
+import type { Ports } from './ports.js';
+
+const REFRESH_MS = 500;
+
+/** For each kind of problem, a function that returns the problem, or undefined if the engine does not have it. */
+export type ProblemFinders = Readonly<Record<string, () => Problem | undefined>>;
+
+/** Looks for problems of an engine shortly after its data has changed, and reports them to the operator. */
+export class ProblemReport {
+  private readonly timer: Timer;
+
+  /** @param isReady returns false while the finders must not run */
+  constructor(
+    private readonly engine: string,
+    private readonly ports: Ports,
+    private readonly finders: ProblemFinders,
+    isReady = (): boolean => true,
+  ) {
+    this.timer = ports.Timers.timer(() => {
+      // During a synchronisation, the members are announcing their code again.
+      if (ports.Cluster.synchronising || !isReady()) return this.changed();
+      for (const [kind, find] of Object.entries(finders)) reportProblem(ports.Database, engine, kind, find());
+    });
+  }
+
+  changed(): void {
+    if (!this.timer.running) this.timer.start(REFRESH_MS);
+  }
+
+  stop(): void {
+    for (const kind of Object.keys(this.finders))
+      reportProblem(this.ports.Database, this.engine, kind, undefined);
+  }
+}
