@@ -7,7 +7,6 @@ import { Prefix, type Keyspace } from '../storage/keyspace.js';
 import { Snapshot } from '../storage/snapshot.js';
 import { hasDerived, readCatalog, type Catalog } from '../definition/catalog.js';
 import { Runtime } from './runtime.js';
-import { RealTimeLimit } from './time-limit/time-limit.js';
 import { Transaction } from './transaction.js';
 import { errorForCaller, isConcealedBug } from './user-errors.js';
 import { checkValue } from '../wire/values.js';
@@ -45,7 +44,6 @@ export class QueryRunner {
     this.runtime = new Runtime(
       version,
       { ...environment, injected },
-      () => new RealTimeLimit(Infinity),
       () => (this.settings ??= JSON.parse(this.snapshot.get(Prefix.settings) ?? '{}') as SettingValues),
     );
   }

@@ -1,9 +1,10 @@
 import { claimingStrayErrors } from '@coterie/contract/host';
-import type { TimeLimit, TimeLimits } from './time-limit/port.js';
+import type { TimeLimit } from './time-limit/port.js';
+import { RealTimeLimit } from './time-limit/time-limit.js';
 import type { SettingValues } from '../definition/spec.js';
 import { effectsContext, invoke, succeeded, type Invocation, type HandlerEnvironment } from './invocation.js';
 import { DEFAULT_MAX_BYTES, type QuotaSource } from '../storage/quota.js';
-import { handlerLimitMs, type Version } from '../definition/version.js';
+import type { Version } from '../definition/version.js';
 import { type Repair } from '../wire/index.js';
 import type { TableSchema } from '../definition/table-schema.js';
 import { injectedForHandlers } from './side-effects.js';
@@ -14,8 +15,6 @@ import type { Transaction } from './transaction.js';
 export class Runtime {
   readonly schemas: readonly TableSchema[];
   readonly context: object;
-  readonly limitMs: number;
-  readonly timeLimit: TimeLimit;
   readonly settings: () => SettingValues;
   /** What a handler has started can no longer reach its transaction, so its errors need not suspend the engine. */
   private readonly stray = (error: unknown): void =>
@@ -28,8 +27,8 @@ export class Runtime {
   constructor(
     readonly version: Version,
     readonly environment: HandlerEnvironment,
-    timeLimits: TimeLimits,
     settings: () => SettingValues,
+    readonly timeLimit: TimeLimit = new RealTimeLimit(Infinity),
     readonly limits: QuotaSource = {
       maxBytes: version.spec.maxBytes ?? DEFAULT_MAX_BYTES,
       capacity: () => undefined,
@@ -38,8 +37,6 @@ export class Runtime {
   ) {
     const { spec } = version;
     this.schemas = version.tables!;
-    this.limitMs = handlerLimitMs(version);
-    this.timeLimit = timeLimits(this.limitMs);
     const merged = (this.settings = () => ({ ...spec.settings, ...settings() }));
     const running = (): Transaction => {
       if (this.transaction === undefined)

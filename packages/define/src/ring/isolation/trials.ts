@@ -3,6 +3,7 @@ import type { Timer } from '@coterie/contract';
 import type { LoadedCode } from '../../workers/launch.js';
 import { nameOf } from '../../handlers/invocation.js';
 import { LimitError } from '../../wire/limit-error.js';
+import { handlerLimitMs } from '../../definition/version.js';
 import type { Ports } from '../ports.js';
 import type { Keyspace } from '../../storage/keyspace.js';
 import type { Runtime } from '../../handlers/runtime.js';
@@ -97,7 +98,10 @@ export class Trials {
     const [first] = this.queue;
     if (first === undefined || process!.isBusy) return;
     const [digest, job] = first;
-    const limitMs = Math.min(MAX_LIMIT_MS, Math.max(MIN_LIMIT_MS, LIMIT_FACTOR * runtime.limitMs));
+    const limitMs = Math.min(
+      MAX_LIMIT_MS,
+      Math.max(MIN_LIMIT_MS, LIMIT_FACTOR * handlerLimitMs(runtime.version)),
+    );
     process!.run({ ...job, limitMs, now: host.now(), settings: runtime.settings() }, (harm) => {
       this.queue.delete(digest);
       this.verdicts.set(digest, harm === undefined ? 'run' : this.convict(nameOf(job.line), harm), MEMORY_MS);

@@ -20,7 +20,7 @@ import { Repairs } from '../repair/repairs.js';
 import type { Replica } from '../replica.js';
 import { reply } from '../replies.js';
 import { Prefix } from '../../storage/keyspace.js';
-import type { Version } from '../../definition/version.js';
+import { handlerLimitMs, type Version } from '../../definition/version.js';
 import { TABLES_VERSION, type CallBatch, type Step } from '../../wire/index.js';
 import { Backlog } from '../work/backlog.js';
 import { workProblems } from '../work/work-report.js';
@@ -63,8 +63,8 @@ export class TablesForm implements Form {
     this.runtime = new Runtime(
       version,
       environment,
-      (limitMs) => timeLimitOf(ports, limitMs),
       () => (replica.tables.started ? replica.tables.settings : sharedSettings(ports.Config)),
+      timeLimitOf(ports, handlerLimitMs(version)),
       replica.limits,
     );
     const code = ports.ImportableEngines && loadedCode(version.source, ports.LoadedModules);

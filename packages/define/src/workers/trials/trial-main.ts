@@ -11,7 +11,6 @@ import { successor, type Keyspace, type Pair } from '../../storage/keyspace.js';
 import { readCatalog } from '../../definition/catalog.js';
 import { Runtime } from '../../handlers/runtime.js';
 import { runTerminable } from '../../handlers/time-limit/terminable.js';
-import { RealTimeLimit } from '../../handlers/time-limit/time-limit.js';
 import { Transaction } from '../../handlers/transaction.js';
 import type { EngineSource, Version } from '../../definition/version.js';
 import { endWithParent } from '../child.js';
@@ -75,12 +74,7 @@ function pending(): number {
 async function serve(version: Version): Promise<never> {
   let order: TrialOrder;
   const environment = { injected, randomId: () => '', threw: () => undefined };
-  const runtime = new Runtime(
-    version,
-    environment,
-    () => new RealTimeLimit(Infinity),
-    () => order.settings,
-  );
+  const runtime = new Runtime(version, environment, () => order.settings);
   for (;;) {
     order = ask(['next']) as TrialOrder;
     const resources = pending();
