@@ -5,12 +5,11 @@ import { ActionScheduler, emptyPlan, type ActionPlan } from '../actions/action-s
 import type { CallStatistics } from '../call-statistics.js';
 import type { StepSender } from '../form.js';
 import type { Trials } from '../isolation/trials.js';
-import type { Peers } from '../peers.js';
 import type { Ports } from '../ports.js';
+import type { Replica } from '../replica.js';
 import { MIGRATE_LINE } from '../../wire/index.js';
 import { Batch } from './batch.js';
 import { CallQueue, type Taken } from './call-queue.js';
-import type { TableMachine } from './machine.js';
 import { EMPTY_RECORD, encodeRecord, type CommitRecord } from './record.js';
 import { runCall } from './run-call.js';
 import type { Runtime } from '../../handlers/runtime.js';
@@ -67,21 +66,15 @@ export class Executor {
 
   constructor(
     private readonly runtime: Runtime,
-    private readonly machine: () => TableMachine,
-    private readonly peers: Peers,
+    private readonly replica: Replica,
     private readonly ports: Ports,
     private readonly sender: StepSender,
     private readonly dependencies: ExecutorDependencies,
   ) {
+    const { peers } = replica;
     this.calls = new CallQueue(ports.Refusals);
     this.actions = new ActionScheduler(runtime.version.actions, dependencies.runner, ports.Cluster, peers);
-    this.scheduled = new Scheduled(
-      runtime.version,
-      peers,
-      ports.Cluster.nodeId,
-      ports.Clock,
-      dependencies.trials,
-    );
+    this.scheduled = new Scheduled(runtime.version, peers, ports, dependencies.trials);
     this.schemaChanges = new SchemaChanges(runtime.schemas, peers);
     this.conflicts = ports.Counters.counter('conflicts');
     this.gathering = ports.Timers.timer(() => this.gathered());
@@ -89,7 +82,7 @@ export class Executor {
 
   /** When background work, such as a timer or a backfill, is next due. */
   get due(): number {
-    const { started, callers, store, catalog } = this.machine();
+    const { started, callers, store, catalog } = this.replica.tables;
     if (!started) return this.runtime.version.cron.size > 0 ? 0 : Infinity;
     if (callers.gone.length > 0 || isShifting(store)) return 0;
     return Math.min(
@@ -176,7 +169,8 @@ export class Executor {
   private execute(): void {
     const { runtime, calls, schemaChanges } = this;
     const now = this.sender.now();
-    const newBatch = (): Batch => new Batch(this.machine(), runtime, this.ports.Clock, now, this.maxCount);
+    const newBatch = (): Batch =>
+      new Batch(this.replica.tables, runtime, this.ports.Clock, now, this.maxCount);
     let batch = newBatch();
     let runs = 0;
     let taken: Taken[] = [];
@@ -201,7 +195,7 @@ export class Executor {
         const fromAction = this.dependencies.isAction(client);
         const isSuspect = fromAction && this.suspects.size > 0;
         const call = { line, caller, number, arrived, fromAction, isSuspect };
-        return runCall(batch, call, this.peers, this.dependencies.trials);
+        return runCall(batch, call, this.replica.peers, this.dependencies.trials);
       });
     });
     this.maxCount = finished ? Infinity : Math.max(1, batch.count);
@@ -216,11 +210,15 @@ export class Executor {
 
   private commit(record: CommitRecord): void {
     this.underway = true;
-    this.sender.send({ kind: 'commit', readRevision: this.machine().revision, record: encodeRecord(record) });
+    this.sender.send({
+      kind: 'commit',
+      readRevision: this.replica.tables.revision,
+      record: encodeRecord(record),
+    });
   }
 
   private claim(): void {
     this.underway = true;
-    this.sender.send({ kind: 'claim', readRevision: this.machine().revision });
+    this.sender.send({ kind: 'claim', readRevision: this.replica.tables.revision });
   }
 }

@@ -115,14 +115,7 @@ export class TablesForm implements Form {
       statistics,
       isAction: (client: Client) => loopback.owns(client),
     };
-    this.executor = new Executor(
-      this.runtime,
-      () => replica.tables,
-      replica.peers,
-      ports,
-      sender,
-      dependencies,
-    );
+    this.executor = new Executor(this.runtime, replica, ports, sender, dependencies);
   }
 
   get due(): number {

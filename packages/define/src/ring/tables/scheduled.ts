@@ -1,9 +1,9 @@
-import type { Clock, NodeId } from '@coterie/contract';
 import { cancelTimer, failureOf, moveTimer } from '../../storage/action-rows.js';
 import { invoke, resolve, synchronous, type Invocation } from '../../handlers/invocation.js';
 import type { Trials } from '../isolation/trials.js';
 import { LimitError } from '../../wire/limit-error.js';
 import type { Peers } from '../peers.js';
+import type { Ports } from '../ports.js';
 import { decodeKey } from '../../storage/keys.js';
 import { Prefix, firstWith, type Keyspace, type Pair } from '../../storage/keyspace.js';
 import { firstTimers, nextTimerId, type AgreedTimer } from '../../storage/timer-queue.js';
@@ -43,8 +43,7 @@ export class Scheduled {
   constructor(
     private readonly version: Version,
     private readonly peers: Peers,
-    private readonly node: NodeId,
-    private readonly clock: Clock,
+    private readonly ports: Ports,
     private readonly trials: Trials,
   ) {
     this.cronJobs = new CronJobs(version, peers);
@@ -83,8 +82,8 @@ export class Scheduled {
       if (!this.version.commands.has(timer.command) || this.trials.isPending(timer.line)) continue;
       const pause = this.paused.get(timer.command);
       const resumes =
-        pause !== undefined && this.clock.now() < pause.at + PAUSE_MS ? pause.now + PAUSE_MS : 0;
-      const due = Math.max(resumes, dueOn(this.node, keyspace, timer));
+        pause !== undefined && this.ports.Clock.now() < pause.at + PAUSE_MS ? pause.now + PAUSE_MS : 0;
+      const due = Math.max(resumes, dueOn(this.ports.Cluster.nodeId, keyspace, timer));
       if (next === undefined || (due - next.due || timer.id - next.id) < 0) next = { ...timer, due };
     }
     return next;
@@ -133,12 +132,12 @@ export class Scheduled {
   }
 
   private failed(batch: Batch, timer: AgreedTimer, number: number, { error, blocked }: Aborted): void {
-    const { node } = this;
+    const node = this.ports.Cluster.nodeId;
     if (blocked !== undefined) return moveTimer(batch.writes, timer.id, batch.now + RETRY_MS);
     batch.errors.push([`the timer for ${timer.command}`, error, false]);
     if (isTemporary(error)) return recordObstacle(batch, timer, node, explain(error));
     if (error instanceof TimeLimitError)
-      this.paused.set(timer.command, { at: this.clock.now(), now: batch.now });
+      this.paused.set(timer.command, { at: this.ports.Clock.now(), now: batch.now });
     recordFailure(batch, {
       timer: timer.id,
       number,
