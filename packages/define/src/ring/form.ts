@@ -1,19 +1,6 @@
 import type { Client } from '@coterie/contract';
 import type { Emitted } from '../handlers/invocation.js';
-import type { CallBatch, Step, StepBody } from '../wire/index.js';
-
-/** What a form needs of its engine. */
-export interface StepSender {
-  /** Whether this node may send changes now. */
-  writable(): boolean;
-  /** False if another part of the cluster may have a later state. */
-  isCurrent(): boolean;
-  /** The agreed time. */
-  now(): number;
-  send(body: StepBody, client?: Client): void;
-  /** Schedules {@link Form.atToken} for the next visit of the token. */
-  requestToken(): void;
-}
+import type { CallBatch, Step } from '../wire/index.js';
 
 /** The result of a step that has taken effect on this node. */
 export interface Applied {
@@ -44,6 +31,4 @@ export interface Form {
   /** Returns undefined if the step was refused, and has changed nothing. */
   apply(step: Step): Applied | undefined;
   atToken(): void;
-  /** Called when the ring has changed. */
-  reset(): void;
 }

@@ -1,12 +1,13 @@
 import { type Client, CsError, type RingId, sameRing } from '@coterie/contract';
 import type { EngineClock } from './clock/engine-clock.js';
-import type { Form, StepSender } from './form.js';
+import type { Form } from './form.js';
 import { tokenTrigger, type Ports } from './ports.js';
 import type { Replica } from './replica.js';
 import { MessageId, Step, stepOf, type StepBody } from '../wire/index.js';
 
 /** Sends this node's steps to the ring, preceded by its settings if the members do not have them yet. */
-export class Sender implements StepSender {
+export class Sender {
+  /** Schedules {@link Form.atToken} for the next visit of the token. */
   readonly requestToken: () => void;
   /** The last ring to which this node has sent a step. */
   private announcedTo: RingId | undefined;
@@ -30,13 +31,16 @@ export class Sender implements StepSender {
     return disks === 'ok' ? undefined : disks === 'missing' ? CsError.NOT_SUPPORTED : CsError.NO_SPACE;
   }
 
+  /** Whether this node may send changes now. */
   readonly writable = (): boolean => this.refusal === undefined;
 
+  /** False if another part of the cluster may have a later state. */
   readonly isCurrent = (): boolean => {
     const { Cluster } = this.ports;
     return this.replica().complete && !Cluster.synchronising && Cluster.quorate;
   };
 
+  /** The agreed time. */
   readonly now = (): number => this.clock.now();
 
   readonly send = (body: StepBody, client?: Client): void => {

@@ -1,6 +1,7 @@
 import type { Client } from '@coterie/contract';
 import { sharedSettings } from '../node-settings.js';
-import type { Applied, Form, StepSender } from '../form.js';
+import type { Applied, Form } from '../form.js';
+import type { Sender } from '../sender.js';
 import type { Ports } from '../ports.js';
 import type { Query } from '../queries.js';
 import type { Replica } from '../replica.js';
@@ -32,7 +33,7 @@ export class StateForm implements Form {
     private readonly results: ResultCheck,
     private readonly importer: Importer | undefined,
     private readonly ports: Ports,
-    private readonly sender: StepSender,
+    private readonly sender: Sender,
   ) {}
 
   get stepVersion(): number {
@@ -127,6 +128,7 @@ export class StateForm implements Form {
     this.results.atToken();
   }
 
+  /** Called when the ring has changed. */
   reset(): void {
     this.results.reset();
     this.importer?.reset();

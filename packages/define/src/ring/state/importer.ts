@@ -11,7 +11,7 @@ import type { ImportPart, StepOf } from '../../wire/index.js';
 import { Batch } from '../tables/batch.js';
 import { CallerRows } from '../tables/caller-rows.js';
 import { named } from '../../definition/catalog.js';
-import type { StepSender } from '../form.js';
+import type { Sender } from '../sender.js';
 import { TableMachine } from '../tables/machine.js';
 import type { Runtime } from '../../handlers/runtime.js';
 import { SchemaChanges } from '../tables/schema-changes.js';
@@ -39,7 +39,7 @@ export class Importer {
     private readonly runtime: Runtime,
     private readonly peers: Peers,
     private readonly ports: Ports,
-    private readonly sender: StepSender,
+    private readonly sender: Sender,
   ) {
     this.timer = ports.Timers.timer(() => this.slice());
   }

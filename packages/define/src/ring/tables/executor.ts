@@ -3,7 +3,7 @@ import type { ActionRunner } from '../actions/action-runner.js';
 import type { Attempt } from '../actions/attempt.js';
 import { ActionScheduler, emptyPlan, type ActionPlan } from '../actions/action-scheduler.js';
 import type { CallStatistics } from '../call-statistics.js';
-import type { StepSender } from '../form.js';
+import type { Sender } from '../sender.js';
 import type { Trials } from '../isolation/trials.js';
 import type { Ports } from '../ports.js';
 import type { Replica } from '../replica.js';
@@ -68,7 +68,7 @@ export class Executor {
     private readonly runtime: Runtime,
     private readonly replica: Replica,
     private readonly ports: Ports,
-    private readonly sender: StepSender,
+    private readonly sender: Sender,
     private readonly dependencies: ExecutorDependencies,
   ) {
     const { peers } = replica;

@@ -6,7 +6,8 @@ import { CallStatistics } from '../call-statistics.js';
 import { loadedCode } from '../../workers/launch.js';
 import type { EngineDescription } from '../../definition/spec.js';
 import { sharedSettings } from '../node-settings.js';
-import type { Applied, Form, StepSender } from '../form.js';
+import type { Applied, Form } from '../form.js';
+import type { Sender } from '../sender.js';
 import { unusable, type HandlerEnvironment } from '../../handlers/invocation.js';
 import type { SuspectHandlers } from '../isolation/suspect-handlers.js';
 import { Trials } from '../isolation/trials.js';
@@ -57,7 +58,7 @@ export class TablesForm implements Form {
     private readonly replica: Replica,
     environment: HandlerEnvironment,
     private readonly ports: Ports,
-    private readonly sender: StepSender,
+    private readonly sender: Sender,
     private readonly suspectHandlers: SuspectHandlers,
   ) {
     this.runtime = new Runtime(
@@ -222,10 +223,6 @@ export class TablesForm implements Form {
   ringChanged(left: readonly NodeId[]): void {
     this.hasLostNode ||= left.length > 0;
     this.feed.update();
-    this.reset();
-  }
-
-  reset(): void {
     this.executor.reset();
   }
 }
