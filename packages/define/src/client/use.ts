@@ -59,13 +59,21 @@ export async function describeEngine(
   engine: { readonly name: string; readonly service?: number },
   daemon: DaemonOptions = {},
 ): Promise<EngineDescription> {
-  const { service } = addressOf(engine);
-  const connection = await connect({ ...checkDaemonOptions(daemon), service, requests: RequestId });
+  const connection = await connectTo(engine, daemon);
   try {
     return (await connection.call(RequestId.describe, empty, undefined, JsonResponse)) as EngineDescription;
   } finally {
     await connection.close();
   }
+}
+
+/** Opens a connection for the requests of an operator's tool, which are not calls. */
+export function connectTo(
+  engine: Parameters<typeof addressOf>[0],
+  daemon: DaemonOptions,
+): Promise<Connection> {
+  const { service } = addressOf(engine);
+  return connect({ ...checkDaemonOptions(daemon), service, requests: RequestId });
 }
 
 function clientFor<D extends EngineDescription>(

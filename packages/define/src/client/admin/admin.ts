@@ -1,17 +1,10 @@
-import { checkDaemonOptions, connect, type Connection, type DaemonOptions } from '@coterie/contract/client';
+import type { Connection, DaemonOptions } from '@coterie/contract/client';
 import { checkArgument, wrongArgument } from '@coterie/contract/portable';
 import type { ClientBase } from '../client.js';
 import { addressOf } from '../../definition/identify.js';
 import type { InspectedPage, PageRequest } from './inspector.js';
-import { use } from '../use.js';
-import {
-  REPAIR,
-  RequestId,
-  type Inspection,
-  type Load,
-  type LoadedRow,
-  type Repair,
-} from '../../wire/index.js';
+import { connectTo, use } from '../use.js';
+import { REPAIR, type Inspection, type Load, type LoadedRow, type Repair } from '../../wire/index.js';
 import { ask } from './ask.js';
 import { rowOf, rowsOf } from './table-snapshot.js';
 import type {
@@ -52,7 +45,7 @@ export class EngineAdmin implements AsyncDisposable {
   ): Promise<EngineAdmin> {
     const { name, service } = addressOf(engine);
     return new EngineAdmin(
-      await connect({ ...checkDaemonOptions(daemon), service, requests: RequestId }),
+      await connectTo(engine, daemon),
       use({ name, service, commands: [], queries: [], events: [], arity: {} }, daemon),
     );
   }

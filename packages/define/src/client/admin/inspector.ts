@@ -1,11 +1,5 @@
 import { CsError, empty, f64 } from '@coterie/contract';
-import {
-  checkDaemonOptions,
-  connect,
-  type Connection,
-  type DaemonOptions,
-  unless,
-} from '@coterie/contract/client';
+import { type Connection, type DaemonOptions, unless } from '@coterie/contract/client';
 import { argumentOutOfRange, checkArgument, checkOptions } from '@coterie/contract/portable';
 import type { ActionFailure } from '../../storage/action-rows.js';
 import type { ClockReport } from '../../wire/reports.js';
@@ -19,7 +13,7 @@ import { named, parseCatalog, validRowPrefix } from '../../definition/catalog.js
 import { storedRow } from '../../handlers/rows.js';
 import { MAX_SCAN_PAIRS } from '../../storage/scan.js';
 import { timerOf } from '../../storage/timer-queue.js';
-import { use } from '../use.js';
+import { connectTo, use } from '../use.js';
 import { readValue } from '../../wire/values.js';
 import {
   DROP_ACTION,
@@ -113,13 +107,10 @@ export class EngineInspector implements AsyncDisposable {
     daemon: DaemonOptions = {},
   ): Promise<EngineInspector> {
     const { name, service } = addressOf(engine);
-    return new EngineInspector(
-      await connect({ ...checkDaemonOptions(daemon), service, requests: RequestId }),
-      async (command, which) => {
-        await using client = use({ name, service, commands: [], queries: [], events: [], arity: {} }, daemon);
-        return await client.call(command, which);
-      },
-    );
+    return new EngineInspector(await connectTo(engine, daemon), async (command, which) => {
+      await using client = use({ name, service, commands: [], queries: [], events: [], arity: {} }, daemon);
+      return await client.call(command, which);
+    });
   }
 
   /** Returns the sizes of the engine's data on this node. */
