@@ -1,4 +1,4 @@
-import { seekingCursor, successor, type Cursor, type Keyspace, type Pair } from '../storage/keyspace.js';
+import { ObservedKeyspace, successor, type Cursor } from '../storage/keyspace.js';
 
 /** The keys from `from` up to but not including `to`. */
 export type KeyInterval = [from: string, to: string];
@@ -10,26 +10,15 @@ export type KeyInterval = [from: string, to: string];
 export const MAX_INTERVALS_OF_A_WATCH = 1000;
 
 /** A keyspace that notes which keys were read, and which were found to be absent. */
-export class ReadSet implements Keyspace {
+export class ReadSet extends ObservedKeyspace {
   readonly intervals: KeyInterval[] = [];
-
-  constructor(private readonly base: Keyspace) {}
 
   get(key: string): string | undefined {
     this.intervals.push([key, successor(key)]);
     return this.base.get(key);
   }
 
-  seek(from: string, to: string, reverse = false): Pair | undefined {
-    return this.noting(seekingCursor(this.base, from, to, reverse), from, to, reverse).next();
-  }
-
-  cursor(from: string, to: string, reverse = false): Cursor {
-    const inner = this.base.cursor?.(from, to, reverse) ?? seekingCursor(this.base, from, to, reverse);
-    return this.noting(inner, from, to, reverse);
-  }
-
-  private noting(inner: Cursor, from: string, to: string, reverse: boolean): Cursor {
+  protected observe(inner: Cursor, from: string, to: string, reverse: boolean): Cursor {
     const passed: KeyInterval = reverse ? [to, to] : [from, from];
     this.intervals.push(passed);
     return {

@@ -1,11 +1,4 @@
-import {
-  Prefix,
-  lowerBound,
-  seekingCursor,
-  type Cursor,
-  type Keyspace,
-  type Pair,
-} from '../storage/keyspace.js';
+import { ObservedKeyspace, Prefix, lowerBound, type Cursor, type Keyspace } from '../storage/keyspace.js';
 
 /*
  * A node has received each write that any ring member has answered, but may not know yet that it is safe. So a query on
@@ -31,30 +24,23 @@ export function readableKeys(writes: readonly string[]): string {
 }
 
 /** A keyspace that refuses to read an unsafe key, or to pass over one. */
-export class UnsafeKeyGuard implements Keyspace {
+export class UnsafeKeyGuard extends ObservedKeyspace {
   hasRefused = false;
 
   /** @param keys sorted */
   constructor(
-    private readonly base: Keyspace,
+    base: Keyspace,
     private readonly keys: readonly string[],
-  ) {}
+  ) {
+    super(base);
+  }
 
   get(key: string): string | undefined {
     if (this.keys[lowerBound(this.keys, key)] === key) this.refuse();
     return this.base.get(key);
   }
 
-  seek(from: string, to: string, reverse = false): Pair | undefined {
-    return this.guarded(seekingCursor(this.base, from, to, reverse), from, to, reverse).next();
-  }
-
-  cursor(from: string, to: string, reverse = false): Cursor {
-    const inner = this.base.cursor?.(from, to, reverse) ?? seekingCursor(this.base, from, to, reverse);
-    return this.guarded(inner, from, to, reverse);
-  }
-
-  private guarded(inner: Cursor, from: string, to: string, reverse: boolean): Cursor {
+  protected observe(inner: Cursor, from: string, to: string, reverse: boolean): Cursor {
     const first = this.keys[reverse ? lowerBound(this.keys, to) - 1 : lowerBound(this.keys, from)];
     if (first === undefined || first < from || first >= to) return inner;
     return {

@@ -32,6 +32,24 @@ export function seekingCursor(
   };
 }
 
+/** A view of another keyspace that sees each read. A seek counts as the first step of a cursor. */
+export abstract class ObservedKeyspace implements Keyspace {
+  constructor(protected readonly base: Keyspace) {}
+
+  abstract get(key: string): string | undefined;
+
+  seek(from: string, to: string, reverse = false): Pair | undefined {
+    return this.observe(seekingCursor(this.base, from, to, reverse), from, to, reverse).next();
+  }
+
+  cursor(from: string, to: string, reverse = false): Cursor {
+    const inner = this.base.cursor?.(from, to, reverse) ?? seekingCursor(this.base, from, to, reverse);
+    return this.observe(inner, from, to, reverse);
+  }
+
+  protected abstract observe(inner: Cursor, from: string, to: string, reverse: boolean): Cursor;
+}
+
 /** The first character of a key says what its value is. These prefixes belong to the stored format. */
 export const Prefix = {
   failureCount: 'F',
@@ -76,12 +94,8 @@ export function firstWith(keyspace: Keyspace, prefix: string): Pair | undefined 
 
 /** Seeks anew for each pair, so the keyspace may change meanwhile. */
 export function* pairsWith(keyspace: Keyspace, prefix: string): Generator<Pair, void> {
-  for (
-    let pair = firstWith(keyspace, prefix);
-    pair !== undefined;
-    pair = keyspace.seek(successor(pair[0]), prefixEnd(prefix))
-  )
-    yield pair;
+  const cursor = seekingCursor(keyspace, prefix, prefixEnd(prefix));
+  for (let pair; (pair = cursor.next()) !== undefined;) yield pair;
 }
 
 /** A write, as records and the log have it. Without a value it deletes the key. */

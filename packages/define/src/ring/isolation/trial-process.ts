@@ -4,7 +4,7 @@ import type { Socket } from 'node:net';
 import { createInterface } from 'node:readline';
 import { getHeapStatistics } from 'node:v8';
 import { attempt, type Timer, type Timers } from '@coterie/contract';
-import { successor, type Keyspace, type Pair } from '../../storage/keyspace.js';
+import { seekingCursor, type Keyspace, type Pair } from '../../storage/keyspace.js';
 import { killGroup, spawnChild } from '../../workers/child.js';
 import type { LoadedCode } from '../../workers/launch.js';
 import {
@@ -177,13 +177,12 @@ function cpuMsOf({ pid }: ChildProcess): number {
 
 function readAhead(keyspace: Keyspace, [, from, to, reverse]: TrialRequest & { 0: 'seek' }): Pair[] {
   const pairs: Pair[] = [];
+  const cursor = seekingCursor(keyspace, from, to, reverse);
   for (let chars = 0; pairs.length < READ_AHEAD_PAIRS && chars < READ_AHEAD_CHARS;) {
-    const pair = keyspace.seek(from, to, reverse);
+    const pair = cursor.next();
     if (pair === undefined) break;
     pairs.push(pair);
     chars += pair[0].length + pair[1].length;
-    if (reverse) to = pair[0];
-    else from = successor(pair[0]);
   }
   return pairs;
 }
