@@ -1,4 +1,4 @@
-import { reportProblem } from '@coterie/contract';
+import { attempt, reportProblem } from '@coterie/contract';
 import { sharedSettings } from '../node-settings.js';
 import type { LoadedCode } from '../../workers/launch.js';
 import { resolve, type HandlerEnvironment } from '../../handlers/invocation.js';
@@ -160,13 +160,9 @@ export class NodeReads {
   }
 
   private noteSuspect(line: string): boolean {
-    try {
-      const call = writeValue((readValue(withoutIdentity(line)) as unknown[]).slice(1));
-      this.trials.suspect(withIdentity(identityIn(line), call));
-      return true;
-    } catch {
-      return false;
-    }
+    const call = attempt(() => writeValue((readValue(withoutIdentity(line)) as unknown[]).slice(1)));
+    if (call !== undefined) this.trials.suspect(withIdentity(identityIn(line), call));
+    return call !== undefined;
   }
 
   private distribute(jobs: readonly Job[]): void {

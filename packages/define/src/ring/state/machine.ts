@@ -1,4 +1,5 @@
 import { crc32 } from 'node:zlib';
+import { attempt } from '@coterie/contract';
 import { Callers, MAX_UNREAD_CHARS, unreadChars, type SavedCallers } from '../callers.js';
 import type { QueryContext, SettingValues } from '../../definition/spec.js';
 import {
@@ -306,11 +307,9 @@ export class Machine {
   }
 
   private configure(text: string): void {
-    try {
-      this.settings = { ...(JSON.parse(text) as SettingValues) };
-    } catch {
-      return;
-    }
+    const settings = attempt(() => ({ ...(JSON.parse(text) as SettingValues) }));
+    if (settings === undefined) return;
+    this.settings = settings;
     this.adopt(this.version!, this.state);
   }
 
