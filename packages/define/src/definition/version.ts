@@ -147,17 +147,15 @@ export function versionOf(
   );
   demand(typeof commands === 'object' && commands !== null, '"commands" must be an object with functions');
   demand(spec.gone === undefined || isSynchronous(spec.gone), '"gone" must be a synchronous function');
+  const offered = { ...commands, ...queries };
   for (const key of Object.keys(queries))
     demand(!Object.hasOwn(commands, key), `${key} is a command and a query`);
   for (const [key, list] of Object.entries(schemas)) {
-    demand(
-      Object.hasOwn(commands, key) || Object.hasOwn(queries, key),
-      `"schemas" names ${key}, which it lacks`,
-    );
+    demand(Object.hasOwn(offered, key), `"schemas" names ${key}, which it lacks`);
     demand(Array.isArray(list), `the schemas of ${key} must be a list, with one for each argument`);
   }
   for (const key of Object.keys(returns))
-    demand(Object.hasOwn({ ...commands, ...queries }, key), `"returns" names ${key}, which it lacks`);
+    demand(Object.hasOwn(offered, key), `"returns" names ${key}, which it lacks`);
   for (const [key, value] of Object.entries(spec.settings ?? {}))
     demand(
       /^(string|number|boolean)$/.test(typeof value),
@@ -171,7 +169,6 @@ export function versionOf(
   }
   const tables = spec.tables && schemasOf(spec.tables, demand);
   if (tables !== undefined) {
-    const offered = { ...commands, ...queries };
     for (const { name: key } of tables)
       demand(
         !OF_CONTEXTS.includes(key) && !Object.hasOwn(spec.inject ?? {}, key),
@@ -243,9 +240,7 @@ export function versionOf(
     cron: new Map(cron),
     maxAttempts,
     queryTimeouts,
-    exposed:
-      spec.expose &&
-      exposureOf(spec.expose, { calls: { ...commands, ...queries }, events: spec.events ?? {} }, demand),
+    exposed: spec.expose && exposureOf(spec.expose, { calls: offered, events: spec.events ?? {} }, demand),
   };
 }
 

@@ -1,8 +1,7 @@
 import { replicateEntries, type StateSynchroniser, type SyncDelivery } from '@coterie/contract';
-import type { MemoryUser } from '@coterie/contract/host';
 import type { EngineClock } from './clock/engine-clock.js';
 import { unusable, type HandlerEnvironment } from '../handlers/invocation.js';
-import { capacityOf } from '../storage/memory-model.js';
+import { capacityOf, heldBytesOf } from '../storage/memory-model.js';
 import { MemoryShare } from './limits/memory-share.js';
 import { DEFAULT_MAX_BYTES, Quota, type QuotaSource } from '../storage/quota.js';
 import { Peers } from './peers.js';
@@ -45,12 +44,11 @@ export class Replica {
     const memory = this.latest.tables && ports.NodeMemory;
     this.peers = new Peers(ports.Cluster, this.latest, clock, memory && capacityOf(memory));
     this.share = new MemoryShare(name, maxBytes, memory, () => this.tables.store);
-    const users = (): MemoryUser[] => [...(memory?.users.values() ?? [])];
-    const heldBytes = (): number => users().reduce((sum, user) => sum + user.heldBytes, 0);
+    const heldBytes = (): number => (memory === undefined ? 0 : heldBytesOf(memory));
     this.limits = {
       maxBytes,
       capacity: () => this.peers.smallest(heldBytes),
-      neighbours: () => users().filter((user) => user !== this.share),
+      neighbours: () => [...(memory?.users.values() ?? [])].filter((user) => user !== this.share),
     };
     this.state = new StateReplica(
       versions.filter(({ tables }) => tables === undefined),

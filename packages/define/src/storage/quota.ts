@@ -119,17 +119,12 @@ export class Quota {
     const growth = writes.dataGrowth;
     const addsRows = writes.rowGrowth > 0;
     // A retry of failed work moves its timer, and the new time may have more digits.
-    const isExempt = !addsRows && growth + writes.failureGrowth <= 0;
+    const isLimited = growth > 0 && (addsRows || growth + writes.failureGrowth > 0);
     const reserve = addsRows ? 1 : 1 + TIMER_RESERVE;
     const pending = earlier.dataGrowth + growth;
-    if (growth > 0 && !isExempt && data.usedBytes + pending > data.bytes * reserve)
+    if (isLimited && data.usedBytes + pending > data.bytes * reserve)
       throw new LimitError('FULL', `the tables would have more than ${data.bytes} bytes (maxBytes)`);
-    if (
-      memory !== undefined &&
-      growth > 0 &&
-      !isExempt &&
-      memory.usedBytes + pending > memory.bytes * reserve
-    )
+    if (isLimited && memory !== undefined && memory.usedBytes + pending > memory.bytes * reserve)
       throw new LimitError(
         'MEMORY',
         `the tables would take more than the ${inMib(memory.bytes)} for which node ${memory.node} has memory`,

@@ -7,29 +7,30 @@ import { MAX_SKEW_MS } from './majority.js';
  * the first error.
  */
 export class SkewGauges {
-  /** The clock errors that are not 0, by the middle part of their counters' names. */
-  private readonly shown = new Map<string, number>();
+  /** The clocks that are shown as wrong, by the middle part of their counters' names. */
+  private readonly shown = new Set<string>();
 
   constructor(private readonly ports: Ports) {}
 
   /** @param engineErrorMs by how much the engine's time is ahead of `majorityTime` */
   show(walls: ReadonlyMap<NodeId, number>, majorityTime: number, engineErrorMs: number): void {
     const errors = new Map<string, number>();
+    const note = (name: string, errorMs: number, warning: string): void => {
+      errors.set(name, errorMs);
+      if (!this.shown.has(name)) this.ports.Logger.warn(warning, { code: 'COTERIE_E_CLOCK_SKEW' });
+    };
     for (const [node, wall] of walls) {
       const errorMs = wall - majorityTime;
       if (Math.abs(errorMs) <= MAX_SKEW_MS) continue;
-      errors.set(`node.${node}`, errorMs);
-      if (!this.shown.has(`node.${node}`))
-        this.ports.Logger.warn(`the clock of node ${node} is ${describe(errorMs)} the cluster's: check NTP`, {
-          code: 'COTERIE_E_CLOCK_SKEW',
-        });
+      note(
+        `node.${node}`,
+        errorMs,
+        `the clock of node ${node} is ${describe(errorMs)} the cluster's: check NTP`,
+      );
     }
-    if (engineErrorMs !== 0) errors.set('engine', engineErrorMs);
-    if (engineErrorMs !== 0 && !this.shown.has('engine'))
-      this.ports.Logger.warn(`its time is ${describe(engineErrorMs)} the clocks of most nodes`, {
-        code: 'COTERIE_E_CLOCK_SKEW',
-      });
-    for (const name of this.shown.keys()) if (!errors.has(name)) this.set(name, 0);
+    if (engineErrorMs !== 0)
+      note('engine', engineErrorMs, `its time is ${describe(engineErrorMs)} the clocks of most nodes`);
+    for (const name of this.shown) if (!errors.has(name)) this.set(name, 0);
     for (const [name, errorMs] of errors) this.set(name, errorMs);
   }
 
@@ -38,7 +39,7 @@ export class SkewGauges {
     counters.counter(`clock.${name}.ahead_ms`).value = Math.max(0, Math.round(errorMs));
     counters.counter(`clock.${name}.behind_ms`).value = Math.max(0, Math.round(-errorMs));
     if (errorMs === 0) this.shown.delete(name);
-    else this.shown.set(name, errorMs);
+    else this.shown.add(name);
   }
 }
 

@@ -40,17 +40,12 @@ export class StoredText {
   }
 
   toString(): string {
-    const at = contentOffset(this.address);
-    return (
-      this.versions?.arena.chunkOf(this.address).bytes.toString('utf8', at, at + this.bytes) ??
-      this.ownCopy.toString()
-    );
+    return this.contents.toString();
   }
 
   /** Copies the bytes, and returns the offset after them. */
   writeTo(target: Buffer, offset: number): number {
-    const { versions } = this;
-    const source = versions === undefined ? this.ownCopy : this.bytesIn(versions);
+    const source = this.contents;
     return offset + (typeof source === 'string' ? target.write(source, offset) : source.copy(target, offset));
   }
 
@@ -83,7 +78,8 @@ export class StoredText {
     return arena.chunkOf(this.address).bytes.subarray(at, at + this.bytes);
   }
 
-  private get ownCopy(): string | Buffer {
+  private get contents(): string | Buffer {
+    if (this.versions !== undefined) return this.bytesIn(this.versions);
     if (this.copy === undefined) throw new Error('an entry is read after its release');
     return this.copy;
   }
