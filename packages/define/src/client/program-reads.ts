@@ -63,8 +63,6 @@ export class ProgramReads implements LocalReads {
       return void (this.waiting?.push(() => this.run(line, isInline, done)) ?? done(undefined));
     }
     const name = queryName(line);
-    const finish = ({ outcome }: Evaluation): void =>
-      done(outcome?.kind === 'unavailable' ? undefined : outcome);
     if (this.bound.has(name) || !version.queries.has(name)) return done(undefined);
     const job: Job = {
       line,
@@ -73,7 +71,7 @@ export class ProgramReads implements LocalReads {
       done: (evaluation) => {
         const { outcome, mustWait = false } = evaluation;
         if (outcome === undefined && !mustWait && evaluation !== TO_THE_NODE) this.bound.add(name);
-        finish(evaluation);
+        done(outcome?.kind === 'unavailable' ? undefined : outcome);
       },
     };
     if (isInline) return job.done(this.inline((runner) => runner.evaluate(line, 'plain'), TO_THE_NODE));

@@ -1,6 +1,5 @@
 import {
   type Client,
-  type Cluster,
   CsError,
   Delivery,
   empty,
@@ -84,7 +83,6 @@ const NO_DELEGATION = forbidden('a program that may only read cannot call for a 
 /** Connects the state machine of a definition to the ring and to the clients of this node. */
 export class DefinedEngine implements Engine {
   readonly sync: StateSynchroniser;
-  private readonly cluster: Cluster;
   private readonly replica: Replica;
   private readonly clock: EngineClock;
   /** The members whose steps may still be in the time before the last shift. */
@@ -106,7 +104,6 @@ export class DefinedEngine implements Engine {
     private readonly ports: Ports,
     injected: (version: Version) => object,
   ) {
-    this.cluster = ports.Cluster;
     this.clock = new EngineClock(ports, {
       machine: () => this.replica.machine,
       proposeShift: (byMs) => this.sender.trySend({ kind: 'shift', byMs }),
@@ -362,7 +359,7 @@ export class DefinedEngine implements Engine {
 
   @Request(RequestId.clock, empty, { readOnly: true })
   reportClock(_: undefined, client: Client): void {
-    if (!this.replica.complete || this.cluster.synchronising)
+    if (!this.replica.complete || this.ports.Cluster.synchronising)
       client.respond(RequestId.clock, CsError.TRY_AGAIN);
     else client.respond(RequestId.clock, CsError.OK, JsonResponse, this.clockReport);
   }
@@ -378,7 +375,7 @@ export class DefinedEngine implements Engine {
 
   @Delivery(MessageId.step, Step)
   delivered(step: Step, from: NodeId): void {
-    const { cluster } = this;
+    const cluster = this.ports.Cluster;
     if (step.session.node !== from || step.kind === 'ended' || step.kind === 'unknown') return;
     const client = this.ports.Sessions.client(step.session);
     // A step that has waited for the next ring was sent without knowing whether that ring has quorum.
@@ -438,7 +435,7 @@ export class DefinedEngine implements Engine {
     const applied = started && isTime(Math.max(now, step.now) + byMs) ? this.form.apply(step) : undefined;
     if (applied === undefined) return undefined;
     this.clock.shift(byMs);
-    for (const node of this.cluster.view.members) this.unshifted.add(node);
+    for (const node of this.ports.Cluster.view.members) this.unshifted.add(node);
     this.sender.transmit({ kind: 'shifted' });
     this.ports.Logger.info(
       `has shifted its time and its timers by ${byMs / 1000} s, to the clocks of the nodes`,
@@ -469,7 +466,7 @@ export class DefinedEngine implements Engine {
   }
 
   private attached(step: Step, unknown: boolean, safe: boolean): CsError {
-    if (!safe || (unknown && !sameRing(step, this.cluster.view.ring))) return CsError.TRY_AGAIN;
+    if (!safe || (unknown && !sameRing(step, this.ports.Cluster.view.ring))) return CsError.TRY_AGAIN;
     return unknown ? CsError.NOT_EXIST : CsError.OK;
   }
 

@@ -24,15 +24,16 @@ export class Peers {
   readonly delivery: SyncDelivery = syncDelivery(MessageId.hello, Hello, ({ ring, code, clock }, from) => {
     if (this.ring === undefined || !sameRing(ring, this.ring)) return;
     this.summaryByNode.set(from, code);
-    this.summaries = [...this.summaryByNode.values()];
+    this.codes = [...this.summaryByNode.values()];
     if (Number.isSafeInteger(code.capacity) && code.capacity! > 0) this.capacities.set(from, code.capacity!);
     else this.capacities.delete(from);
     if (clock !== undefined) this.clock.heard(from, clock);
   });
+  /** The members' code. The array keeps its identity until its contents change. */
+  codes: readonly CodeSummary[] = [];
   private readonly summaryByNode = new Map<NodeId, CodeSummary>();
   /** The capacities outlast the ring: a node that restarts has to find a state that it can hold. */
   private readonly capacities = new Map<NodeId, number>();
-  private summaries: readonly CodeSummary[] = [];
   private readonly own: CodeSummary;
   private ring: RingId | undefined;
   private announced = false;
@@ -58,11 +59,6 @@ export class Peers {
       cron: spec.cron ?? {},
       durable: spec.durable === true,
     };
-  }
-
-  /** The members' code. The array keeps its identity until its contents change. */
-  get codes(): readonly CodeSummary[] {
-    return this.summaries;
   }
 
   /** A name that is unique to the current ring. */
@@ -120,7 +116,7 @@ export class Peers {
     this.ring = ring;
     this.announced = false;
     this.summaryByNode.clear();
-    this.summaries = [];
+    this.codes = [];
     this.clock.reset();
   }
 

@@ -2,7 +2,7 @@ import type { NodeId } from '@coterie/contract';
 import { failed, invalid, succeeded } from '../../handlers/invocation.js';
 import { notOnAllNodes, type Peers } from '../peers.js';
 import { firstWith } from '../../storage/keyspace.js';
-import { advance, tasksOf, titleOf, type Task } from './backfills.js';
+import { advance, tasksOf, titleOf } from './backfills.js';
 import type { Batch } from './batch.js';
 import type { RunCall } from './call-queue.js';
 import { nextChange } from './catalog-changes.js';
@@ -48,7 +48,9 @@ export class SchemaChanges {
   run(batch: Batch): void {
     while (batch.hasRoom) {
       const cleared = batch.catalog.tables.find(({ clearing }) => clearing !== undefined);
-      const task = this.tasks(batch).find(({ backfill }) => (backfill.retryAt ?? 0) <= batch.now);
+      const task = tasksOf(batch.catalog, this.schemas).find(
+        ({ backfill }) => (backfill.retryAt ?? 0) <= batch.now,
+      );
       if (cleared !== undefined) continueClearing(batch, cleared);
       else if (task !== undefined) advance(batch, task);
       else if (this.isChecking(batch.catalog)) advanceCheck(batch, this.schemas);
@@ -76,7 +78,7 @@ export class SchemaChanges {
         }
       });
     }
-    const tasks = this.tasks(batch);
+    const tasks = tasksOf(batch.catalog, this.schemas);
     const stuck = tasks.find(({ backfill }) => backfill.error !== undefined);
     if (stuck !== undefined && changed.length === 0)
       return failed(new Error(`${titleOf(stuck)} is stuck: ${stuck.backfill.error}`), true);
@@ -95,10 +97,6 @@ export class SchemaChanges {
       : peers.lacking(({ tables }) =>
           later.every(({ name, shape }) => (named(tables, name)?.shape ?? 0) >= shape),
         );
-  }
-
-  private tasks({ catalog }: Batch): Task[] {
-    return tasksOf(catalog, this.schemas);
   }
 
   private changed({ tables }: Catalog): TableSchema[] {
