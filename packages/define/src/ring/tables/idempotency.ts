@@ -17,10 +17,7 @@ const SHORT_EXPIRY_STEP_MS = 1000;
 const BRIEF_MS = 5 * 60_000;
 
 /** A transaction or a batch. */
-interface Place {
-  readonly writes: WriteSet;
-  readonly now: number;
-}
+type Place = Pick<Transaction, 'writes' | 'now'>;
 
 interface KeyedCall {
   /** The name of the key's row. */

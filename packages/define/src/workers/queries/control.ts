@@ -1,4 +1,5 @@
 /* The shared words through which a program in the node's process finds the last safe version, without a message. */
+import type { ReadView } from '../../handlers/query-job.js';
 import { MAX_UNSAFE_CHARS } from '../../handlers/unsafe-keys.js';
 
 /**
@@ -25,11 +26,7 @@ const KEYS_AT = 4 * WORDS + 8 * FIELDS * SLOTS;
 /** The engine's clock may slew by 1%, and a query must not be ahead of it. */
 const SLOWEST_RATE = 0.99;
 
-export interface Published {
-  readonly root: number;
-  readonly now: number;
-  readonly unsafeKeys: string;
-}
+export type Published = Pick<ReadView, 'root' | 'now' | 'unsafeKeys'>;
 
 /** Milliseconds by a monotonic clock that all threads share. */
 function uptimeMs(): number {

@@ -1,7 +1,7 @@
 import type { SettingValues } from '../../definition/spec.js';
 import type { EngineSource } from '../../definition/version.js';
 import type { Launch } from '../launch.js';
-import type { Evaluation, ReadMode, Report } from '../../handlers/query-job.js';
+import type { Evaluation, ReadMode, ReadView, Report } from '../../handlers/query-job.js';
 
 /**
  * The words that a query thread shares with its owner: the number of the running job, from 1, the thread's id in the
@@ -33,11 +33,8 @@ export interface ImportRequest {
 }
 
 /** Queries on one snapshot. */
-export interface Order {
+export interface Order extends Pick<ReadView, 'root' | 'now' | 'unsafeKeys'> {
   readonly engine: number;
-  readonly root: number;
-  readonly now: number;
-  readonly unsafeKeys: string;
   readonly lines: readonly string[];
   /** The mode of each line. Absent if all are plain. */
   modes?: readonly ReadMode[];
