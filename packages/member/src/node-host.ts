@@ -40,9 +40,11 @@ export interface NodeHostEvents {
  * pass their clients on to it, and one of them takes over when that process has gone, or that of another member of
  * the host.
  */
-export class NodeHost {
+export class NodeHost implements NodeHandle {
+  /** 0 until the member has joined a ring. */
+  nodeId: NodeId = 0;
   /** Resolves with the reason, unless the member was asked to leave. */
-  readonly ended: Promise<CoterieError | undefined>;
+  readonly left: Promise<CoterieError | undefined>;
   private readonly leaving = new AbortController();
   /** Aborts when the process is about to exit. */
   private readonly exiting = new AbortController();
@@ -63,7 +65,7 @@ export class NodeHost {
     private readonly log: Log,
     private readonly events: NodeHostEvents,
   ) {
-    this.ended = this.run()
+    this.left = this.run()
       .then(
         () => undefined,
         (error: unknown) =>
@@ -217,7 +219,7 @@ export class NodeHost {
     onAbort(leaving, () => node.leave(leaving.reason as string));
     void node.ready.then(() => {
       this.serve = (stream) => listener.connect(stream);
-      this.events.joined(node.nodeId);
+      this.events.joined((this.nodeId = node.nodeId));
     });
     await starting;
     const unfollow = discovery?.follow(node);
@@ -254,7 +256,7 @@ export class NodeHost {
         this.serve = (stream, leases) => relays.add(stream, leases);
         this.log('info', `shares member ${probe.nodeId} with the process that runs it at ${folder}`);
         if (runsOtherCodeHere(folder, this.options)) this.log('warn', OTHER_CODE_WARNING);
-        this.events.joined(probe.nodeId);
+        this.events.joined((this.nodeId = probe.nodeId));
         await Promise.race([probe.closed, secondary.primaryGone]);
         await probe.close();
         waitWarning.reset();

@@ -38,7 +38,7 @@ program.on('message', (note: ToThread) => {
   else watchdog?.answered();
 });
 
-const failure = await host.ended;
+const failure = await host.left;
 if (failure !== undefined) tell({ failed: failure.message, code: failure.code });
 // Ends this thread only. A look-up or an engine's timer must not keep it.
 process.exit();
