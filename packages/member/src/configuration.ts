@@ -56,8 +56,6 @@ export interface MemberConfiguration {
   readonly history: string | undefined;
   readonly runDir: string | false | undefined;
   readonly stallTimeout: number | undefined;
-  /** `quorum.handover_timeout` of the settings. */
-  readonly handover: number | undefined;
   /** Whether the settings name an address for the metrics. */
   readonly listens: boolean;
   /** Set by `join.local`. */
@@ -111,7 +109,6 @@ export function configurationOf(
     sections,
     candidates: listed === undefined ? [] : ownNodes(listed, nodes, host),
     stallTimeout: stallTimeoutOf(options),
-    handover: Number(settings['quorum']?.['handover_timeout']) || undefined,
     listens: 'metrics' in settings,
   };
 }

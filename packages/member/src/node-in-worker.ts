@@ -63,7 +63,7 @@ export function startInWorker(options: MemberConfiguration, log: Log, joined: ()
     left,
     pollLog,
     running: flag,
-    handover: options.handover,
+    handover: Number(options.sections['quorum']?.['handover_timeout']) || undefined,
     actionStop: Number(options.sections['system']?.['action_stop_timeout']) || undefined,
   });
   return {

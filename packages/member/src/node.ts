@@ -28,14 +28,7 @@ import {
 } from '@coterie/platform';
 import { loadedModules } from '@coterie/platform/modules';
 import { HistoryFiles, HistoryStore, MemoryHistory } from '@coterie/engine-history/internal';
-import {
-  type Limit,
-  type Logger,
-  type NodeId,
-  type Problem,
-  reportProblem,
-  type Storage,
-} from '@coterie/sdk';
+import { type Limit, type NodeId, type Problem, reportProblem, type Storage } from '@coterie/sdk';
 import {
   ImportableEngines,
   LoadedModules,
@@ -115,6 +108,7 @@ export class MemberNode {
     if (problems.length > 0)
       throw refused([...problems, ...lacksSdk, ...plan.warnings].map(({ message }) => message).join('\n'));
     const { configuration, read } = await configure(options, node, withSchemas(plan, schemas), log);
+    const { nodeId } = configuration.local;
     const recentLog = new RecentLines(systemClock);
     const programLog = new ProgramLog(log, timers);
     const logs = logsTo((level, line, origin) => {
@@ -126,7 +120,7 @@ export class MemberNode {
     });
     for (const { message, code } of [...plan.warnings, ...warnings]) logs('main').warn(message, { code });
     const folder = options.folder && folderOf(options, options.folder, node);
-    if (folder) refuseIgnoredData(options.folder!, folder, configuration.local.nodeId);
+    if (folder) refuseIgnoredData(options.folder!, folder, nodeId);
     // Only a member with a folder opens LevelDB.
     if (folder !== undefined) closeOnExec(logs('main'));
     const storage = folder === undefined ? memory() : new FileStorage(folder);
@@ -134,6 +128,10 @@ export class MemberNode {
       options.history === undefined
         ? new MemoryHistory()
         : new HistoryFiles(folderOf(options, options.history, node), systemClock, logs('main'));
+    const ringIds =
+      options.folder === undefined
+        ? ringIdsFromClock(() => systemClock.wall())
+        : new ReservedRingIds(new StoredRingId(storage, nodeId, logs('totem')), storage, logs('totem'));
     const ports: ExecutivePorts = {
       clock: systemClock,
       timers,
@@ -145,7 +143,7 @@ export class MemberNode {
       logs,
       processes: systemProcesses,
       httpListener: new Monitoring(options.listens ? new SystemHttpListener() : undefined),
-      ringIds: ringIds(options, configuration.local.nodeId, storage, logs('totem')),
+      ringIds,
       supervisor: new SystemSupervisor(logs('main'), plan.code, !hasOwnThread),
       listener,
       uid: process.getuid?.() ?? -1,
@@ -163,7 +161,7 @@ export class MemberNode {
     const running = reportPlugins({ ...plan, found: plan.order, problems: [] }, [], undefined, plugins);
     for (const [key, entry] of reportKeys(running)) executive.database.set(key, entry);
     const stopWatching = watchSharedNames(options.nodes, logs('main'));
-    return new MemberNode(configuration.local.nodeId, executive, configuration, read, () => {
+    return new MemberNode(nodeId, executive, configuration, read, () => {
       stopWatching();
       programLog.flush();
     });
@@ -213,16 +211,6 @@ function checkedExecutive(
   } catch (error) {
     return configuration.secrets.redactor.rethrow(error);
   }
-}
-
-function ringIds(
-  { folder }: MemberConfiguration,
-  nodeId: NodeId,
-  storage: Storage,
-  log: Logger,
-): ExecutivePorts['ringIds'] {
-  if (folder === undefined) return ringIdsFromClock(() => systemClock.wall());
-  return new ReservedRingIds(new StoredRingId(storage, nodeId, log), storage, log);
 }
 
 function memory(): Storage {
