@@ -112,23 +112,14 @@ export class Caller {
     const site = this.callSites ? new Error() : undefined;
     return new Promise((resolve, reject) => {
       const { commands } = this;
-      const {
-        timeout = this.timeout,
-        signal,
-        linearizable = false,
-        inline = false,
-        independent = false,
-        stale = false,
-      } = options;
+      const { timeout = this.timeout, signal, independent = false } = options;
       const line = this.admit(name, args, options);
       const deadline = this.host.now() + timeout;
       const call = {
         name,
         line,
         context: contextOf(options),
-        linearizable,
-        inline,
-        stale,
+        options,
         timeout,
         deadline,
         signal,

@@ -88,10 +88,7 @@ export interface Call {
   readonly line: string;
   /** For call hooks. Empty if there is none. */
   readonly context: string;
-  /** Applies only to a query. */
-  readonly linearizable: boolean;
-  readonly inline: boolean;
-  readonly stale: boolean;
+  readonly options: CallOptions;
   readonly timeout: number;
   readonly deadline: number;
   readonly signal: AbortSignal | undefined;

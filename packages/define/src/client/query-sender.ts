@@ -101,30 +101,33 @@ export class QuerySender {
     for (const [number, isFenced] of parked.ready) {
       if (this.asked.size >= QUERY_WINDOW) return;
       parked.ready.delete(number);
-      const query = queries.get(number)!;
-      this.ask(link, number, isFenced ? { ...query, linearizable: false, stale: true } : query);
+      this.ask(link, number, isFenced);
     }
     for (; queries.unsent <= queries.last && this.asked.size < QUERY_WINDOW; queries.unsent++) {
       const query = queries.get(queries.unsent);
       if (query === undefined || this.asked.has(queries.unsent) || parked.has(queries.unsent)) continue;
       // A query sees the commands that the program has made before it.
       if (query.after >= oldestCommand) return this.askIndependent(link);
-      this.ask(link, queries.unsent, query);
+      this.ask(link, queries.unsent);
     }
   }
 
   private askIndependent(link: ContextLink): void {
     for (const number of this.independent) {
       if (this.asked.size >= QUERY_WINDOW) return;
-      if (!this.asked.has(number)) this.ask(link, number, this.queries.get(number)!);
+      if (!this.asked.has(number)) this.ask(link, number);
     }
   }
 
-  private ask(link: ContextLink, query: number, { line, context, linearizable, inline, stale }: Call): void {
+  /** @param isFenced whether the writes that the query must see are known to be safe */
+  private ask(link: ContextLink, query: number, isFenced = false): void {
+    const { line, context, options } = this.queries.get(query)!;
+    const { inline = false, stale = false } = options;
+    const linearizable = !isFenced && (options.linearizable ?? false);
     const { reads } = this;
     const mayWait = this.asked.size < WAITING_WINDOW;
     if (linearizable && !mayWait && this.hasFences) return this.defer(query);
-    const onUnsafe = stale && !linearizable ? 'ignore' : mayWait ? undefined : 'defer';
+    const onUnsafe = isFenced || (stale && !linearizable) ? 'ignore' : mayWait ? undefined : 'defer';
     const send = (): void =>
       link.send(RequestId.query, QueryRequest, { query, call: line, linearizable, onUnsafe }, [context]);
     this.asked.add(query);
@@ -143,7 +146,7 @@ export class QuerySender {
     const query = this.queries.get(number);
     this.asked.delete(number);
     this.independent.delete(number);
-    if (query !== undefined) this.parked.defer(number, query.linearizable);
+    if (query !== undefined) this.parked.defer(number, query.options.linearizable ?? false);
   }
 
   private queried({ query, outcome }: QueryResult): void {
