@@ -4,11 +4,12 @@
  */
 import { readSync, writeSync } from 'node:fs';
 import { setImmediate, setTimeout as sleep } from 'node:timers/promises';
-import { attempt, Logger } from '@coterie/contract';
-import { loggerOf, refuseExit } from '@coterie/contract/host';
+import { attempt } from '@coterie/contract';
+import { refuseExit } from '@coterie/contract/host';
 import { resolve } from '../../handlers/invocation.js';
 import { successor, type Keyspace, type Pair } from '../../storage/keyspace.js';
 import { readCatalog } from '../../definition/catalog.js';
+import { remoteEnvironment } from '../../handlers/remote-environment.js';
 import { Runtime } from '../../handlers/runtime.js';
 import { runTerminable } from '../../handlers/time-limit/terminable.js';
 import { Transaction } from '../../handlers/transaction.js';
@@ -55,17 +56,6 @@ class RemoteKeyspace implements Keyspace {
   }
 }
 
-/**
- * Provides a silent logger, so that a handler that logs still reaches its fatal step. Other ports are not
- * available.
- */
-function injected({ spec }: Version): object {
-  const silent = loggerOf(() => undefined);
-  return Object.fromEntries(
-    Object.entries(spec.inject ?? {}).map(([key, token]) => [key, token === Logger ? silent : undefined]),
-  );
-}
-
 /** The timers, sockets and requests that keep this process running. */
 function pending(): number {
   return process.getActiveResourcesInfo().length;
@@ -73,7 +63,8 @@ function pending(): number {
 
 async function serve(version: Version): Promise<never> {
   let order: TrialOrder;
-  const environment = { injected, randomId: () => '', threw: () => undefined };
+  // The logger is silent, but a handler that logs still reaches its fatal step. Other ports are not available.
+  const environment = remoteEnvironment(() => undefined);
   const runtime = new Runtime(version, environment, () => order.settings);
   for (;;) {
     order = ask(['next']) as TrialOrder;
