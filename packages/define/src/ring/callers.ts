@@ -52,10 +52,6 @@ export class Callers {
   private readonly absent = new Map<string, CallerRecord>();
   private absentSize = 0;
 
-  constructor(saved?: SavedCallers) {
-    if (saved !== undefined) this.restore(saved);
-  }
-
   restore({ records, gone }: SavedCallers): void {
     for (const record of records) this.add(record);
     for (const id of gone) this.gone.push(id);

@@ -55,19 +55,18 @@ export class SafeVersion {
 
   /** Called when the tables were replaced. */
   replace(store: PagedStore): void {
-    const { hold, store: former } = this;
+    const former = this.store;
     this.decided = this.steps;
     this.unsafe = [];
     this.store = store;
-    this.hold = undefined;
-    this.changed();
-    if (hold !== undefined) former.versions.release(hold);
+    this.set(undefined, former);
   }
 
-  private set(hold: Hold | undefined): void {
+  /** @param owner the store of the previous hold */
+  private set(hold: Hold | undefined, owner = this.store): void {
     const before = this.hold;
     this.hold = hold;
     this.changed();
-    if (before !== undefined) this.store.versions.release(before);
+    if (before !== undefined) owner.versions.release(before);
   }
 }

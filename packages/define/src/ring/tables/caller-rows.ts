@@ -25,7 +25,7 @@ interface Stored {
 
 /** Keeps `Callers` in a store, in the same write sets as the effects of their calls. */
 export class CallerRows {
-  readonly callers: Callers;
+  readonly callers = new Callers();
   private readonly stored = new Map<string, Stored>();
   private readonly dirty = new Set<string>();
   private order: number;
@@ -38,7 +38,7 @@ export class CallerRows {
       (a, b) => a[1] - b[1],
     );
     this.order = order;
-    this.callers = new Callers({ records: rows.map((row) => this.recordOf(row, store)), gone });
+    this.callers.restore({ records: rows.map((row) => this.recordOf(row, store)), gone });
     this.callers.changed = (id, moved) => {
       this.dirty.add(id);
       if (!this.stored.has(id)) this.stored.set(id, { key: encodePart(id), order: 0, long: [] });
