@@ -1,13 +1,10 @@
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
-import { once } from 'node:events';
 import { readdirSync, readFileSync } from 'node:fs';
-import { createServer } from 'node:http';
-import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { inspect, promisify } from 'node:util';
 import { AdminClient } from '@coterie/engine-admin/client';
-import { CfgClient, type ShutdownQuestion } from '@coterie/engine-cfg/client';
+import { CfgClient } from '@coterie/engine-cfg/client';
 import { CheckpointsClient } from '@coterie/engine-checkpoints/client';
 import { ConfdbClient, readKeys } from '@coterie/engine-confdb/client';
 import { ObjectClient } from '@coterie/engine-confdb/objects';
@@ -17,25 +14,11 @@ import { LocksClient } from '@coterie/engine-locks/client';
 import { QuorumClient } from '@coterie/engine-quorum/client';
 import { SamClient, supervise } from '@coterie/engine-sam/client';
 import { remote } from '@coterie/http/client';
-import { join as joinCluster } from '@coterie/member';
-import { CsError, empty, u64, value } from '@coterie/sdk';
-import { connect } from '@coterie/sdk/client';
-import {
-  defineEngine,
-  describeEngine,
-  EngineAdmin,
-  EngineInspector,
-  event,
-  table,
-  use,
-} from '@coterie/sdk/define';
+import { CsError } from '@coterie/sdk';
+import { describeEngine, EngineAdmin, EngineInspector, use } from '@coterie/sdk/define';
 import { backup } from '@coterie/store-leveldb/client';
 import { ROOT } from '@coterie/test-support';
-import type { Cluster } from '@coterie/test-support/cluster/cluster';
-import { startRing } from '@coterie/test-support/cluster/with-ring';
-
-/** The type `never` lets a case pass any value, as a program in JavaScript can. */
-type Call = (argument: never) => unknown;
+import { allClients, BYTE, type Call, engine, nothing, ONE, TOKEN } from './all-clients.js';
 
 const PROMISE = Promise.resolve('a missing await');
 const NO_TEXT = [undefined, NaN, 42, { id: 42 }, PROMISE];
@@ -45,19 +28,6 @@ const NO_FLAG = ['false', PROMISE];
 const NO_FUNCTION = ['work', NaN, { id: 42 }, PROMISE];
 const NO_OPTIONS = ['text', NaN, PROMISE];
 const NO_VALUE = ['on', 5, NaN, { id: 42 }, PROMISE];
-const ONE = value.u32(1);
-const BYTE = Uint8Array.of(1);
-/** The request with which a program asks to be told of shutdowns. */
-const CFG_TRACK = 10;
-const TOKEN = 'a-token-for-the-test';
-const engine = defineEngine({
-  name: 'notes',
-  tables: { rows: table<{ text: string }>().index('text') },
-  events: { said: event() },
-  commands: { echo: (_, what: unknown) => what },
-  internal: { tidy: (): void => undefined },
-});
-const nothing = (): void => undefined;
 
 /** The names in the table for the objects of each type in the API reference. */
 const LABELS: Readonly<Record<string, readonly string[]>> = {
@@ -109,143 +79,9 @@ async function inProgram(statement: string, argument: unknown): Promise<void> {
   if (stdout !== '') throw new Error(stdout);
 }
 
-/** Returns the question about a shutdown that has been refused, so that the daemon keeps running. */
-async function questionOf(cfg: CfgClient, runDir: string): Promise<ShutdownQuestion> {
-  // `shutdowns` does not tell when the daemon knows of it. Until then, a silent program prevents the shutdown.
-  await using silent = await connect({ runDir, service: 1 });
-  await silent.call(CFG_TRACK, u64, 0n, empty);
-  let question: ShutdownQuestion | undefined;
-  const first = cfg.shutdowns().next();
-  void first.then(({ value: asked }) => (question = asked!));
-  while (question === undefined) await assert.rejects(cfg.shutdown(), { csError: CsError.BUSY });
-  return question;
-}
-
-/** Starts a member that runs the engine, and serves it over HTTP. */
-async function startMember() {
-  const member = (await joinCluster.local(1, { engines: [engine] }))[0]!;
-  await member.ready;
-  const server = createServer(member.http({ engines: [engine], tokens: { full: TOKEN } }));
-  await once(server.listen(0, '127.0.0.1'), 'listening');
-  const urls = [`http://127.0.0.1:${(server.address() as AddressInfo).port}`];
-  const close = async (): Promise<void> => {
-    server.close().closeAllConnections();
-    await member.close();
-  };
-  return { member, http: { engine: engine.name, urls, token: TOKEN }, close };
-}
-
-type Embedded = Awaited<ReturnType<typeof startMember>>;
-
-async function connectAll(runDir: string, { member, http }: Embedded) {
-  const daemon = { runDir };
-  const clients = {
-    admin: await AdminClient.connect(daemon),
-    cfg: await CfgClient.connect(daemon),
-    checkpoints: await CheckpointsClient.connect(daemon),
-    confdb: await ConfdbClient.connect(daemon),
-    cpg: await CpgClient.connect(daemon),
-    history: await HistoryClient.connect(daemon),
-    locks: await LocksClient.connect(daemon),
-    objects: await ObjectClient.connect(daemon),
-    quorum: await QuorumClient.connect(daemon),
-    sam: await SamClient.connect(daemon),
-    client: member.use(engine),
-    remote: remote<typeof engine>(http),
-    data: await EngineAdmin.connect(engine, member),
-    inspector: await EngineInspector.connect(engine, member),
-  };
-  await clients.confdb.set('cfg.shutdown_timeout', value.u32(100));
-  return {
-    ...clients,
-    daemon,
-    member,
-    http,
-    question: await questionOf(clients.cfg, runDir),
-    group: await clients.cpg.join('group'),
-    table: await clients.checkpoints.open('table'),
-    object: await clients.objects.root.create('app'),
-    close: () => Promise.all(Object.values(clients).map((client) => client[Symbol.asyncDispose]())),
-  };
-}
-
 describe('The clients, called from JavaScript', function () {
   this.timeout(120_000);
-  const outerRunDir = process.env.COTERIE_RUN_DIR;
-  let cluster: Cluster;
-  let embedded: Embedded;
-  let c: Awaited<ReturnType<typeof connectAll>>;
-
-  before(async () => {
-    cluster = await startRing({ nodes: 1 });
-    // A client that ignores its options must reach this daemon, and no other one on the machine.
-    process.env.COTERIE_RUN_DIR = cluster.node(1).runDir;
-    embedded = await startMember();
-    c = await connectAll(cluster.node(1).runDir, embedded);
-  });
-
-  after(async () => {
-    if (outerRunDir === undefined) delete process.env.COTERIE_RUN_DIR;
-    else process.env.COTERIE_RUN_DIR = outerRunDir;
-    await c?.close();
-    await embedded?.close();
-    await cluster?.dispose(false);
-  });
-
-  const sent: [what: string, data: unknown, bytes: number[]][] = [
-    ['a string as UTF-8', '{ü}', [123, 195, 188, 125]],
-    ['a Uint16Array as its bytes', Uint16Array.of(1, 0x0202, 0x0303).subarray(1), [2, 2, 3, 3]],
-    ['a DataView', new DataView(Uint8Array.of(1, 2, 3).buffer, 1), [2, 3]],
-    ['an ArrayBuffer', Uint8Array.of(1, 2).buffer, [1, 2]],
-    ['an array of bytes, as before', [1, 255], [1, 255]],
-    ['an empty buffer, as before', Buffer.alloc(0), []],
-  ];
-  for (const [what, data, bytes] of sent)
-    it(`group.send delivers ${what}`, async () => {
-      await using group = await c.cpg.join(what);
-      await group.send(data as never);
-      for await (const each of group)
-        if (each.type === 'deliver') return assert.deepEqual([...each.data], bytes);
-      assert.fail('the group has ended');
-    });
-
-  it('accept the loose calls that have always worked', async () => {
-    // `map` passes an index and an array in place of the options.
-    await Promise.all([BYTE].map(c.group.send.bind(c.group) as Call as (data: unknown) => Promise<void>));
-    await c.table.set(Buffer.from('key') as never, BYTE, { soon: 1 as never, signal: null as never });
-    const [entry] = await Promise.all(
-      ['key'].map(c.table.get.bind(c.table) as Call as (key: string) => unknown),
-    );
-    assert.deepEqual([...(entry as { value: Uint8Array }).value], [1]);
-    await c.checkpoints.open('kept', { keepFor: '1000' as never });
-    await (await CpgClient.connect({ ...c.daemon, wait: '1000', other: true } as never)).close();
-    await c.confdb.set('app.flag', value.u8(true as never));
-    assert.deepEqual(await c.confdb.get('app.flag'), value.u8(1));
-    assert.equal(
-      await c.locks.request('lock', { mode: undefined as never }, ({ mode }) => mode),
-      'exclusive',
-    );
-  });
-
-  it('accept the loose calls to engines that have always worked', async () => {
-    const { service } = engine;
-    assert.equal((await describeEngine({ service } as never, c.member)).name, engine.name);
-    for (const client of [c.client, c.remote]) {
-      client.on('said', nothing, null as never)();
-      assert.equal(await client.withOptions({ timeout: '5000' as never }).echo(1), 1);
-    }
-    assert.equal(await c.data.set('rows', 'loose', { text: 'loose' }, { create: 1 as never }), true);
-    const page = { items: [{ key: 'loose', row: { text: 'loose' } }] };
-    assert.deepEqual(await c.inspector.rows('rows', { limit: '1' as never }), page);
-    const rows = c.inspector.rows.bind(c.inspector) as (table: string) => Promise<unknown>;
-    assert.deepEqual(await Promise.all(['rows'].map(rows)), [page]);
-  });
-
-  it('inspector.rows returns rows for a limit of Infinity or null', async () => {
-    await c.data.set('rows', 'listed', { text: 'listed' }, { create: true });
-    for (const limit of [Infinity, null as never])
-      assert.ok((await c.inspector.rows('rows', { limit })).items.some(({ key }) => key === 'listed'));
-  });
+  const c = allClients();
 
   const long = 'x'.repeat(2000);
   const limits: [method: string, call: () => Promise<unknown>, limit: RegExp][] = [
@@ -354,7 +190,7 @@ describe('The clients, called from JavaScript', function () {
     ['supervise', 'command', [...NO_TEXT, 'true'], (command) => supervise({ ...terms, command }, c.daemon)],
     ['supervise', 'interval', NO_NUMBER, (interval) => supervise({ ...terms, interval }, c.daemon)],
     ['backup', 'file', NO_TEXT, (x) => backup(x, c.daemon)],
-    ['backup', 'options', NO_OPTIONS, (x) => backup(join(cluster.folder, 'backup'), x)],
+    ['backup', 'options', NO_OPTIONS, (x) => backup(join(c.folder, 'backup'), x)],
     ['use', 'engine', NO_ENGINE, (x) => use(x, c.daemon)],
     ['use', 'daemon', NO_OPTIONS, (x) => use(engine, x)],
     ['describeEngine', 'engine', NO_ENGINE, (x) => describeEngine(x, c.member)],
