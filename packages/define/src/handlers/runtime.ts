@@ -1,11 +1,11 @@
 import { claimingStrayErrors } from '@coterie/contract/host';
-import type { TimeLimit, TimeLimits } from './time-limit/port.js';
+import type { TimeLimit } from './time-limit/port.js';
+import { RealTimeLimit } from './time-limit/time-limit.js';
 import type { SettingValues } from '../definition/spec.js';
-import { effectsContext, invoke, type Invocation, type HandlerEnvironment } from './invocation.js';
+import { effectsContext, invoke, succeeded, type Invocation, type HandlerEnvironment } from './invocation.js';
 import { DEFAULT_MAX_BYTES, type QuotaSource } from '../storage/quota.js';
-import { writeValue } from '../wire/values.js';
-import { handlerLimitMs, type Version } from '../definition/version.js';
-import { success, type Repair } from '../wire/index.js';
+import type { Version } from '../definition/version.js';
+import { type Repair } from '../wire/index.js';
 import type { TableSchema } from '../definition/table-schema.js';
 import { injectedForHandlers } from './side-effects.js';
 import { TableView } from './table-view.js';
@@ -15,8 +15,6 @@ import type { Transaction } from './transaction.js';
 export class Runtime {
   readonly schemas: readonly TableSchema[];
   readonly context: object;
-  readonly limitMs: number;
-  readonly timeLimit: TimeLimit;
   readonly settings: () => SettingValues;
   /** What a handler has started can no longer reach its transaction, so its errors need not suspend the engine. */
   private readonly stray = (error: unknown): void =>
@@ -29,8 +27,8 @@ export class Runtime {
   constructor(
     readonly version: Version,
     readonly environment: HandlerEnvironment,
-    timeLimits: TimeLimits,
     settings: () => SettingValues,
+    readonly timeLimit: TimeLimit = new RealTimeLimit(Infinity),
     readonly limits: QuotaSource = {
       maxBytes: version.spec.maxBytes ?? DEFAULT_MAX_BYTES,
       capacity: () => undefined,
@@ -39,8 +37,6 @@ export class Runtime {
   ) {
     const { spec } = version;
     this.schemas = version.tables!;
-    this.limitMs = handlerLimitMs(version);
-    this.timeLimit = timeLimits(this.limitMs);
     const merged = (this.settings = () => ({ ...spec.settings, ...settings() }));
     const running = (): Transaction => {
       if (this.transaction === undefined)
@@ -87,7 +83,7 @@ export class Runtime {
 
   /** @throws what the handler throws */
   answer(invocation: Invocation): string {
-    return success(writeValue(this.result(invocation)));
+    return succeeded(this.result(invocation));
   }
 
   /** Like {@link answer}, without serialising. */

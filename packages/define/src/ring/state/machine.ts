@@ -1,4 +1,5 @@
 import { crc32 } from 'node:zlib';
+import { attempt } from '@coterie/contract';
 import { Callers, MAX_UNREAD_CHARS, unreadChars, type SavedCallers } from '../callers.js';
 import type { QueryContext, SettingValues } from '../../definition/spec.js';
 import {
@@ -7,6 +8,7 @@ import {
   invoke,
   nameOf,
   resolve,
+  succeeded,
   unusable,
   type Emitted,
   type Invocation,
@@ -17,7 +19,6 @@ import { Prefix } from '../../storage/keyspace.js';
 import { PagedStore } from '../../storage/paged-store.js';
 import { WriteSet } from '../../storage/write-set.js';
 import { deleteTimer, firstTimer, nextTimerId, putTimer, timerOf } from '../../storage/timer-queue.js';
-import { writeValue } from '../../wire/values.js';
 import type { Version } from '../../definition/version.js';
 import {
   ANY_FAILURE,
@@ -241,7 +242,7 @@ export class Machine {
     }
     try {
       const value = invoke(call, context);
-      return answered ? success(writeValue(value)) : success();
+      return answered ? succeeded(value) : success();
     } catch (error) {
       this.environment.threw(`${kind} ${call.name}`, error, answered);
       return failed(error, false);
@@ -306,11 +307,9 @@ export class Machine {
   }
 
   private configure(text: string): void {
-    try {
-      this.settings = { ...(JSON.parse(text) as SettingValues) };
-    } catch {
-      return;
-    }
+    const settings = attempt(() => ({ ...(JSON.parse(text) as SettingValues) }));
+    if (settings === undefined) return;
+    this.settings = settings;
     this.adopt(this.version!, this.state);
   }
 

@@ -1,10 +1,8 @@
 import type { NodeId } from '@coterie/contract';
-import { failed, invalid } from '../../handlers/invocation.js';
+import { failed, invalid, succeeded } from '../../handlers/invocation.js';
 import { notOnAllNodes, type Peers } from '../peers.js';
 import { firstWith } from '../../storage/keyspace.js';
-import { writeValue } from '../../wire/values.js';
-import { success } from '../../wire/index.js';
-import { advance, tasksOf, titleOf, type Task } from './backfills.js';
+import { advance, tasksOf, titleOf } from './backfills.js';
 import type { Batch } from './batch.js';
 import type { RunCall } from './call-queue.js';
 import { nextChange } from './catalog-changes.js';
@@ -50,7 +48,9 @@ export class SchemaChanges {
   run(batch: Batch): void {
     while (batch.hasRoom) {
       const cleared = batch.catalog.tables.find(({ clearing }) => clearing !== undefined);
-      const task = this.tasks(batch).find(({ backfill }) => (backfill.retryAt ?? 0) <= batch.now);
+      const task = tasksOf(batch.catalog, this.schemas).find(
+        ({ backfill }) => (backfill.retryAt ?? 0) <= batch.now,
+      );
       if (cleared !== undefined) continueClearing(batch, cleared);
       else if (task !== undefined) advance(batch, task);
       else if (this.isChecking(batch.catalog)) advanceCheck(batch, this.schemas);
@@ -78,12 +78,12 @@ export class SchemaChanges {
         }
       });
     }
-    const tasks = this.tasks(batch);
+    const tasks = tasksOf(batch.catalog, this.schemas);
     const stuck = tasks.find(({ backfill }) => backfill.error !== undefined);
     if (stuck !== undefined && changed.length === 0)
       return failed(new Error(`${titleOf(stuck)} is stuck: ${stuck.backfill.error}`), true);
     const isRunning = tasks.length > 0 || batch.catalog.tables.some(({ clearing }) => clearing !== undefined);
-    return success(writeValue(isRunning ? 'running' : 'done'));
+    return succeeded(isRunning ? 'running' : 'done');
   }
 
   /** If another member has a migration that this node's code lacks, these are the nodes without it. */
@@ -97,10 +97,6 @@ export class SchemaChanges {
       : peers.lacking(({ tables }) =>
           later.every(({ name, shape }) => (named(tables, name)?.shape ?? 0) >= shape),
         );
-  }
-
-  private tasks({ catalog }: Batch): Task[] {
-    return tasksOf(catalog, this.schemas);
   }
 
   private changed({ tables }: Catalog): TableSchema[] {
