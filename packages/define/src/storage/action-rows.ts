@@ -12,8 +12,9 @@ import { deleteTimer, putTimer, timerWith } from './timer-queue.js';
 
 /**
  * `timer` is negative once the job no longer waits for the attempt. Such a lease only occupies a slot, also for earlier
- * releases, which find no timer with that number. The mark `cancelled` asks the node to abort the attempt, and
- * `stopping` says that the node has begun an orderly stop.
+ * releases, which find no timer with that number. Its `attempt` also counts the interrupted attempts, because the retry
+ * after an interruption would otherwise have the same number. The mark `cancelled` asks the node to abort the attempt,
+ * and `stopping` says that the node has begun an orderly stop.
  */
 export type Lease = readonly [
   timer: number,

@@ -83,7 +83,10 @@ export class ActionRunner {
 
   /** Returns the attempt to which a lease of this node belongs, or undefined if the node has restarted since. */
   attemptOf(timer: number, number: number): Attempt | undefined {
-    return this.held.get(keyOf({ timer, number }));
+    if (timer > 0) return this.held.get(keyOf({ timer, number }));
+    return [...this.running.keys(), ...this.finished].find(
+      (each) => each.timer === -timer && each.run === number,
+    );
   }
 
   /** Called when a record is committed. Returns the callback for whether that record is safe. */

@@ -106,7 +106,7 @@ export class ActionScheduler {
   }
 
   private attemptOf([timer, node, number]: Lease): Attempt | undefined {
-    return node === this.cluster.nodeId ? this.runner.attemptOf(Math.abs(timer), number) : undefined;
+    return node === this.cluster.nodeId ? this.runner.attemptOf(timer, number) : undefined;
   }
 
   /** Returns when this node has to renew, change or end a lease. */
@@ -128,7 +128,7 @@ export class ActionScheduler {
     const expires = batch.now + Math.max(attempt.action.timeout, LEASE_MARGIN_MS) + LEASE_MARGIN_MS;
     if (attempt.isAbandoned) {
       if (timer > 0) recordUnfinished(batch, node, attempt, attempt.aborted!);
-      return [[-attempt.timer, node, number, expires]];
+      return [[-attempt.timer, node, attempt.run, expires]];
     }
     if (timerWith(batch.writes, timer) !== undefined) moveTimer(batch.writes, timer, expires);
     if (mark === 'cancelled') cancelled.push(attempt);
