@@ -45,36 +45,34 @@ export function actionsOf(
 ): Map<string, Action> {
   for (const name of Object.keys(options))
     demand(Object.hasOwn(functions, name), `"actionOptions" names ${name}, which "actions" lacks`);
-  return new Map(
-    Object.entries(functions).map(([name, run]) => {
-      const { timeout = 30_000, concurrency = 16, backoff = {}, ...unknown } = options[name] ?? {};
-      demand(typeof run === 'function', `the action ${name} must be a function`);
-      demand(
-        typeof (options[name] || {}) === 'object' && Object.keys(unknown).length === 0,
-        `the options of ${name} are timeout, concurrency and backoff`,
-      );
-      demand(timeout >= 1 && timeout <= MAX_TIMEOUT_MS, `the timeout of ${name} is 1 ms to 24 hours`);
-      demand(
-        Number.isInteger(concurrency) && concurrency >= 1 && concurrency <= MAX_CONCURRENCY,
-        `the concurrency of ${name} is 1 to ${MAX_CONCURRENCY}`,
-      );
-      const {
-        first = Math.min(DEFAULT_BACKOFF.first, backoff?.max ?? Infinity),
-        max = Math.max(DEFAULT_BACKOFF.max, first),
-        ...other
-      } = backoff ?? {};
-      demand(
-        typeof backoff === 'object' &&
-          Object.keys(other).length === 0 &&
-          first >= 1 &&
-          +first <= +max &&
-          max <= MAX_BACKOFF_MS,
-        `the backoff of ${name} is { first, max }: two delays from 1 ms to 30 days, of which "first" is not the longer one`,
-      );
-      return [
-        name,
-        { name, run: run.bind(functions), timeout: Math.ceil(timeout), concurrency, backoff: { first, max } },
-      ];
-    }),
-  );
+  const actions = new Map<string, Action>();
+  for (const [name, run] of Object.entries(functions)) {
+    const { timeout = 30_000, concurrency = 16, backoff = {}, ...unknown } = options[name] ?? {};
+    demand(typeof run === 'function', `the action ${name} must be a function`);
+    demand(
+      typeof (options[name] || {}) === 'object' && Object.keys(unknown).length === 0,
+      `the options of ${name} are timeout, concurrency and backoff`,
+    );
+    demand(timeout >= 1 && timeout <= MAX_TIMEOUT_MS, `the timeout of ${name} is 1 ms to 24 hours`);
+    demand(
+      Number.isInteger(concurrency) && concurrency >= 1 && concurrency <= MAX_CONCURRENCY,
+      `the concurrency of ${name} is 1 to ${MAX_CONCURRENCY}`,
+    );
+    const {
+      first = Math.min(DEFAULT_BACKOFF.first, backoff?.max ?? Infinity),
+      max = Math.max(DEFAULT_BACKOFF.max, first),
+      ...other
+    } = backoff ?? {};
+    demand(
+      typeof backoff === 'object' &&
+        Object.keys(other).length === 0 &&
+        first >= 1 &&
+        +first <= +max &&
+        max <= MAX_BACKOFF_MS,
+      `the backoff of ${name} is { first, max }: two delays from 1 ms to 30 days, of which "first" is not the longer one`,
+    );
+    const limits = { timeout: Math.ceil(timeout), concurrency, backoff: { first, max } };
+    actions.set(name, { name, run: run.bind(functions), ...limits });
+  }
+  return actions;
 }

@@ -98,13 +98,10 @@ export class ActionProcess {
     this.read<AttemptOperation>(OPERATIONS_FD, (operation) =>
       this.services.perform(operation, (outcome) => this.stream(OPERATIONS_FD)!.write(frameOf(outcome))),
     );
-    this.stream(LATEST_FD)
-      ?.unref()
-      .on('error', () => undefined)
-      .on(
-        'data',
-        (words: Buffer) => (this.latest = words.length < 4 ? 0 : words.readInt32LE(words.length - 4)),
-      );
+    this.listen(
+      LATEST_FD,
+      (words) => (this.latest = words.length < 4 ? 0 : words.readInt32LE(words.length - 4)),
+    );
     this.send({ kind: 'begin', engine: owner.engine, dependent: this.services.packDependent() });
     this.ping();
   }
@@ -200,15 +197,11 @@ export class ActionProcess {
     if (!this.isReady) this.owner.unusable(error);
     const attempts = [...this.running.values()];
     this.running.clear();
+    const doubt = `${error}; another job in that process may be the cause`;
     const crash: Outcome =
-      attempts.length > 1
-        ? {
-            kind: 'interrupted',
-            error: `${error}; another job in that process may be the cause`,
-            isolate: true,
-          }
-        : { kind: 'failed', error, isolate: true };
-    for (const attempt of attempts) this.owner.ended(attempt, blame?.(attempt) ?? crash);
+      attempts.length > 1 ? { kind: 'interrupted', error: doubt } : { kind: 'failed', error };
+    for (const attempt of attempts)
+      this.owner.ended(attempt, blame?.(attempt) ?? { ...crash, isolate: true });
     this.owner.changed();
   }
 
@@ -217,18 +210,21 @@ export class ActionProcess {
     return this.child.stdio?.[fd] as Socket | undefined;
   }
 
+  /** Ignores the errors of the stream, because the exit of the child says more. */
+  private listen(fd: number, take: (chunk: Buffer) => void): void {
+    const stream = this.stream(fd)?.unref();
+    stream?.on('error', () => undefined).on('data', take);
+  }
+
   private read<T>(fd: number, take: (value: T) => void): void {
     const frames = new FrameParser<T>();
-    this.stream(fd)
-      ?.unref()
-      .on('error', () => undefined)
-      .on('data', (chunk: Buffer) => {
-        try {
-          for (const value of frames.take(chunk)) if (!this.hasEnded) take(value);
-        } catch (error) {
-          this.end(`its process has sent nonsense: ${explain(error)}`);
-        }
-      });
+    this.listen(fd, (chunk) => {
+      try {
+        for (const value of frames.take(chunk)) if (!this.hasEnded) take(value);
+      } catch (error) {
+        this.end(`its process has sent nonsense: ${explain(error)}`);
+      }
+    });
   }
 
   private receive(message: FromChild): void {
@@ -242,9 +238,8 @@ export class ActionProcess {
       case 'started':
         return this.started(message.attempt);
       case 'timedOut':
-        return void (
-          this.running.has(message.attempt) && this.owner.timedOut(this.running.get(message.attempt)!)
-        );
+        if (this.running.has(message.attempt)) this.owner.timedOut(this.running.get(message.attempt)!);
+        return;
       case 'ended':
         return this.finish(message.attempt, message.failure);
       case 'stopped':

@@ -97,10 +97,7 @@ export class ActionScheduler {
     if (!runner.hasRoom) return { ...timer, startsAt: Math.max(due, now + ROOM_POLL_MS) };
     const isWorthSharing = runner.isLoadedBy(action) || interruptionsOf(keyspace, timer.id).isolated;
     if (!isWorthSharing) return { ...timer, startsAt: due };
-    const nodes = Math.max(
-      1,
-      this.peers.codes.filter(({ names }) => names?.includes?.(action.name) ?? true).length,
-    );
+    const nodes = this.peers.codes.filter(({ names }) => names?.includes?.(action.name) ?? true).length;
     const hasShare = leases.filter(([, node]) => node === nodeId).length >= action.concurrency / nodes;
     return { ...timer, startsAt: hasShare ? due + nodes * SHARE_WAIT_MS : due };
   }

@@ -2,7 +2,7 @@ import { Owner } from '@coterie/contract';
 import { describeToken, type PerProcessServices } from '@coterie/contract/host';
 import { explain } from '../../handlers/explain.js';
 import type { AttemptFailure } from '../../workers/actions/attempt.js';
-import type { AttemptOperation, FromChild, ToChild } from '../../workers/actions/protocol.js';
+import type { AttemptOperation, FromChild, StartMessage } from '../../workers/actions/protocol.js';
 import { type Packed, REMEDY } from '../../workers/services/packed.js';
 import {
   type ObjectMessage,
@@ -52,7 +52,7 @@ export class ServiceBridge {
   }
 
   /** @throws what `forOwner` of a service throws */
-  begin(attempt: number): Pick<Extract<ToChild, { kind: 'start' }>, 'owner' | 'injected'> {
+  begin(attempt: number): Pick<StartMessage, 'owner' | 'injected'> {
     const { injection } = this.ports;
     const share = (value: unknown): Packed => this.objects.share(value);
     const scope = new AttemptScope(injection);

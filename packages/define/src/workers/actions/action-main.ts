@@ -11,7 +11,7 @@ import type { EngineSource, Version } from '../../definition/version.js';
 import { explain } from '../../handlers/explain.js';
 import { describe } from '../../handlers/invocation.js';
 import type { ActionFunction } from '../../definition/action.js';
-import { runHere, type Abort } from './attempt.js';
+import { runHere, type Abort, type Ended } from './attempt.js';
 import { AttemptClocks } from './attempt-clocks.js';
 import { ActionContexts } from './context.js';
 import { FrameParser, frameOf } from './frames.js';
@@ -22,6 +22,7 @@ import {
   OPERATIONS_FD,
   type AttemptOperation,
   type FromChild,
+  type StartMessage,
   type ToChild,
 } from './protocol.js';
 import { cannotPass } from '../services/packed.js';
@@ -92,12 +93,7 @@ function serve({ actions, spec }: Version, clocks: AttemptClocks): void {
   const running = new Map<number, Abort>();
   let contexts: ActionContexts;
 
-  const actionOf = ({
-    attempt,
-    order,
-    injected,
-    owner: packed,
-  }: Extract<ToChild, { kind: 'start' }>): ActionFunction => {
+  const actionOf = ({ attempt, order, injected, owner: packed }: StartMessage): ActionFunction => {
     const { run } = actions.get(order.name)!;
     if (spec.inject === undefined) return run;
     const owner = dependent && services.ownerFor(dependent, objects.unpack(packed) as ChildOwner);
@@ -126,7 +122,7 @@ function serve({ actions, spec }: Version, clocks: AttemptClocks): void {
         return;
       case 'start': {
         const { attempt, order } = message;
-        const ended: Parameters<typeof runHere>[3] = (failure) => {
+        const ended: Ended = (failure) => {
           running.delete(attempt);
           clocks.stop(attempt);
           send({ kind: 'ended', attempt, failure });
@@ -168,11 +164,5 @@ export async function main(source: EngineSource): Promise<void> {
     (error: unknown) => `importing its module failed: ${explain(error)}`,
   );
   if (typeof found === 'object') serve(found, clocks);
-  else
-    socket.end(
-      frameOf({
-        kind: 'unusable',
-        reason: found ?? 'importing its module does not define it',
-      } satisfies FromChild),
-    );
+  else send({ kind: 'unusable', reason: found ?? 'importing its module does not define it' });
 }

@@ -38,6 +38,15 @@ export type LinkEvent = { readonly link: number } & (
   | { readonly kind: 'event'; readonly id: number; readonly bytes: Uint8Array }
 );
 
+export interface StartMessage {
+  readonly kind: 'start';
+  readonly attempt: number;
+  readonly order: AttemptOrder;
+  readonly owner: Packed;
+  /** The objects that stay in the node, by their keys. An extension point has several. */
+  readonly injected: ReadonlyMap<string, Packed | Packed[]>;
+}
+
 export type ToChild =
   | {
       readonly kind: 'begin';
@@ -45,14 +54,7 @@ export type ToChild =
       /** The engine as a `Dependent`, or undefined if its host has no owners. */
       readonly dependent: Packed;
     }
-  | {
-      readonly kind: 'start';
-      readonly attempt: number;
-      readonly order: AttemptOrder;
-      readonly owner: Packed;
-      /** The objects that stay in the node, by their keys. An extension point has several. */
-      readonly injected: ReadonlyMap<string, Packed | Packed[]>;
-    }
+  | StartMessage
   | { readonly kind: 'abort'; readonly attempt: number; readonly reason: string }
   | { readonly kind: 'ping' }
   | { readonly kind: 'stop' }
@@ -61,7 +63,7 @@ export type ToChild =
 
 export type FromChild =
   | { readonly kind: 'pong' }
-  /** The child has run no attempt, and exits. */
+  /** The child cannot load the engine's code, and waits for the node to end it. */
   | { readonly kind: 'unusable'; readonly reason: string }
   /** The attempt has returned to the event loop for the first time. */
   | { readonly kind: 'started'; readonly attempt: number }
