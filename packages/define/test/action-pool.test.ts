@@ -1,0 +1,241 @@
+import assert from 'node:assert/strict';
+import { mock } from 'node:test';
+import { setImmediate as turn } from 'node:timers/promises';
+import { FakeChild, PING_MS, PoolBench, restoreChildren } from './fake-children.js';
+
+const UNSTARTED = { kind: 'unstarted' };
+const ISOLATED = { isIsolated: true };
+/** A process counts as busy once it has missed this much. */
+const BUSY_MS = 3 * PING_MS;
+
+describe('the pool of processes for actions', () => {
+  let b: PoolBench;
+  beforeEach(() => void (b = new PoolBench()));
+  afterEach(restoreChildren);
+
+  /** Starts four processes, and lets a job block each of them. */
+  function blockAll(): void {
+    for (const id of 'abcd') {
+      assert.ok(b.pool.hasRoom);
+      b.submit(id, { timeout: 60_000 });
+      assert.ok(b.pool.hasRoom);
+      b.load().block(1);
+      b.run(BUSY_MS);
+    }
+  }
+
+  it('starts one process when the first attempt arrives, and lets attempts wait for it and share it', () => {
+    assert.deepEqual([b.jobs, b.pool.hasRoom], [[], true]);
+    for (const id of ['a', 'cancelled', 'b']) b.submit(id);
+    b.run(5000);
+    assert.deepEqual(b.jobs, [[]]);
+    b.load();
+    b.submit('c');
+    assert.deepEqual([b.jobs, b.ended, b.roomsFreed], [[['a', 'b', 'c']], [], 0]);
+  });
+
+  it('starts the next attempt of a long action only when the previous one has yielded or ended', () => {
+    b.isShort = false;
+    const child = b.running('a', 'b', 'c');
+    assert.deepEqual(b.jobs, [['a']]);
+    child.say({ kind: 'started', attempt: 1 }, { kind: 'ended', attempt: 1, failure: undefined });
+    assert.deepEqual(b.jobs, [['a', 'b']]);
+    child.say({ kind: 'ended', attempt: 2, failure: undefined });
+    assert.deepEqual(b.jobs, [['a', 'b', 'c']]);
+  });
+
+  it('starts a further process for an attempt that has waited for a second, and hands back the others', () => {
+    b.isShort = false;
+    b.running('a', 'b');
+    b.run(250);
+    b.submit('c');
+    b.run(250);
+    b.submit('d');
+    b.run(499);
+    assert.deepEqual([b.jobs, b.ended], [[['a']], []]);
+    b.run(1);
+    assert.deepEqual(b.ended, [['c', UNSTARTED]]);
+    b.load();
+    assert.deepEqual(b.jobs, [['a'], ['b']]);
+  });
+
+  it('starts a further process at once if the others are busy', () => {
+    b.running('a').block(1);
+    b.run(BUSY_MS - 1);
+    b.submit('b');
+    b.run(1);
+    b.running('c');
+    assert.deepEqual(b.jobs, [['a', 'b'], ['c']]);
+  });
+
+  it('runs at most four processes, and hands back what they cannot take unless it is isolated', () => {
+    blockAll();
+    b.submit('e');
+    b.submit('isolated', ISOLATED);
+    b.run(999);
+    assert.deepEqual([b.pool.hasRoom, b.ended, b.roomsFreed], [false, [], 0]);
+    b.run(1);
+    assert.deepEqual([b.children.length, b.ended], [4, [['e', UNSTARTED]]]);
+    b.children[2]!.say({ kind: 'pong' });
+    assert.deepEqual([b.pool.hasRoom, b.roomsFreed], [true, 1]);
+  });
+
+  it('replaces a process that has ended', () => {
+    blockAll();
+    b.children[0]!.emit('error', new Error('gone'));
+    b.running('e');
+    assert.deepEqual(b.jobs.at(-1), ['e']);
+  });
+
+  it('gives an isolated attempt an empty process, which it shares with no other attempt', () => {
+    const shared = b.running('a');
+    b.submit('alone', ISOLATED);
+    const own = b.load();
+    shared.block(1);
+    b.run(BUSY_MS);
+    b.submit('b');
+    assert.deepEqual(b.jobs, [['a'], ['alone'], []]);
+    own.say({ kind: 'ended', attempt: 1, failure: undefined });
+    assert.deepEqual(own.jobs, ['alone', 'b']);
+  });
+
+  it('keeps one process for the attempts that can share it', () => {
+    const [first] = ['a', 'b', 'c'].map((id) => [b.submit(id, ISOLATED), b.load()] as const);
+    const shared = b.submit('shared');
+    assert.equal(b.pool.needsProcessOf(first![0]), false);
+    b.submit('d', ISOLATED);
+    assert.deepEqual([b.pool.needsProcessOf(first![0]), b.pool.needsProcessOf(shared)], [true, false]);
+    b.load().say({ kind: 'ended', attempt: 1, failure: undefined });
+    assert.deepEqual(b.jobs, [['a'], ['b'], ['c'], ['shared']]);
+    first![1].say({ kind: 'ended', attempt: 1, failure: undefined });
+    assert.deepEqual(b.jobs[0], ['a', 'd']);
+  });
+
+  it('hands back an aborted attempt that has not begun, and passes the abort on to one that has', () => {
+    const [first, second] = [b.submit('a'), b.submit('b')];
+    b.pool.abort(second, 'enough');
+    b.pool.evict(second);
+    const child = b.load();
+    b.pool.abort(first, 'enough');
+    assert.deepEqual([b.jobs, b.ended], [[['a']], [['b', UNSTARTED]]]);
+    assert.deepEqual(child.received('abort'), [{ kind: 'abort', attempt: 1, reason: 'enough' }]);
+  });
+
+  it('hands back all waiting attempts on request', () => {
+    for (const id of 'ab') b.submit(id);
+    b.pool.handBack();
+    assert.deepEqual(Object.fromEntries(b.ended), { a: UNSTARTED, b: UNSTARTED });
+  });
+
+  it('ends its processes when it stops, and neither starts another nor reports a problem', () => {
+    const child = b.running('a');
+    b.submit('b', ISOLATED);
+    b.pool.stop();
+    b.run(10_000);
+    assert.deepEqual([child.killed, b.children.length, b.problems.size], ['with its programs', 2, 0]);
+    assert.deepEqual(b.ended, [['a', { kind: 'interrupted', error: 'its node has stopped' }]]);
+  });
+
+  it("runs attempts in the node's thread if no other process may import the engine", async () => {
+    b = new PoolBench({ hasCode: false });
+    const attempt = b.submit('a');
+    await turn();
+    b.run(1999);
+    assert.deepEqual([b.ranInThread, b.jobs, b.timedOut], [['a'], [], []]);
+    b.run(1);
+    b.pool.evict(attempt);
+    b.pool.evict(attempt);
+    assert.deepEqual(
+      [b.timedOut, b.ended],
+      [[attempt], [['a', { kind: 'failed', error: 'it ignores its signal' }]]],
+    );
+  });
+
+  const failures: Record<string, (bench: PoolBench) => void> = {
+    'no such module': (bench) => (
+      bench.submit('a'),
+      bench.children[0]!.say({ kind: 'unusable', reason: 'no such module' })
+    ),
+    'its process cannot start: forbidden': (bench) => {
+      bench.spawn = () => assert.fail('forbidden');
+      bench.submit('a');
+    },
+    'its process cannot start: EMFILE': (bench) => {
+      bench.spawn = () => Object.assign(new FakeChild(), { stdio: undefined });
+      bench.submit('a');
+      bench.children[0]!.emit('error', new Error('EMFILE'));
+    },
+    'its process does not answer': (bench) => {
+      bench.submit('a');
+      bench.run(29_999);
+      assert.equal(bench.problems.size, 0);
+      bench.run(1);
+    },
+  };
+  for (const [reason, fail] of Object.entries(failures))
+    it(`uses the node's thread and reports a problem until a later process loads (${reason})`, async () => {
+      fail(b);
+      b.submit('b');
+      assert.match([...b.problems.values()][0]!.value, new RegExp(`cannot load them: ${reason}\n`));
+      assert.ok(b.pool.hasRoom);
+      b.spawn = () => new FakeChild();
+      b.run(2000);
+      b.submit('c');
+      const child = b.load();
+      b.submit('d');
+      await turn();
+      assert.deepEqual([b.ranInThread, child.jobs, b.problems.size], [['a', 'b', 'c'], ['d'], 0]);
+    });
+
+  it("does not use the node's thread while a process that has loaded is merely busy", async () => {
+    b.running('a').block(1);
+    b.run(BUSY_MS);
+    b.submit('b');
+    b.children[1]!.say({ kind: 'unusable', reason: 'no memory' });
+    assert.deepEqual([b.children.length, b.pool.hasRoom], [2, false]);
+    b.run(2000);
+    b.submit('c');
+    await turn();
+    assert.deepEqual([b.ranInThread, b.ended], [[], [['b', UNSTARTED]]]);
+  });
+
+  it('withdraws its problem and stops retrying when it stops', () => {
+    failures['no such module']!(b);
+    b.pool.stop();
+    b.run(10_000);
+    assert.deepEqual([b.problems.size, b.children.length], [0, 1]);
+  });
+
+  it('logs the errors that come after the end of an attempt, once a minute for each action', () => {
+    const child = b.running('a');
+    for (const action of ['work', 'work', undefined])
+      child.say({ kind: 'strayError', error: 'late', action });
+    assert.deepEqual(
+      b.log.lines.map(({ message }) => message),
+      ['the action work', 'an action'].map(
+        (who) => `${who} has failed after the end of its attempt: late. Is an "await" missing?`,
+      ),
+    );
+  });
+
+  it('warns once of each value that a service has received incompletely, for up to 100 values', () => {
+    const warn = mock.method(b.log, 'warn');
+    const child = b.running('a');
+    for (let count = 0; count < 202; count++) child.say({ kind: 'loss', attempt: 1, loss: `${count >> 1}` });
+    assert.equal(new Set(b.log.lines.map(({ message }) => message)).size, 100);
+    assert.deepEqual(
+      [b.log.lines.length, warn.mock.calls[0]!.arguments.at(1)],
+      [100, { code: 'COTERIE_W_SERVICE_VALUE' }],
+    );
+  });
+
+  it('emits that warning on the process in a test, where nobody reads the log', () => {
+    b = new PoolBench({ ports: { TestHost: {} } });
+    const emit = mock.method(process, 'emitWarning', () => undefined);
+    b.running('a').say({ kind: 'loss', attempt: 1, loss: 'a class' });
+    assert.deepEqual(
+      [emit.mock.calls[0]?.arguments[1], b.log.lines],
+      [{ code: 'COTERIE_W_SERVICE_VALUE' }, []],
+    );
+  });
+});
