@@ -38,7 +38,9 @@ describe('the pool of processes for actions', () => {
     b.isShort = false;
     const child = b.running('a', 'b', 'c');
     assert.deepEqual(b.jobs, [['a']]);
-    child.say({ kind: 'started', attempt: 1 }, { kind: 'ended', attempt: 1, failure: undefined });
+    child.say({ kind: 'started', attempt: 1 });
+    assert.deepEqual(b.jobs, [['a', 'b']]);
+    child.say({ kind: 'ended', attempt: 1, failure: undefined });
     assert.deepEqual(b.jobs, [['a', 'b']]);
     child.say({ kind: 'ended', attempt: 2, failure: undefined });
     assert.deepEqual(b.jobs, [['a', 'b', 'c']]);
@@ -141,7 +143,7 @@ describe('the pool of processes for actions', () => {
     const attempt = b.submit('a');
     await turn();
     b.run(1999);
-    assert.deepEqual([b.ranInThread, b.jobs, b.timedOut], [['a'], [], []]);
+    assert.deepEqual([b.ranInThread, b.jobs, b.timedOut, b.problems.size], [['a'], [], [], 0]);
     b.run(1);
     b.pool.evict(attempt);
     b.pool.evict(attempt);
@@ -163,6 +165,7 @@ describe('the pool of processes for actions', () => {
     'its process cannot start: EMFILE': (bench) => {
       bench.spawn = () => Object.assign(new FakeChild(), { stdio: undefined });
       bench.submit('a');
+      assert.equal(bench.problems.size, 0);
       bench.children[0]!.emit('error', new Error('EMFILE'));
     },
     'its process does not answer': (bench) => {

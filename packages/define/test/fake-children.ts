@@ -12,6 +12,8 @@ import { LATEST_FD, MESSAGES_FD, type FromChild, type ToChild } from '../dist/wo
 const FIRST_PID = 2 ** 30;
 export const PING_MS = 500;
 
+export type Context = { readonly id: string; readonly signal: AbortSignal } & Record<string, unknown>;
+
 class FakeStream extends EventEmitter {
   writableLength = 0;
   isDestroyed = false;
@@ -84,6 +86,8 @@ export class PoolBench {
   readonly ranInThread: string[] = [];
   roomsFreed = 0;
   isShort = true;
+  /** The function of the action, for attempts that run in the thread of the node. */
+  work: (context: Context) => unknown = () => new Promise(() => undefined);
   spawn = (): FakeChild => new FakeChild();
 
   constructor({ hasCode = true, ports = {}, inject = {}, objects = (): object => ({}) } = {}) {
@@ -93,10 +97,7 @@ export class PoolBench {
       children.find(({ pid }) => pid === -group)!.killed = 'with its programs';
     });
     syncBuiltinESMExports();
-    const run = ({ id }: { id: string }): unknown => (
-      this.ranInThread.push(id),
-      new Promise(() => undefined)
-    );
+    const run = (context: Context): unknown => (this.ranInThread.push(context.id), this.work(context));
     this.pool = new ActionPool(
       { name: 'queue' } as never,
       { spec: { inject }, actions: new Map([['work', { run }]]) } as never,

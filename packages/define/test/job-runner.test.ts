@@ -253,6 +253,9 @@ describe('a node that stops in an orderly way', () => {
     const running = q.start();
     q.one.pool.isBusy = true;
     const waiting = q.start();
+    q.add();
+    q.add();
+    q.two.step();
     const ms = await drainMs(q, (at) => {
       if (at === 10) assert.deepEqual([waiting.outcome, q.one.reports], [UNSTARTED, 2]);
       if (at === 100) q.one.end(running, COMPLETED);

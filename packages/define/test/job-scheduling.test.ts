@@ -6,6 +6,7 @@ import {
   actionId,
   allLeases,
   cancelTimer,
+  moveTimer,
   retryAction,
   setActionId,
 } from '../dist/storage/action-rows.js';
@@ -164,6 +165,23 @@ describe('the lease on a job', () => {
       assert.deepEqual(allLeases(q.store), [[1, 1, 1, q.time.now() + renewedFor]]);
     });
 
+  it('is renewed independently of the other leases', () => {
+    const q = new JobQueue();
+    q.start();
+    q.time.advance(20_000);
+    q.start();
+    q.time.advance(10_000);
+    q.one.step();
+    assert.equal(q.two.wakesIn(), 30_000);
+  });
+
+  it('prevents a second attempt even if the timer of its job is due', () => {
+    const q = new JobQueue();
+    q.start();
+    q.commit(({ writes, now }) => moveTimer(writes, 1, now));
+    assert.deepEqual(q.two.step().leased, []);
+  });
+
   const losses: Record<string, (q: JobQueue) => JobNode> = {
     'has left the ring': (q) => ((q.view.members = [2]), q.two),
     'has not renewed it': (q) => (q.time.advance(40_000), q.two),
@@ -266,7 +284,9 @@ describe('the lease on a job', () => {
 describe('an attempt that ignores its signal for the grace period', () => {
   function abandoned(q: JobQueue, abort: (attempt: Attempt) => void, attempt = q.start()): Attempt {
     abort(attempt);
-    q.time.advance(10_000);
+    q.time.advance(9999);
+    q.one.step();
+    q.time.advance(1);
     assert.equal(q.one.wakesIn(), 0);
     q.one.step();
     return attempt;

@@ -1,0 +1,78 @@
+import assert from 'node:assert/strict';
+import { mock } from 'node:test';
+import { setImmediate as turn } from 'node:timers/promises';
+import { Logger, Owner, extensionPoint, token } from '@coterie/contract';
+import { codeOrigin } from '@coterie/contract/host';
+import { PoolBench, restoreChildren, type Context } from './fake-children.js';
+
+class Service {
+  send(): void {}
+}
+
+describe("an attempt in the node's thread", () => {
+  afterEach(restoreChildren);
+
+  /** Starts an attempt that runs until the test calls `finish`. */
+  async function started(options: object = {}) {
+    const b = new PoolBench({ hasCode: false, ...options });
+    let context!: Context;
+    let finish!: () => void;
+    let escape!: (error: unknown) => void;
+    b.work = (given) => {
+      context = given;
+      escape = codeOrigin.getStore()!.claimant!;
+      return new Promise<void>((resolve) => (finish = resolve));
+    };
+    const attempt = codeOrigin.run({}, () => b.submit('a'));
+    await turn();
+    return { b, attempt, context, escape, finish: () => (finish(), turn()) };
+  }
+
+  it('completes when its function has returned, and does not time out afterwards', async () => {
+    const { b, finish, escape } = await started();
+    assert.equal(b.ended.length, 0);
+    await finish();
+    b.run(5000);
+    assert.deepEqual([b.ended, b.timedOut], [[['a', { kind: 'completed' }]], []]);
+    escape(new Error('late'));
+    assert.match(b.log.lines[0]!.message, /^the action work has failed after the end of its attempt: .*late/);
+  });
+
+  it('receives its signal, and then releases what it has acquired', async () => {
+    let ends = 0;
+    const owner = { child: () => ({ get: () => 1, end: () => ends++ }) };
+    const { b, attempt, context } = await started({
+      ports: { Owner: owner },
+      inject: { number: token('Number') },
+    });
+    assert.deepEqual([context.signal.aborted, ends], [false, 0]);
+    b.pool.abort(attempt, 'enough');
+    assert.deepEqual([context.signal.aborted, ends, b.ended], [true, 1, []]);
+  });
+
+  it('is replaced by the fake of a test', async () => {
+    const fakes: string[] = [];
+    const ActionFakes = (engine: string, action: string) => () => fakes.push(`${engine}.${action}`);
+    const { b } = await started({ ports: { ActionFakes } });
+    assert.deepEqual([fakes, b.ranInThread], [['queue.work'], []]);
+  });
+
+  for (const TestHost of [undefined, {}])
+    it(`receives ${TestHost ? 'watched services in a test, unless production runs them in its process' : 'the real services'}`, async () => {
+      const inject = { mailer: token('Mailer'), hooks: extensionPoint('Hooks'), log: Logger, owner: Owner };
+      const service = new Service();
+      const objects = (): object => ({ mailer: service, hooks: [service], log: service, owner: service });
+      const { b, context } = await started({ ports: { TestHost }, inject, objects });
+      const { mailer, hooks, log, owner } = context as unknown as Record<string, Service> & {
+        hooks: Service[];
+      };
+      assert.deepEqual(
+        [mailer, hooks[0], log, owner].map((each) => each instanceof Service && each === service),
+        [!TestHost, !TestHost, true, true],
+      );
+      const warnings: unknown[] = [];
+      mock.method(process, 'emitWarning', (message: string) => warnings.push(message));
+      for (const each of [mailer, hooks[0]]) Reflect.apply(each!.send, each, [Symbol('own')]);
+      assert.deepEqual([warnings.length > 0, b.ended], [TestHost !== undefined, []]);
+    });
+});
