@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { Attempt, Outcome } from '../dist/ring/actions/attempt.js';
-import { cancelTimer } from '../dist/storage/action-rows.js';
+import { cancelTimer, setLeases } from '../dist/storage/action-rows.js';
 import { COMPLETED, FAILED, INTERRUPTED, JobNode, JobQueue } from './job-queue.js';
 
 const UNSTARTED: Outcome = { kind: 'unstarted' };
@@ -58,6 +58,20 @@ describe('an attempt that a node has leased', () => {
     q.two.take();
     q.one.runner.abortUnleased();
     assert.deepEqual(q.one.pool.aborts, ['1: its node has lost the lease on its job']);
+  });
+
+  it('is aborted if a replaced state holds only the lease of another attempt', () => {
+    for (const [timer, number] of [
+      [11, 2],
+      [1, 11],
+    ] as const) {
+      const q = new JobQueue();
+      for (let count = 0; count < 10; count++) q.add(60_000);
+      q.start();
+      q.commit(({ writes, now }) => setLeases(writes, 'work', [[timer, 1, number, now + 40_000]]));
+      q.one.runner.abortUnleased();
+      assert.deepEqual(q.one.pool.aborts, ['11: its node has lost the lease on its job']);
+    }
   });
 
   it('keeps its lease when an earlier attempt, whose lease the node had lost, ends', () => {
