@@ -97,16 +97,13 @@ export class ActionScheduler {
     if (!runner.hasRoom) return { ...timer, startsAt: Math.max(due, now + ROOM_POLL_MS) };
     const isWorthSharing = runner.isLoadedBy(action) || interruptionsOf(keyspace, timer.id).isolated;
     if (!isWorthSharing) return { ...timer, startsAt: due };
-    const nodes = Math.max(
-      1,
-      this.peers.codes.filter(({ names }) => names?.includes?.(action.name) ?? true).length,
-    );
+    const nodes = this.peers.codes.filter(({ names }) => names?.includes?.(action.name) ?? true).length;
     const hasShare = leases.filter(([, node]) => node === nodeId).length >= action.concurrency / nodes;
     return { ...timer, startsAt: hasShare ? due + nodes * SHARE_WAIT_MS : due };
   }
 
   private attemptOf([timer, node, number]: Lease): Attempt | undefined {
-    return node === this.cluster.nodeId ? this.runner.attemptOf(Math.abs(timer), number) : undefined;
+    return node === this.cluster.nodeId ? this.runner.attemptOf(timer, number) : undefined;
   }
 
   /** Returns when this node has to renew, change or end a lease. */
@@ -128,7 +125,7 @@ export class ActionScheduler {
     const expires = batch.now + Math.max(attempt.action.timeout, LEASE_MARGIN_MS) + LEASE_MARGIN_MS;
     if (attempt.isAbandoned) {
       if (timer > 0) recordUnfinished(batch, node, attempt, attempt.aborted!);
-      return [[-attempt.timer, node, number, expires]];
+      return [[-attempt.timer, node, attempt.run, expires]];
     }
     if (timerWith(batch.writes, timer) !== undefined) moveTimer(batch.writes, timer, expires);
     if (mark === 'cancelled') cancelled.push(attempt);
