@@ -1,12 +1,7 @@
 import type { NodeId } from '@coterie/sdk';
 import type { Explanation, QuorumChange } from './explanation.js';
+import { isQuorateWithout, type AbsentNode } from './forecast.js';
 import type { Votes } from './votes.js';
-
-/** A listed node that is not a member, and the votes that it would add. */
-export interface AbsentNode {
-  readonly nodeId: NodeId;
-  readonly votes: number;
-}
 
 /**
  * Simulates on a copy what each event would change: the arrival of each absent node, and the loss of each member. If no
@@ -22,7 +17,7 @@ function losses(votes: Votes): QuorumChange[] {
     .filter((node) => node !== votes.self)
     .sort((a, b) => b.votes - a.votes)
     .map(({ nodeId }) => nodeId);
-  const lost = (nodes: readonly NodeId[]) => !without(votes, nodes).quorate;
+  const lost = (nodes: readonly NodeId[]) => !isQuorateWithout(votes, nodes, false);
   return fewest(others, lost).map((nodes) => ({ what: 'loss', nodes }));
 }
 
@@ -54,14 +49,6 @@ function fewest<T>(all: readonly T[], enough: (some: readonly T[]) => boolean): 
     if (enough(first)) return [first];
   }
   return [];
-}
-
-function without(votes: Votes, nodes: readonly NodeId[]): Votes {
-  const copy = votes.copy();
-  const members = copy.members.filter((nodeId) => !nodes.includes(nodeId));
-  copy.install({ ring: copy.ring, members });
-  copy.settle();
-  return copy;
 }
 
 function together(votes: Votes, nodes: readonly AbsentNode[]): Votes {

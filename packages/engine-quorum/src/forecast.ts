@@ -1,7 +1,12 @@
 import type { NodeId } from '@coterie/sdk';
-import type { AbsentNode } from './explain.js';
 import { NodeFlag, NodeState } from './nodes.js';
 import type { Votes } from './votes.js';
+
+/** A listed node that is not a member, and the votes that it would add. */
+export interface AbsentNode {
+  readonly nodeId: NodeId;
+  readonly votes: number;
+}
 
 /**
  * Returns whether a ring of these nodes could be quorate. It is optimistic about what is not known yet: a registered

@@ -27,8 +27,8 @@ import {
 } from '@coterie/sdk';
 import { loadBarrier, saveBarrier } from './barrier.js';
 import { QuorumDevice } from './device.js';
-import { explain, type AbsentNode } from './explain.js';
-import { isContested, isQuorateWithout, mayBeQuorate } from './forecast.js';
+import { explain } from './explain.js';
+import { isContested, isQuorateWithout, mayBeQuorate, type AbsentNode } from './forecast.js';
 import { infoOf, noInfo } from './info.js';
 import { Introduction } from './introduction.js';
 import { NodeFlag } from './nodes.js';
