@@ -14,10 +14,8 @@ import { logNotice } from '@coterie/sdk/host';
 import type { Explanation } from './explanation.js';
 
 /** A quorum provider's decision on whether this node's partition is quorate. */
-export interface Verdict {
+export interface Verdict extends View {
   readonly quorate: boolean;
-  readonly ring: RingId;
-  readonly members: readonly NodeId[];
 }
 
 /**

@@ -4,11 +4,7 @@ import { NodeFlag, NodeState, NodeTable, type VotingNode } from './nodes.js';
 import type { FixedRules, Rules, TieBreaker } from './rules.js';
 
 /** The votes and flags that a node reports about itself. */
-export interface NodeReport {
-  readonly votes: number;
-  readonly expectedVotes: number;
-  readonly flags: number;
-}
+export type NodeReport = Readonly<Pick<VotingNode, 'votes' | 'expectedVotes' | 'flags'>>;
 
 interface Change {
   /** Whether quorum may become smaller. Otherwise it can only grow. */

@@ -1,10 +1,7 @@
-import type { QuorumChange } from '../client.js';
+import type { QuorumChange, VoteInfo } from '../client.js';
 
 /** A node that can join or leave, and its votes. */
-interface Candidate {
-  readonly nodeId: number;
-  readonly votes: number;
-}
+type Candidate = Pick<VoteInfo, 'nodeId' | 'votes'>;
 
 /**
  * Describes an event that would change whether the node is quorate. The service names one set of nodes that is enough.
