@@ -28,14 +28,12 @@ export function countVotes(votes: Votes): VoteCount {
   const { totalVotes, highestExpected } = votes.tally();
   const members = nodes.members;
   const device = (self.flags & NodeFlag.deviceRegistered) !== 0 ? nodes.device.votes : undefined;
-  const votesByNode = new Map<number, number>();
-  for (const node of members) votesByNode.set(node.nodeId, node.votes);
   return {
     expected: self.expectedVotes,
     highestExpected,
     total: totalVotes,
     needed: quorum,
-    members: votesByNode,
+    members: new Map(members.map((node) => [node.nodeId, node.votes])),
     device,
     byMajority: votes.rules.byMajority === true && !device && members.every((node) => node.votes <= 1),
   };

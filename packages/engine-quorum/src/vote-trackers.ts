@@ -67,11 +67,7 @@ export class VoteTrackers {
   }
 
   private sendQuorum(client: Client, context: bigint): void {
-    const nodes = Array.from(this.votes.nodes, ({ nodeId, state }): { nodeId: number; state: number } => ({
-      nodeId,
-      state,
-    }));
-    if (this.deviceRegistered()) nodes.push(DEVICE);
+    const nodes = this.deviceRegistered() ? [...this.votes.nodes, DEVICE] : [...this.votes.nodes];
     const quorate = this.primary.verdict.quorate ? 1 : 0;
     client.dispatch(VoteEvent.quorum, QuorumChange, { quorate, context, nodes });
   }

@@ -17,7 +17,6 @@ import {
   type SyncView,
   type Synchroniser,
 } from '@coterie/sdk';
-import type { Explanation } from './explanation.js';
 import { Primary, type PrimaryComponent } from './primary.js';
 import { Attempt, MAX_AMBIGUOUS, StateOf, StateText, YkdMessage } from './ykd-wire.js';
 import { mayBePrimary, nextSession, type Session, type YkdState } from './ykd.js';
@@ -69,7 +68,7 @@ export class YkdEngine implements Engine {
     const known = this.load();
     // Save the state now, because the first write reserves the disk space for all later writes.
     if (known !== undefined) void this.save((this.state = known));
-    primary.explain = () => this.explain();
+    primary.explain = () => ({ quorate: primary.verdict.quorate, reason: this.reason, changes: [] });
     primary.quorateWithout = (nodes) => {
       const staying = cluster.view.members.filter((id) => !nodes.includes(id));
       return mayBePrimary(this.state, staying);
@@ -164,10 +163,6 @@ export class YkdEngine implements Engine {
   private announce(quorate: boolean): void {
     const { ring, members } = this.view ?? this.cluster.view;
     this.primary.announce({ quorate, ring, members });
-  }
-
-  private explain(): Explanation {
-    return { quorate: this.primary.verdict.quorate, reason: this.reason, changes: [] };
   }
 
   private load(): YkdState | undefined {
