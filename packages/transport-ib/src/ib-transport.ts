@@ -155,7 +155,7 @@ export class IbTransport extends QueuedTransport<Counters> implements Transport 
     const link = new Link(options, this.queue, this.tally, this.timers, {
       received: (batch) => this.received(batch),
       down: (reason, status) => this.linkDown(reason, status),
-      established: (...path) => paths.established(...path),
+      established: (path, gid, node, queuePair) => paths.established(path, gid, node, queuePair),
       pathFailed: (...failure) => paths.failed(...failure),
       requested: (...request) => paths.requested(...request),
     });

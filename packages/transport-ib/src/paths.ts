@@ -25,13 +25,13 @@ export interface Held {
 /** The path to one member. The addon has its address handle and the number of its queue pair under `number`. */
 class Path {
   up = false;
+  /** Why the path is down. It has no meaning while the path is up. */
   reason = 'connecting';
   attempting = false;
   failures = 0;
   complained = false;
   queuePair = 0;
   gid: string | undefined;
-  mtu = 0;
   held: Held | undefined;
 
   constructor(
@@ -132,7 +132,7 @@ export class Paths {
     }));
   }
 
-  established(number: number, gid: string, node: number, queuePair: number, mtu: number): void {
+  established(number: number, gid: string, node: number, queuePair: number): void {
     const path = this.byNumber[number];
     if (path === undefined) return;
     if (node !== path.member.nodeId) {
@@ -141,16 +141,7 @@ export class Paths {
     }
     path.timer.stop();
     const held = path.held;
-    Object.assign(path, {
-      up: true,
-      attempting: false,
-      failures: 0,
-      reason: '',
-      held: undefined,
-      gid,
-      queuePair,
-      mtu,
-    });
+    Object.assign(path, { up: true, attempting: false, failures: 0, held: undefined, gid, queuePair });
     this.counters.add('paths_established');
     if (path.complained) this.log.info(`The path to node ${node} (${path.member.address}) is up`);
     path.complained = false;

@@ -62,8 +62,8 @@ describe('the paths to members', () => {
   function established(): void {
     paths.set([two, three]);
     paths.start(endpoint);
-    paths.established(1, '::ffff:10.0.0.2', 2, 100, 4096);
-    paths.established(2, 'fd00::3', 3, 200, 4096);
+    paths.established(1, '::ffff:10.0.0.2', 2, 100);
+    paths.established(2, 'fd00::3', 3, 200);
     sent.length = 0;
   }
 
@@ -84,7 +84,7 @@ describe('the paths to members', () => {
     ]);
     assert.equal(paths.find(2), 0);
     assert.equal(paths.find(9), undefined);
-    paths.established(1, '::ffff:10.0.0.2', 2, 100, 4096);
+    paths.established(1, '::ffff:10.0.0.2', 2, 100);
     assert.equal(paths.find(2), 1);
     assert.deepEqual(paths.gids(), ['::ffff:10.0.0.2']);
     assert.deepEqual(
@@ -102,7 +102,7 @@ describe('the paths to members', () => {
     hold(2, 'old token');
     hold(2, 'new token');
     assert.equal(counters.get('tx_dropped.no_path'), 1);
-    paths.established(1, '::ffff:10.0.0.2', 2, 100, 4096);
+    paths.established(1, '::ffff:10.0.0.2', 2, 100);
     assert.deepEqual(sent, ['1: new token']);
     assert.equal(counters.get('tx_dropped.no_path'), 1);
   });
@@ -119,7 +119,7 @@ describe('the paths to members', () => {
     assert.equal(endpoint.connecting.length, 9);
     assert.equal(counters.get('paths_failed'), 8);
     assert.deepEqual(logged, ['There is no path to node 2 (10.0.0.2) yet: address: ETIMEDOUT. Retrying.']);
-    paths.established(1, '::ffff:10.0.0.2', 2, 100, 4096);
+    paths.established(1, '::ffff:10.0.0.2', 2, 100);
     assert.equal(logged.length, 2);
     assert.equal(timers.running.size, 0);
   });
@@ -144,7 +144,7 @@ describe('the paths to members', () => {
     assert.equal(paths.find(2), 0);
     hold(2, 'token');
     assert.equal(endpoint.connecting.length, 3);
-    paths.established(1, '::ffff:10.0.0.2', 2, 101, 4096);
+    paths.established(1, '::ffff:10.0.0.2', 2, 101);
     assert.deepEqual(sent, ['1: token']);
   });
 
@@ -169,7 +169,7 @@ describe('the paths to members', () => {
   it('do not lead to another node at the same address', () => {
     paths.set([two]);
     paths.start(endpoint);
-    paths.established(1, '::ffff:10.0.0.2', 7, 100, 4096);
+    paths.established(1, '::ffff:10.0.0.2', 7, 100);
     assert.equal(paths.find(2), 0);
     assert.match(paths.status()[0]!.reason!, /node 7 answers/);
   });
