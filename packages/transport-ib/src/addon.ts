@@ -103,10 +103,8 @@ let addon: Addon | undefined;
 
 /** @throws CoterieError if the addon does not load on this machine */
 export function loadAddon(): Addon {
-  if (addon !== undefined) return addon;
   try {
-    addon = loadNative<Addon>(new URL('../', import.meta.url));
-    return addon;
+    return (addon ??= loadNative<Addon>(new URL('../', import.meta.url)));
   } catch (cause) {
     throw new CoterieError('COTERIE_E_IB_ADDON', (cause as Error).message, { cause });
   }

@@ -129,17 +129,15 @@ export class Link {
   }
 
   private listener(): EndpointEvents {
-    const { events } = this;
     return {
+      // The events of paths go straight to the owner of the link.
+      ...this.events,
       completions: (sent, slab, count, exhausted) => {
         this.inFlight.release(sent);
         this.pool!.deliver(slab, count, exhausted);
       },
       joined: () => this.settle(undefined),
       failed: (reason, status) => this.failed(reason, status),
-      established: (...path) => events.established(...path),
-      pathFailed: (...failure) => events.pathFailed(...failure),
-      requested: (...request) => events.requested(...request),
     };
   }
 

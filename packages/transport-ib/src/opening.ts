@@ -40,10 +40,10 @@ export function describeDevices(): string {
   }
   if (devices.length === 0) return 'this machine has no RDMA device';
   const ports = devices.flatMap(({ name, ports }) =>
-    ports.map(
-      ({ port, state, gids }) =>
-        `${name} port ${port} (${state}) has ${list(gids.map(({ gid }) => plain(gid)))}`,
-    ),
+    ports.map(({ port, state, gids }) => {
+      const addresses = gids.map(({ gid }) => plain(gid)).join(', ');
+      return `${name} port ${port} (${state}) has ${addresses || 'no address'}`;
+    }),
   );
   return `there are: ${ports.join('; ')}`;
 }
@@ -51,8 +51,4 @@ export function describeDevices(): string {
 /** Returns an IPv4 address that is mapped into IPv6 in its usual form. */
 export function plain(gid: string): string {
   return gid.replace(/^::ffff:(?=\d+\.)/, '');
-}
-
-function list(names: readonly string[]): string {
-  return names.join(', ') || 'no address';
 }
