@@ -34,7 +34,7 @@ export class Groups {
    */
   join(group: string, deliver: Deliver, complete = false): void {
     const name = new TextEncoder().encode(group);
-    if (this.joined.some((other) => equal(other.name, name))) {
+    if (this.joined.some((other) => Buffer.compare(other.name, name) === 0)) {
       throw new CoterieError('COTERIE_E_GROUP_JOINED', `process group "${group}" has been joined already`);
     }
     this.joined.push({ name, deliver, complete });
@@ -108,8 +108,4 @@ function hasBytes(view: DataView, offset: number, bytes: Uint8Array): boolean {
     if (view.getUint8(offset + i) !== bytes[i]) return false;
   }
   return true;
-}
-
-function equal(a: Uint8Array, b: Uint8Array): boolean {
-  return a.length === b.length && a.every((byte, i) => byte === b[i]);
 }

@@ -136,11 +136,6 @@ export class PacketQueue {
 
   /** Drops every packet. */
   clear(): void {
-    while (this.count > 0) {
-      this.slabs[this.head]!.release();
-      this.slabs[this.head] = undefined;
-      this.head = (this.head + 1) % this.slots;
-      this.count--;
-    }
+    this.remove(0, this.count);
   }
 }
