@@ -79,11 +79,8 @@ export class LineFile {
   flush(last?: string): void {
     if (last !== undefined) this.add(last);
     const text = this.lines.splice(0).join('');
-    try {
-      if (text !== '' && this.file !== undefined) writeSync(this.file, text);
-    } catch {
-      // The process ends, so this error can no longer be reported.
-    }
+    // The process ends, so an error can no longer be reported.
+    if (text !== '' && this.file !== undefined) attempt(() => writeSync(this.file!, text));
   }
 
   /** Resolves when the waiting lines were written, or cannot be. */
