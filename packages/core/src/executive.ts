@@ -197,7 +197,7 @@ export class Executive {
       totem: totem.dump(),
       links: plugins.transport.links(),
       clients: clientRouter.size,
-      refused: clientRouter.refused,
+      refused: clientRouter.admission.refused,
       dropped: engineRouter.dropped,
       engines: this.node.engines.dump(),
       transitions: monitor.recorder.dump(),

@@ -1,36 +1,24 @@
-import type { ConnectionKeys, RefusalRegistry } from '@coterie/observe';
+import type { ConnectionKeys } from '@coterie/observe';
 import {
-  Complaints,
   CsError,
   type ClientRouter,
   type Clients,
-  type Clock,
   type Connection,
-  type Database,
   type Decoded,
   type EngineIdentity,
-  type Logger,
   type Observations,
   type ObservedEngine,
-  type Refusals,
   type Timer,
   type Timers,
 } from '@coterie/contract';
 import type { CallMonitor, RequestHandler } from '@coterie/contract/host';
 import type { HandlerWatch } from '../engines/handler-watch.js';
-import type { ClusterState } from '../engines/cluster-state.js';
 import { SESSIONS_ENDED } from '../engines/engine-sessions.js';
 import { observed, readinessOf, type Readiness } from '../engines/readiness.js';
+import { Admission, type AdmissionPorts } from './admission.js';
 import { Reserve } from './unread-budget.js';
 import { EngineClients, LocalClient } from './clients.js';
-import {
-  CONNECTIONS,
-  MAX_CONNECTIONS,
-  MAX_CONNECTIONS_OF_A_USER,
-  RESERVED_CONNECTIONS,
-  UNREAD_EVENTS,
-  USER_CONNECTIONS,
-} from './limits.js';
+import { UNREAD_EVENTS } from './limits.js';
 import { method, type Handler, type RunningEngine } from '../engines/running-engine.js';
 
 /** The size of a request's header: i32 id at 0, i32 size at 8. */
@@ -64,26 +52,19 @@ interface Connected {
 }
 
 /** What the router needs to decide who may connect, and when a request may be sent. */
-export interface ClientPorts {
-  readonly state: ClusterState;
+export interface ClientPorts extends AdmissionPorts {
   /** Returns whether the send queue has room for a message of this size. */
   room(bytes: number): boolean;
   /** Returns the bytes that the engines have multicast so far. */
   sent(): number;
-  readonly database: Pick<Database, 'get'>;
-  /** The daemon's user, or -1 if it is unknown. */
-  readonly uid: number;
   /** Publishes the connections in the database. */
   readonly connections: Pick<ConnectionKeys, 'opened' | 'closed'>;
-  readonly clock: Clock;
   readonly timers: Timers;
   /** The engines that this node should run, and has no instance of. */
   absent?(): readonly Readiness[];
   /** The memory limit of the node's process, if it is known. */
   readonly memoryBytes?: number | undefined;
   readonly watch: HandlerWatch;
-  readonly refusals: RefusalRegistry;
-  readonly log: Logger;
 }
 
 /** Lets programs connect to engines, and passes their requests on. */
@@ -91,15 +72,13 @@ export class LocalClientRouter implements ClientRouter {
   private readonly services = new Map<number, Service>();
   private readonly early = new Map<number, EngineClients>();
   private readonly connected = new Map<number, Connected>();
-  private readonly ofUser = new Map<number, number>();
   /** The connections whose request is waiting for room, longest wait first. */
   private readonly waiting = new Set<LocalClient>();
   private readonly reserve: Reserve;
   /** Whether the daemon is leaving, so that a disconnection needs no warning. */
   private leaving = false;
   private nextHandle = 1;
-  /** Refused connections and requests, by reason. */
-  readonly refused = { access: 0, limit: 0, early: 0, held: 0, service: 0, request: 0 };
+  readonly admission: Admission;
 
   /** Ended connections, by reason. */
   readonly disconnected: Record<keyof Observations['disconnected'], number> = {
@@ -111,16 +90,13 @@ export class LocalClientRouter implements ClientRouter {
   /** Undefined if the node has no call hooks. */
   monitor: CallMonitor | undefined;
 
-  private readonly refusals: Refusals;
-  private readonly complaints: Complaints;
   /** Expires when a throttled client may send again. */
   private readonly turn: Timer;
 
   constructor(private readonly ports: ClientPorts) {
     this.reserve = new Reserve(ports.memoryBytes);
     this.turn = ports.timers.timer(() => this.resume());
-    this.refusals = ports.refusals.of('ipc');
-    this.complaints = new Complaints(ports.log, ports.clock);
+    this.admission = new Admission(ports);
   }
 
   get size(): number {
@@ -175,10 +151,10 @@ export class LocalClientRouter implements ClientRouter {
   accept(number: number, connection: Connection): { handle: number } | { error: number; reason: string } {
     const service = this.services.get(number);
     if (service === undefined) {
-      this.refused.service++;
+      this.admission.refused.service++;
       return { error: CsError.NOT_EXIST, reason: `no engine serves ${number}` };
     }
-    const refusal = this.refusal(connection, service.running);
+    const refusal = this.admission.admit(connection, service.running);
     if (refusal !== undefined) return refusal;
     const handle = this.nextHandle++;
     const client = new LocalClient(handle, connection, this.reserve, ({ pid, uid }, reason) => {
@@ -189,15 +165,12 @@ export class LocalClientRouter implements ClientRouter {
       this.ports.log[isRoutine ? 'info' : 'warn'](`client disconnected: ${reason}`, fields);
       connection.close(reason);
       this.closed(handle);
-      if (client.ending === 'behind') this.refusals.report(UNREAD_EVENTS);
+      if (client.ending === 'behind') this.ports.refusals.of('ipc').report(UNREAD_EVENTS);
     });
     client.onErrorResponse = (id, error) => this.reportLimit(service.running, id, error);
-    const reader = !this.mayChange(client.uid, client.gid);
+    const reader = !this.admission.mayChange(client);
     client.readOnly = reader;
     this.connected.set(handle, { client, service, reader });
-    this.ofUser.set(client.uid, (this.ofUser.get(client.uid) ?? 0) + 1);
-    // With as many clients of libqb, its front-end refuses the next ones without asking the router.
-    if (this.connected.size === MAX_CONNECTIONS) this.refusals.report(CONNECTIONS, 0);
     return { handle };
   }
 
@@ -277,9 +250,7 @@ export class LocalClientRouter implements ClientRouter {
     this.connected.delete(handle);
     this.waiting.delete(client);
     const known = service.clients.delete(client);
-    const others = (this.ofUser.get(client.uid) ?? 1) - 1;
-    if (others === 0) this.ofUser.delete(client.uid);
-    else this.ofUser.set(client.uid, others);
+    this.admission.release(client);
     client.gone();
     this.disconnected[client.ending]++;
     this.ports.connections.closed(client);
@@ -341,7 +312,7 @@ export class LocalClientRouter implements ClientRouter {
       method,
       user: undefined,
       ...(!handler.confidential && { args: [request] }),
-      ...(handler.essential && this.isAdministrator(client.uid) && { essential: true }),
+      ...(handler.essential && this.admission.isAdministrator(client) && { essential: true }),
     });
     if (call === undefined) return true;
     if (call.refusal === undefined) {
@@ -350,7 +321,7 @@ export class LocalClientRouter implements ClientRouter {
       return true;
     }
     call.end('refused', call.refusal);
-    this.refused.access++;
+    this.admission.refused.access++;
     // A one-way request has no answer that could carry the refusal.
     if (handler.oneWay) client.close(`a call hook has refused its request ${method}: ${call.refusal}`);
     else client.refuse(call.refusal);
@@ -397,81 +368,13 @@ export class LocalClientRouter implements ClientRouter {
     return !this.ports.state.synchronising && this.ports.room(bytes + HEADER_MARGIN_BYTES);
   }
 
-  private refusal(
-    { peer, diagnostic }: Connection,
-    { identity, participation }: RunningEngine,
-  ): { error: number; reason: string } | undefined {
-    if (!this.mayChange(peer.uid, peer.gid) && !this.listed(['readers'], peer.uid, peer.gid)) {
-      this.refused.access++;
-      return this.refuse(peer.uid, CsError.ACCESS, 'it is not allowed to connect (uidgid, readers)');
-    }
-    if (!this.ports.state.open) {
-      this.refused.early++;
-      const { stall } = this.ports.state;
-      const reason = stall ? `the ring is stalled: ${stall.reason}` : 'not synchronised yet, or leaving';
-      return { error: CsError.TRY_AGAIN, reason };
-    }
-    const suspended = participation.suspended ?? participation.excluded;
-    if (suspended !== undefined) {
-      this.refused.held++;
-      return {
-        error: CsError.TRY_AGAIN,
-        reason: `${identity.name} is suspended: ${suspended}`,
-      };
-    }
-    if (participation.backlog !== undefined) {
-      this.refused.early++;
-      return {
-        error: CsError.TRY_AGAIN,
-        reason: `${identity.name} still gets its state from the other members`,
-      };
-    }
-    // One user must not take the connections of all others. There is no limit for root, who has daemons that need
-    // many.
-    const ofUser = peer.uid > 0 ? (this.ofUser.get(peer.uid) ?? 0) : 0;
-    const reserved = diagnostic === true && this.isAdministrator(peer.uid) ? RESERVED_CONNECTIONS : 0;
-    const isFull = this.connected.size >= MAX_CONNECTIONS + reserved;
-    if (isFull || ofUser >= MAX_CONNECTIONS_OF_A_USER + reserved) {
-      this.refused.limit++;
-      this.refusals.report(isFull ? CONNECTIONS : USER_CONNECTIONS);
-      return this.refuse(peer.uid, CsError.NO_RESOURCES, 'too many connections');
-    }
-    return undefined;
-  }
-
-  private isAdministrator(uid: number): boolean {
-    return uid <= 0 || uid === this.ports.uid;
-  }
-
   private reportLimit({ engine, identity }: RunningEngine, id: number, error: CsError): void {
     const limit = engine.responseLimits?.find((each) => each.error === error && (each.response ?? id) === id);
     if (limit !== undefined) this.ports.refusals.of(identity.name).report(limit);
   }
 
-  private refuse(uid: number, error: number, reason: string): { error: number; reason: string } {
-    this.logRefusal(uid, reason);
-    return { error, reason };
-  }
-
-  /**
-   * Applies the rules of corosync_ipc for users who may do everything. If the user is unknown, the permissions of the
-   * socket have decided.
-   */
-  private mayChange(uid: number, gid: number): boolean {
-    if (uid === -1 || uid === 0 || gid === 0 || uid === this.ports.uid) return true;
-    return this.listed(['uidgid', 'uidgid.config'], uid, gid);
-  }
-
-  /** Returns whether the user or the group is in one of these lists of the database. */
-  private listed(lists: readonly string[], uid: number, gid: number): boolean {
-    const { database } = this.ports;
-    return lists.some((list) =>
-      [`${list}.uid.${uid}`, `${list}.gid.${gid}`].some((key) => database.get(key)?.value === 1),
-    );
-  }
-
   private invalid(client: LocalClient, reason: string, oneWay = false): 'taken' {
-    this.refused.request++;
+    this.admission.refused.request++;
     client.counts.invalid++;
     if (this.ports.log.enabled('debug'))
       this.ports.log.debug(`refused a request of client ${client.id}: ${reason}`);
@@ -479,8 +382,8 @@ export class LocalClientRouter implements ClientRouter {
   }
 
   private forbidden(client: LocalClient, { running }: Service, { name, handler }: Route): 'taken' {
-    this.refused.access++;
-    this.logRefusal(client.uid, `it may only read (readers), and sent ${running.identity.name} ${name}`);
+    const reason = `it may only read (readers), and sent ${running.identity.name} ${name}`;
+    this.admission.refuse('access', client, CsError.ACCESS, reason);
     return this.turnDown(client, CsError.ACCESS, handler.oneWay);
   }
 
@@ -490,10 +393,6 @@ export class LocalClientRouter implements ClientRouter {
       client.respond(0, error);
     }
     return 'taken';
-  }
-
-  private logRefusal(uid: number, reason: string): void {
-    this.complaints.warn(`a program of user ${uid} was refused: ${reason}`, `${uid}`);
   }
 }
 

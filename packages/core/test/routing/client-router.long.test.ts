@@ -200,7 +200,7 @@ describe('client router', () => {
     };
     for (const peer of peers)
       assert.deepEqual(ask(peer), [[0], [CsError.OK, CsError.ACCESS, CsError.ACCESS]]);
-    assert.equal(setup.router.refused.access, 6);
+    assert.equal(setup.router.admission.refused.access, 6);
     assert.deepEqual(
       setup.log.lines.map(({ message }) => message),
       [2001, 7].map(
@@ -250,7 +250,7 @@ describe('client router', () => {
     const before = setup.log.lines.length;
     knock(50_000);
     assert.match(setup.log.lines[before]!.message, /user 50000/);
-    assert.equal(setup.router.refused.access, 130_001);
+    assert.equal(setup.router.admission.refused.access, 130_001);
     assert.equal(setup.router.size, 0);
   });
 
