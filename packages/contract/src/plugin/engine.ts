@@ -157,19 +157,10 @@ export interface RequestOptions<T = never> {
   readonly essential?: boolean;
 }
 
-export interface RequestHandler extends Required<
-  Omit<
-    RequestOptions,
-    'paced' | 'readOnly' | 'zeroCopy' | 'unmonitored' | 'unmonitoredIf' | 'confidential' | 'essential'
-  >
-> {
+export interface RequestHandler extends Omit<RequestOptions, 'paced'> {
+  readonly flowControl: boolean;
+  readonly oneWay: boolean;
   readonly paced?: ((request: unknown) => boolean) | undefined;
-  readonly readOnly?: boolean;
-  readonly zeroCopy?: boolean;
-  readonly unmonitored?: boolean;
-  readonly unmonitoredIf?: (request: never) => boolean;
-  readonly confidential?: boolean;
-  readonly essential?: boolean;
   readonly id: number;
   readonly codec: Codec<unknown>;
   readonly method: string | symbol;
