@@ -61,12 +61,12 @@ export class Outbox {
   private flushing = false;
   /** Whether senders have been blocked for a long time. */
   stuck = false;
-  private drain: PromiseWithResolvers | undefined;
+  private drain: Promise<void> | undefined;
+  private settleDrain: ((reason?: Error) => void) | undefined;
   private stuckTimer: NodeJS.Timeout | undefined;
   /** The socket has no drain event for small writes that it takes at once, so each write has its own callback. */
   private readonly written = (error?: Error | null) => {
     if (error || this.socket.writableLength > 0) return;
-    this.drain?.resolve();
     this.settle();
   };
 
@@ -131,10 +131,14 @@ export class Outbox {
     this.flush();
     if (this.socket.writableLength === 0) return Promise.resolve();
     if (this.drain === undefined) {
-      this.drain = withResolvers();
+      this.drain = new Promise((resolve, reject) => {
+        this.settleDrain = (reason) => (reason === undefined ? resolve() : reject(reason));
+      });
+      // The rejection is marked as handled, because it may be that no sender waits for the promise.
+      this.drain.catch(() => {});
       this.stuckTimer = setTimeout(() => this.setStuck(true), STUCK_TIMEOUT_MS);
     }
-    return this.drain.promise;
+    return this.drain;
   }
 
   flush(): void {
@@ -142,12 +146,12 @@ export class Outbox {
   }
 
   end(reason: CoterieError): void {
-    this.drain?.reject(reason);
-    this.settle();
+    this.settle(reason);
   }
 
-  private settle(): void {
-    this.drain = undefined;
+  private settle(reason?: Error): void {
+    this.settleDrain?.(reason);
+    this.drain = this.settleDrain = undefined;
     clearTimeout(this.stuckTimer);
     if (this.stuck) this.setStuck(false);
   }
@@ -169,22 +173,4 @@ export class Outbox {
       this.flush();
     });
   }
-}
-
-interface PromiseWithResolvers {
-  readonly promise: Promise<void>;
-  resolve(): void;
-  reject(reason: Error): void;
-}
-
-/** Marks the rejection as handled, because it may be that no sender waits for the promise. */
-function withResolvers(): PromiseWithResolvers {
-  let resolve!: () => void;
-  let reject!: (reason: Error) => void;
-  const promise = new Promise<void>((yes, no) => {
-    resolve = yes;
-    reject = no;
-  });
-  promise.catch(() => {});
-  return { promise, resolve, reject };
 }
