@@ -1,23 +1,15 @@
 import { type Engine, type EngineIdentity, type EngineOptions, type FailurePolicy } from '@coterie/contract';
-import {
-  deliveryHandlers,
-  requestHandlers,
-  type DeliveryHandler,
-  type RequestHandler,
-} from '@coterie/contract/host';
 import type { Handler } from '@coterie/contract/internal';
 import type { Guard } from './guard.js';
 import type { Participation } from './participation.js';
 import type { RingFollower } from './ring-follower.js';
 
 /**
- * An engine with its handlers, as the routers run it. A restart replaces `engine` and `participation`; the rest stays.
+ * An engine as the routers run it. A restart replaces `engine` and `participation`; the rest stays.
  */
 export interface RunningEngine {
   readonly identity: EngineIdentity;
   engine: Engine;
-  readonly deliveries: readonly DeliveryHandler[];
-  readonly requests: readonly RequestHandler[];
   readonly guard: Guard;
   participation: Participation;
   readonly policy: FailurePolicy;
@@ -32,17 +24,7 @@ export function runningEngine(
   participation: Participation,
   followers: readonly RingFollower[] = [],
 ): RunningEngine {
-  const type = engine.constructor as new (...args: never[]) => Engine;
-  return {
-    identity,
-    engine,
-    deliveries: deliveryHandlers(type),
-    requests: requestHandlers(type),
-    guard,
-    participation,
-    policy,
-    followers,
-  };
+  return { identity, engine, guard, participation, policy, followers };
 }
 
 export type { Handler };

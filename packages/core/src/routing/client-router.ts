@@ -11,7 +11,7 @@ import {
   type Timer,
   type Timers,
 } from '@coterie/contract';
-import type { CallMonitor, RequestHandler } from '@coterie/contract/host';
+import { requestHandlers, type CallMonitor, type RequestHandler } from '@coterie/contract/host';
 import type { HandlerWatch } from '../engines/handler-watch.js';
 import { SESSIONS_ENDED } from '../engines/engine-sessions.js';
 import { observed, readinessOf, type Readiness } from '../engines/readiness.js';
@@ -111,13 +111,13 @@ export class LocalClientRouter implements ClientRouter {
   }
 
   add(running: RunningEngine): void {
-    const { engine, identity, requests, guard, participation } = running;
+    const { engine, identity, guard, participation } = running;
     const { callers } = participation;
     this.services.set(identity.service, {
       running,
       clients: this.early.get(identity.service) ?? new EngineClients(),
       requests: new Map(
-        requests.map((handler) => {
+        requestHandlers(engine.constructor as new () => unknown).map((handler) => {
           const { id, method: name } = handler;
           const where = `request ${id} (${String(name)})`;
           const run = guard.enclose(where, method(engine, name), false);

@@ -1,5 +1,6 @@
 import type { CounterRegistry, EngineTraffic, Traffic } from '@coterie/observe';
 import type { Codec, Counter, EngineIdentity, Logger, NodeId } from '@coterie/contract';
+import { deliveryHandlers } from '@coterie/contract/host';
 import type { Deliver, Totem } from '@coterie/totem';
 import type { HandlerWatch } from '../engines/handler-watch.js';
 import type { MessageSender } from '../engines/engine-cluster.js';
@@ -64,7 +65,7 @@ export class EngineRouter implements MessageSender, EngineTraffic {
     totem.join(FOREIGN_GROUP, foreign, true);
   }
 
-  add({ identity, engine, deliveries, guard, participation, followers }: RunningEngine): void {
+  add({ identity, engine, guard, participation, followers }: RunningEngine): void {
     this.services.add(identity.service);
     const route = (
       fn: number,
@@ -86,7 +87,9 @@ export class EngineRouter implements MessageSender, EngineTraffic {
       });
     };
     const { sync } = engine;
-    for (const { fn, codec, method: name, when } of deliveries) {
+    for (const { fn, codec, method: name, when } of deliveryHandlers(
+      engine.constructor as new () => unknown,
+    )) {
       const where = `delivery ${fn} (${String(name)})`;
       const handle = guard.enclose(where, method(engine, name), true);
       const delivered: Route['deliver'] = (message, from, stable) => {

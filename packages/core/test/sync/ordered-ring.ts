@@ -83,8 +83,6 @@ export class SyncNode {
     this.running = this.engines.map((engine): RunningEngine => ({
       identity: { name: `engine${engine.service}`, service: engine.service },
       engine,
-      deliveries: [],
-      requests: [],
       guard,
       participation: new Participation(wire),
       policy: 'continue',
