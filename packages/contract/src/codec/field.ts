@@ -86,10 +86,7 @@ export function fixed<T>(
 
 function decodeField<T>(this: Field<T>, from: DataView, offset: number, length: number): Decoded<T> {
   if (length < this.least || offset + length > from.byteLength) return short(this.least, length);
-  return decoded(this.read(from, offset, offset + length, Infinity));
-}
-
-export function decoded<T>(result: T | Fault): Decoded<T> {
+  const result = this.read(from, offset, offset + length, Infinity);
   return isFault(result) ? { ok: false, reason: result.toString() } : { ok: true, value: result };
 }
 

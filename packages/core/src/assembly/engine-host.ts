@@ -23,12 +23,7 @@ import { Callers } from '../engines/callers.js';
 import { EngineCluster } from '../engines/engine-cluster.js';
 import { EngineTimers } from '../engines/engine-timers.js';
 import { Guard, TOO_LARGE, type Failure } from '../engines/guard.js';
-import {
-  closeFollowers,
-  loadFollowers,
-  runningEngine,
-  type RunningEngine,
-} from '../engines/running-engine.js';
+import { closeFollowers, runningEngine, type RunningEngine } from '../engines/running-engine.js';
 import { Participation } from '../engines/participation.js';
 import type { RingFollower } from '../engines/ring-follower.js';
 import type { WireRange } from '../engines/wire-range.js';
@@ -142,7 +137,7 @@ export class EngineHost {
    */
   async load(running: RunningEngine): Promise<boolean> {
     try {
-      await loadFollowers(running);
+      for (const follower of running.followers) await follower.loadStore?.();
       return true;
     } catch (error) {
       if (!this.awaitFiles(running, error)) throw error;

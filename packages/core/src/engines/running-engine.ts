@@ -36,10 +36,6 @@ export function method(engine: Engine, name: string | symbol): Handler {
   return found.bind(engine);
 }
 
-export async function loadFollowers({ followers }: RunningEngine): Promise<void> {
-  for (const follower of followers) await follower.loadStore?.();
-}
-
 export async function closeFollowers({ followers }: RunningEngine): Promise<void> {
   for (const follower of followers) await follower.closeStore?.();
 }

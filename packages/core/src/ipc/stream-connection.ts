@@ -91,7 +91,11 @@ export class StreamConnection implements Connection, ByteStreamEvents {
   }
 
   closed(): void {
-    this.end();
+    if (!this.open) return;
+    this.open = false;
+    const handle = this.handle;
+    this.host.ended(this);
+    if (handle !== undefined) this.host.router.closed(handle);
   }
 
   reserve(
@@ -210,15 +214,7 @@ export class StreamConnection implements Connection, ByteStreamEvents {
 
   private shut(now: boolean): void {
     this.output.flush();
-    this.end();
+    this.closed();
     this.stream.close(now);
-  }
-
-  private end(): void {
-    if (!this.open) return;
-    this.open = false;
-    const handle = this.handle;
-    this.host.ended(this);
-    if (handle !== undefined) this.host.router.closed(handle);
   }
 }

@@ -208,7 +208,7 @@ export class LocalClientRouter implements ClientRouter {
           client.prompt();
           return 'taken';
         }
-        client.resetThrottle();
+        client.pace.reset();
       }
       client.sends(route.handler.paced?.(decoded.value) === false);
     }
@@ -354,7 +354,7 @@ export class LocalClientRouter implements ClientRouter {
    */
   private mustWait(client: LocalClient): boolean {
     if (!client.behind || client.awaiting) return false;
-    const wait = client.wait(this.ports.clock.now());
+    const wait = client.pace.wait(this.ports.clock.now());
     if (wait > 0 && !this.turn.running) this.turn.start(wait);
     return wait > 0;
   }

@@ -46,7 +46,8 @@ export class LocalClient implements Answerable, CountedConnection, Borrower {
   /** The number of events, and of requests that the engine has not refused. */
   private served = 0;
   private open = true;
-  private readonly pace = new Pace();
+  /** Throttles the client while it reads slowly. */
+  readonly pace = new Pace();
   private readonly budget = new UnreadBudget();
   /** Whether its latest message was answered with TRY_AGAIN, to make it read. */
   private prompted = false;
@@ -175,11 +176,6 @@ export class LocalClient implements Answerable, CountedConnection, Borrower {
     return this.budget.reading && !this.prompted;
   }
 
-  /** Lets the client send at once, whatever it has sent before. */
-  resetThrottle(): void {
-    this.pace.reset();
-  }
-
   /** Refuses a message, so that the program returns from its call and can read. */
   prompt(): void {
     this.prompted = true;
@@ -196,11 +192,6 @@ export class LocalClient implements Answerable, CountedConnection, Borrower {
     budget.update(unread);
     if (!continued) budget.begins();
     budget.sending(unread);
-  }
-
-  /** Returns the milliseconds until the client may send again. */
-  wait(now: number): number {
-    return this.pace.wait(now);
   }
 
   /** Charges the client for the traffic that it has caused, as far as that exceeds what it has read meanwhile. */

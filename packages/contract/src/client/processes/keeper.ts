@@ -50,11 +50,6 @@ function probe(file: string, remedy: string): Found {
   return { problem: `the keeper does not run: ${error?.message ?? `exit code ${status}`}. ${remedy}` };
 }
 
-/** A name for an abstract socket that nobody can have bound in advance. */
-export function newAddress(): string {
-  return crypto.randomUUID();
-}
-
 export function socketName(address: string): string {
   return `coterie-keeper-${address}`.padEnd(ADDRESS_LENGTH, '-').slice(0, ADDRESS_LENGTH);
 }

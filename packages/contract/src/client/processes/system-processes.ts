@@ -7,7 +7,7 @@ import type {
   ProgramToStart,
 } from '../../ports/processes.js';
 import { KeptGroup } from './kept-group.js';
-import { findKeeper, keeperEnvironment, newAddress } from './keeper.js';
+import { findKeeper, keeperEnvironment } from './keeper.js';
 import { LineBudget, OutputPacer } from './output-pacer.js';
 import { PlainGroup } from './plain-group.js';
 
@@ -37,7 +37,8 @@ export class SystemProcesses implements Processes {
 
   start(program: ProgramToStart, listener: ProcessListener): ProcessGroup | undefined {
     const path = program.keeper && findKeeper().path;
-    const keeper = path === undefined ? undefined : { path, address: newAddress() };
+    // The address of the abstract socket is random, so that nobody can have bound it in advance.
+    const keeper = path === undefined ? undefined : { path, address: crypto.randomUUID() };
     const refuse = ({ message: reason, code, syscall }: NodeJS.ErrnoException): void => {
       const step = syscall === 'setuid' ? syscall : keeper === undefined ? 'spawn' : 'keeper';
       listener.ended({ kind: 'not-started', reason, step, code });
