@@ -3,6 +3,7 @@
  */
 export { attempt } from './diagnostics/attempt.js';
 export { isAdministrator } from './system/is-administrator.js';
+export { Fifo } from './portable/fifo.js';
 export { oneLine } from './portable/escape.js';
 export { makeFolder, makeFolderSync } from './system/make-folder.js';
 export {

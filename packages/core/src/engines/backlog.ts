@@ -1,4 +1,5 @@
 import type { NodeId } from '@coterie/contract';
+import { Fifo } from '@coterie/contract/internal';
 
 /** A message to an engine, header included, as the ring has delivered it. */
 export interface KeptMessage {
@@ -24,8 +25,7 @@ const MAX_BATCH_BYTES = 64 * 1024;
  * exists.
  */
 export class Backlog {
-  private kept: KeptMessage[] = [];
-  private next = 0;
+  private readonly kept = new Fifo<KeptMessage>();
   private caughtUp = false;
 
   /** @param deliver passes a message to the engine */
@@ -43,16 +43,12 @@ export class Backlog {
   /** Delivers a batch of messages. Returns whether more remain. */
   deliverSome(): boolean {
     for (let left = MAX_BATCH_MESSAGES, bytes = 0; left > 0 && bytes < MAX_BATCH_BYTES; left--) {
-      const message = this.kept[this.next];
+      const message = this.kept.shift();
       if (message === undefined) break;
-      this.next++;
       bytes += message.view.byteLength;
       this.deliver(message);
     }
-    if (this.next < this.kept.length) return true;
-    this.kept = [];
-    this.next = 0;
-    this.caughtUp = true;
-    return false;
+    this.caughtUp = this.kept.length === 0;
+    return !this.caughtUp;
   }
 }

@@ -1,5 +1,6 @@
 import { sameRing, type NodeId, type RingId } from '@coterie/contract';
 import type { Configuration, Totem } from '@coterie/totem';
+import { seqLt } from '@coterie/totem/internal';
 
 /** Gets true if every member of the message's ring has it, and false if the ring ended before a member knew that. */
 export type StabilityCallback = (stable: boolean) => void;
@@ -79,7 +80,7 @@ export class StableMessages {
   record({ ring, seq }: StableLine): void {
     const { former } = this;
     if (former === undefined || !sameRing(former.ring, ring)) return;
-    if (former.seq === undefined || isBefore(former.seq, seq)) former.seq = seq;
+    if (former.seq === undefined || seqLt(former.seq, seq)) former.seq = seq;
   }
 
   /** Records that a member has sent all its reports on this ring. */
@@ -90,7 +91,7 @@ export class StableMessages {
     this.undecided = [];
     this.former = undefined;
     for (const { seq, callback } of undecided)
-      callback(seq !== undefined && line !== undefined && !isBefore(line, seq));
+      callback(seq !== undefined && line !== undefined && !seqLt(line, seq));
     this.release();
   }
 
@@ -99,13 +100,8 @@ export class StableMessages {
     const { line } = this;
     if (line === undefined || this.silent.size > 0) return;
     // One splice: `shift` copies a long array each time, and one message can grant 50,000 locks.
-    const unstable = this.waiting.findIndex(({ seq }) => seq === undefined || isBefore(line, seq));
+    const unstable = this.waiting.findIndex(({ seq }) => seq === undefined || seqLt(line, seq));
     if (unstable === 0 || this.waiting.length === 0) return;
     for (const { callback } of this.waiting.splice(0, unstable < 0 ? Infinity : unstable)) callback(true);
   }
-}
-
-/** Sequence numbers wrap around. */
-function isBefore(a: number, b: number): boolean {
-  return ((a - b) | 0) < 0;
 }
