@@ -1,7 +1,11 @@
 import 'reflect-metadata';
 import { CoterieError, type Injectable, Owner, type Token } from '@coterie/contract';
-import type { Provision } from '@coterie/contract/host';
-import { describeToken, injectedParameters, type InjectedParameter } from '@coterie/contract/host';
+import {
+  describeToken,
+  injectedParameters,
+  type InjectedParameter,
+  type Provision,
+} from '@coterie/contract/host';
 import {
   container as globalContainer,
   inject,

@@ -5,7 +5,7 @@ import { collectDefinitions } from '@coterie/contract/internal';
 import type { PluginChoices } from './choices.js';
 import { isSupervised } from './code.js';
 import { exportOf } from './exported.js';
-import { parameterProblems } from './parameters.js';
+import { classesOf, parameterProblems } from './parameters.js';
 import type { LoadedPlugin, PluginPackage, PluginProblem } from './plugin-package.js';
 import { describeThrown } from './thrown.js';
 import { problemOf, type Report, warningOf } from './problems.js';
@@ -145,9 +145,7 @@ function checkPlugin(
   }
   if (manifest.kind === 'service' && provides.length === 0)
     report('COTERIE_E_PLUGIN_MISMATCH', 'its kind is "service", but its plugin provides nothing');
-  const provided = provides.map(({ useClass }) => useClass);
-  // Finds parameters that a container would refuse, before anything is constructed.
-  for (const type of [...engines, ...Object.values(transports), ...frontEnds, ...provided]) {
+  for (const type of classesOf(checked)) {
     for (const { code, message } of parameterProblems(type, type.name)) report(code, message);
   }
   return checked;

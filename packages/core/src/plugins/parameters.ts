@@ -1,6 +1,16 @@
-import { type Injectable } from '@coterie/contract';
+import { type Injectable, type Plugin } from '@coterie/contract';
 import { injectedParameters } from '@coterie/contract/host';
 import type { PluginProblem } from './plugin-package.js';
+
+/** Returns the classes of a plugin that a container constructs. */
+export function classesOf({ engines, transports, frontEnds, provides }: Plugin): Injectable<unknown>[] {
+  return [
+    ...engines,
+    ...Object.values(transports),
+    ...frontEnds,
+    ...provides.map(({ useClass }) => useClass),
+  ];
+}
 
 /**
  * Finds the problems that keep the executive from constructing a class.

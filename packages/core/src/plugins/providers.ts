@@ -1,6 +1,6 @@
 /* Chooses among the providers of a token, and explains a token without one. */
-import type { Provision } from '@coterie/contract/host';
-import { describeToken, injectedParameters } from '@coterie/contract/host';
+import { describeToken, injectedParameters, type Provision } from '@coterie/contract/host';
+import { classesOf } from './parameters.js';
 import type { LoadedPlugin, PluginProblem } from './plugin-package.js';
 import { problemOf } from './problems.js';
 
@@ -77,14 +77,9 @@ export function tokensOf(
   const sharedBy = ({ provides }: LoadedPlugin['plugin']): symbol[] =>
     provides.flatMap(({ token, scope }) => (scope === 'daemon' ? token : []));
   const ofOthers = new Set(all.flatMap((other) => (other.plugin === plugin ? [] : sharedBy(other.plugin))));
-  const { engines, transports, frontEnds, provides } = plugin;
-  const classes = [
-    ...engines,
-    ...Object.values(transports),
-    ...frontEnds,
-    ...provides.map(({ useClass }) => useClass),
-  ];
-  const injected = classes.flatMap((type) => injectedParameters(type).flatMap((each) => each?.token ?? []));
+  const injected = classesOf(plugin).flatMap((type) =>
+    injectedParameters(type).flatMap((each) => each?.token ?? []),
+  );
   const names = (tokens: readonly symbol[]): string[] => [
     ...new Set(tokens.map((each) => describeToken(each).name)),
   ];
