@@ -2,7 +2,7 @@ import { type CallHook, CallHooks } from '@coterie/contract';
 import { Guard } from '../engines/guard.js';
 import type { Service } from '../plugins/container.js';
 import { HookedCalls, type GuardedHook } from '../routing/call-monitor.js';
-import type { EngineOffer } from './offer.js';
+import type { EngineOffer } from '../offer.js';
 
 /** The shortest timeout that the watchdog can measure. */
 const HOOK_TIMEOUT_MS = 500;

@@ -36,7 +36,7 @@ import type { HookedCalls } from '../routing/call-monitor.js';
 import { monitorOf } from './call-hooks.js';
 import { EngineHost } from './engine-host.js';
 import { LiveNodelist, LiveSection } from './live.js';
-import type { EngineOffer, PluginOffer } from './offer.js';
+import type { EngineOffer, PluginOffer } from '../offer.js';
 import { guardOf, type Part, partOf, perProcessServices, runAsWork } from './services.js';
 
 interface OpenPlugin extends LoadedPlugin {

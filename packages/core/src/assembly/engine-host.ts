@@ -16,7 +16,7 @@ import {
 import { engineIdentity, EngineSettings } from '@coterie/contract/host';
 import { INVARIANT } from '@coterie/contract/internal';
 import { FIRST_FREE_SERVICE } from '../engines/service-numbers.js';
-import type { EngineOffer } from './offer.js';
+import type { EngineOffer } from '../offer.js';
 import type { PluginOwner } from '../owners/owner.js';
 import type { PluginContainer } from '../plugins/container.js';
 import { Callers } from '../engines/callers.js';

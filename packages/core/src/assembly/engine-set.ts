@@ -6,7 +6,7 @@ import { FIRST_FOREIGN_SERVICE } from '../engines/service-numbers.js';
 import { StopNotice } from '../engines/stop-notice.js';
 import type { Pending } from '../owners/owner.js';
 import { within } from '../plugins/load.js';
-import type { EngineOffer } from './offer.js';
+import type { EngineOffer } from '../offer.js';
 
 /** The time after the beginning of a stop at which the node leaves its ring. Units have `TimeoutStopSec=100`. */
 const STOP_DEADLINE_MS = 97_000;

@@ -56,7 +56,7 @@ import { TokenKeys } from '../sync/token-keys.js';
 import { Composition } from './composition.js';
 import { EngineSet } from './engine-set.js';
 import { LengthenedToken } from './lengthened-token.js';
-import type { EngineOffer, PluginOffer } from './offer.js';
+import type { EngineOffer, PluginOffer } from '../offer.js';
 import { SilentMembers } from './silent-members.js';
 import { withTransportKeys } from './transport-keys.js';
 

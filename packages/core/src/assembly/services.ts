@@ -9,7 +9,7 @@ import { isSupervised } from '../plugins/code.js';
 import type { Service } from '../plugins/container.js';
 import type { LoadedPlugin } from '../plugins/plugin-package.js';
 import { describeThrown } from '../plugins/thrown.js';
-import type { PluginOffer } from './offer.js';
+import type { PluginOffer } from '../offer.js';
 
 const SERVICE_TIMEOUT_MS = 10_000;
 

@@ -1,22 +1,8 @@
-import type { Timers } from '@coterie/contract';
-import type { NodeObservations } from '@coterie/observe';
-import type { Totem } from '@coterie/totem';
-import type { ExecutivePorts } from '../executive-ports.js';
-import type { StableMessages } from '../sync/stable-messages.js';
-import type { ClusterState } from './cluster-state.js';
-import type { Inventory, StopPhase } from './inventory.js';
+import type { EngineOffer } from '../offer.js';
+import type { StopPhase } from './inventory.js';
 
 const GROUP = 'coterie-stop';
 const POLL_MS = 5;
-
-interface Ports extends Pick<ExecutivePorts, 'carryOver'> {
-  readonly inventory: Inventory;
-  readonly observations: Pick<NodeObservations, 'follow'>;
-  readonly stable: Pick<StableMessages, 'wait'>;
-  readonly state: ClusterState;
-  readonly timers: Timers;
-  readonly totem: Pick<Totem, 'join' | 'multicast' | 'failureTimeouts'>;
-}
 
 /**
  * Tells the members that lack an engine when a non-voter that runs it ends, so that they do not wait for its state. The
@@ -28,7 +14,7 @@ export class StopNotice {
   private confirmed: Uint8Array = new Uint8Array();
   private inFlight = false;
 
-  constructor(private readonly ports: Ports) {
+  constructor(private readonly ports: EngineOffer) {
     const { inventory, observations, stable, state, totem } = ports;
     totem.join(GROUP, (from, view, offset, length) => {
       const notice = new Uint8Array(view.buffer, view.byteOffset + offset, length).slice();

@@ -2,17 +2,17 @@ import type { Configuration } from '@coterie/config';
 import type { CounterRegistry, NodeObservations, RefusalRegistry } from '@coterie/observe';
 import type { Cluster, Database, Nodelist } from '@coterie/contract';
 import type { Totem } from '@coterie/totem';
-import type { ClusterState } from '../engines/cluster-state.js';
-import type { EngineOutbox } from '../engines/engine-outbox.js';
-import type { Inventory } from '../engines/inventory.js';
-import type { RunningEngine } from '../engines/running-engine.js';
-import type { StateKeys } from '../engines/state-keys.js';
-import type { ExecutivePorts } from '../executive-ports.js';
-import type { Owners } from '../owners/owners.js';
-import type { PluginContainers } from '../plugins/container.js';
-import type { LocalClientRouter } from '../routing/client-router.js';
-import type { EngineRouter } from '../routing/engine-router.js';
-import type { StableMessages } from '../sync/stable-messages.js';
+import type { ClusterState } from './engines/cluster-state.js';
+import type { EngineOutbox } from './engines/engine-outbox.js';
+import type { Inventory } from './engines/inventory.js';
+import type { RunningEngine } from './engines/running-engine.js';
+import type { StateKeys } from './engines/state-keys.js';
+import type { ExecutivePorts } from './executive-ports.js';
+import type { Owners } from './owners/owners.js';
+import type { PluginContainers } from './plugins/container.js';
+import type { LocalClientRouter } from './routing/client-router.js';
+import type { EngineRouter } from './routing/engine-router.js';
+import type { StableMessages } from './sync/stable-messages.js';
 
 /** The dependencies of every plugin, including the transport. */
 export interface PluginOffer extends ExecutivePorts {
