@@ -15,12 +15,9 @@ export function monitorOf(services: readonly Service[], offer: EngineOffer): Hoo
   return hooks.length === 0 ? undefined : new HookedCalls(hooks, offer.clock, offer.timers);
 }
 
-function guarded(
-  { plugin, value, owner }: Service,
-  { logs, counters, supervisor, fail }: EngineOffer,
-): GuardedHook {
+function guarded({ plugin, value, owner }: Service, offer: EngineOffer): GuardedHook {
   const { name } = plugin.manifest;
-  const counter = (what: string) => counters.at(`stats.${name}.${what}`);
+  const { supervisor, fail } = offer;
   const stopped = (): void => {
     own.hasLooped = true;
     // A child, so that the plugin cannot withdraw the reason together with one of its own.
@@ -30,13 +27,7 @@ function guarded(
         'its call hook never returned, and was stopped. Fix or remove the plugin, and restart this node',
       );
   };
-  const guard = new Guard(
-    logs(name),
-    counter('failures'),
-    counter('slow_handlers'),
-    stopped,
-    owner.guard.show,
-  );
+  const guard = Guard.named(name, offer, stopped, owner.guard.show);
   const title = `the call hook of ${name}`;
   const own = { hook: Object(value) as CallHook, guard, hasLooped: false };
   if (supervisor?.banned?.(title) !== undefined) stopped();

@@ -80,12 +80,9 @@ export class EngineHost {
     const identity = engineIdentity(type);
     if (identity === undefined) throw new TypeError(`${type.name} has no @ServiceEngine`);
     this.identity = identity;
-    const { logs, counters } = offer;
-    const counter = (what: string) => counters.at(`stats.${identity.name}.${what}`);
-    this.guard = new Guard(
-      logs(identity.name),
-      counter('failures'),
-      counter('slow_handlers'),
+    this.guard = Guard.named(
+      identity.name,
+      offer,
       (where, failure, cause = `${where} ${CAUSES[failure]}`) =>
         this.running && this.suspect(this.running, cause, failure),
       (failure) => describeBug(offer.database, identity, 'failure', failure),

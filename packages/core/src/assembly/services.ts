@@ -23,18 +23,15 @@ export interface Part {
 }
 
 /** Returns the guard for all code of a plugin outside its engines, which have their own. */
-export function guardOf(
-  plugin: LoadedPlugin,
-  { logs, counters, database, supervisor, fail }: PluginOffer,
-): Guard {
+export function guardOf(plugin: LoadedPlugin, offer: PluginOffer): Guard {
   const { name, kind } = plugin.manifest;
-  const counter = (what: string) => counters.at(`stats.${name}.${what}`);
+  const { database, supervisor, fail } = offer;
   const show = (failure: string): void =>
     reportProblem(database, name, 'failure', {
       what: `The plugin ${name} has failed: ${failure.replace(/\.$/, '')}.`,
       hint: 'The log contains the stack trace. Send it to the author of the plugin. This warning stays until the node restarts.',
     });
-  const guard = new Guard(logs(name), counter('failures'), counter('slow_handlers'), () => undefined, show);
+  const guard = Guard.named(name, offer, () => undefined, show);
   if (supervisor === undefined || !isSupervised(plugin)) return guard;
   // A node can start again without an engine, but not without the services that others inject.
   const mayRestart = kind === 'engine' && supervisor.banned?.(name) === undefined;

@@ -8,6 +8,7 @@ import {
   type Supervisor,
   attempt,
 } from '@coterie/contract/internal';
+import type { CounterRegistry } from '@coterie/observe';
 
 /**
  * `violated`: replication has found one of its invariants violated. `outgrown`: the state does not fit into the memory.
@@ -45,6 +46,17 @@ export class Guard {
     private readonly reportFailure: (where: string, failure: Failure, cause?: string) => void,
     readonly show: (failure: string) => void = () => undefined,
   ) {}
+
+  /** Creates a guard that logs under `name`, and counts in the statistics of that name. */
+  static named(
+    name: string,
+    { logs, counters }: { logs(name: string): Logger; counters: CounterRegistry },
+    reportFailure: Guard['reportFailure'],
+    show: Guard['show'],
+  ): Guard {
+    const counter = (what: string) => counters.at(`stats.${name}.${what}`);
+    return new Guard(logs(name), counter('failures'), counter('slow_handlers'), reportFailure, show);
+  }
 
   supervise(supervisor: Supervisor, supervised: Supervised): void {
     this.isSupervised = true;
