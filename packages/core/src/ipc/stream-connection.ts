@@ -40,9 +40,7 @@ const HELLO_SIZE = REQUEST_HEADER + 8;
 
 /** What a connection needs from its server. */
 export interface ConnectionHost {
-  readonly router: ClientRouter;
-  readonly nodeId: NodeId;
-  readonly log: Logger;
+  readonly ports: { readonly router: ClientRouter; readonly nodeId: NodeId; readonly log: Logger };
   readonly pool: BlockPool;
   /** Called when the connection has frames to flush. */
   dirty(connection: StreamConnection): void;
@@ -72,7 +70,7 @@ export class StreamConnection implements Connection, ByteStreamEvents {
     this.peer = stream.peer;
     this.reader = new FrameReader(REQUEST_HEADER, HELLO_SIZE, host.pool);
     this.output = new Output(stream, host.pool, () => {
-      if (this.open && this.handle !== undefined) host.router.caughtUp(this.handle);
+      if (this.open && this.handle !== undefined) host.ports.router.caughtUp(this.handle);
     });
   }
 
@@ -95,7 +93,7 @@ export class StreamConnection implements Connection, ByteStreamEvents {
     this.open = false;
     const handle = this.handle;
     this.host.ended(this);
-    if (handle !== undefined) this.host.router.closed(handle);
+    if (handle !== undefined) this.host.ports.router.closed(handle);
   }
 
   reserve(
@@ -131,13 +129,13 @@ export class StreamConnection implements Connection, ByteStreamEvents {
     if (!this.open) return;
     // The router logs its own disconnections. Before the handshake any user can cause this one, as often as they like.
     if (this.handle === undefined)
-      this.host.log.debug(`client disconnected: ${reason}`, { pid: this.peer.pid });
+      this.host.ports.log.debug(`client disconnected: ${reason}`, { pid: this.peer.pid });
     this.shut(true);
   }
 
   private malformed(fault: string): void {
     const { pid, uid } = this.peer;
-    if (this.handle !== undefined) this.host.log.warn(`client disconnected: ${fault}`, { pid, uid });
+    if (this.handle !== undefined) this.host.ports.log.warn(`client disconnected: ${fault}`, { pid, uid });
     this.close(fault);
   }
 
@@ -162,7 +160,7 @@ export class StreamConnection implements Connection, ByteStreamEvents {
       return this.open;
     }
     const { view, offset, length } = this.reader;
-    if (this.host.router.request(this.handle, view, offset, length) === 'taken') return true;
+    if (this.host.ports.router.request(this.handle, view, offset, length) === 'taken') return true;
     this.paused = true;
     return false;
   }
@@ -174,14 +172,14 @@ export class StreamConnection implements Connection, ByteStreamEvents {
     const { version, service } = hello.value;
     this.diagnostic = view.getUint32(offset + KIND_AT, true) === DIAGNOSTIC_HELLO;
     const answer =
-      version === STREAM_VERSION ? this.host.router.accept(service, this) : { error: CsError.VERSION };
+      version === STREAM_VERSION ? this.host.ports.router.accept(service, this) : { error: CsError.VERSION };
     if (!this.open) return;
     if ('handle' in answer) {
       this.handle = answer.handle;
       this.reader.largest = MAX_FRAME;
       this.welcome(CsError.OK);
       this.host.settled(this);
-      this.host.router.opened(this.handle);
+      this.host.ports.router.opened(this.handle);
       return;
     }
     this.welcome(answer.error);
@@ -190,7 +188,7 @@ export class StreamConnection implements Connection, ByteStreamEvents {
   }
 
   private welcome(error: number): void {
-    const body = { version: STREAM_VERSION, maxMessageSize: MAX_FRAME, nodeId: this.host.nodeId };
+    const body = { version: STREAM_VERSION, maxMessageSize: MAX_FRAME, nodeId: this.host.ports.nodeId };
     this.sendHandshake('response', error, Welcome, body);
   }
 

@@ -34,9 +34,6 @@ export interface StreamServerPorts {
 
 /** The built-in front-end: programs reach the engines through one stream socket of this node. */
 export class StreamServer implements FrontEnd, ConnectionHost {
-  readonly router: ClientRouter;
-  readonly nodeId: NodeId;
-  readonly log: Logger;
   readonly pool = new BlockPool();
   private readonly connections = new Set<StreamConnection>();
   /** The connections that have not completed their handshake, oldest first, with their deadlines. */
@@ -50,10 +47,7 @@ export class StreamServer implements FrontEnd, ConnectionHost {
     for (const connection of connections) connection.flush();
   };
 
-  constructor(private readonly ports: StreamServerPorts) {
-    this.router = ports.router;
-    this.nodeId = ports.nodeId;
-    this.log = ports.log;
+  constructor(readonly ports: StreamServerPorts) {
     this.handshakes = ports.timers.timer(() => this.endHandshakes());
   }
 
