@@ -10,7 +10,7 @@ import type {
   Timers,
 } from '@coterie/contract';
 import { BlockPool, type ByteStream, type StreamListener } from '@coterie/contract/internal';
-import { MAX_CONNECTIONS, MAX_CONNECTIONS_OF_A_USER, RESERVED_CONNECTIONS } from '../routing/limits.js';
+import { MAX_CONNECTIONS, MAX_CONNECTIONS_OF_A_USER, RESERVED_CONNECTIONS } from '../routing/admission.js';
 import { StreamConnection, type ConnectionHost } from './stream-connection.js';
 
 /** The time that a program has for its handshake. */

@@ -4,19 +4,33 @@ import {
   type Clock,
   type Connection,
   type Database,
+  type Limit,
   type Logger,
   type Peer,
 } from '@coterie/contract';
 import type { RefusalRegistry } from '@coterie/observe';
 import type { ClusterState } from '../engines/cluster-state.js';
 import type { RunningEngine } from '../engines/running-engine.js';
-import {
-  CONNECTIONS,
-  MAX_CONNECTIONS,
-  MAX_CONNECTIONS_OF_A_USER,
-  RESERVED_CONNECTIONS,
-  USER_CONNECTIONS,
-} from './limits.js';
+
+export const MAX_CONNECTIONS = 1024;
+export const MAX_CONNECTIONS_OF_A_USER = 64;
+/** An administrator's diagnostic tools may exceed both limits by this many connections. */
+export const RESERVED_CONNECTIONS = 32;
+
+const CLOSE_CLIENTS =
+  'Make programs reuse their clients and close unused clients. "coterie db tree stats.ipcs" lists the connections.';
+
+const CONNECTIONS: Limit = {
+  name: 'connections',
+  what: `Programs have reached the limit of ${MAX_CONNECTIONS} connections, beyond which they are refused.`,
+  hint: CLOSE_CLIENTS,
+};
+
+const USER_CONNECTIONS: Limit = {
+  name: 'user_connections',
+  what: `A program was refused, because its user has ${MAX_CONNECTIONS_OF_A_USER} connections.`,
+  hint: CLOSE_CLIENTS,
+};
 
 /** What is needed to decide who may connect. */
 export interface AdmissionPorts {

@@ -16,9 +16,8 @@ import type { HandlerWatch } from '../engines/handler-watch.js';
 import { SESSIONS_ENDED } from '../engines/engine-sessions.js';
 import { observed, readinessOf, type Readiness } from '../engines/readiness.js';
 import { Admission, type AdmissionPorts } from './admission.js';
-import { Reserve } from './unread-budget.js';
+import { Reserve, UNREAD_EVENTS } from './unread-budget.js';
 import { EngineClients, LocalClient } from './clients.js';
-import { UNREAD_EVENTS } from './limits.js';
 import { method, type Handler, type RunningEngine } from '../engines/running-engine.js';
 
 /** The size of a request's header: i32 id at 0, i32 size at 8. */

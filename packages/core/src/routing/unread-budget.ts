@@ -1,4 +1,10 @@
-import { EVENT_QUEUE_LIMIT } from '@coterie/contract';
+import { EVENT_QUEUE_LIMIT, type Limit } from '@coterie/contract';
+
+export const UNREAD_EVENTS: Limit = {
+  name: 'unread_events',
+  what: 'A program was disconnected, because it left too many events unread.',
+  hint: "The log contains the program's process id. Make the program read its events faster, or send it fewer events.",
+};
 
 /** Bytes that a program may leave unread without a share of the {@link Reserve}. */
 export const OWN_UNREAD_BYTES = 128 * 1024;
