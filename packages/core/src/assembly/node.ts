@@ -39,7 +39,7 @@ import { ClusterState } from '../engines/cluster-state.js';
 import type { EngineOutbox } from '../engines/engine-outbox.js';
 import { runTokenHooks } from '../engines/engine-token-hook.js';
 import { HandlerWatch } from '../engines/handler-watch.js';
-import { lacksVote, needsRing, watchCommits, watchImpairment } from '../engines/impairment.js';
+import { lacksVote, needsRing, watchCommits, watchImpairment, type Standing } from '../engines/impairment.js';
 import { Inventory } from '../engines/inventory.js';
 import type { RunningEngine } from '../engines/running-engine.js';
 import { onDemand, StateKeys } from '../engines/state-keys.js';
@@ -89,8 +89,7 @@ export class NodeParts {
   private readonly synchronisation: Synchronisation;
   private readonly stable: StableMessages;
   private readonly isImpaired: () => boolean;
-  private readonly needsRing: () => boolean;
-  private readonly lacksVote: () => boolean;
+  private readonly standing: Standing;
   private readonly commitAge: () => number;
   /** The members of the previous ring that are not in the next one. */
   private left: readonly NodeId[] = [];
@@ -180,9 +179,7 @@ export class NodeParts {
     this.isImpaired = watchImpairment(state, ports.clock, running);
     this.commitAge = watchCommits(ports.clock, running);
     const votes = containers.provided(Votes);
-    const standing = { state, nodelist, votes, volatile: ports.volatile };
-    this.needsRing = () => needsRing(standing, running);
-    this.lacksVote = () => lacksVote(standing, running);
+    this.standing = { state, nodelist, votes, volatile: ports.volatile };
     const credentials = containers.provided(PeerCredentials);
     for (const { identity } of running) describeService(database, identity);
     this.engines = new EngineSet(running, engineOffer, log);
@@ -297,8 +294,8 @@ export class NodeParts {
           if (node === this.state.nodeId && evidence === undefined) this.progress.returned();
         },
         evacuate: (done) => this.engines.evacuate(done),
-        needsRing: () => this.needsRing(),
-        lacksVote: () => this.lacksVote(),
+        needsRing: () => needsRing(this.standing, this.engines.all),
+        lacksVote: () => lacksVote(this.standing, this.engines.all),
         commitAge: () => this.commitAge(),
         isImpaired: () => this.isImpaired(),
         isQuorate: () => this.state.foundQuorate,

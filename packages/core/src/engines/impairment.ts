@@ -4,7 +4,7 @@ import type { ClusterState } from './cluster-state.js';
 import { readinessOf } from './readiness.js';
 import type { RunningEngine } from './running-engine.js';
 
-interface Standing {
+export interface Standing {
   readonly state: ClusterState;
   readonly nodelist: Pick<Nodelist, 'nodes'>;
   readonly votes: Votes | undefined;
