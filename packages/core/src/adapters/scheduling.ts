@@ -2,6 +2,7 @@ import type { Configuration } from '@coterie/config';
 import { value, type Database, type Logger } from '@coterie/contract';
 import { IdleVisits, moveToRootCgroup, takePriority, takeRealtime, type TraceFile } from '@coterie/platform';
 import type { RingObserver } from '../executive-ports.js';
+import { failureOf } from '../plugins/thrown.js';
 
 /** Applies the section `system` to this process. On a busy machine, the token would wait for other programs. */
 export class Scheduling {
@@ -59,14 +60,5 @@ export class Scheduling {
 
   private warn(message: string): void {
     this.log.warn(message, { code: 'COTERIE_W_REALTIME' });
-  }
-}
-
-function failureOf(action: () => void): string | undefined {
-  try {
-    action();
-    return undefined;
-  } catch (error) {
-    return (error as Error).message;
   }
 }

@@ -1,5 +1,4 @@
-import type { Agreement } from '@coterie/contract/host';
-import type { Audit, Custody } from '@coterie/contract/host';
+import type { Agreement, Audit, Custody } from '@coterie/contract/host';
 import { Backlog } from './backlog.js';
 import type { EngineDurability } from './engine-durability.js';
 import type { EngineTime } from './engine-time.js';

@@ -1,12 +1,13 @@
 /* Locates mistakes in the text of a JSON file. */
 import { shown } from '@coterie/contract/internal';
+import { failureOf } from './thrown.js';
 
 /** Says why a text is no JSON object. The result continues a sentence that begins with the file's name. */
 export function describeInvalid(source: string): string {
   if (/^\uFFFD{0,2}(\0[\s{]|[\s{]\0)/.test(source)) return 'is encoded in UTF-16: save it as UTF-8';
   const text = source.replace(/^\uFEFF/, '');
   if (text.trim() === '') return 'is empty';
-  const message = syntaxError(text);
+  const message = failureOf(() => JSON.parse(text));
   if (message === undefined) return 'is not a JSON object';
   const at = (offset: number, what: string): string => `is not valid JSON: ${placeOf(text, offset)}: ${what}`;
   const offset = offsetOf(text, message);
@@ -35,14 +36,6 @@ export function* duplicateKeys(text: string): Generator<readonly string[]> {
   }
 }
 
-function syntaxError(text: string): string | undefined {
-  try {
-    return void JSON.parse(text);
-  } catch (error) {
-    return (error as Error).message;
-  }
-}
-
 /** V8 gives no position for an unexpected token. That token ends the shortest prefix which has the same error. */
 function offsetOf(text: string, message: string): number {
   const position = / at position (\d+)( \(line.*\))?$/.exec(message)?.[1];
@@ -50,7 +43,7 @@ function offsetOf(text: string, message: string): number {
   let [low, high] = [0, text.length];
   while (low < high) {
     const middle = (low + high) >>> 1;
-    if (syntaxError(text.slice(0, middle + 1))?.endsWith('is not valid JSON')) high = middle;
+    if (failureOf(() => JSON.parse(text.slice(0, middle + 1)))?.endsWith('is not valid JSON')) high = middle;
     else low = middle + 1;
   }
   return low;
