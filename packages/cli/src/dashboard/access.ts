@@ -20,7 +20,10 @@ export class Access {
   private readonly owners = new WeakMap<Socket, ReturnType<typeof ownerOfPeer>>();
   private readonly verdicts = new Map<number, Promise<string | undefined>>();
 
-  constructor(private readonly runDir: string) {}
+  constructor(
+    private readonly runDir: string,
+    private readonly read: typeof readKeys = readKeys,
+  ) {}
 
   /** Resolves to the reason for a refusal, or to undefined. */
   async refusal(socket: Socket): Promise<string | undefined> {
@@ -58,7 +61,7 @@ export class Access {
     // A daemon that cannot identify its clients leaves the decision to the permissions of its socket.
     if ((socket.mode & OTHERS_MAY_WRITE) === 0) return gid === socket.gid;
     if (gid === 0) return true;
-    const keys = await readKeys(this.runDir, ['uidgid.', 'readers.']);
+    const keys = await this.read(this.runDir, ['uidgid.', 'readers.']);
     const names = gid === undefined ? [`uid.${uid}`] : [`uid.${uid}`, `gid.${gid}`];
     return LISTS.some((list) => names.some((name) => keys.get(`${list}.${name}`)?.value === 1));
   }
