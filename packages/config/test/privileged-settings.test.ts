@@ -7,7 +7,7 @@ describe('the settings that a ring without a key cannot change', () => {
   it('are not timers, nodes, votes or the level of the log', () => {
     const sam = 'sam { process { command: a; }; }; ';
     const ordinary =
-      'totem { token: 1; }; nodelist { node { nodeid: 1; }; }; quorum { two_node: 1; }; logging { debug: on; }';
+      'totem { token: 1; }; nodelist { node { nodeid: 1; }; }; quorum { two_node: 1; }; logging { debug: on; logfile_priority: info; }';
     assert.deepEqual(privilegedChanges(file(sam), file(sam + ordinary)), []);
   });
 
@@ -16,6 +16,9 @@ describe('the settings that a ring without a key cannot change', () => {
       ['sam { process { command: a; }; }', 'sam.process.command'],
       ['sam.process.0.command: a', 'sam.process.0.command'],
       ['uidgid { uid: 7; }', 'uidgid.uid'],
+      ['readers { gid: 7; }', 'readers.gid'],
+      ['plugin { totem { token: 1; }; }', 'plugin.totem.token'],
+      ['totemic { token: 1; }', 'totemic.token'],
       ['system { state_dir: /etc; }', 'system.state_dir'],
       ['totem { keyfile: /etc/passwd; }', 'totem.keyfile'],
       ['logging { logger_subsys { logfile: /etc/passwd; }; }', 'logging.logger_subsys.logfile'],
