@@ -29,6 +29,11 @@ describe('the settings that a ring without a key cannot change', () => {
     }
   });
 
+  it('are reported with a path of at most 255 characters, however deep the sections are nested', () => {
+    const text = `${'section {\n'.repeat(100)}key: 1\n${'}\n'.repeat(100)}`;
+    assert.deepEqual(privilegedChanges('', text), ['section.'.repeat(100).slice(0, 255)]);
+  });
+
   it('include a user that moves to another program', () => {
     const before = 'sam { process { command: a; user: u; }; process { command: b; }; }';
     const after = 'sam { process { command: a; }; process { user: u; command: b; }; }';

@@ -20,5 +20,10 @@ describe('the plugin', () => {
     const tokens = injectedParameters(type!).map((parameter) => parameter?.token);
     assert.deepEqual(tokens, [ClientRouter, Database, Logger, Clock, Timers]);
     assert.equal(type!.length, tokens.length);
+    const ofCredentials = injectedParameters(plugin.provides[0]!.useClass);
+    assert.deepEqual(
+      ofCredentials.map((parameter) => parameter?.token),
+      [Logger],
+    );
   });
 });
