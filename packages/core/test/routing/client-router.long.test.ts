@@ -217,6 +217,20 @@ describe('client router', () => {
     }
   });
 
+  it('lets only an administrator get an essential request past a broken call hook', () => {
+    const setup = new Setup();
+    const essential: unknown[] = [];
+    setup.router.monitor = { outage: undefined, begin: (_, call) => void essential.push(call.essential) };
+    for (const [uid, id] of [
+      [0, 40],
+      [1000, 40],
+      [2001, 40],
+      [0, 1],
+    ] as const)
+      setup.request(setup.connect({ pid: 5, uid, gid: 0 }).handle, frame(id, 1));
+    assert.deepEqual(essential, [true, true, undefined, undefined]);
+  });
+
   it('leaves a program the rights with which it has connected', () => {
     const setup = new Setup();
     const peer = { pid: 5, uid: 2001, gid: 2001 };

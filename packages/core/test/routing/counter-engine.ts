@@ -60,7 +60,7 @@ export class CounterEngine implements Engine {
     client.respond(30, CsError.OK);
   }
 
-  @Request(40, Text, { oneWay: true })
+  @Request(40, Text, { oneWay: true, essential: true })
   keep({ bytes }: Infer<typeof Text>): void {
     this.kept.push(bytes);
   }
