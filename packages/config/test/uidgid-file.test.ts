@@ -18,6 +18,14 @@ describe('A file in uidgid.d', () => {
       assert.deepEqual(messagesFor(text), [`"${name}": only "uidgid { }" is allowed here.`]);
   });
 
+  it('names an account by a whole 32-bit number, and anything else is looked up as a name', () => {
+    assert.deepEqual(messagesFor('uidgid {\nuid: 4294967295\n}\n'), []);
+    for (const name of ['4294967296', '0day', 'web0', '-1']) {
+      assert.deepEqual(messagesFor(`uidgid {\nuid: ${name}\n}\n`), [`this host has no user "${name}".`]);
+      assert.deepEqual(messagesFor(`uidgid {\ngid: ${name}\n}\n`), [`this host has no group "${name}".`]);
+    }
+  });
+
   it('is not checked any further if it has a syntax error', () => {
     assert.deepEqual(messagesFor('uidgid {\n}\n}\nuid: 5\n'), ['this closing brace has no opening brace']);
   });

@@ -241,6 +241,10 @@ describe('client router', () => {
     setup.database.delete('uidgid.uid.2001');
     for (const { handle } of [reader, other]) setup.request(handle, frame(1, handle));
     assert.deepEqual(setup.engine.asked, [other.handle]);
+    assert.deepEqual(
+      setup.engine.connected.map(({ readOnly }) => readOnly),
+      [true, false],
+    );
   });
 
   it('names a user that it keeps out once a minute, however often that knocks (P1)', () => {
