@@ -16,19 +16,14 @@ import {
 import { engineIdentity, EngineSettings } from '@coterie/contract/host';
 import { INVARIANT } from '@coterie/contract/internal';
 import { FIRST_FREE_SERVICE } from '../engines/service-numbers.js';
-import type { EngineOffer } from './offer.js';
+import type { EngineOffer } from '../offer.js';
 import type { PluginOwner } from '../owners/owner.js';
 import type { PluginContainer } from '../plugins/container.js';
 import { Callers } from '../engines/callers.js';
 import { EngineCluster } from '../engines/engine-cluster.js';
 import { EngineTimers } from '../engines/engine-timers.js';
 import { Guard, TOO_LARGE, type Failure } from '../engines/guard.js';
-import {
-  closeFollowers,
-  loadFollowers,
-  runningEngine,
-  type RunningEngine,
-} from '../engines/running-engine.js';
+import { closeFollowers, runningEngine, type RunningEngine } from '../engines/running-engine.js';
 import { Participation } from '../engines/participation.js';
 import type { RingFollower } from '../engines/ring-follower.js';
 import type { WireRange } from '../engines/wire-range.js';
@@ -85,12 +80,9 @@ export class EngineHost {
     const identity = engineIdentity(type);
     if (identity === undefined) throw new TypeError(`${type.name} has no @ServiceEngine`);
     this.identity = identity;
-    const { logs, counters } = offer;
-    const counter = (what: string) => counters.at(`stats.${identity.name}.${what}`);
-    this.guard = new Guard(
-      logs(identity.name),
-      counter('failures'),
-      counter('slow_handlers'),
+    this.guard = Guard.named(
+      identity.name,
+      offer,
       (where, failure, cause = `${where} ${CAUSES[failure]}`) =>
         this.running && this.suspect(this.running, cause, failure),
       (failure) => describeBug(offer.database, identity, 'failure', failure),
@@ -142,7 +134,7 @@ export class EngineHost {
    */
   async load(running: RunningEngine): Promise<boolean> {
     try {
-      await loadFollowers(running);
+      for (const follower of running.followers) await follower.loadStore?.();
       return true;
     } catch (error) {
       if (!this.awaitFiles(running, error)) throw error;

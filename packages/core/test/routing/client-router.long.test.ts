@@ -200,7 +200,7 @@ describe('client router', () => {
     };
     for (const peer of peers)
       assert.deepEqual(ask(peer), [[0], [CsError.OK, CsError.ACCESS, CsError.ACCESS]]);
-    assert.equal(setup.router.refused.access, 6);
+    assert.equal(setup.router.admission.refused.access, 6);
     assert.deepEqual(
       setup.log.lines.map(({ message }) => message),
       [2001, 7].map(
@@ -217,6 +217,20 @@ describe('client router', () => {
     }
   });
 
+  it('lets only an administrator get an essential request past a broken call hook', () => {
+    const setup = new Setup();
+    const essential: unknown[] = [];
+    setup.router.monitor = { outage: undefined, begin: (_, call) => void essential.push(call.essential) };
+    for (const [uid, id] of [
+      [0, 40],
+      [1000, 40],
+      [2001, 40],
+      [0, 1],
+    ] as const)
+      setup.request(setup.connect({ pid: 5, uid, gid: 0 }).handle, frame(id, 1));
+    assert.deepEqual(essential, [true, true, undefined, undefined]);
+  });
+
   it('leaves a program the rights with which it has connected', () => {
     const setup = new Setup();
     const peer = { pid: 5, uid: 2001, gid: 2001 };
@@ -227,6 +241,10 @@ describe('client router', () => {
     setup.database.delete('uidgid.uid.2001');
     for (const { handle } of [reader, other]) setup.request(handle, frame(1, handle));
     assert.deepEqual(setup.engine.asked, [other.handle]);
+    assert.deepEqual(
+      setup.engine.connected.map(({ readOnly }) => readOnly),
+      [true, false],
+    );
   });
 
   it('names a user that it keeps out once a minute, however often that knocks (P1)', () => {
@@ -250,7 +268,7 @@ describe('client router', () => {
     const before = setup.log.lines.length;
     knock(50_000);
     assert.match(setup.log.lines[before]!.message, /user 50000/);
-    assert.equal(setup.router.refused.access, 130_001);
+    assert.equal(setup.router.admission.refused.access, 130_001);
     assert.equal(setup.router.size, 0);
   });
 
