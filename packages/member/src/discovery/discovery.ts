@@ -93,14 +93,8 @@ export class Discovery extends EventEmitter<{ change: [] }> {
       const address = listed ?? (await expectedAddress(answer.addresses, options.port + 1));
       if (address !== undefined && address !== discovery?.address) {
         await discovery?.close();
-        discovery = new Discovery(
-          options,
-          discover,
-          await bind(address, options.port + 1),
-          address,
-          answer,
-          log,
-        );
+        const socket = await bind(address, options.port + 1);
+        discovery = new Discovery(options, discover, socket, address, answer, log);
       } else discovery?.resolved(answer);
       if (listed !== undefined) return discovery;
       if (discovery === undefined) waitWarning.waits(addressWait(discover.name, answer));
@@ -189,7 +183,7 @@ export class Discovery extends EventEmitter<{ change: [] }> {
   /** Takes an answer of DNS. A list without this replica is outdated, or the replica is being removed. */
   private resolved(answer: Answer): void {
     this.answer = answer;
-    const addresses = ofFamily(answer.addresses, this.address);
+    const addresses = [...new Set(answer.addresses)].filter((each) => isIP(each) === isIP(this.address));
     const isCurrent = addresses.includes(this.address);
     this.roster.listed = isCurrent ? addresses : undefined;
     this.roster.outdated = isCurrent ? [] : addresses;
@@ -249,10 +243,6 @@ export class Discovery extends EventEmitter<{ change: [] }> {
 
 function wall(): number {
   return Math.max(0, Date.now());
-}
-
-function ofFamily(addresses: readonly string[], own: string): readonly string[] {
-  return [...new Set(addresses)].filter((address) => isIP(address) === isIP(own));
 }
 
 async function bind(address: string, port: number): Promise<Socket> {

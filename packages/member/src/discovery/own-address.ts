@@ -1,7 +1,7 @@
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { isIP } from 'node:net';
-import { networkInterfaces, type NetworkInterfaceInfo } from 'node:os';
+import { networkInterfaces } from 'node:os';
 
 /** The address of this host among those behind the name. */
 export function listedAddress(found: readonly string[]): string | undefined {
@@ -9,8 +9,8 @@ export function listedAddress(found: readonly string[]): string | undefined {
 }
 
 export function ownAmong(addresses: readonly string[]): string[] {
-  const own = interfaces().map(({ address }) => address);
-  return addresses.filter((address) => own.includes(address));
+  const own = Object.values(networkInterfaces()).flat();
+  return addresses.filter((address) => own.some((each) => each?.address === address));
 }
 
 /**
@@ -38,8 +38,4 @@ export async function expectedAddress(found: readonly string[], port: number): P
 /** Returns an IPv4 address if there is one, so that all replicas of a network with both families choose the same family. */
 function preferred(addresses: readonly string[]): string | undefined {
   return addresses.find((address) => isIP(address) === 4) ?? addresses[0];
-}
-
-function interfaces(): readonly NetworkInterfaceInfo[] {
-  return Object.values(networkInterfaces()).flatMap((each) => each ?? []);
 }

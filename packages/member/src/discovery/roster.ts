@@ -76,11 +76,7 @@ export class Roster {
     const holders = [...this.claims.values()]
       .filter(({ released }) => !released)
       .map(({ address }) => address);
-    const all = new Set([
-      ...(this.listed ?? this.outdated),
-      ...holders,
-      ...this.live(now).map(({ address }) => address),
-    ]);
+    const all = new Set([...(this.listed ?? this.outdated), ...holders, ...this.answering(now)]);
     all.delete(this.address);
     return [...all];
   }
@@ -176,7 +172,7 @@ export class Roster {
 
   /** Whether all voters are on this replica's ring, and exactly the listed replicas answer. A new one reports by itself. */
   isSettled(now: number): boolean {
-    const answering = new Set([this.address, ...this.live(now).map(({ address }) => address)]);
+    const answering = this.answering(now);
     return (
       this.quorate.filter((id) => id <= this.size).length === this.size &&
       this.listed?.length === answering.size &&
@@ -196,7 +192,7 @@ export class Roster {
   /** Returns why this replica may not claim an id now, or undefined if it may. */
   private obstacle(now: number): Wait | undefined {
     if (this.rings(now).length > 0) return undefined;
-    const answering = new Set([this.address, ...this.live(now).map(({ address }) => address)]);
+    const answering = this.answering(now);
     const silent = (this.listed ?? this.outdated).filter((address) => !answering.has(address));
     if (silent.length > 0) return { cause: 'silent', addresses: silent };
     return this.listed === undefined ? { cause: 'unlisted', addresses: [this.address] } : undefined;
@@ -233,8 +229,7 @@ export class Roster {
     const voters = Array.from({ length: this.size }, (_, i) => 1 + i);
     const spares =
       this.held === undefined ? Array.from({ length: MAX_SPARES }, (_, i) => FIRST_SPARE + i) : [];
-    const vote = voters.find((id) => this.isVacant(id, now));
-    return vote ?? spares.find((id) => this.isVacant(id, now));
+    return [...voters, ...spares].find((id) => this.isVacant(id, now));
   }
 
   private isVacant(id: NodeId, now: number): boolean {
@@ -272,6 +267,11 @@ export class Roster {
   /** The latest reports of the replicas that answer. */
   private live(now: number): Report[] {
     return [...this.peers.values()].filter(({ at }) => now - at <= REPORT_TTL_MS).map(({ report }) => report);
+  }
+
+  /** Returns the addresses of the replicas that answer, including this replica's own. */
+  private answering(now: number): ReadonlySet<string> {
+    return new Set([this.address, ...this.live(now).map(({ address }) => address)]);
   }
 
   /** Returns the reports of the live replicas, except those that have sent their last one. */
