@@ -59,20 +59,6 @@ function connect(node: DaemonOptions & { readonly ready?: Promise<void> }): Clie
   return client;
 }
 
-/** Refuses an option of another store, which would otherwise have no effect. */
-export function checkOptions(options: object, known: readonly string[]): void {
-  const unknown = Object.keys(options).find((name) => !known.includes(name));
-  if (unknown !== undefined)
-    throw invalidArgument(`the option "${unknown}" is not one of ${known.join(', ')}`);
-}
-
-/** Takes a number also as the string of an environment variable. Returns NaN for anything else. */
-export function numberOf(value: unknown): number {
-  return typeof value === 'number' || (typeof value === 'string' && value.trim() !== '')
-    ? Number(value)
-    : NaN;
-}
-
 /** Returns the key of a row. Without a key, that is the prefix of all rows of this scope, and of no other. */
 export function idOf(scope: string, given: unknown = ''): string {
   // A `keyGenerator` or `genid` in JavaScript often returns a number, and keyv passes one on.

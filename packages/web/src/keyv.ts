@@ -1,17 +1,9 @@
 import { EventEmitter } from 'node:events';
 import { CoterieError } from '@coterie/sdk';
 import { invalidArgument } from '@coterie/sdk/portable';
-import {
-  checkOptions,
-  clientOf,
-  idOf,
-  idsOf,
-  numberOf,
-  removeAll,
-  type Client,
-  type Node,
-} from './client.js';
+import { clientOf, idOf, idsOf, removeAll, type Client, type Node } from './client.js';
 import type { RenewBelow } from './engine/cache.js';
+import { checkOptions, numberOf } from './options.js';
 
 const MAX_TTL_MS = 100 * 365 * 24 * 3_600_000;
 const REFUSED = [
@@ -68,9 +60,10 @@ export class KeyvStore extends EventEmitter {
   }
 
   async set(key: string, text: string, ttl?: number): Promise<boolean> {
+    const given = numberOf(ttl || 0);
+    if (Number.isNaN(given)) throw invalidArgument(`ttl is a number of milliseconds, and not ${ttl}`);
     // As in @keyv/redis, an entry without a ttl, or with 0 or NaN, does not expire.
-    const ms = Math.max(0, Math.min(Math.ceil(numberOf(ttl || Infinity)), MAX_TTL_MS));
-    if (Number.isNaN(ms)) throw invalidArgument(`ttl is a number of milliseconds, and not ${ttl}`);
+    const ms = Math.max(0, Math.min(Math.ceil(given || Infinity), MAX_TTL_MS));
     const id = this.idOf(key);
     const result = await this.client
       .setCached(id, [key, text], ms, this.maxBytes)

@@ -1,7 +1,8 @@
 import { invalidArgument } from '@coterie/sdk/portable';
 import type { ClientRateLimitInfo, Options, Store } from 'express-rate-limit';
-import { checkOptions, clientOf, idOf, numberOf, removeAll, type Client, type Node } from './client.js';
+import { clientOf, idOf, removeAll, type Client, type Node } from './client.js';
 import { sharedPrefix } from './engine/shared-counters.js';
+import { checkOptions, numberOf } from './options.js';
 
 /** The engine's time runs up to this share faster or slower while it corrects a drift. */
 const DRIFT = 0.01;

@@ -1,16 +1,8 @@
 /* oxlint-disable typescript/no-misused-promises -- a method returns a promise only to callers without a callback */
 import { invalidArgument } from '@coterie/sdk/portable';
 import { Store, type Session, type SessionData } from 'express-session';
-import {
-  checkOptions,
-  clientOf,
-  idOf,
-  idsOf,
-  numberOf,
-  removeAll,
-  type Client,
-  type Node,
-} from './client.js';
+import { clientOf, idOf, idsOf, removeAll, type Client, type Node } from './client.js';
+import { checkOptions, isSet, numberOf } from './options.js';
 
 /** A session is stored for this share longer, so only a few requests have to extend it. */
 const TTL_SLACK = 0.01;
@@ -165,12 +157,11 @@ export class SessionStore extends Store {
   override all(callback: Callback<Identified[]>): void;
   override all(callback?: Callback<Identified[]>): unknown {
     return settle(callback, async () => {
-      const prefix = idOf(this.prefix);
       const sessions: Identified[] = [];
-      for await (const id of idsOf((after) => this.linearizable.sessionIds(prefix, after))) {
-        const row = await this.read(id);
-        if (row !== undefined)
-          sessions.push({ ...(await this.serializer.parse(row.json)), id: id.slice(prefix.length) });
+      for (const id of await this.ids()) {
+        // A long id is abbreviated already, and `idOf` would abbreviate it a second time.
+        const row = await this.read(idOf(this.prefix) + id);
+        if (row !== undefined) sessions.push({ ...(await this.serializer.parse(row.json)), id });
       }
       return sessions;
     });
@@ -215,11 +206,6 @@ function ttlOfCookie(data: Partial<SessionData>, defaultMs: number): number {
   const isOfRequest = 'req' in data && typeof originalMaxAge === 'number';
   const ttl = isOfRequest ? originalMaxAge : new Date(expires).getTime() - Date.now();
   return Number.isFinite(ttl) ? ttl : defaultMs;
-}
-
-/** An option from an environment variable is a string. */
-function isSet(option: unknown): boolean {
-  return Boolean(option) && option !== 'false';
 }
 
 function withSlack(ttl: number): number {

@@ -1,0 +1,196 @@
+import assert from 'node:assert/strict';
+import { RateLimitStore } from '../dist/rate-limit.js';
+import { failure, START, twoReplicas, type Replica } from './replicas.js';
+
+const WINDOW_MS = 2000;
+
+function limiterOn({ node }: Replica, limit: unknown, options?: object): RateLimitStore {
+  const store = new RateLimitStore(node, options);
+  store.init({ windowMs: WINDOW_MS, limit: limit as never });
+  return store;
+}
+
+/** Makes one request after another, and returns their numbers. */
+async function hits(store: RateLimitStore, count: number, key = 'ann'): Promise<number[]> {
+  const numbers: number[] = [];
+  while (numbers.length < count) numbers.push((await store.increment(key)).totalHits);
+  return numbers;
+}
+
+describe('RateLimitStore', () => {
+  const site = twoReplicas();
+  const limiter = (limit: unknown, options?: object) => limiterOn(site.here, limit, options);
+  const writes = (): number => site.here.takeCalls().filter((call) => call !== 'counted').length;
+  const counted = async (store: RateLimitStore, key = 'ann') => (await store.get(key))?.totalHits;
+
+  describe('far below the limit', () => {
+    it('hands out the hits that it has reserved, and then reserves more', async () => {
+      const [here, there] = [limiter('201'), limiterOn(site.there, 201)];
+      assert.deepEqual([await hits(here, 1), await hits(there, 1)], [[1], [5]]);
+      assert.deepEqual([await hits(here, 3), writes()], [[2, 3, 4], 1]);
+      assert.deepEqual([await hits(here, 2), writes()], [[8, 9], 1]);
+    });
+
+    it('stops using reserved hits 1 % before their window ends', async () => {
+      const store = limiter(1000);
+      site.here.intercept = () => (site.now += 100);
+      await hits(store, 1);
+      site.now = WINDOW_MS * 0.99 - 1;
+      assert.deepEqual([await hits(store, 1), writes()], [[2], 1]);
+      site.now += 1;
+      assert.deepEqual([await hits(store, 1), writes()], [[20], 1]);
+    });
+
+    it('reserves hits for only one of the concurrent requests of a key', async () => {
+      const store = limiter(1000);
+      let proceed!: () => void;
+      site.here.intercept = () => new Promise<void>((resolve) => (proceed = resolve));
+      const first = store.increment('ann');
+      site.here.intercept = () => undefined;
+      assert.deepEqual([await hits(store, 2), await counted(store)], [[1, 2], 2]);
+      proceed();
+      await first;
+      assert.deepEqual([await hits(store, 1), await counted(store)], [[4], 21]);
+    });
+
+    it('reports a failed write, and reserves hits again afterwards', async () => {
+      const store = limiter(1000);
+      site.here.intercept = () => failure('COTERIE_E_CALL_TIMEOUT');
+      for (const call of [() => store.increment('ann'), () => store.resetKey('ann'), () => store.resetAll()])
+        await assert.rejects(call, /TIMEOUT/);
+      await store.decrement('ann');
+      site.here.intercept = () => undefined;
+      assert.deepEqual([await hits(store, 1), await counted(store)], [[1], 19]);
+    });
+
+    it('reserves nothing if exact is true or "true"', async () => {
+      const counts: unknown[] = [];
+      for (const exact of [true, 'true', 'false']) {
+        const store = limiter(1000, { exact, prefix: typeof exact + exact });
+        await hits(store, 1);
+        counts.push(await counted(store));
+      }
+      assert.deepEqual(counts, [1, 1, 19]);
+    });
+
+    it('admits requests if the limit is Infinity', async () => {
+      assert.deepEqual(await hits(limiter(Infinity), 3), [1, 2, 3]);
+    });
+
+    it('counts every hit in the cluster if the limit is a function, 0 or NaN', async () => {
+      for (const [at, limit] of [() => 1, 0, NaN].entries())
+        assert.deepEqual([await hits(limiter(limit), 3, `${at}`), writes()], [[1, 2, 3], 3]);
+    });
+  });
+
+  describe('at the limit', () => {
+    it('refuses without a write until the window ends', async () => {
+      const store = limiter(2);
+      assert.deepEqual(await hits(store, 4), [1, 2, 3, 4]);
+      assert.deepEqual(site.here.takeCalls(), ['reserveHits', 'reserveHits', 'counted', 'counted']);
+      await site.pass(WINDOW_MS);
+      assert.deepEqual([await hits(store, 3), writes()], [[1, 2, 3], 2]);
+    });
+
+    it('admits a request as soon as another replica has returned a hit or reset the key', async () => {
+      const [here, there] = [limiter(2), limiterOn(site.there, 2)];
+      await hits(here, 3);
+      await there.decrement('ann');
+      await site.pass(50);
+      assert.deepEqual([await hits(here, 2), await counted(here)], [[2, 4], 2]);
+      await there.resetKey('ann');
+      await site.pass(50);
+      assert.deepEqual(await hits(here, 1), [1]);
+    });
+
+    it('does not carry refused requests into a window that another replica has filled', async () => {
+      const [here, there] = [limiter(1), limiterOn(site.there, 1)];
+      await hits(here, 5);
+      await there.resetKey('ann');
+      await hits(there, 1);
+      await site.pass(50);
+      assert.deepEqual(await hits(here, 2), [2, 3]);
+    });
+
+    it('does not return a refused request to the cluster, which has not counted it', async () => {
+      const store = limiter(2);
+      await hits(store, 3);
+      await store.decrement('ann');
+      assert.equal(await counted(store), 2);
+      await store.decrement('ann');
+      assert.equal(await counted(store), 1);
+    });
+
+    it('returns an admitted request to the cluster although an earlier window had refusals', async () => {
+      const store = limiter(2);
+      await hits(store, 3);
+      await site.pass(WINDOW_MS);
+      await hits(store, 1);
+      await store.decrement('ann');
+      assert.equal(await counted(store), 0);
+    });
+
+    it('forgets a key 1 % after its window has ended, and looks for such keys once in a window', async () => {
+      const [early, late] = [limiter(1, { prefix: 'early' }), limiter(1, { prefix: 'late' })];
+      const remembers = async (store: RateLimitStore, at: number): Promise<boolean> => {
+        site.now = at;
+        await hits(store, 1, `other ${at}`);
+        site.here.takeCalls();
+        await hits(store, 1);
+        return writes() === 0;
+      };
+      for (const store of [early, late]) await hits(store, 1);
+      assert.equal(await remembers(late, WINDOW_MS * 1.01), false);
+      const sweep = WINDOW_MS * 1.01 - 1;
+      assert.equal(await remembers(early, sweep), true);
+      assert.equal(await remembers(early, sweep + WINDOW_MS - 1), true);
+      assert.equal(await remembers(early, sweep + WINDOW_MS), false);
+    });
+  });
+
+  it('reports the end of the window for reserved, counted and refused requests', async () => {
+    const [large, small] = [limiter(1000), limiter(1, { prefix: 'small' })];
+    for (const store of [large, large, small, small])
+      for (const info of [await store.increment('ann'), await store.get('ann')]) {
+        const early = START + WINDOW_MS - info!.resetTime!.getTime();
+        assert.ok(early >= 0 && early < 500, `${early} ms early`);
+      }
+  });
+
+  it('resets one key or all keys of exactly its prefix, including its reserved hits', async () => {
+    const [own, other] = [limiter(1000, { prefix: 'a' }), limiter(1000, { prefix: 'ab' })];
+    const next = async (): Promise<number[]> => [
+      ...(await hits(own, 1)),
+      ...(await hits(own, 1, 'anna')),
+      ...(await hits(other, 1)),
+    ];
+    await next();
+    await own.resetKey('ann');
+    assert.deepEqual(await next(), [1, 2, 2]);
+    await own.resetAll();
+    assert.deepEqual([await counted(own), await counted(other)], [undefined, 19]);
+    assert.deepEqual(await next(), [1, 1, 3]);
+  });
+
+  it('has an empty prefix by default, and counts a key that is not a string under its text', async () => {
+    const store = limiter(10);
+    for (const key of [7, '7', undefined]) await store.increment(key as never);
+    assert.deepEqual([store.prefix, await counted(store, '7'), await counted(store, '')], ['', 2, undefined]);
+  });
+
+  it('fails at the start and for each request if windowMs or limit is invalid', async () => {
+    const invalid = [
+      ...[-1, '1m', 2 ** 53, undefined].map((windowMs) => [{ windowMs, limit: 1 }, /windowMs is a/] as const),
+      ...['ten', {}].map((limit) => [{ windowMs: 1, limit }, /limit is a number or a function/] as const),
+    ];
+    for (const [options, message] of invalid) {
+      const store = new RateLimitStore(site.here.node);
+      assert.throws(() => store.init(options as never), message);
+      await assert.rejects(store.increment('ann'), message);
+    }
+    for (const windowMs of [0, '1000', Number.MAX_SAFE_INTEGER])
+      for (const limit of ['10', null, undefined, Promise.resolve(1)])
+        new RateLimitStore(site.here.node).init({ windowMs, limit } as never);
+    assert.throws(() => limiter(1, { windowMs: 1 }), /"windowMs" is not one of prefix, exact/);
+  });
+});
