@@ -150,6 +150,16 @@ describe('Discovery', () => {
       assert.deepEqual([opened!.id, host.sockets.size, host.sockets.has(sockets[0]!)], [1, 1, true]);
     });
 
+    it('does not take an address that only begins with its own as proof that it is listed', async () => {
+      Object.assign(host, { dns: [`${OWN}0`], route: OWN });
+      void open(3);
+      await host.pass(0);
+      const peer = (await new Peer(`${OWN}0`).greet()).run();
+      await host.pass(3200);
+      assert.deepEqual([(await peer.greet()).claims, opened], [[], undefined]);
+      assert.match(log.join(), /the name lacks this host's address/);
+    });
+
     it('moves to the address that the name lists, if it had expected another one', async () => {
       Object.assign(host, { addresses: [OWN, THIRD], dns: [SECOND], route: THIRD });
       void open(3);

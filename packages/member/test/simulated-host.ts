@@ -126,7 +126,8 @@ class SimulatedSocket extends EventEmitter {
     return this;
   }
 
-  connect(_port: number, address: string): void {
+  /** As in Node.js, the default is the loopback address. */
+  connect(_port: number, address = '127.0.0.1'): void {
     this.report(this.fits(address) && this.host.route !== undefined, 'connect');
   }
 
