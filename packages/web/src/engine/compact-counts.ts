@@ -8,7 +8,7 @@
  */
 import { createHash } from 'node:crypto';
 import { compactBudgetOf } from './budgets.js';
-import { put, remove } from './rows.js';
+import { saveBucket } from './rows.js';
 import { sharedPrefix } from './shared-counters.js';
 import { live, type Context, type Count, type Entry, type Layout, type Reading } from './tables.js';
 import { bytesOf } from './usage.js';
@@ -55,7 +55,7 @@ export function addCompactHit(context: Context, id: string, windowMs: number): v
   if (slot === undefined) entries.push([lane, fingerprint, 1, Math.ceil(now + windowMs)]);
   else slot[2]++;
   const kept = shrink(entries, Math.min(BUCKET_BYTES, budget / layout.buckets), row, now);
-  save(context, row, kept);
+  saveBucket(context, row, kept);
   // The margin saves a write of the layout for most hits.
   if (lastExpiry(kept) > layout.expires) layout.expires = lastExpiry(kept) + windowMs;
 }
@@ -66,7 +66,7 @@ export function returnCompactHits(context: Context, id: string, hits: number): b
   const place = layout && placeOf(context, layout, id);
   if (place?.slot === undefined) return false;
   place.slot[2] -= hits;
-  save(context, place.row, place.entries.filter(hasHits));
+  saveBucket(context, place.row, place.entries.filter(hasHits));
   return true;
 }
 
@@ -94,11 +94,6 @@ function shrink(entries: Entry[], maxBytes: number, row: string, now: number): E
     entries = entries.filter(hasHits);
   }
   return entries;
-}
-
-function save(context: Context, row: string, value: Entry[]): void {
-  if (value.length === 0) remove(context, 'hits', row);
-  else put(context, 'hits', row, { value, expires: lastExpiry(value) });
 }
 
 function assignLane({ lanes }: Layout, prefix: string): void {

@@ -27,10 +27,8 @@ export function evictIdleSessions(context: Context, id: string, target: number, 
     const unused = [...context.sessions.by('unusedSince').range(bounds)];
     const rows = unused.length > 0 ? unused : nextSample(context, usage, id.slice(0, id.indexOf(' ') + 1));
     const oldestFirst = rows.filter(([each]) => each !== id).sort(([, a], [, b]) => usedAt(a) - usedAt(b));
-    for (const [victim] of oldestFirst.slice(
-      0,
-      Math.min(MAX_EVICTED_OF_SAMPLE, Math.ceil(rows.length / 2)),
-    )) {
+    const count = Math.min(MAX_EVICTED_OF_SAMPLE, Math.ceil(rows.length / 2));
+    for (const [victim] of oldestFirst.slice(0, count)) {
       if (usage.bytes <= target) break;
       remove(context, 'sessions', victim);
       usage.evicted++;

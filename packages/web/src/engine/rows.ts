@@ -1,5 +1,5 @@
 /* All changes of the adapters' rows, which keep their timers and the usage up to date. */
-import { live, rowsOf, type Context, type Name, type Row } from './tables.js';
+import { live, rowsOf, type Context, type Entry, type Name, type Row, type Slot } from './tables.js';
 import { account, bytesOf, PAGE_BYTES, PAGE_ROWS } from './usage.js';
 
 /** A row keeps its timer when it is extended, which makes the write smaller. */
@@ -23,6 +23,12 @@ export function remove(context: Context, name: Name, id: string): boolean {
   context.cancel(row.timer);
   context[name].delete(id);
   return row.expires > context.now;
+}
+
+/** Stores a bucket of the limiter until its last count expires, or removes the bucket if it is empty. */
+export function saveBucket(context: Context, id: string, value: Entry[] | Slot[]): void {
+  if (value.length === 0) remove(context, 'hits', id);
+  else put(context, 'hits', id, { value, expires: Math.max(...value.map((count) => count.at(-1)!)) });
 }
 
 /** Removes some of the rows with a prefix. Returns the cursor for the next call, or null at the end. */

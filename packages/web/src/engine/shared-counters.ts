@@ -11,7 +11,7 @@
  */
 import { createHash } from 'node:crypto';
 import { budgetOf } from './budgets.js';
-import { put, remove } from './rows.js';
+import { put, saveBucket } from './rows.js';
 import { live, type Context, type Count, type Reading, type Slot } from './tables.js';
 
 const BUCKETS = 1024;
@@ -69,7 +69,7 @@ export function addSharedHit(context: Context, id: string, windowMs: number): vo
     slots.push([place.fingerprint, 1, now + windowMs]);
   }
   put(context, 'hits', rowOf(place, period), { value: counters, expires: (period + 2) * windowMs });
-  saveSlots(context, place, slots);
+  saveBucket(context, rowOf(place, 'slots'), slots);
 }
 
 /** Takes hits from a key's slot. The shared counters keep theirs, which may belong to another key. */
@@ -80,7 +80,7 @@ export function returnSharedHits(context: Context, id: string, hits: number): vo
   if (own === undefined) return;
   own[1] -= hits;
   if (own[1] <= 0) slots.splice(slots.indexOf(own), 1);
-  saveSlots(context, place!, slots);
+  saveBucket(context, rowOf(place!, 'slots'), slots);
 }
 
 function countersOf({ hits, now }: Reading, place: Place, period: number): readonly number[] {
@@ -91,12 +91,6 @@ function countersOf({ hits, now }: Reading, place: Place, period: number): reado
 function slotsOf({ hits, now }: Reading, place: Place): Slot[] {
   const slots = (hits.get(rowOf(place, 'slots'))?.value ?? []) as Slot[];
   return slots.filter(([, , expires]) => expires > now).map((slot) => [...slot]);
-}
-
-function saveSlots(context: Context, place: Place, value: Slot[]): void {
-  const id = rowOf(place, 'slots');
-  if (value.length === 0) remove(context, 'hits', id);
-  else put(context, 'hits', id, { value, expires: Math.max(...value.map(([, , expires]) => expires)) });
 }
 
 function rowOf({ prefix, bucket }: Place, part: number | 'slots'): string {
