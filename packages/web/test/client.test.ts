@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { Duplex } from 'node:stream';
 import { mock } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import { clientOf, idOf, idsOf, removeAll } from '../dist/client.js';
@@ -39,10 +40,7 @@ describe('The client of the stores', () => {
 
   it('makes the calls that waited for the promise of a member, in their order and with their options', async () => {
     const { node, engine } = site.here;
-    const call = (name: string, ...args: unknown[]) => (
-      site.here.intercept(name),
-      engine.call(name, ...args)
-    );
+    const { call } = engine;
     const withOptions = mock.fn((_options: object) => ({ call }));
     Object.assign(clientOf(node), { call, withOptions });
     const client = clientOf(Promise.resolve(node));
@@ -57,6 +55,27 @@ describe('The client of the stores', () => {
     const linearizable = client.withOptions({ linearizable: true });
     await turn();
     for (const each of [client, linearizable]) await assert.rejects(each.session(' a'), /UDP_PORT/);
+  });
+
+  it('fails a call after 5 s if the node does not answer', async () => {
+    const open = (): Duplex => new Duplex({ read: () => undefined, write: () => undefined });
+    const client = clientOf({ ...site.here.node, open } as never);
+    const outcomes: unknown[] = [];
+    let code: unknown;
+    mock.timers.enable({ apis: ['setTimeout'] });
+    try {
+      client.remove('hits', ' a').catch((error: { code: string }) => (code = error.code));
+      for (const ms of [0, 4999, 1]) {
+        site.now += ms;
+        mock.timers.tick(ms);
+        await turn();
+        outcomes.push(code);
+      }
+    } finally {
+      await client.close();
+      mock.timers.reset();
+    }
+    assert.deepEqual(outcomes, [undefined, undefined, 'COTERIE_E_CALL_TIMEOUT']);
   });
 
   it('lists and removes all pages of rows', async () => {

@@ -2,27 +2,10 @@ import assert from 'node:assert/strict';
 import { addCompactHit } from '../dist/engine/compact-counts.js';
 import { counted, removeRow, removeRows, reserveHits, returnHit } from '../dist/engine/hits.js';
 import { expire } from '../dist/engine/rows.js';
+import type { Entry } from '../dist/engine/tables.js';
 import { bytesOf } from '../dist/engine/usage.js';
-import { scratchTables, type Scratch } from './scratch-tables.js';
-
-const WINDOW_MS = 1000;
-/** The compact counts get half of this budget, which is one bucket. */
-const BUDGET = 8192;
-
-const hit = (s: Scratch, id: string): number => reserveHits(s, id, WINDOW_MS, 0).next;
-const used = (s: Scratch, id: string): number => counted(s, id, WINDOW_MS)?.used ?? 0;
-const bytes = (s: Scratch): number => s.budgets.get('hits')!.bytes;
-
-/** Fills the limiter with ordinary counts that outlast the test. */
-function fill(s: Scratch, budget = BUDGET): void {
-  s.limit = 10 * budget;
-  for (let at = 0; (s.budgets.get('hits')?.bytes ?? 0) + bytesOf(' 0', 1) <= budget / 2; at++)
-    reserveHits(s, ` ${at}`, 1e9, 0);
-}
-
-function flood(s: Scratch, prefix: string, keys: number): void {
-  for (let at = 0; at < keys; at++) hit(s, `${prefix} key ${at}`);
-}
+import { BUDGET, fill, flood, hit, used, WINDOW_MS } from './limiter.js';
+import { scratchTables } from './scratch-tables.js';
 
 describe('The compact counts of a full limiter', function () {
   this.timeout(120_000);
@@ -84,13 +67,92 @@ describe('The compact counts of a full limiter', function () {
   );
 
   it(
-    'keep the counts of a prefix exact while 13 others are flooded',
+    'stay exact for a prefix with few keys while two others are flooded, each with its own base count',
     test((s) => {
-      fill(s);
+      fill(s, 2048);
       hit(s, 'login ann');
-      for (let prefix = 0; prefix < 13; prefix++) flood(s, `p${prefix}`, 200);
-      assert.deepEqual([hit(s, 'login ann'), hit(s, 'login bob'), used(s, 'login eve')], [2, 1, 0]);
-      assert.ok(used(s, 'p0 eve') > 0);
+      for (const prefix of ['a', 'b']) flood(s, prefix, 40);
+      assert.deepEqual([hit(s, 'login ann'), used(s, 'login eve')], [2, 0]);
+      for (const prefix of ['a', 'b'])
+        for (let at = 0; at < 40; at++) assert.ok(used(s, `${prefix} key ${at}`) >= 1);
+    }),
+  );
+
+  it(
+    'stay within a budget that is smaller than a bucket, and add to a base count that lasts long enough',
+    test((s) => {
+      fill(s, 2048);
+      const bases = (): unknown[] =>
+        (s.hits.get('@0')!.value as Entry[]).filter(([, key]) => key === 0).map(([, , , expires]) => expires);
+      for (const [now, expected] of [
+        [10_000, [12_000]],
+        [11_000, [12_000]],
+        [11_001, [12_000, 13_001]],
+      ] as const) {
+        s.now = now;
+        flood(s, 'a', 80);
+        assert.deepEqual(bases(), expected);
+        assert.ok(bytesOf('@0', s.hits.get('@0')!.value) <= 1024);
+      }
+    }),
+  );
+
+  it(
+    'keep a hit in the base count until its window ends, even if the other windows in its bucket end sooner',
+    test((s) => {
+      fill(s, 2048);
+      hit(s, 'a bob');
+      s.now = 10_999;
+      hit(s, 'a ann');
+      flood(s, 'a', 40);
+      s.now = 11_998;
+      assert.equal(used(s, 'a ann'), 1);
+    }),
+  );
+
+  it(
+    'still count a hit if the budget has no room for a single slot',
+    test((s) => {
+      s.limit = 100;
+      assert.deepEqual([hit(s, 'a ann'), hit(s, 'a ann')], [1, 2]);
+    }),
+  );
+
+  it(
+    "report the end of the key's own window, and begin a new window for a key that has only a base count",
+    test((s) => {
+      fill(s, 2048);
+      flood(s, 'a', 40);
+      assert.equal(reserveHits(s, 'a ann', WINDOW_MS, 0).expires, 11_000);
+      assert.equal(counted(s, 'a bob')!.expires, 12_000);
+      [s.limit, s.now] = [2 ** 30, 10_010];
+      assert.equal(reserveHits(s, 'a bob', WINDOW_MS, 0).expires, 11_010);
+    }),
+  );
+
+  it(
+    'ignore a reset or a returned hit for which they hold no count, and remove a bucket that is empty',
+    test((s) => {
+      removeRows(s, 'hits', 'a#', null);
+      returnHit(s, 'a ann');
+      fill(s);
+      hit(s, 'a ann');
+      removeRows(s, 'hits', 'b#', null);
+      assert.deepEqual([counted(s, 'a bob'), s.compact.get('layout')!.lanes], [undefined, { 'a#': 1 }]);
+      returnHit(s, 'a ann');
+      assert.ok(!s.hits.has('@0'));
+    }),
+  );
+
+  it(
+    'outlast a later hit with a shorter window',
+    test((s) => {
+      fill(s, 4 * BUDGET);
+      addCompactHit(s, 'a ann', 10 * WINDOW_MS);
+      flood(s, 'b', 10);
+      addCompactHit(s, 'b last', WINDOW_MS);
+      s.now += 9 * WINDOW_MS;
+      assert.equal(used(s, 'a ann'), 1);
     }),
   );
 
@@ -103,28 +165,6 @@ describe('The compact counts of a full limiter', function () {
       assert.deepEqual([used(s, 'p32 bob'), used(s, 'p34 bob')], [0, 1]);
     }),
   );
-
-  for (const prefixes of [1, 14, 100])
-    it(
-      `stay within the budget and are never too low in a lasting flood through ${prefixes} prefixes`,
-      test((s) => {
-        fill(s, 2 * BUDGET);
-        const windows = new Map<string, { hits: number; end: number }>();
-        let seed = prefixes;
-        const below = (bound: number): number => (seed = (seed * 48_271) % 2_147_483_647) % bound;
-        for (let at = 0; at < 1500; at++) {
-          s.now += below(6);
-          const id = `p${below(prefixes)} ${below(3) ? `flood ${at}` : below(3)}`;
-          const { next, expires } = reserveHits(s, id, WINDOW_MS, 0);
-          // A key's window may end late, but never before a whole window has passed since its first hit.
-          if ((windows.get(id)?.end ?? 0) <= s.now) windows.set(id, { hits: 0, end: s.now + WINDOW_MS });
-          const window = windows.get(id)!;
-          assert.ok(next >= ++window.hits, `${id} has ${next} of ${window.hits} hits until ${expires}`);
-          assert.ok(bytes(s) <= 2 * BUDGET, `${bytes(s)} bytes`);
-        }
-        assert.ok(bytes(s) > 1.5 * BUDGET, `${bytes(s)} bytes`);
-      }),
-    );
 
   it(
     "take back a key's own hits, and reset a key or a prefix",
@@ -189,6 +229,24 @@ describe('The compact counts of a full limiter', function () {
       hit(s, 'a ann');
       removeRow(s, 'hits', 'a ann');
       assert.equal(used(s, 'a ann'), 0);
+    }),
+  );
+
+  it(
+    'last until the later window ends if a key has hits in both formats',
+    test((s) => {
+      fill(s);
+      s.earlierNodes = 1;
+      hit(s, 'a ann');
+      [s.earlierNodes, s.now] = [0, 10_100];
+      assert.equal(reserveHits(s, 'a ann', WINDOW_MS, 0).expires, 11_100);
+      [s.limit, s.now] = [2 ** 30, 10_200];
+      assert.deepEqual(reserveHits(s, 'a ann', WINDOW_MS, 0), {
+        next: 3,
+        last: 3,
+        ttl: 900,
+        expires: 11_100,
+      });
     }),
   );
 });

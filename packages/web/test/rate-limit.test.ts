@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { clientOf } from '../dist/client.js';
 import { RateLimitStore } from '../dist/rate-limit.js';
 import { failure, START, twoReplicas, type Replica } from './replicas.js';
 
@@ -130,6 +131,18 @@ describe('RateLimitStore', () => {
       assert.equal(await counted(store), 0);
     });
 
+    it('remembers at most 20,000 keys, and writes for the requests of further ones', async () => {
+      // A simulated node would take seconds for so many writes.
+      const reserveHits = () => Promise.resolve({ next: 1, last: 1, ttl: WINDOW_MS, expires: 1 });
+      Object.assign(clientOf(site.here.node), { reserveHits });
+      const store = limiter(1);
+      for (let key = 1; key <= 20_001; key++) await store.increment(`${key}`);
+      await store.increment('20001');
+      assert.deepEqual(site.here.takeCalls(), []);
+      await store.increment('20000');
+      assert.deepEqual(site.here.takeCalls(), ['counted']);
+    });
+
     it('forgets a key 1 % after its window has ended, and looks for such keys once in a window', async () => {
       const [early, late] = [limiter(1, { prefix: 'early' }), limiter(1, { prefix: 'late' })];
       const remembers = async (store: RateLimitStore, at: number): Promise<boolean> => {
@@ -170,6 +183,13 @@ describe('RateLimitStore', () => {
     await own.resetAll();
     assert.deepEqual([await counted(own), await counted(other)], [undefined, 19]);
     assert.deepEqual(await next(), [1, 1, 3]);
+  });
+
+  it('also resets the counts that a full limiter keeps for its prefix', async () => {
+    const prefixes: unknown[] = [];
+    site.here.intercept = (_, [, prefix]) => prefixes.push(prefix);
+    await limiter(10, { prefix: 'a' }).resetAll();
+    assert.deepEqual(prefixes, ['a ', 'a#']);
   });
 
   it('has an empty prefix by default, and counts a key that is not a string under its text', async () => {

@@ -1,6 +1,7 @@
+import type { DaemonOptions } from '@coterie/sdk/client';
 import type { CallOptions } from '@coterie/sdk/define';
 import type { SimulatedCluster } from '@coterie/testkit';
-import { clientOf, type Node } from '../dist/client.js';
+import { clientOf } from '../dist/client.js';
 import { running, web, type Client } from './running.js';
 
 /** The time of day when a test begins. */
@@ -8,9 +9,9 @@ export const START = Date.UTC(2030, 0, 1);
 
 /** A replica of an application. Stores that are created for its `node` call the engine of a simulated node. */
 export class Replica {
-  readonly node: Node;
+  readonly node: DaemonOptions;
   /** Runs before each call, and can delay the call or make it fail. */
-  intercept: (name: string) => unknown = () => undefined;
+  intercept: (name: string, args: unknown[]) => unknown = () => undefined;
   private readonly calls: string[] = [];
 
   /** @param engine a client for the test itself, whose calls are not recorded */
@@ -35,7 +36,7 @@ export class Replica {
       name,
       async (...args: unknown[]) => {
         this.calls.push(label + name);
-        await this.intercept(name);
+        await this.intercept(name, args);
         return client.call(name, ...args);
       },
     ]);
