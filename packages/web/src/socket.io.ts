@@ -56,13 +56,15 @@ export function createAdapter(
   { group = 'socket.io' }: AdapterOptions = {},
 ): typeof Adapter | Promise<typeof Adapter> {
   if (!('then' in Object(cpg))) return joinedAdapter(cpg as Groups, group);
-  const [adapter, link] = adapterOf(Promise.resolve(cpg).then(checked), group);
+  const [adapter, link] = adapterOf(Promise.resolve(cpg).then(checked), group, {
+    retriesFirstJoin: true,
+  });
   link.starting!.catch((error: unknown) => warn('broadcasts stay on this replica', error));
   return adapter;
 }
 
 async function joinedAdapter(cpg: Groups, group: string): Promise<typeof Adapter> {
-  const [adapter, link] = adapterOf(checked(cpg), group);
+  const [adapter, link] = adapterOf(checked(cpg), group, { retriesFirstJoin: false });
   await link.starting;
   return adapter;
 }
@@ -74,15 +76,18 @@ function checked(cpg: Groups): Groups {
   );
 }
 
-function adapterOf(cpg: Groups | Promise<Groups>, group: string): [typeof Adapter, GroupLink] {
+function adapterOf(
+  cpg: Groups | Promise<Groups>,
+  group: string,
+  { retriesFirstJoin }: { retriesFirstJoin: boolean },
+): [typeof Adapter, GroupLink] {
   const namespaces = new Map<string, GroupAdapter>();
   const nameOf = ({ nodeId, pid }: Process): string => `${nodeId} ${pid}`;
   const isOperation = ({ type }: ClusterMessage): boolean => OPERATIONS.includes(type);
   const link: GroupLink = new GroupLink(
     cpg,
     group,
-    // A program that passes a promise does not wait for the first join, so it could not handle a failure.
-    { retriesFirstJoin: cpg instanceof Promise, isOperation },
+    { retriesFirstJoin, isOperation },
     {
       message(message: ClusterMessage, from) {
         const { nsp, type } = message;
