@@ -13,34 +13,25 @@ export interface CodeVersion {
   readonly hash: string;
 }
 
+type PackageJson = { name: string; version: string; dependencies?: Record<string, string> };
+
 /** The version of what would run now. @throws Error if a package is not there */
 export function codeVersion(): CodeVersion {
+  const own = JSON.parse(readFileSync(new URL('../../package.json', import.meta.url), 'utf8')) as PackageJson;
+  const scope = `${own.name.split('/')[0]}/`;
+  // The outcome of a schedule depends on this package, and on those of ours that it depends on.
+  const dependencies = Object.keys(own.dependencies ?? {}).filter((name) => name.startsWith(scope));
   const hash = createHash('sha256');
-  for (const name of packages()) {
-    const folder = packageFolder(name);
+  for (const name of [own.name, ...dependencies]) {
+    const folder = fileURLToPath(new URL('.', import.meta.resolve(`${name}/package.json`)));
     for (const file of builtFiles(folder)) {
       hash.update(`${name}/${relative(folder, file)}\n`);
       hash.update(readFileSync(file));
     }
   }
-  return { version: version(), hash: hash.digest('hex').slice(0, 16) };
-}
-
-/** What the outcome of a schedule depends on: this package, and those of ours that it depends on. */
-function packages(): string[] {
-  const { name, dependencies = {} } = packageJson();
-  const scope = `${name.split('/')[0]}/`;
-  return [name, ...Object.keys(dependencies).filter((each) => each.startsWith(scope))];
-}
-
-function packageJson(): { name: string; version: string; dependencies?: Record<string, string> } {
-  return JSON.parse(readFileSync(new URL('../../package.json', import.meta.url), 'utf8')) as ReturnType<
-    typeof packageJson
-  >;
-}
-
-function packageFolder(name: string): string {
-  return fileURLToPath(new URL('.', import.meta.resolve(`${name}/package.json`)));
+  const options = { cwd: import.meta.dirname, encoding: 'utf8', stdio: 'pipe' } as const;
+  const described = attempt(() => execFileSync('git', ['describe', '--always', '--dirty'], options));
+  return { version: described?.trim() ?? own.version, hash: hash.digest('hex').slice(0, 16) };
 }
 
 function builtFiles(folder: string): string[] {
@@ -48,10 +39,4 @@ function builtFiles(folder: string): string[] {
     .filter((entry) => entry.isFile() && entry.name.endsWith('.js'))
     .map(({ parentPath, name }) => join(parentPath, name))
     .sort();
-}
-
-function version(): string {
-  const options = { cwd: import.meta.dirname, encoding: 'utf8', stdio: 'pipe' } as const;
-  const described = attempt(() => execFileSync('git', ['describe', '--always', '--dirty'], options));
-  return described?.trim() ?? packageJson().version;
 }
