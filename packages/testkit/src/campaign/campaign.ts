@@ -53,39 +53,35 @@ export async function allExhaustive(transport?: SocketTransportName): Promise<re
  * when the campaign is resumed.
  */
 export async function runCampaign(options: CampaignOptions): Promise<Results> {
-  const campaign = new Campaign(options);
-  await campaign.run();
-  return campaign.results;
+  const { workers = availableParallelism(), signal = new AbortController().signal } = options;
+  const results = options.results ?? new Results();
+  const campaign = new Campaign(options, results);
+  const before = results.figures.seconds;
+  const began = performance.now();
+  const elapsed = () => (results.figures.seconds = before + (performance.now() - began) / 1000);
+  const pool = new Pool<Job, JobReport | undefined>({
+    program: new URL('worker.js', import.meta.url),
+    size: workers,
+    patience: TIMEOUT_MS,
+    onAnswer: (job, answer) => {
+      elapsed();
+      return campaign.answered(job, answer);
+    },
+  });
+  results.ranOn(workers);
+  await pool.run(campaign.jobs(), signal);
+  elapsed();
+  return results;
 }
 
+/** Selects the jobs of a campaign, and records their results. */
 class Campaign {
-  readonly results: Results;
+  constructor(
+    private readonly options: CampaignOptions,
+    private readonly results: Results,
+  ) {}
 
-  constructor(private readonly options: CampaignOptions) {
-    this.results = options.results ?? new Results();
-  }
-
-  async run(): Promise<void> {
-    const { workers = availableParallelism(), signal = new AbortController().signal } = this.options;
-    const { results } = this;
-    const before = results.figures.seconds;
-    const began = performance.now();
-    const elapsed = () => (results.figures.seconds = before + (performance.now() - began) / 1000);
-    const pool = new Pool<Job, JobReport | undefined>({
-      program: new URL('worker.js', import.meta.url),
-      size: workers,
-      patience: TIMEOUT_MS,
-      onAnswer: (job, answer) => {
-        elapsed();
-        return this.answered(job, answer);
-      },
-    });
-    results.ranOn(workers);
-    await pool.run(this.jobs(), signal);
-    elapsed();
-  }
-
-  private *jobs(): Generator<Job> {
+  *jobs(): Generator<Job> {
     const { exhaustive = [], seeds, transport } = this.options;
     for (const [index, name] of exhaustive.entries()) {
       if (!this.results.exhaustive.has(index)) yield { kind: 'named', name, index };
@@ -97,7 +93,7 @@ class Campaign {
   }
 
   /** Counts the result of a job; returns the next job for the same process. */
-  private answered(job: Job, answer: Answer<JobReport | undefined>): Job | undefined {
+  answered(job: Job, answer: Answer<JobReport | undefined>): Job | undefined {
     const report = answer.kind === 'report' ? answer.report : undefined;
     if (job.kind === 'shrink') {
       this.shrunk(job, report);

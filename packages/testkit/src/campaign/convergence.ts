@@ -6,7 +6,6 @@ import type { PromptnessCheck } from './promptness-check.js';
 import { checkFailover } from './failover-check.js';
 import { checkSeparation } from './separation-check.js';
 import { awaitStops, endQuarantine } from './sick-node.js';
-import type { Workload } from './workload.js';
 
 /** Virtual milliseconds between two evaluations of an expensive condition. */
 const POLL_INTERVAL_MS = 5;
@@ -34,14 +33,12 @@ export class Convergence {
   /** Milliseconds until a transport uses all its links again. */
   private readonly linksUp: number;
   private readonly world: SimulatedCluster;
-  private readonly workload: Workload;
 
   constructor(
     private readonly target: FaultTarget,
     private readonly promptness?: PromptnessCheck,
   ) {
     this.world = target.world;
-    this.workload = target.workload;
     this.longest = MAX_RELOAD_FACTOR * target.token;
     const { network, ids } = this.world;
     const rotation = ids.length * (network.latency + network.jitter);
@@ -51,7 +48,7 @@ export class Convergence {
   }
 
   async run(): Promise<void> {
-    const { world, workload } = this;
+    const { world, workload } = this.target;
     world.note('calm');
     world.network.calm();
     this.target.keys?.settle();
@@ -91,8 +88,8 @@ export class Convergence {
   private async lastMessages(): Promise<void> {
     const { network, ids } = this.world;
     if (ids.length > 2) network.losses.push({ rate: 1, kinds: ['message'], from: ids[0]!, to: ids[1]! });
-    for (const program of this.workload.members) program.say(100);
-    await this.unlessStuck(() => this.workload.heardAll);
+    for (const program of this.target.workload.members) program.say(100);
+    await this.unlessStuck(() => this.target.workload.heardAll);
     network.losses.length = 0;
   }
 
@@ -101,7 +98,7 @@ export class Convergence {
     const { trace, network } = this.world;
     if (network.longest > this.world.netmtu)
       trace.violate('F2', `a message was sent in a packet of ${network.longest} bytes`);
-    for (const [node, { repeated }] of this.workload.watchers) {
+    for (const [node, { repeated }] of this.target.workload.watchers) {
       if (repeated > 0) trace.violate('Q6', `a program of node ${node} heard ${repeated} verdicts again`);
     }
   }

@@ -105,7 +105,7 @@ export class SimulatedCluster {
   private readonly transport: SocketTransport | undefined;
   /** The number of links that each node has. */
   readonly links: number;
-  private readonly plugins: (node: NodeId) => readonly SimulatedPlugin[];
+  private readonly pluginsOf: (node: NodeId) => readonly SimulatedPlugin[];
   private readonly settings = new Map<NodeId, SectionSettings>();
   /** The nodelists of the nodes that do not list all. */
   private readonly nodelists = new Map<NodeId, readonly NodeId[]>();
@@ -123,7 +123,7 @@ export class SimulatedCluster {
     this.transport = typeof transport === 'string' ? socketTransports[transport] : transport;
     this.links = links;
     this.ids = typeof nodes === 'number' ? Array.from({ length: nodes }, (_, i) => i + 1) : nodes;
-    this.plugins = typeof plugins === 'function' ? plugins : () => plugins;
+    this.pluginsOf = (id) => withClassicPlugins(typeof plugins === 'function' ? plugins(id) : plugins);
     for (const id of this.ids) this.settings.set(id, config);
     this.random = new Prng(seed);
     this.trace = new Trace(() => this.schedule.now);
@@ -435,10 +435,6 @@ export class SimulatedCluster {
     if (transport === undefined) return {};
     const machine = new SimulatedMachine(id, process, network, bound, socket.companions);
     return { [transport.name]: injectable(transport, { machine, socket, network, frames }) };
-  }
-
-  private pluginsOf(id: NodeId): readonly SimulatedPlugin[] {
-    return withClassicPlugins(this.plugins(id));
   }
 
   private configuration(id: NodeId): Configuration {

@@ -128,8 +128,6 @@ class SimulatedTimer implements Timer {
   private deadline = 0;
   /** Time of this timer's event in the queue; Infinity if there is none. */
   private wake = Infinity;
-  private readonly fire = () => this.fired();
-  private readonly due = () => this.expireIfDue();
 
   constructor(
     private readonly process: SimulatedProcess,
@@ -152,19 +150,19 @@ class SimulatedTimer implements Timer {
     this.process.schedule.at(this.deadline, this.fire);
   }
 
-  private fired(): void {
+  private readonly fire = (): void => {
     const { now } = this.process.schedule;
     // An event for an earlier deadline has replaced this one.
     if (now < this.wake) return;
     this.wake = Infinity;
     if (!this.running || !this.process.alive) return;
     if (now < this.deadline) this.arm();
-    else this.process.expired(this.due);
-  }
+    else this.process.expired(this.expireIfDue);
+  };
 
-  private expireIfDue(): void {
+  private readonly expireIfDue = (): void => {
     if (!this.running || this.process.schedule.now < this.deadline) return;
     this.running = false;
     this.expire();
-  }
+  };
 }

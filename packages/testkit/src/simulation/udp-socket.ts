@@ -115,10 +115,6 @@ export class SimulatedUdpSocket implements UdpSocket {
     }
   }
 
-  drain(): void {
-    this.read();
-  }
-
   stranger(): string | undefined {
     return this.admission.stranger;
   }
@@ -143,7 +139,7 @@ export class SimulatedUdpSocket implements UdpSocket {
     process.schedule.after(0, () =>
       process.input(() => {
         this.woken = false;
-        this.read();
+        this.drain();
       }),
     );
   }
@@ -165,7 +161,7 @@ export class SimulatedUdpSocket implements UdpSocket {
   }
 
   /** Delivers all waiting datagrams, in as few batches as the memory allows. */
-  private read(): void {
+  drain(): void {
     const { inbox } = this.options;
     const datagrams = this.waiting;
     this.waiting = [];
