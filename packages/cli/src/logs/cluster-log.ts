@@ -65,9 +65,8 @@ export class ClusterLog {
         }
       });
     const entries = this.held.sort(byTime);
-    const ready = entries.findIndex(({ at }) => at > began);
-    this.held = ready < 0 ? [] : entries.slice(ready);
-    return ready < 0 ? entries : entries.slice(0, ready);
+    this.held = entries.filter(({ at }) => at > began);
+    return entries.filter(({ at }) => at <= began);
   }
 
   /** @param asked when this command has asked for the page, which may have taken long */

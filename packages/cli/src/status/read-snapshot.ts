@@ -79,24 +79,23 @@ export function nodes(
   members: readonly number[],
   nonVoters: readonly number[] = [],
 ): NodeStatus[] {
-  const listed: NodeStatus[] = [];
   const last = changes(keys);
   const since = (nodeId: number) =>
     members.includes(nodeId)
       ? time(keys, `runtime.ring.members.${nodeId}`)
       : last.find(({ left }) => left.includes(nodeId))?.at;
-  for (const position of positions(keys, 'nodelist.node.')) {
+  const listed = positions(keys, 'nodelist.node.').map((position): NodeStatus => {
     const prefix = `nodelist.node.${position}`;
     const nodeId = number(keys.get(`${prefix}.nodeid`)) ?? 0;
-    listed.push({
+    return {
       nodeId,
       name: text(keys, `${prefix}.name`),
       address: text(keys, `${prefix}.ring0_addr`) ?? '',
       member: members.includes(nodeId),
       votes: number(keys.get(`${prefix}.quorum_votes`)) ?? 1,
       since: since(nodeId),
-    });
-  }
+    };
+  });
   const unlisted = members.filter((id) => listed.every(({ nodeId }) => nodeId !== id));
   for (const nodeId of unlisted) {
     const address = /ip\(([^)]*)\)/.exec(text(keys, `runtime.members.${nodeId}.ip`) ?? '')?.[1] ?? '';
@@ -137,7 +136,9 @@ function changes(keys: Keys): RingChange[] {
 
 /** The plugins in the order in which they start. */
 export function plugins(keys: Keys): PluginStatus[] {
-  const found = positions(keys, 'runtime.plugins.').map((name): PluginStatus & { order: number } => {
+  const order = (name: string): number => number(keys.get(`runtime.plugins.${name}.order`)) ?? Infinity;
+  const names = positions(keys, 'runtime.plugins.').sort((a, b) => order(a) - order(b));
+  return names.map((name): PluginStatus => {
     const prefix = `runtime.plugins.${name}`;
     return {
       name,
@@ -153,10 +154,8 @@ export function plugins(keys: Keys): PluginStatus[] {
       directory: text(keys, `${prefix}.directory`) ?? '',
       importTime: number(keys.get(`${prefix}.import_time_ms`)),
       problems: words(text(keys, `${prefix}.problems`)),
-      order: number(keys.get(`${prefix}.order`)) ?? Infinity,
     };
   });
-  return found.sort((a, b) => a.order - b.order).map(({ order: _, ...plugin }) => plugin);
 }
 
 /** Unless the transport has a cipher of its own, this reads the settings as totem_get_crypto of corosync does. */
@@ -304,15 +303,13 @@ function failingPrograms(keys: Keys): FailingProgram[] {
     // libsam does not name itself, and its ids are process ids too.
     const own =
       (text(keys, `${prefix}.supervisor`) ?? (/^\d+$/.test(id) ? 'libsam' : 'coteried')) === 'coteried';
-    return [
-      {
-        name: text(keys, `${prefix}.name`) ?? id,
-        reason,
-        pause,
-        failures,
-        supervisor: own ? undefined : id,
-        ...(output && { output }),
-      },
-    ];
+    return {
+      name: text(keys, `${prefix}.name`) ?? id,
+      reason,
+      pause,
+      failures,
+      supervisor: own ? undefined : id,
+      ...(output && { output }),
+    };
   });
 }

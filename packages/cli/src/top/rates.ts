@@ -80,7 +80,7 @@ export function ratesBetween(before: Sample, after: Sample): Rates {
 }
 
 function engines({ counters, programs }: Sample, rate: (key: string) => number): EngineRates[] {
-  return [...counters].flatMap(([key, service]): EngineRates[] => {
+  return [...counters].flatMap(([key, service]) => {
     const name = /^runtime\.services\.([^.]+)\.service_id$/.exec(key)?.[1];
     if (name === undefined) return [];
     const traffic = (direction: string) =>
@@ -89,16 +89,14 @@ function engines({ counters, programs }: Sample, rate: (key: string) => number):
           .filter((each) => each.startsWith(`runtime.services.${name}.`) && each.endsWith(`.${direction}`))
           .map(rate),
       );
-    return [
-      {
-        name,
-        service,
-        sent: traffic('tx'),
-        received: traffic('rx'),
-        slow: rate(`stats.${name}.slow_handlers`),
-        programs: programs.get(service) ?? 0,
-      },
-    ];
+    return {
+      name,
+      service,
+      sent: traffic('tx'),
+      received: traffic('rx'),
+      slow: rate(`stats.${name}.slow_handlers`),
+      programs: programs.get(service) ?? 0,
+    };
   });
 }
 

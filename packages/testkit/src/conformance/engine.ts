@@ -60,11 +60,7 @@ export function engineConformance(
     title,
     run: async () => {
       errors.length = 0;
-      try {
-        await run();
-      } catch (error) {
-        errors.push(error);
-      }
+      await run().catch((error: unknown) => errors.push(error));
       // A call that has failed explains best why a demand was not met.
       if (errors.length > 0) throw errors[0];
     },

@@ -64,9 +64,7 @@ export class SimulatedTimeLimit implements TimeLimit {
   }
 
   private get overrunCount(): number {
-    let sum = 0;
-    for (const count of this.overruns.values()) sum += count;
-    return sum;
+    return [...this.overruns.values()].reduce((sum, count) => sum + count, 0);
   }
 
   private isConvicted(job: string): boolean {
