@@ -63,8 +63,10 @@ export default class Report extends DaemonCommand {
     const name = flags.config === undefined && found.node !== undefined ? ['--name', found.node] : [];
     const { text, secrets } = await this.configuration(config);
     const where = ['--run-dir', runDir];
+    const { platform, arch, version } = process;
+    const versions = { coterie: this.config.version, node: version, platform, arch, kernel: release() };
     const parts: Record<string, string> = {
-      'versions.json': this.versions(),
+      'versions.json': `${JSON.stringify(versions)}\n`,
       'corosync.conf': text,
       'status.json': await said('status', '--json', ...where),
       'histories.json': await said('history', '--all', '--json', '--since', RECENT, ...where),
@@ -91,11 +93,6 @@ export default class Report extends DaemonCommand {
       return { text: `cannot be read: ${(error as Error).message}\n`, secrets: [] };
     }
     return withoutSecrets(text, parseCorosyncConf({ file, text }).root);
-  }
-
-  private versions(): string {
-    const { platform, arch, version } = process;
-    return `${JSON.stringify({ coterie: this.config.version, node: version, platform, arch, kernel: release() })}\n`;
   }
 }
 

@@ -1,6 +1,5 @@
 import { duration } from '../live/duration.js';
 import { findings } from '../status/findings.js';
-import type { Snapshot } from '../status/snapshot.js';
 import { ratesBetween, type EngineRates, type Sample } from '../top/rates.js';
 import type { Changes, Group, Part, Point, Program, RingNode, State } from '../../page/update.js';
 import { changeText } from './changes.js';
@@ -37,8 +36,11 @@ export function stateOf({ at, before, after, programs, groups, changes }: Seen):
     findings: findings(now),
     nodes: now.nodes.map(({ nodeId, name, address, member, votes: own, since }, i): RingNode => {
       const { messages, bytes } = rates.nodes[i]!;
+      const links = now.links
+        .filter(({ peer }) => peer === nodeId)
+        .map(({ link, up, reason, latency }) => ({ link, up, reason, latency }));
       return {
-        ...{ nodeId, name, address, member, votes: own, time: age(since), links: linksTo(now, nodeId) },
+        ...{ nodeId, name, address, member, votes: own, time: age(since), links },
         ...(measured ? { messages, bytes } : {}),
       };
     }),
@@ -66,12 +68,6 @@ export function stateOf({ at, before, after, programs, groups, changes }: Seen):
 export function pointOf(at: number, before: Sample, after: Sample): Point {
   const { token, messages, bytes, resent, queue } = ratesBetween(before, after);
   return { at, token, messages, bytes, resent, queue };
-}
-
-function linksTo({ links }: Snapshot, node: number): RingNode['links'] {
-  return links
-    .filter(({ peer }) => peer === node)
-    .map(({ link, up, reason, latency }) => ({ link, up, reason, latency }));
 }
 
 function partOf<T>(all: readonly T[]): Part<T> {

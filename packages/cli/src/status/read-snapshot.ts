@@ -23,6 +23,7 @@ const MEMBER_SERVICE = 85;
 
 export function snapshot(keys: Keys, ring: RingStatus): Snapshot {
   const all = nodes(keys, ring.members, ring.votes?.nonVoters);
+  const hungDisks = words(text(keys, 'runtime.ring.hung_disks')).map(Number);
   return {
     node: number(keys.get(`nodelist.node.${number(keys.get('nodelist.local_node_pos'))}.nodeid`)),
     cluster: text(keys, 'totem.cluster_name') ?? '',
@@ -45,7 +46,7 @@ export function snapshot(keys: Keys, ring: RingStatus): Snapshot {
     slow: slow(keys),
     ...starvation(keys),
     stall: stall(keys),
-    ...hungDisks(keys),
+    ...(hungDisks.length > 0 && { hungDisks }),
     ...sickNodes(keys),
     withdrawn: text(keys, 'runtime.ring.withdrawn'),
     ready: keys.has('runtime.state.ready') ? number(keys.get('runtime.state.ready')) === 1 : undefined,
@@ -204,11 +205,6 @@ function broken(keys: Keys): BrokenConnection[] {
   return positions(keys, 'runtime.ring.unheard.').flatMap((to) =>
     words(text(keys, `runtime.ring.unheard.${to}`)).map((from) => ({ from: Number(from), to: Number(to) })),
   );
-}
-
-function hungDisks(keys: Keys): Pick<Snapshot, 'hungDisks'> {
-  const nodes = words(text(keys, 'runtime.ring.hung_disks')).map(Number);
-  return nodes.length === 0 ? {} : { hungDisks: nodes };
 }
 
 function sickNodes(keys: Keys): Pick<Snapshot, 'sick' | 'quarantine' | 'lossy' | 'slowPercent'> {
