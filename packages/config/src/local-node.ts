@@ -48,11 +48,6 @@ export function findLocalNode(
   return refuse(`no node of the nodelist has the name ${shown(host.hostname)} or an address of this host.`);
 }
 
-/** Whether {@link findLocalNode} would find a node. */
-export function isListed(nodes: readonly Entry[], host: Host): boolean {
-  return [...localRules(host)].some((matches) => nodes.some(matches));
-}
-
 /** Returns the entry that {@link findLocalNode} would choose. */
 export function localEntry<T extends Entry>(nodes: readonly T[], host: Host): T | undefined {
   return [...localRules(host)].flatMap((matches) => nodes.filter(matches))[0];

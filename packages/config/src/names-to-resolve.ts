@@ -5,7 +5,7 @@ import { parseCorosyncConf, sectionsOf, valueOf, type Section } from './corosync
 import { accountNumber } from './database-keys.js';
 import { ipVersionOf } from './host-names.js';
 import { interpret } from './interpret.js';
-import { isListed } from './local-node.js';
+import { localEntry } from './local-node.js';
 import { Problems } from './problems.js';
 
 const ADDRESSES = Array.from({ length: 8 }, (_, link) => `ring${link}_addr`);
@@ -44,7 +44,8 @@ export function namesToResolve({
       : valuesOf(nodes, 'name').filter((name) => isHostName(name) && !hosts.includes(name)),
     ipVersion: ipVersionOf(valueOf(totem, 'ip_version'), transport),
     suffices: (host: Host) =>
-      (isKnown || isListed(entries, host)) && sourcesOfIds.every((name) => host.resolved?.has(name)),
+      (isKnown || localEntry(entries, host) !== undefined) &&
+      sourcesOfIds.every((name) => host.resolved?.has(name)),
     users: [...new Set([...accounts('uid'), ...usersOf(own, pluginSchemas)])],
     groups: accounts('gid'),
   };
