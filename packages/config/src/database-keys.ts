@@ -152,17 +152,13 @@ function typedValue(name: keyof typeof ValueType, text: string): DatabaseValue |
   const type = ValueType[name];
   const range = integerRange(type);
   if (range === undefined) return value.string(text);
-  if (!/^[+-]?[0-9]{1,20}$/.test(text)) return booleanValue(type, text);
+  const wide = type === ValueType.int64 || type === ValueType.uint64;
+  if (!/^[+-]?[0-9]{1,20}$/.test(text)) {
+    // The database stores a yes/no setting of a plugin's schema as a number.
+    const bit = booleanFromText(text);
+    return bit === undefined || wide ? undefined : ({ type, value: Number(bit) } as DatabaseValue);
+  }
   const integer = BigInt(text.replace(/^\+/, ''));
   if (integer < range.min || integer > range.max) return undefined;
-  const wide = type === ValueType.int64 || type === ValueType.uint64;
   return { type, value: wide ? integer : Number(integer) } as DatabaseValue;
-}
-
-/** A yes/no setting of a plugin's schema that the database stores as a number. */
-function booleanValue(type: ValueType, text: string): DatabaseValue | undefined {
-  const bit = booleanFromText(text);
-  return bit === undefined || type === ValueType.int64 || type === ValueType.uint64
-    ? undefined
-    : ({ type, value: Number(bit) } as DatabaseValue);
 }

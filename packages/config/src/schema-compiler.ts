@@ -40,12 +40,8 @@ const compiled = new Map<string, Validate>();
  */
 export function compileSchema(schema: SectionSchema): Validate {
   const text = JSON.stringify(schema);
-  let validate = compiled.get(text);
-  if (validate === undefined) {
-    validate = compile(closed(schema) as SectionSchema);
-    compiled.set(text, validate);
-  }
-  return validate;
+  if (!compiled.has(text)) compiled.set(text, compile(closed(schema) as SectionSchema));
+  return compiled.get(text)!;
 }
 
 /** The formats of addresses, as people call them. */
