@@ -8,9 +8,9 @@ import {
   describeRun,
   describeScript,
   runCampaign,
+  type CampaignOptions,
   type Failure,
   type ResultsData,
-  type SocketTransportName,
 } from '@coterie/testkit';
 import { Progress, duration } from './progress.js';
 import type { Replayed } from './replay.js';
@@ -22,11 +22,9 @@ const SAVE_INTERVAL = 5000;
 /** The output of a campaign with --json. */
 type CampaignJson = ResultsData & { readonly complete: boolean };
 
-interface CampaignFlags {
+type CampaignFlags = Pick<CampaignOptions, 'workers' | 'transport'> & {
   readonly results?: string | undefined;
-  readonly workers?: number | undefined;
-  readonly transport?: SocketTransportName | undefined;
-}
+};
 
 /** Runs campaigns and single schedules, and prints their results. */
 export class Simulations {
