@@ -16,16 +16,8 @@ const draws = {
     const side = ids.filter(() => random.chance(0.5));
     return { kind: 'partition', groups: [side, ids.filter((id) => !side.includes(id))] };
   },
-  oneWay: ({ world: { ids } }, random) => ({
-    kind: 'oneWay',
-    from: random.pick(ids),
-    to: random.pick(ids),
-  }),
-  mesh: ({ world: { ids } }, random) => ({
-    kind: 'mesh',
-    from: random.pick(ids),
-    to: random.pick(ids),
-  }),
+  oneWay: onPair('oneWay'),
+  mesh: onPair('mesh'),
   mute: onNode((node) => ({ kind: 'mute', node })),
   deafen: onNode((node) => ({ kind: 'deafen', node })),
   heal: () => ({ kind: 'heal' }),
@@ -101,6 +93,10 @@ function onNode(of: (node: NodeId, target: FaultTarget, random: Prng) => Fault):
     const { nodes } = target.world;
     return nodes.length === 0 ? undefined : of(random.pick(nodes).id, target, random);
   };
+}
+
+function onPair(kind: 'oneWay' | 'mesh'): Draw {
+  return ({ world: { ids } }, random) => ({ kind, from: random.pick(ids), to: random.pick(ids) });
 }
 
 function onProgram(of: (program: { node: NodeId; group: string }, random: Prng) => Fault): Draw {
