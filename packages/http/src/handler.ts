@@ -91,7 +91,7 @@ export function httpHandler(
 ): HttpHandler {
   const { authenticate } = options;
   const tokens = new Tokens(options.tokens ?? {});
-  if (tokens.size === 0 && typeof authenticate !== 'function')
+  if (tokens.all.length === 0 && typeof authenticate !== 'function')
     throw invalidArgument('serving HTTP needs a bearer token, or the function "authenticate"');
   const gateway = new Gateway(options, { tokens, authenticate }, daemon, {
     warn: (text) => process.emitWarning(text),

@@ -28,6 +28,11 @@ export function invalidCall(status: number, message: string): Refusal {
   return new Refusal(status, message, {}, 'COTERIE_E_CALL_INVALID');
 }
 
+/** Refuses an end user who is over a limit. With the default code, the typed client repeats the request. */
+export function overUserLimit(message: string, code: string = UNAVAILABLE): Refusal {
+  return new Refusal(429, message, { 'retry-after': '1' }, code);
+}
+
 export function stopping(): Refusal {
   return new Refusal(503, 'the node is stopping', { connection: 'close' });
 }

@@ -114,11 +114,7 @@ export class ServedEngine {
   /** @throws Refusal */
   async suspect(method: string, args: readonly unknown[], auth: Identity | undefined): Promise<void> {
     if (this.description.tables === undefined) return;
-    await this.queries
-      .call(SUSPECT, [method, ...args], { linearizable: false, ...(auth && { auth }) })
-      .catch((error: Error & { code?: string }) => {
-        if (error.code !== 'COTERIE_E_CALL_INVALID') throw new Refusal(503, error.message);
-      });
+    await this.probe(SUSPECT, [method, ...args], { linearizable: false, ...(auth && { auth }) });
   }
 
   /**
@@ -140,7 +136,7 @@ export class ServedEngine {
   ping(): Promise<void> {
     return (this.nextPing ??= new Promise(setImmediate).then(() => {
       this.nextPing = undefined;
-      return this.sendPing();
+      return this.probe(PING, [], { timeout: PING_TIMEOUT_MS });
     }));
   }
 
@@ -148,11 +144,10 @@ export class ServedEngine {
     await Promise.all([this.commands.close(), this.queries.close()]);
   }
 
-  private async sendPing(): Promise<void> {
-    await this.queries
-      .call(PING, [], { timeout: PING_TIMEOUT_MS })
-      .catch((error: Error & { code?: string }) => {
-        if (error.code !== 'COTERIE_E_CALL_INVALID') throw new Refusal(503, error.message.replace('.:', ':'));
-      });
+  /** Sends a query that the engine may not have, so a refusal of its name counts as an answer. @throws Refusal */
+  private async probe(name: string, args: readonly unknown[], options: CallOptions): Promise<void> {
+    await this.queries.call(name, args, options).catch((error: Error & { code?: string }) => {
+      if (error.code !== 'COTERIE_E_CALL_INVALID') throw new Refusal(503, error.message.replace('.:', ':'));
+    });
   }
 }

@@ -1,6 +1,6 @@
 import type { Refusals } from '@coterie/sdk';
 import type { Limits, Resource } from './limits.js';
-import { Refusal, invalidCall } from './problem.js';
+import { Refusal, invalidCall, overUserLimit } from './problem.js';
 import { sharedLimit } from './refusals.js';
 
 /** Calls end within seconds, so a client waits for them. Streams may stay for good, and their refusal is final. */
@@ -42,12 +42,7 @@ export class Usage {
       return invalidCall(413, `the arguments need more than the node's ${limit.what}`);
     if (scope === 'node') return new Refusal(503, `a node takes ${Math.floor(limit.node)} ${limit.what}`);
     const code = BRIEF.includes(resource) ? 'COTERIE_E_HTTP_UNAVAILABLE' : 'COTERIE_E_HTTP_REFUSED';
-    return new Refusal(
-      429,
-      `a user may have ${Math.floor(limit.user)} ${limit.what}`,
-      { 'retry-after': '1' },
-      code,
-    );
+    return overUserLimit(`a user may have ${Math.floor(limit.user)} ${limit.what}`, code);
   }
 
   private add(key: string, amount: number): void {

@@ -1,18 +1,15 @@
 import { CALL_TIMEOUT_MS } from './limits.js';
-import { Refusal } from './problem.js';
+import { overUserLimit } from './problem.js';
 import { USER_TURN } from './refusals.js';
 
-interface Waiter {
-  readonly timer: NodeJS.Timeout;
-  readonly resume: () => void;
-}
+type Resume = () => void;
 
 /**
  * Lets each end user have only a few calls in a shared client, so that the calls of others do not queue behind
  * hundreds.
  */
 export class UserTurns {
-  private readonly users = new Map<string, { running: number; readonly waiting: Set<Waiter> }>();
+  private readonly users = new Map<string, { running: number; readonly waiting: Set<Resume> }>();
 
   constructor(private readonly window: number) {}
 
@@ -31,31 +28,23 @@ export class UserTurns {
       return await call();
     } finally {
       const [next] = user.waiting;
-      if (next !== undefined) next.resume();
+      if (next !== undefined) next();
       else if (--user.running === 0) this.users.delete(id);
     }
   }
 }
 
-function turnIn(waiting: Set<Waiter>): Promise<void> {
+function turnIn(waiting: Set<Resume>): Promise<void> {
   return new Promise((resolve, reject) => {
-    const expire = (): void => {
-      waiting.delete(waiter);
-      reject(
-        new Refusal(
-          429,
-          "the user's earlier calls take too long",
-          { 'retry-after': '1' },
-          'COTERIE_E_HTTP_UNAVAILABLE',
-        ).for(USER_TURN),
-      );
-    };
+    const timer = setTimeout(() => {
+      waiting.delete(resume);
+      reject(overUserLimit("the user's earlier calls take too long").for(USER_TURN));
+    }, CALL_TIMEOUT_MS);
     const resume = (): void => {
-      waiting.delete(waiter);
-      clearTimeout(waiter.timer);
+      waiting.delete(resume);
+      clearTimeout(timer);
       resolve();
     };
-    const waiter: Waiter = { timer: setTimeout(expire, CALL_TIMEOUT_MS), resume };
-    waiting.add(waiter);
+    waiting.add(resume);
   });
 }

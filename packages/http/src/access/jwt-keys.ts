@@ -97,7 +97,7 @@ function readingsOf(text: string): string[] {
   const printable = decoded.filter(
     (each) => /^[\s!-~]{16,}$/.test(each) && /^\s*(-----|\{\s*"|https?:)/.test(each),
   );
-  return [...new Set([...all, ...printable].map((each) => each.trim()))].filter((each) => each !== '');
+  return [...new Set([...all, ...printable].map((each) => each.trim()))];
 }
 
 function urlOf(text: string): URL | undefined {
@@ -115,12 +115,8 @@ function keysInText(text: string): VerificationKey[] | undefined {
     ([, label]) => !label!.includes('PARAMETERS'),
   );
   // A percent-encoded PEM has its turn in the next reading.
-  if (
-    blocks.length === 0 &&
-    /%[\da-f]{2}/i.test(text) &&
-    attempt(() => decodeURIComponent(text)) !== undefined
-  )
-    return undefined;
+  const isEncoded = (attempt(() => decodeURIComponent(text)) ?? text) !== text;
+  if (blocks.length === 0 && isEncoded) return undefined;
   if (hasPassphrase(text) && blocks.every(([, label]) => label!.includes('PRIVATE')))
     throw new Error('it is a private key with a passphrase: give the public key');
   if (blocks.length === 0) throw new Error('it has no whole key or certificate in PEM');

@@ -1,3 +1,4 @@
+import { attempt } from '@coterie/sdk';
 import { invalidArgument } from '@coterie/sdk/portable';
 import type { JWTPayload, JWTVerifyOptions } from 'jose';
 import { bearerOf, unauthorised, type Authenticate } from './authenticator.js';
@@ -50,7 +51,9 @@ export function jwt(given: JwtOptions): Authenticate {
     const token = bearerOf(request);
     if (token === undefined) return undefined;
     const jose = (await library) ?? (await import('jose'));
-    const { kid, alg } = headerOf(jose, token);
+    const header = attempt(() => jose.decodeProtectedHeader(token));
+    if (header === undefined) throw refusal('it has no header');
+    const { kid, alg } = header;
     const keys = await findKeys(
       (key) => (kid === undefined || (key.kid ?? kid) === kid) && (key.alg ?? alg) === alg,
     );
@@ -79,14 +82,6 @@ function sourceOf({ key, secret }: JwtOptions): KeySource {
   } catch (cause) {
     const why = cause instanceof SyntaxError ? 'it is not JSON' : (cause as Error).message;
     throw invalidArgument(`the key for JWTs is unusable: ${why}`, { cause });
-  }
-}
-
-function headerOf(jose: Jose, token: string): { kid?: unknown; alg?: unknown } {
-  try {
-    return jose.decodeProtectedHeader(token);
-  } catch {
-    throw refusal('it has no header');
   }
 }
 

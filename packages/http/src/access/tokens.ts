@@ -48,10 +48,6 @@ export class Tokens {
       }
   }
 
-  get size(): number {
-    return this.principals.size;
-  }
-
   get all(): Principal[] {
     return [...this.principals.values()];
   }

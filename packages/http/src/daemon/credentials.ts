@@ -65,13 +65,11 @@ export function secretsOf(
   const seen = new Set<string>();
   // The lesser right first, which a token in both files keeps.
   const [read, full] = (['read_token_file', 'token_file'] as const).map((setting) =>
-    attempt(setting, (text) =>
-      tokensIn(
-        text,
-        seen,
-        (fault) => faults.push(`${setting}: ${fault}`),
-        (doubt) => warn?.(`COTERIE_W_HTTP_CREDENTIALS: ${setting}: ${doubt}`),
-      ),
+    tokensIn(
+      texts[setting] ?? '',
+      seen,
+      (fault) => faults.push(`${setting}: ${fault}`),
+      (doubt) => warn?.(`COTERIE_W_HTTP_CREDENTIALS: ${setting}: ${doubt}`),
     ),
   );
   const claims = {

@@ -2,7 +2,6 @@ import type { ServerResponse } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { EVENT_STREAM } from '../client/protocol.js';
 import { COMMON_HEADERS, problemText, type Output } from '../output.js';
-import { Refusal } from '../problem.js';
 import type { ServedEngine } from '../served-engine.js';
 
 const PING_INTERVAL_MS = 2000;
@@ -95,11 +94,7 @@ export class EventStreams {
   private async keepPinging(): Promise<void> {
     this.pinging = true;
     while ((await sleep(PING_INTERVAL_MS, undefined, { ref: false }), this.open.size > 0)) {
-      await this.engine
-        .ping()
-        .catch((error: unknown) =>
-          this.endAll(error instanceof Refusal ? error : new Refusal(503, String(error))),
-        );
+      await this.engine.ping().catch((refusal: unknown) => this.endAll(refusal));
       let left = Math.min(HEARTBEATS_PER_PING, this.open.size);
       for (const stream of this.open) {
         if (left-- === 0) break;

@@ -15,12 +15,10 @@ import { subscribe } from './subscribe.js';
 interface Subscriber {
   readonly client: string;
   readonly principal: Principal;
-  releaseGrant: () => void;
+  releaseGrant?: () => void;
   /** By their numbers, each with the function that cancels it. */
   readonly subscriptions: Map<number, () => void>;
 }
-
-function nothing(): void {}
 
 /** Carries any number of live queries and listeners in one response. docs/internals/protocol.md has the messages. */
 export class SharedStream {
@@ -41,16 +39,15 @@ export class SharedStream {
         this.cancel(earlier, number);
       if (!isSame(earlier.principal, principal)) this.failAll(earlier, changed());
     }
-    const subscriber = this.subscribers.get(client) ?? {
+    const subscriber: Subscriber = this.subscribers.get(client) ?? {
       client,
       principal,
-      releaseGrant: nothing,
       subscriptions: new Map(),
     };
     for (const addition of add)
       if (!subscriber.subscriptions.has(addition[0])) this.add(subscriber, addition);
     if (subscriber.subscriptions.size === 0) return;
-    subscriber.releaseGrant();
+    subscriber.releaseGrant?.();
     this.subscribers.set(client, subscriber);
     try {
       subscriber.releaseGrant = this.hold(request, subscriber);
@@ -111,7 +108,7 @@ export class SharedStream {
   private cancel({ client, subscriptions, releaseGrant }: Subscriber, number: number): void {
     subscriptions.get(number)?.();
     if (!subscriptions.delete(number) || subscriptions.size > 0) return;
-    releaseGrant();
+    releaseGrant?.();
     this.subscribers.delete(client);
   }
 }

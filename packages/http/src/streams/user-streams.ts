@@ -17,12 +17,8 @@ export class UserStreams {
     const own = this.byUser.get(user) ?? new Set();
     this.byUser.set(user, own.add(end));
     this.stopListening ??= this.engine.onStreamsEnded(
-      (id) => this.end(this.byUser.get(id) ?? [], unauthorised("the user's streams were ended")),
-      () =>
-        this.end(
-          [...this.byUser.values()].flatMap((all) => [...all]),
-          new Refusal(503, 'a logout may have been missed'),
-        ),
+      (id) => this.end([id], unauthorised("the user's streams were ended")),
+      () => this.end([...this.byUser.keys()], new Refusal(503, 'a logout may have been missed')),
     );
     return () => {
       if (!own.delete(end) || own.size > 0) return;
@@ -33,7 +29,7 @@ export class UserStreams {
     };
   }
 
-  private end(ends: Iterable<End>, reason: Refusal): void {
-    for (const end of [...ends]) end(reason);
+  private end(users: readonly string[], reason: Refusal): void {
+    for (const user of users) for (const end of this.byUser.get(user) ?? []) end(reason);
   }
 }
