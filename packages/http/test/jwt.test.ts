@@ -11,7 +11,8 @@ import { pathToFileURL } from 'node:url';
 import { jwt, type JwtOptions } from '@coterie/http';
 import { checkIdentity } from '@coterie/sdk/define';
 import { until } from '@coterie/test-support';
-import { SignJWT } from 'jose';
+import { SignJWT, UnsecuredJWT } from 'jose';
+import { requestWith } from './requests.js';
 
 const rsa = generateKeyPairSync('rsa', { modulusLength: 2048 });
 const ec = generateKeyPairSync('ec', { namedCurve: 'P-256' });
@@ -197,6 +198,81 @@ describe('a JWT', () => {
       assert.equal(await verdict({ key }, signed(rsa.privateKey, claims)), 401, JSON.stringify(claims));
     assert.equal(await verdict({ key, audienceClaim: 'azp' }, signed(rsa.privateKey)), 401);
     assert.equal(await verdict({ key }, signed(ec.privateKey)), 401);
+  });
+});
+
+describe('the check of a JWT', () => {
+  const secret = 'made-up-secret-0123456789-0123456789';
+  const check = async (token: string | Promise<string>, options: Partial<JwtOptions> = { secret }) =>
+    jwt({ ...CLAIMS, ...options })(requestWith({ authorization: `Bearer ${await token}` }));
+  const refused = (message: RegExp): object => ({ statusCode: 401, message });
+  const setOf = (...keys: [KeyObject, object?][]): Partial<JwtOptions> => ({
+    key: JSON.stringify({ keys: keys.map(([key, more]) => ({ ...key.export({ format: 'jwk' }), ...more })) }),
+  });
+  const other = generateKeyPairSync('ec', { namedCurve: 'P-256' }).publicKey;
+  afterEach(() => mock.reset());
+
+  it('needs an issuer, an audience, and either a key or a secret', () => {
+    for (const [options, message] of [
+      [{ secret, issuer: '' }, /needs an issuer and an audience/],
+      [{ secret, audience: '' }, /needs an issuer and an audience/],
+      [{ secret, key: PEM }, /either "key" or "secret"/],
+      [{ key: '{"keys":' }, /it is not JSON/],
+    ] as const)
+      assert.throws(() => jwt({ ...CLAIMS, ...options }), { name: 'TypeError', message });
+  });
+
+  it('takes the id and the expiry from "sub" and "exp", and drops the claims that differ in each token', async () => {
+    const exp = seconds() + 600;
+    const token = signed(secret, { exp, iat: 1, nbf: 1, jti: 'a', id: 'bob', expires: 1, role: 'admin' });
+    const claims = { sub: 'ada', iss: 'login', aud: 'notes', role: 'admin' };
+    assert.deepEqual(await check(token), { ...claims, id: 'ada', expires: exp * 1000 });
+  });
+
+  it('finds no user in a request without a bearer token', async () => {
+    assert.equal(await jwt({ ...CLAIMS, secret })(requestWith()), undefined);
+  });
+
+  it('needs exactly the issuer and the audience, a subject and an expiry', async () => {
+    for (const [claims, message] of [
+      ...['login2', 'logi', 'Login'].map((iss) => [{ iss }, /"iss" claim/] as const),
+      ...['notes2', 'note', 'Notes', ['my notes']].map((aud) => [{ aud }, /unexpected "aud"/] as const),
+      ...['', 7].map((sub) => [{ sub }, /"sub"/] as const),
+      [{ aud: undefined }, /no claim "aud"/] as const,
+      [{ exp: undefined }, /missing required "exp"/] as const,
+    ])
+      await assert.rejects(check(signed(secret, claims)), refused(message), JSON.stringify(claims));
+  });
+
+  it("tolerates an issuer's clock that is a minute ahead, but no expired token", async () => {
+    const now = 2_000_000_000;
+    mock.timers.enable({ apis: ['Date'], now: now * 1000 });
+    assert.equal((await check(signed(secret, { nbf: now + 60, exp: now + 1 })))?.id, 'ada');
+    await assert.rejects(check(signed(secret, { nbf: now + 61, exp: now + 600 })), refused(/"nbf"/));
+    await assert.rejects(check(signed(secret, { exp: now })), refused(/it has expired/));
+  });
+
+  it('refuses a token that is malformed, unsigned or signed with another key', async () => {
+    await assert.rejects(check('no-jwt'), refused(/it has no header/));
+    const unsigned = new UnsecuredJWT({ sub: 'ada', iss: 'login', aud: 'notes', exp: seconds() + 600 });
+    await assert.rejects(check(unsigned.encode()), { statusCode: 401 });
+    await assert.rejects(check(signed(`${secret}2`)), refused(/signature verification failed/));
+    await assert.rejects(check(signed(PEM), { key: PEM }), refused(/does not fit the key/));
+  });
+
+  it('uses a key only if its id and its algorithm, where it has them, are those of the token', async () => {
+    const token = signed(ec.privateKey, {}, { kid: 'one' });
+    for (const fields of [{}, { kid: 'one', alg: 'ES256' }])
+      for (const each of [token, signed(ec.privateKey)])
+        assert.equal((await check(each, setOf([other], [ec.publicKey, fields])))?.id, 'ada');
+    for (const fields of [{ kid: 'one2' }, { kid: 'on' }, { alg: 'ES384' }])
+      await assert.rejects(check(token, setOf([ec.publicKey, fields])), refused(/no key has its id/));
+  });
+
+  it('names the faulty claim of a token that one of several keys has signed', async () => {
+    const keys = setOf([ec.publicKey], [other]);
+    await assert.rejects(check(signed(ec.privateKey, { iss: 'other' }), keys), refused(/"iss"/));
+    await assert.rejects(check(signed(ec.privateKey, { exp: 1 }), keys), refused(/"exp"/));
   });
 });
 

@@ -33,6 +33,23 @@ describe('A token file', () => {
     assert.deepEqual(read('operator=cn=ada,ou=ops').principal, { access: 'full', operator: 'cn=ada,ou=ops' });
   });
 
+  it('has lines with any ending, and comments that begin at a blank or at the start of a line', () => {
+    const [first, second, third] = [`${TOKEN}#1`, `${TOKEN}-2`, `${TOKEN}-3`];
+    const text = `#${TOKEN}\r${first} # kv.set\r\n\t${second}\tkv.size\t#kv.set\n\n${third}\r\nshort`;
+    const faults: string[] = [];
+    const entries = tokensIn(text, new Set(), (fault) => faults.push(fault));
+    assert.deepEqual(entries, [first, { token: second, only: ['kv.size'] }, third]);
+    assert.match(faults.join(), /^line 6: a token has at least 16/);
+  });
+
+  it('may repeat a token, but a later line cannot change its rights', () => {
+    const faults: string[] = [];
+    const entriesIn = (text: string) => tokensIn(text, new Set(), (fault) => faults.push(fault));
+    assert.deepEqual([entriesIn(`${TOKEN},\n${TOKEN},`), faults], [[`${TOKEN},`], []]);
+    assert.deepEqual(entriesIn(`${TOKEN} kv.size\n${TOKEN}`), [{ token: TOKEN, only: ['kv.size'] }]);
+    assert.deepEqual(faults, ['line 2: the token is listed with other rights too']);
+  });
+
   function warningsAbout(line: string): string[] {
     const said: string[] = [];
     const files = { texts: { token_file: `# A comment\n${line}\n` }, faults: [] };
@@ -49,7 +66,8 @@ describe('A token file', () => {
     });
 
   it('does not warn about commas after the token, or a single quote', () => {
-    for (const line of [`${TOKEN} kv.set, kv.size,`, `"${TOKEN}`]) assert.deepEqual(warningsAbout(line), []);
+    for (const line of [`${TOKEN} kv.set, kv.size,`, `"${TOKEN}`, `"a"${TOKEN}`, `${TOKEN}"a"`])
+      assert.deepEqual(warningsAbout(line), []);
   });
 
   it('skips and reports a line that has commas in place of names', () => {
@@ -62,7 +80,7 @@ describe('A token file', () => {
 });
 
 describe('The check of grants', () => {
-  const kv = { name: 'kv', commands: ['set'], queries: ['size'], events: ['changed'] };
+  const kv = { name: 'kv', commands: ['set'], queries: ['size'], events: ['changed', 'cleared'] };
   async function warnings(access: 'full' | 'read', only: string[], isRunning = true): Promise<string[]> {
     const said: string[] = [];
     await warnOfUnmatchedGrants(
@@ -89,6 +107,15 @@ describe('The check of grants', () => {
       assert.match(said[0]!, /^COTERIE_W_HTTP_GRANT: the token of ada names /);
       assert.match(said[0]!, message);
     });
+
+  it('warns at most ten times, and shows little of a word that may be a second token', async () => {
+    const said = await warnings(
+      'full',
+      Array.from({ length: 11 }, (_, at) => `${TOKEN}.${at}`),
+    );
+    assert.equal(said.length, 10);
+    assert.match(said[0]!, /the engine made-up-toke, which/);
+  });
 
   it('is silent about names that match, and about an engine that does not answer', async () => {
     assert.deepEqual(await warnings('full', ['kv.set', 'kv.size', 'kv.events.changed']), []);
