@@ -121,7 +121,7 @@ export class ServedEngine {
    * Resolves when all nodes have been told to end the streams of this user. Only an engine that exposes something has
    * any.
    */
-  async endStreams(user: string, options?: CallOptions): Promise<void> {
+  async endStreams(user: string, options: CallOptions = {}): Promise<void> {
     if (this.description.exposed !== undefined) await this.commands.call(END_STREAMS, [user], options);
   }
 

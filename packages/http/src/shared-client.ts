@@ -25,8 +25,8 @@ export class SharedClient {
     this.patient = use(engine, daemon, { timeout }).withOptions(options);
   }
 
-  call(name: string, args: readonly unknown[], options?: CallOptions): Promise<unknown> {
-    const user = options?.auth?.id;
+  call(name: string, args: readonly unknown[], options: CallOptions): Promise<unknown> {
+    const user = options.auth?.id;
     return user === undefined
       ? this.send(name, args, options)
       : this.turns.run(user, () => this.send(name, args, options));
@@ -36,13 +36,10 @@ export class SharedClient {
     await Promise.all([this.prompt.close(), this.patient.close()]);
   }
 
-  private async send(name: string, args: readonly unknown[], options?: CallOptions): Promise<unknown> {
+  private async send(name: string, args: readonly unknown[], options: CallOptions): Promise<unknown> {
     const began = performance.now();
     try {
-      return await (options === undefined ? this.prompt : this.prompt.withOptions(options)).call(
-        name,
-        ...args,
-      );
+      return await this.prompt.withOptions(options).call(name, ...args);
     } catch (error) {
       if ((error as { code?: unknown }).code !== 'COTERIE_E_CALL_BLOCKED') throw error;
       const timeout = Math.max(1, Math.round(CALL_TIMEOUT_MS - (performance.now() - began)));

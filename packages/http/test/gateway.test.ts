@@ -234,6 +234,19 @@ describe('The gateway', () => {
       assert.equal(engine.listenerCount('settled'), 0);
     });
 
+    it('ignores a subscription that a client adds again', async () => {
+      const [stream, line] = await open('ada', [settled]);
+      await ask('ada', line, change('a', [settled]));
+      assert.equal(engine.listenerCount('settled'), 1);
+      assert.doesNotMatch(stream.text, /event: error/);
+    });
+
+    it('keeps nothing of a client whose subscriptions were all refused', async () => {
+      const [, line] = await open(FULL, []);
+      await ask('ada', line, change('b', [{ event: 'audit' }]));
+      assert.deepEqual(engine.eventNames(), []);
+    });
+
     it("follows a client's latest credential, and ends only that client's subscriptions with it", async () => {
       const [stream, line] = await open('adam', [settled]);
       for (const token of ['ada', 'ada-2']) await ask(token, line, change('b', [settled]));

@@ -43,9 +43,13 @@ async function verdict(options: Partial<JwtOptions>, token: Promise<string>): Pr
 }
 
 describe('the key for JWTs', () => {
-  const folder = mkdtempSync(join(tmpdir(), 'coterie-jwt-'));
-  const file = join(folder, 'the-public-key-of-the-login');
-  before(() => writeFileSync(file, PEM));
+  let folder: string;
+  let file: string;
+  before(() => {
+    folder = mkdtempSync(join(tmpdir(), 'coterie-jwt-'));
+    file = join(folder, 'the-public-key-of-the-login');
+    writeFileSync(file, PEM);
+  });
   after(() => rmSync(folder, { recursive: true }));
 
   it('is loaded from a file, and from PEM or JSON in the encodings of environment variables', async () => {

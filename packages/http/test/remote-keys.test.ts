@@ -75,6 +75,7 @@ describe("The key set at an issuer's URL", () => {
       now += step;
       assert.equal(await has('old'), true);
       await settle();
+      assert.equal(fetches.length, 2);
     }
     release();
     await settle();

@@ -26,7 +26,9 @@ describe('A token file', () => {
       });
 
   it('does not give a full token for a single name that follows the operator after a comma', () => {
-    assert.deepEqual(read('operator=ada,kv.set').principal?.only, new Set(['kv.set']));
+    for (const name of ['kv.set', 'shop-2.order'])
+      assert.deepEqual(read(`operator=ada,${name}`).principal?.only, new Set([name]));
+    assert.deepEqual(read('operator=ada,').principal, { access: 'full', operator: 'ada' });
   });
 
   it("keeps other commas in an operator's name", () => {
@@ -84,7 +86,7 @@ describe('The check of grants', () => {
   async function warnings(access: 'full' | 'read', only: string[], isRunning = true): Promise<string[]> {
     const said: string[] = [];
     await warnOfUnmatchedGrants(
-      new Tokens({ [access]: { token: TOKEN, operator: 'ada', only } }),
+      new Tokens({ [access]: [`${TOKEN}-unrestricted`, { token: TOKEN, operator: 'ada', only }] }),
       [{ name: 'kv', service: 1000 }],
       () =>
         isRunning ? Promise.resolve(kv as unknown as EngineDescription) : Promise.reject(new Error('absent')),
