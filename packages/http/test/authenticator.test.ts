@@ -16,6 +16,7 @@ const { setImmediate: realImmediate } = globalThis;
 
 describe('Credentials', () => {
   let warnings: string[];
+  let elapsedMs: number;
 
   function authenticatorWith(authenticate?: () => unknown): Authenticator {
     const credentials = { tokens: new Tokens({ full: TOKEN }), authenticate: authenticate as Authenticate };
@@ -23,14 +24,16 @@ describe('Credentials', () => {
   }
 
   async function pass(milliseconds: number): Promise<void> {
+    elapsedMs += milliseconds;
     mock.timers.tick(milliseconds);
     await new Promise(realImmediate);
   }
 
   beforeEach(() => {
     warnings = [];
+    elapsedMs = 0;
     mock.timers.enable({ apis: ['setTimeout', 'setInterval', 'Date'], now: START });
-    mock.method(performance, 'now', () => Date.now() - START);
+    mock.method(performance, 'now', () => elapsedMs);
   });
   afterEach(() => mock.reset());
 
@@ -218,6 +221,14 @@ describe('Credentials', () => {
       const operator = await open(OPERATOR);
       await pass(30 * DAY_MS);
       assert.deepEqual([user.ends, operator.ends], [[], []]);
+    });
+
+    it('have ended it when a recheck resolves, even if the session store is slow', async () => {
+      let user: object | undefined = { id: 'ada' };
+      const { grants, ends } = await open(USER, () => new Promise(realImmediate).then(() => user));
+      user = undefined;
+      await grants.recheck();
+      assert.deepEqual(ends, ['the token is not known']);
     });
 
     it('no longer matter once it has closed, even if a check is in progress', async () => {

@@ -7,8 +7,13 @@ import type { CallOptions, EngineDescription } from '@coterie/sdk/define';
 import { LatestValue } from '@coterie/sdk/portable';
 import { until } from '@coterie/test-support';
 import { TYPED_JSON } from '../dist/client/protocol.js';
+import { HOLD_BYTES } from '../dist/footprint.js';
 import { httpHandler, type HttpHandler } from '../dist/handler.js';
+import { budgetOf, limitsOf } from '../dist/limits.js';
 import { ServedEngine } from '../dist/served-engine.js';
+import { Holds } from '../dist/streams/holds.js';
+import { Usage } from '../dist/usage.js';
+import { requestWith } from './requests.js';
 
 const FULL = 'made-up-full-token';
 const READ = 'made-up-read-token';
@@ -67,6 +72,18 @@ interface Answer {
   /** What has arrived so far. */
   text: string;
 }
+
+describe('A request that is kept to check its credential again', () => {
+  it("counts towards the memory for streams, with its user's claims, until it is released", () => {
+    const usage = new Usage(limitsOf(budgetOf(32)).shared, { report: () => undefined });
+    const holds = new Holds(new FakeEngine() as never, usage, { hold: () => () => undefined } as never);
+    const auth = { id: 'ada', biography: 'x'.repeat(1000) };
+    const release = holds.hold(requestWith(), { access: 'user', auth }, 5000, () => undefined);
+    assert.ok(usage.of('streamMemory') > HOLD_BYTES + 5000 + 1000);
+    release();
+    assert.equal(usage.of('streamMemory'), 0);
+  });
+});
 
 describe('The gateway', () => {
   let engine: FakeEngine;
