@@ -30,7 +30,7 @@ export const errors = declareErrors({
   },
   COTERIE_W_HTTP_CREDENTIALS: {
     meaning:
-      'A file that the http section names has become unusable. If the file lists tokens or keys, the node accepts only the entries that are still valid, and revokes the rest. If it is a TLS file, the current certificate stays in use until a valid certificate replaces it. The warning also reports a token that seems to include a comma or quotes by mistake. Such a token stays valid as it is written.',
+      'A file that the http section names has become unusable. If the file lists tokens or keys, the node accepts only the entries that are still valid, and revokes the rest. If it is a TLS file, the current certificate stays in use until a valid certificate replaces it. The warning also reports a token that seems to include a comma or quotes by mistake, and the name of an operator that seems to include a grant. Such a line stays valid as it is written.',
     remedy: 'Correct the file that the message names. The daemon reloads the files automatically.',
   },
   COTERIE_W_HTTP_GRANT: {

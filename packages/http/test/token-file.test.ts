@@ -67,6 +67,15 @@ describe('A token file', () => {
       ]);
     });
 
+  it("warns if an operator's name seems to include a mistyped grant", () => {
+    for (const name of ['ada,Kv.set', 'ada,KV.SET,KV.size', 'cn=ada,k_v.set'])
+      assert.deepEqual(warningsAbout(`${TOKEN} operator=${name}`), [
+        "COTERIE_W_HTTP_CREDENTIALS: token_file: line 2: the operator's name seems to include a grant, which has no effect there. Engine names are in lower case",
+      ]);
+    for (const name of ['ada,kv.set', 'cn=ada,dc=example.org', 'ada.l,ops'])
+      assert.deepEqual(warningsAbout(`${TOKEN} operator=${name}`), []);
+  });
+
   it('does not warn about commas after the token, or a single quote', () => {
     for (const line of [`${TOKEN} kv.set, kv.size,`, `"${TOKEN}`, `"a"${TOKEN}`, `${TOKEN}"a"`])
       assert.deepEqual(warningsAbout(line), []);

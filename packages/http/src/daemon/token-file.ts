@@ -4,12 +4,14 @@ const OPERATOR = 'operator=';
 const COMMA_BEFORE_GRANT = /,(?=[a-z][a-z0-9-]+\.|$)/;
 /** A token may contain any of these characters, so such a token is valid, but it is probably not what its owner has. */
 const DOUBTFUL_TOKEN = /,|^(["']).*\1$/;
+/** Such a name is valid too, but a token whose only grant has become part of the name is not restricted at all. */
+const DOUBTFUL_OPERATOR = /,[^,=.]*\./;
 
 /**
  * Reads lines of the form `TOKEN [operator=WHO] [NAME...] [# comment]`. Blanks or commas separate the names.
  * @param seen the tokens of the lines so far. A later line cannot widen their rights.
  * @param skipped gets each line that is left out, without its text, which may be a secret
- * @param doubted gets each line whose token seems to include a separator or quotes, also without its text
+ * @param doubted gets each line whose token or operator seems to include more than was meant, also without its text
  */
 export function tokensIn(
   text: string,
@@ -29,6 +31,10 @@ export function tokensIn(
     if (fault !== undefined) return skipped(`line ${at + 1}: ${fault}`);
     if (DOUBTFUL_TOKEN.test(token))
       doubted?.(`line ${at + 1}: a token extends to the first blank, so this one includes a comma or quotes`);
+    if (typeof entry === 'object' && DOUBTFUL_OPERATOR.test(entry.operator ?? ''))
+      doubted?.(
+        `line ${at + 1}: the operator's name seems to include a grant, which has no effect there. Engine names are in lower case`,
+      );
     seen.add(token);
     tokens.add(entry);
   });
