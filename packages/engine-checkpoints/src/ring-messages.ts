@@ -1,4 +1,5 @@
-import { Session, bytes, f64, safeU64, struct, u32 } from '@coterie/sdk';
+import { Session, f64, safeU64, struct, u32 } from '@coterie/sdk';
+import { KEY, KEY_AND_DATA, NAME } from './fields.js';
 import { Limits } from './wire.js';
 
 /*
@@ -23,9 +24,6 @@ const Accepted = struct({ sequence: safeU64, representative: u32 });
 
 /** The first fields of each message that depends on quorum. */
 const PROPOSAL = { session: Session, accepted: Accepted };
-/** The last fields of a message about a table's name or about one key. */
-const NAME = { nameSize: u32, name: bytes('nameSize') };
-const KEY = { keySize: u32, key: bytes('keySize') };
 
 export const OpenMessage = struct({ ...PROPOSAL, limits: Limits, keepFor: safeU64, create: u32, ...NAME });
 export const CloseMessage = struct({ session: Session, table: safeU64 });
@@ -41,10 +39,7 @@ export const WriteMessage = struct({
   updated: safeU64,
   offset: safeU64,
   flags: u32,
-  keySize: u32,
-  dataSize: u32,
-  key: bytes('keySize'),
-  data: bytes('dataSize'),
+  ...KEY_AND_DATA,
 });
 export const ExpireMessage = struct({
   ...PROPOSAL,

@@ -1,4 +1,5 @@
 import { bytes, list, padding, safeU64, struct, u32 } from '@coterie/sdk';
+import { KEY, KEY_AND_DATA, NAME } from './fields.js';
 
 /*
  * What programs and the daemon say to each other. All structs have the layout that C gives them on x86-64,
@@ -91,15 +92,14 @@ export const Open = struct({
   /** Milliseconds that the table stays after the last close, or {@link NEVER}: until it is unlinked. */
   keepFor: safeU64,
   flags: u32,
-  nameSize: u32,
-  name: bytes('nameSize'),
+  ...NAME,
 });
 /** `limits` and `keepFor` are those of the table, which may have been there before. */
 export const Opened = struct({ limits: Limits, keepFor: safeU64, table: safeU64, created: u32 });
 
 /** The number of a table that this connection has opened. */
 export const Table = struct({ table: safeU64 });
-export const Name = struct({ nameSize: u32, name: bytes('nameSize') });
+export const Name = struct(NAME);
 export const Keep = struct({ table: safeU64, keepFor: safeU64 });
 /** `size`: bytes of all values. `unlinked` is 1 if the table has no name any more. */
 export const Status = struct({
@@ -141,38 +141,17 @@ export const Write = struct({
   offset: safeU64,
   flags: u32,
   unused: padding(4),
-  keySize: u32,
-  dataSize: u32,
-  key: bytes('keySize'),
-  data: bytes('dataSize'),
+  ...KEY_AND_DATA,
 });
-export const Room = struct({ table: safeU64, size: safeU64, keySize: u32, key: bytes('keySize') });
+export const Room = struct({ table: safeU64, size: safeU64, ...KEY });
 /** The version of an entry is another one after each write, and higher than all earlier ones. */
 export const Version = struct({ version: safeU64 });
 
 /** `size`: the most bytes to read, at most {@link MAX_PIECE}. */
-export const Read = struct({
-  table: safeU64,
-  offset: safeU64,
-  size: u32,
-  keySize: u32,
-  key: bytes('keySize'),
-});
+export const Read = struct({ table: safeU64, offset: safeU64, size: u32, ...KEY });
 /** `flags`: {@link WriteFlag}.soon or 0, also in {@link Delete}. */
-export const Expire = struct({
-  table: safeU64,
-  expires: safeU64,
-  flags: u32,
-  keySize: u32,
-  key: bytes('keySize'),
-});
-export const Delete = struct({
-  table: safeU64,
-  ifVersion: safeU64,
-  flags: u32,
-  keySize: u32,
-  key: bytes('keySize'),
-});
+export const Expire = struct({ table: safeU64, expires: safeU64, flags: u32, ...KEY });
+export const Delete = struct({ table: safeU64, ifVersion: safeU64, flags: u32, ...KEY });
 
 /** `data` is a part of the value, which has `size` bytes. `updated`: when its last change was sent. */
 export const Entry = struct({
@@ -180,10 +159,7 @@ export const Entry = struct({
   expires: safeU64,
   updated: safeU64,
   size: safeU64,
-  keySize: u32,
-  dataSize: u32,
-  key: bytes('keySize'),
-  data: bytes('dataSize'),
+  ...KEY_AND_DATA,
 });
 /** Each begins at a multiple of 8. A value longer than {@link MAX_PIECE} is left out, so that `data` is empty. */
 export const Entries = list(Entry);
@@ -207,8 +183,5 @@ export const Change = struct({
   size: safeU64,
   list: u32,
   kind: u32,
-  keySize: u32,
-  dataSize: u32,
-  key: bytes('keySize'),
-  data: bytes('dataSize'),
+  ...KEY_AND_DATA,
 });
