@@ -9,7 +9,7 @@ import {
 } from '@coterie/contract';
 import type { BrokenConnection, Totem } from '@coterie/totem';
 import { MemberReports } from './member-reports.js';
-import { MirroredKeys } from './mirrored-keys.js';
+import type { KeyEntries } from './mirrored-keys.js';
 import type { NodeState } from './observations.js';
 
 const Connection = struct({ from: u32, to: u32 });
@@ -20,7 +20,6 @@ const Connection = struct({ from: u32, to: u32 });
  */
 export class BrokenConnections {
   private readonly reports: MemberReports<BrokenConnection>;
-  private readonly keys: MirroredKeys;
   /** Members that no link reached at the last look. */
   private lost: readonly NodeId[] = [];
 
@@ -29,8 +28,9 @@ export class BrokenConnections {
     private readonly totem: Pick<Totem, 'join' | 'multicast' | 'members' | 'progress' | 'brokenConnections'>,
     private readonly cluster: NodeState,
   ) {
-    this.keys = new MirroredKeys(database);
-    this.reports = new MemberReports(totem, cluster, 'coterie-links', Connection, () => this.show());
+    this.reports = new MemberReports(database, totem, cluster, 'coterie-links', Connection, () =>
+      this.keys(),
+    );
   }
 
   follow(event: NodeEvent): void {
@@ -69,12 +69,10 @@ export class BrokenConnections {
     return distinct([...this.reports.latest.values()].flatMap(({ items }) => items));
   }
 
-  private show(): void {
+  private keys(): KeyEntries {
     const unheard = new Map<NodeId, NodeId[]>();
     for (const { from, to } of this.all()) unheard.set(to, [...(unheard.get(to) ?? []), from]);
-    this.keys.show(
-      new Map([...unheard].map(([to, from]) => [`runtime.ring.unheard.${to}`, value.string(from.join(' '))])),
-    );
+    return [...unheard].map(([to, from]) => [`runtime.ring.unheard.${to}`, value.string(from.join(' '))]);
   }
 }
 

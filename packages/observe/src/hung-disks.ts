@@ -20,8 +20,6 @@ export class HungDisks {
     // `links` comes once a second.
     if (kind !== 'links' && kind !== 'state') return;
     const nodes = this.totem.hungDisks();
-    this.keys.show(
-      new Map(nodes.length === 0 ? [] : [['runtime.ring.hung_disks', value.string(nodes.join(' '))]]),
-    );
+    this.keys.show(nodes.length === 0 ? [] : [['runtime.ring.hung_disks', value.string(nodes.join(' '))]]);
   }
 }

@@ -1,6 +1,8 @@
 import type { Database, DatabaseValue } from '@coterie/contract';
 import { isDatabaseKey, sameValue } from '@coterie/contract/internal';
 
+export type KeyEntries = Iterable<readonly [key: string, value: DatabaseValue]>;
+
 /** Copies a set of values to the database, and removes the keys that are no longer in the set. */
 export class MirroredKeys {
   /** The values that are in the database. */
@@ -8,7 +10,8 @@ export class MirroredKeys {
 
   constructor(private readonly database: Database) {}
 
-  show(now: ReadonlyMap<string, DatabaseValue>): void {
+  show(entries: KeyEntries): void {
+    const now = new Map(entries);
     for (const key of this.shown.keys()) if (!now.has(key)) this.database.delete(key);
     for (const [key, fresh] of now) {
       const old = this.shown.get(key);

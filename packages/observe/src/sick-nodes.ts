@@ -66,15 +66,10 @@ export class SickNodes {
     this.evictions = this.evictions.filter(({ at }) => now - at < WINDOW_MS);
     const counts = new Map<NodeId, number>();
     for (const { node } of this.evictions) counts.set(node, (counts.get(node) ?? 0) + 1);
-    const flapping = [...counts].filter(
-      ([node, count]) => count >= MIN_EVICTIONS && !this.evidence.has(node),
-    );
-    const texts = [
-      ...[...this.evidence].map(([node, text]) => [`quarantined.${node}`, text] as const),
-      ...flapping.map(
-        ([node, count]) => [`flapping.${node}`, `it was evicted ${count} times in two minutes`] as const,
-      ),
-    ];
-    this.keys.show(new Map(texts.map(([key, text]) => [`runtime.ring.${key}`, value.string(text)])));
+    const texts = [...this.evidence].map(([node, text]): [string, string] => [`quarantined.${node}`, text]);
+    for (const [node, count] of counts)
+      if (count >= MIN_EVICTIONS && !this.evidence.has(node))
+        texts.push([`flapping.${node}`, `it was evicted ${count} times in two minutes`]);
+    this.keys.show(texts.map(([key, text]) => [`runtime.ring.${key}`, value.string(text)]));
   }
 }

@@ -10,7 +10,7 @@ import {
 } from '@coterie/contract';
 import type { Totem } from '@coterie/totem';
 import { MemberReports } from './member-reports.js';
-import { MirroredKeys } from './mirrored-keys.js';
+import type { KeyEntries } from './mirrored-keys.js';
 import type { NodeState } from './observations.js';
 
 const Path = struct({ node: u32, milliseconds: u32 });
@@ -26,17 +26,13 @@ const NOTABLE = 25;
  */
 export class SlowPaths {
   private readonly reports: MemberReports<SlowPath>;
-  private readonly keys: MirroredKeys;
-  /** The nodes in this node's last report. */
-  private said = '';
 
   constructor(
     database: Database,
     private readonly totem: Pick<Totem, 'join' | 'multicast' | 'members' | 'progress'>,
     cluster: Pick<NodeState, 'open' | 'synchronising'>,
   ) {
-    this.keys = new MirroredKeys(database);
-    this.reports = new MemberReports(totem, cluster, 'coterie-delays', Path, () => this.show());
+    this.reports = new MemberReports(database, totem, cluster, 'coterie-delays', Path, () => this.keys());
   }
 
   follow(event: NodeEvent): void {
@@ -50,17 +46,14 @@ export class SlowPaths {
     const { totem, reports } = this;
     if (!reports.look()) return;
     const paths = slowPaths(links).filter(({ node }) => totem.members.includes(node));
-    const nodes = paths.map(({ node }) => node).join();
-    if (nodes === this.said && (paths.length === 0 || !reports.due)) return;
-    if (reports.send(paths)) this.said = nodes;
+    reports.update(paths, paths.map(({ node }) => node).join());
   }
 
-  private show(): void {
-    const keys = [...this.reports.latest].map(([from, { items }]) => {
+  private keys(): KeyEntries {
+    return [...this.reports.latest].map(([from, { items }]) => {
       const text = items.map(({ node, milliseconds }) => `${node}:${milliseconds}`).join(' ');
-      return [`runtime.ring.slow.${from}`, value.string(text)] as const;
+      return [`runtime.ring.slow.${from}`, value.string(text)];
     });
-    this.keys.show(new Map(keys));
   }
 }
 

@@ -34,7 +34,7 @@ export class SlowRing {
     );
     if (slow >= MIN_SLOW_SHARE) shares.set('slow_percent', slow);
     this.keys.show(
-      new Map([...shares].map(([key, share]) => [`runtime.ring.${key}`, value.u8(Math.round(100 * share))])),
+      [...shares].map(([key, share]) => [`runtime.ring.${key}`, value.u8(Math.round(100 * share))]),
     );
   }
 }

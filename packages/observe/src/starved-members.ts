@@ -1,7 +1,7 @@
 import { u32, value, type Database, type NodeEvent } from '@coterie/contract';
 import type { Totem } from '@coterie/totem';
 import { MemberReports } from './member-reports.js';
-import { MirroredKeys } from './mirrored-keys.js';
+import type { KeyEntries } from './mirrored-keys.js';
 import type { NodeState } from './observations.js';
 
 /** A process is starved if it was paused for this percentage of a window. */
@@ -16,19 +16,16 @@ const MIN_PAUSES = 4;
  */
 export class StarvedMembers {
   private readonly reports: MemberReports<number>;
-  private readonly keys: MirroredKeys;
   private window = { elapsed: 0, paused: 0, longest: 0, pauses: 0 };
-  /** The share in the last complete window, and in this node's last report. It is 0 if the node is not starved. */
+  /** The share in the last complete window. It is 0 if the node is not starved. */
   private percent = 0;
-  private reported = 0;
 
   constructor(
     database: Database,
     totem: Pick<Totem, 'join' | 'multicast' | 'progress'>,
     cluster: Pick<NodeState, 'open' | 'synchronising'>,
   ) {
-    this.keys = new MirroredKeys(database);
-    this.reports = new MemberReports(totem, cluster, 'coterie-pauses', u32, () => this.show());
+    this.reports = new MemberReports(database, totem, cluster, 'coterie-pauses', u32, () => this.keys());
   }
 
   sampled(interval: number, paused: number): void {
@@ -51,16 +48,14 @@ export class StarvedMembers {
 
   /** Once a second. */
   private report(): void {
-    const { reports, percent } = this;
-    if (!reports.look()) return;
-    if (percent === this.reported && (percent === 0 || !reports.due)) return;
-    if (reports.send(percent === 0 ? [] : [percent])) this.reported = percent;
+    const items = this.percent === 0 ? [] : [this.percent];
+    if (this.reports.look()) this.reports.update(items, items.join());
   }
 
-  private show(): void {
-    const keys = [...this.reports.latest].map(
-      ([from, { items }]) => [`runtime.ring.starved.${from}`, value.u32(Math.min(100, items[0]!))] as const,
-    );
-    this.keys.show(new Map(keys));
+  private keys(): KeyEntries {
+    return [...this.reports.latest].map(([from, { items }]) => [
+      `runtime.ring.starved.${from}`,
+      value.u32(Math.min(100, items[0]!)),
+    ]);
   }
 }

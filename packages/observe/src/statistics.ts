@@ -118,11 +118,9 @@ export class Statistics {
     this.show('stats.ipcs.global.active', clients());
     this.show('stats.ipcs.global.closed', connections.closings);
     connections.refresh();
-    const details = Array.from(
-      transport.statistics?.() ?? [],
-      ([key, current]) => [`stats.${key}`, current] as const,
+    this.details.show(
+      Array.from(transport.statistics?.() ?? [], ([key, current]) => [`stats.${key}`, current]),
     );
-    this.details.show(new Map(details));
   }
 
   private clear(what: string): void {
