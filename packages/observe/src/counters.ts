@@ -10,11 +10,8 @@ export class CounterRegistry {
   }
 
   at(key: string): Counter {
-    let counter = this.counters.get(key);
-    if (counter === undefined) {
-      counter = { value: 0 };
-      this.counters.set(key, counter);
-    }
+    const counter = this.counters.get(key) ?? { value: 0 };
+    this.counters.set(key, counter);
     return counter;
   }
 

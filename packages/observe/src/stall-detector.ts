@@ -30,10 +30,7 @@ export class StallDetector {
   /** @param paused milliseconds for which the process has not run, as the ring has measured them */
   sampled(paused: number): void {
     const threshold = 0.8 * this.token();
-    if (paused > threshold) this.stalled(paused, threshold);
-  }
-
-  private stalled(paused: number, threshold: number): void {
+    if (paused <= threshold) return;
     this.noticed(paused);
     this.log.warn(
       `the daemon was paused for ${Math.round(paused)} ms (more than ${Math.round(threshold)} ms): ` +

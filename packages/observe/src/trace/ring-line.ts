@@ -64,8 +64,11 @@ export function parseRingLine(line: string): RingEvent | 'other' | undefined {
 
 function parseHappening(kind: string, details: string): RingHappening | 'other' | undefined {
   switch (kind) {
-    case 'start':
-      return parseStart(details);
+    case 'start': {
+      if (details === '') return { kind };
+      const wall = Date.parse(details);
+      return Number.isNaN(wall) ? undefined : { kind, wall };
+    }
     case 'synchronised':
       return details === '' ? { kind } : undefined;
     case 'fail':
@@ -77,12 +80,6 @@ function parseHappening(kind: string, details: string): RingHappening | 'other' 
     default:
       return Object.hasOwn(DETAILS, kind) ? parseOfRing(kind as keyof typeof DETAILS, details) : 'other';
   }
-}
-
-function parseStart(details: string): RingHappening | undefined {
-  if (details === '') return { kind: 'start' };
-  const wall = Date.parse(details);
-  return Number.isNaN(wall) ? undefined : { kind: 'start', wall };
 }
 
 function parseOfRing(kind: keyof typeof DETAILS, details: string): RingHappening | undefined {
