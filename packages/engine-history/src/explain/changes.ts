@@ -70,12 +70,8 @@ export function incidentOf(changes: readonly Change[], ring?: string): Incident 
   while (first > 0 && changes[first]!.at - changes[first - 1]!.at < QUIET) first--;
   let last = target;
   while (last + 1 < changes.length && changes[last + 1]!.at - changes[last]!.at < QUIET) last++;
-  let asked = target;
-  if (ring === undefined) {
-    asked = changes.findLastIndex((change, i) => i <= target && i >= first && !isGrowth(change));
-    if (asked < 0) asked = target;
-  }
-  const change = changes[asked]!;
+  const candidates = ring === undefined ? changes.slice(first, target + 1) : [];
+  const change = candidates.findLast((each) => !isGrowth(each)) ?? changes[target]!;
   return {
     change,
     changes: last - first + 1,

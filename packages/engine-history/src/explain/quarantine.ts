@@ -25,11 +25,9 @@ function quarantinedOutside({ records }: NodeHistory, change: Change): NodeId[] 
   if (change.left.length + change.joined.length > 0) return [];
   const from = records.findLast(({ kind, at }) => kind === 'ring' && at < change.at)?.at ?? -Infinity;
   const to = records.find(({ kind, at }) => kind === 'ring' && at > change.at)?.at ?? Infinity;
-  return records
+  return ofKind(records, 'asked')
     .filter(({ at }) => at >= from && at < to)
-    .flatMap((record) =>
-      record.kind === 'asked' && typeof record.quarantined === 'number' ? record.quarantined : [],
-    );
+    .flatMap(({ quarantined }) => (typeof quarantined === 'number' ? quarantined : []));
 }
 
 /** Looks between the node's last ring before the change, and its return. */
@@ -38,11 +36,10 @@ function quarantineOf(node: NodeId, { records }: NodeHistory, witness: Witness):
   const rings = ofKind(records, 'ring').filter(({ members }) => members.length > 1 && members.includes(node));
   const from = rings.findLast(({ at }) => at < change.at)?.at ?? -Infinity;
   const to = rings.find(({ at }) => at >= change.at)?.at ?? Infinity;
-  const found = records.find(
-    (record) =>
-      record.kind === 'asked' && record.quarantined === node && record.at >= from && record.at <= to,
+  const found = ofKind(records, 'asked').find(
+    ({ quarantined, at }) => quarantined === node && at >= from && at <= to,
   );
-  if (found?.kind !== 'asked') return undefined;
+  if (found === undefined) return undefined;
   const summary = `${witness.name(node)} was quarantined, because it kept stalling the ring.`;
   return { cause: 'sick', nodes: [node], summary, evidence: [{ at: found.at, text: found.why }] };
 }

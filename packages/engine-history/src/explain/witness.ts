@@ -116,13 +116,10 @@ export class Witness {
     if (starts.length === 0)
       return records.at(-1)?.kind === 'end' ? undefined : this.leftWithout(node, records, false);
     // The last one that broke off is closest to what people ask about.
-    for (const start of starts.reverse()) {
-      const life = records.slice(0, start);
-      const last = life.at(-1)!;
-      if (last.kind === 'end') continue;
-      return Math.min(this.leftWithout(node, life, true) ?? last.at, records[start]!.at);
-    }
-    return undefined;
+    const start = starts.findLast((i) => records[i - 1]!.kind !== 'end');
+    if (start === undefined) return undefined;
+    const life = records.slice(0, start);
+    return Math.min(this.leftWithout(node, life, true) ?? life.at(-1)!.at, records[start]!.at);
   }
 
   /**
