@@ -49,7 +49,7 @@ class Messenger {
   ) {}
 
   send(message: string): void {
-    if (this.program === undefined) this.program = this.start();
+    this.program ??= this.start();
     this.program.stdin?.write(`${message}\n`);
   }
 

@@ -51,10 +51,7 @@ export class KeptFile {
 }
 
 async function sizeOf(path: string): Promise<number | undefined> {
-  return stat(path).then(
-    ({ size }) => size,
-    () => undefined,
-  );
+  return (await stat(path).catch(() => undefined))?.size;
 }
 
 /** Gives a file new contents in the room that it already has. Makes the file if it does not exist. */

@@ -20,7 +20,7 @@ export class ReservedRingIds implements RingIdStore {
   private reserved = 0;
   /** The sequence that is being written. */
   private underway: number | undefined;
-  private waiting: Waiting[] = [];
+  private readonly waiting: Waiting[] = [];
   private failing = false;
 
   constructor(
@@ -63,9 +63,7 @@ export class ReservedRingIds implements RingIdStore {
     }
     this.failing = failure !== undefined;
     this.underway = undefined;
-    const { waiting } = this;
-    this.waiting = [];
-    for (const { sequence: wanted, done } of waiting) {
+    for (const { sequence: wanted, done } of this.waiting.splice(0)) {
       if (wanted <= this.reserved) done();
       else if (failure !== undefined) done(failure);
       else this.reserve(wanted, done);
