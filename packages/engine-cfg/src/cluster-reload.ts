@@ -172,8 +172,7 @@ export class ClusterReload {
   private end(error: CsError): void {
     const { change } = this.round;
     this.round.end();
-    if (error === CsError.OK) change?.done(error, change.nodes, change.files);
-    else change?.done(error, change.nodes);
+    change?.done(error, change.nodes, error === CsError.OK ? change.files : undefined);
   }
 }
 

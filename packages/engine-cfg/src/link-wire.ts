@@ -124,9 +124,7 @@ export function readLinks(tail: Uint8Array): NodeLinks {
 }
 
 function text(bytes: Uint8Array, at: number): string {
-  const field = bytes.subarray(at, at + PLACE);
-  const end = field.indexOf(0);
-  return new TextDecoder().decode(end < 0 ? field : field.subarray(0, end));
+  return new TextDecoder().decode(bytes.subarray(at, at + PLACE)).split('\0', 1)[0]!;
 }
 
 function write(bytes: Uint8Array, at: number, room: number, text: string): void {
