@@ -16,6 +16,10 @@ export const SamRequest = {
   details: 8,
   outdated: 9,
 } as const;
+
+/** How a client connects to the service. */
+export const SAM = { service: SERVICE, requests: SamRequest, plugin: '@coterie/engine-sam' };
+
 export const SamEvent = { quorum: 0, stop: 1 } as const;
 
 /** The maximum sizes of the texts in messages. */

@@ -1,10 +1,9 @@
 import { empty, type Infer } from '@coterie/sdk';
 import { Connections, type Connection } from '@coterie/sdk/client';
-import { Quorum, Register, Report, SERVICE, SamEvent, SamRequest } from '../client-wire.js';
+import { Quorum, Register, Report, SAM, SamEvent, SamRequest } from '../client-wire.js';
 import type { DaemonLease } from './daemon-lease.js';
 import type { SamClientOptions } from './sam-client.js';
 
-const SAM = { service: SERVICE, requests: SamRequest, plugin: '@coterie/engine-sam' };
 /** The delay before a lost connection to the daemon is retried. */
 const RETRY_MS = 1000;
 /** How long the daemon may take to accept the last report. */

@@ -6,7 +6,7 @@ import {
   checkDaemonOptions,
   type DaemonOptions,
 } from '@coterie/sdk/client';
-import { Details, MoveProgram, Outdated, Program, Programs, SERVICE, SamRequest } from '../client-wire.js';
+import { Details, MoveProgram, Outdated, Program, Programs, SAM, SamRequest } from '../client-wire.js';
 import type { Entry } from '../ledger.js';
 
 export type SamClientOptions = DaemonOptions;
@@ -28,14 +28,7 @@ export class SamClient implements AsyncDisposable {
   static async connect(options: SamClientOptions = {}): Promise<SamClient> {
     const { signal, ...daemon } = checkDaemonOptions(options);
     const connections = new Connections(daemon);
-    return new SamClient(
-      connections,
-      await Channel.open(
-        connections,
-        { service: SERVICE, requests: SamRequest, plugin: '@coterie/engine-sam' },
-        signal,
-      ),
-    );
+    return new SamClient(connections, await Channel.open(connections, SAM, signal));
   }
 
   /**
