@@ -2,7 +2,6 @@ import { strict as assert } from 'node:assert';
 import { CoterieError, CsError } from '@coterie/sdk';
 import { ServiceError } from '@coterie/sdk/client';
 import { CpgClient, type Group, type GroupEvent } from '../dist/client/index.js';
-import { Assembly } from '../dist/client/assembly.js';
 import { MAX_MESSAGE } from '../dist/client-messages.js';
 import { SimulatedRing } from './simulated-ring.js';
 import { TestDaemon } from './test-daemon.js';
@@ -270,40 +269,5 @@ describe('CpgClient', () => {
     await one.join('g', { pid: 1 });
     daemons[0]!.request = () => {};
     await one.close();
-  });
-});
-
-describe('the assembly of long messages', () => {
-  const piece = (type: number, content: string, total = 6, pid = 1) => ({
-    nodeId: 1,
-    pid,
-    type,
-    total,
-    data: Buffer.from(content),
-  });
-
-  it('keeps the fragments of senders separate', () => {
-    const assembly = new Assembly();
-    assert.equal(assembly.add(piece(1, 'ab')), undefined);
-    assert.equal(assembly.add(piece(1, 'xyz', 6, 2)), undefined);
-    assert.equal(assembly.add(piece(2, 'cd')), undefined);
-    assert.equal(text(assembly.add(piece(3, 'uvw', 6, 2))!), 'xyzuvw');
-    assert.equal(text(assembly.add(piece(3, 'ef'))!), 'abcdef');
-  });
-
-  it('ignores pieces that do not belong together', () => {
-    const assembly = new Assembly();
-    assert.equal(assembly.add(piece(3, 'abcdef')), undefined);
-    assembly.add(piece(1, 'abcd'));
-    assert.equal(assembly.add(piece(3, 'e')), undefined);
-    assembly.add(piece(1, 'abcd'));
-    assert.equal(assembly.add(piece(2, 'efgh')), undefined);
-    assert.equal(assembly.add(piece(3, 'ef')), undefined);
-    assembly.add(piece(1, 'abcd'));
-    assembly.drop({ nodeId: 1, pid: 1 });
-    assert.equal(assembly.add(piece(3, 'ef')), undefined);
-    assembly.add(piece(1, 'lost'));
-    assembly.add(piece(1, 'ab'));
-    assert.equal(text(assembly.add(piece(3, 'cdef'))!), 'abcdef');
   });
 });

@@ -6,7 +6,9 @@ import {
   Deliver,
   PartialDeliver,
   RingConfiguration,
+  Stable,
 } from '../dist/client-messages.js';
+import { Reason } from '../dist/ring-messages.js';
 
 export interface Address {
   readonly nodeId: number;
@@ -19,6 +21,7 @@ export type ClientHeard =
   | { type: 'configuration'; group: string; members: Address[]; left: Address[]; joined: Address[] }
   | { type: 'deliver'; group: string; nodeId: number; pid: number; text: string }
   | { type: 'partial'; total: number; fragment: number; pid: number; data: string }
+  | { type: 'stable'; stable: boolean }
   | { type: 'ring'; representative: number; sequence: number; members: number[] };
 
 export function encode<T>(codec: Codec<T>, value: T, tail: Uint8Array = new Uint8Array(0)): Uint8Array {
@@ -82,8 +85,39 @@ export class FakeClient implements Client {
     return this.heard.filter((event) => event.type === 'configuration');
   }
 
+  /** Removes the events that have arrived so far, and returns one line for each of them. */
+  take(): string[] {
+    return this.heard.splice(0).map(summary);
+  }
+
   texts(): string[] {
     return this.heard.flatMap((event) => (event.type === 'deliver' ? [event.text] : []));
+  }
+}
+
+/**
+ * Describes an event. A process is written as `node.pid`. For example, `[1.1 2.5] +2.5 JOIN` is a configuration with
+ * two members, of which the second has just joined.
+ */
+function summary(event: ClientHeard): string {
+  const name = ({ nodeId, pid }: Address) => `${nodeId}.${pid}`;
+  const reason = (address: Address) =>
+    Object.entries(Reason).find(([, code]) => code === address.reason)?.[0];
+  switch (event.type) {
+    case 'configuration':
+      return [
+        `[${event.members.map(name).join(' ')}]`,
+        ...event.joined.map((address) => `+${name(address)} ${reason(address)}`),
+        ...event.left.map((address) => `-${name(address)} ${reason(address)}`),
+      ].join(' ');
+    case 'deliver':
+      return event.text;
+    case 'partial':
+      return `fragment ${event.data}`;
+    case 'stable':
+      return event.stable ? 'stable' : 'unstable';
+    case 'ring':
+      return `ring ${event.members.join(' ')}`;
   }
 }
 
@@ -105,6 +139,8 @@ function hear(id: number, body: Uint8Array): ClientHeard {
       const { representative, sequence, members } = decode(RingConfiguration, body);
       return { type: 'ring', representative, sequence, members: [...members] };
     }
+    case ClientEvent.STABLE:
+      return { type: 'stable', stable: decode(Stable, body).stable === 1 };
     default:
       return assert.fail(`event ${id}`);
   }

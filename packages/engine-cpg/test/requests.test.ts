@@ -1,6 +1,9 @@
 import { strict as assert } from 'node:assert';
 import { CsError } from '@coterie/sdk';
+import { requestHandlers } from '@coterie/sdk/host';
 import {
+  ClientRequest,
+  Fragment,
   Guarantee,
   IterationHandle,
   IterationItem,
@@ -13,6 +16,7 @@ import {
   MembershipResponse,
   PartialMcastRequest,
 } from '../dist/client-messages.js';
+import { CpgEngine } from '../dist/engine.js';
 import { decode, encode, type FakeClient } from './fake-client.js';
 import { SimulatedRing, nameBytes, type SimulatedNode } from './simulated-ring.js';
 
@@ -212,6 +216,82 @@ describe('requests', () => {
     assert.equal(node.request(client, 12, partial(4, 2, 'cde')), CsError.INVALID_PARAM);
     assert.equal(node.request(client, 12, partial(4, 9, 'cd')), CsError.INVALID_PARAM);
     assert.equal(node.request(client, 12, partial(4, 3, 'cd')), CsError.OK);
+  });
+
+  it('are refused for a fragment that is longer than the longest message', () => {
+    const { ring, node } = alone();
+    const client = ring.member(1, 'g', 1);
+    const send = (length: number) =>
+      node.fragment(client, Fragment.FIRST, 2 * MAX_MESSAGE, 'x'.repeat(length));
+    assert.deepEqual([send(MAX_MESSAGE + 1), send(MAX_MESSAGE)], [CsError.INVALID_PARAM, CsError.OK]);
+  });
+
+  it('change nothing if the send queue refuses their message, so that the client can repeat them', () => {
+    const { ring, node, client } = alone();
+    const refusedOnce = (request: () => unknown) => {
+      node.refuses = true;
+      assert.equal(request(), CsError.TRY_AGAIN);
+      node.refuses = false;
+      assert.equal(request(), CsError.OK);
+      ring.settle();
+    };
+    refusedOnce(() => node.join(client, 'g', 1));
+    refusedOnce(() => node.fragment(client, Fragment.FIRST, 4, 'ab'));
+    refusedOnce(() => node.fragment(client, Fragment.LAST, 4, 'cd'));
+    refusedOnce(() => node.leave(client, 'g', 1));
+    assert.deepEqual(client.take(), ['[1.1] +1.1 JOIN', 'fragment ab', 'fragment cd', '[] -1.1 LEAVE']);
+  });
+
+  it('cannot leave a group whose name only begins like the name of the joined group', () => {
+    const { ring, node } = alone();
+    const client = ring.member(1, 'group', 1);
+    for (const name of ['gro', 'groups', 'GROUP'])
+      assert.equal(node.leave(client, name, 1), CsError.NOT_EXIST);
+    assert.equal(node.leave(client, 'group', 1), CsError.OK);
+  });
+
+  it('let a process join again only after its leave was delivered, if it disconnected while leaving', () => {
+    const { ring, node, client } = alone();
+    const previous = ring.member(1, 'g', 1);
+    node.leave(previous, 'g', 1);
+    previous.close('gone');
+    assert.equal(node.join(client, 'g', 1), CsError.TRY_AGAIN);
+    ring.settle();
+    assert.equal(node.join(client, 'g', 1), CsError.OK);
+  });
+
+  it('do not take the leave of a process on another node for the leave of a local process with its pid', () => {
+    const ring = new SimulatedRing(1, 2);
+    const [node, remote] = [ring.node(1), ring.member(2, 'g', 7)];
+    const local = node.connect();
+    node.join(local, 'g', 7);
+    local.close('gone');
+    remote.close('gone');
+    ring.visit(2);
+    assert.equal(node.join(node.connect(), 'g', 7), CsError.TRY_AGAIN);
+    assert.equal(node.join(node.connect(), 'g2', 7), CsError.OK);
+  });
+
+  it('end a membership at finalize, and leave the next connection of that process alone', () => {
+    const { ring, node } = alone();
+    const first = ring.member(1, 'g', 1);
+    node.request(first, ClientRequest.FINALIZE, new Uint8Array(0));
+    ring.settle();
+    const second = ring.member(1, 'g', 1);
+    first.close('gone');
+    ring.settle();
+    assert.equal(node.join(node.connect(), 'g', 1), CsError.EXIST);
+    assert.deepEqual(second.take(), ['[1.1] +1.1 JOIN']);
+  });
+
+  it('that only ask questions or finalize are open to clients with read access', () => {
+    const { MEMBERSHIP, LOCAL_GET, ITERATION_INITIALIZE, ITERATION_NEXT, ITERATION_FINALIZE, FINALIZE } =
+      ClientRequest;
+    const readOnly = requestHandlers(CpgEngine).filter((handler) => handler.readOnly);
+    assert.deepEqual(
+      new Set(readOnly.map(({ id }) => id)),
+      new Set([MEMBERSHIP, LOCAL_GET, ITERATION_INITIALIZE, ITERATION_NEXT, ITERATION_FINALIZE, FINALIZE]),
+    );
   });
 
   it('of C programs get safe delivery only if the configuration says so', () => {

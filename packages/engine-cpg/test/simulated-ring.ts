@@ -11,7 +11,7 @@ import {
 } from '@coterie/sdk';
 import { deliveryHandlers, requestHandlers } from '@coterie/sdk/host';
 import { FakeOutbox } from '@coterie/test-support';
-import { ClientRequest, Join, Leave, McastRequest } from '../dist/client-messages.js';
+import { ClientRequest, Join, Leave, McastRequest, PartialMcastRequest } from '../dist/client-messages.js';
 import { CpgEngine } from '../dist/engine.js';
 import { FakeClient, encode } from './fake-client.js';
 
@@ -29,6 +29,8 @@ export class SimulatedNode {
   synchronising = false;
   /** The number of messages for which the send queue has room. */
   room = Infinity;
+  /** Whether the send queue refuses messages although it has reported room. */
+  refuses = false;
   readonly counters = new Map<string, { value: number }>();
   /** All messages that the engine has sent, in the format of the wire. */
   readonly sent: Uint8Array[] = [];
@@ -136,14 +138,22 @@ export class SimulatedNode {
     return this.request(client, 2, encode(McastRequest, { guarantee, data: Buffer.from(text) }));
   }
 
-  /** Delivers a message to the engine as the executive does. */
-  deliver(from: NodeId, bytes: Uint8Array): boolean {
+  /** Sends one fragment of a message of `total` bytes. */
+  fragment(client: FakeClient, type: number, total: number, text: string, guarantee = 0) {
+    const request = { guarantee, total, type, data: Buffer.from(text) };
+    return this.request(client, ClientRequest.PARTIAL_MCAST, encode(PartialMcastRequest, request));
+  }
+
+  /** Delivers a message to the engine as the executive does, in memory that is overwritten afterwards. */
+  deliver(from: NodeId, message: Uint8Array): boolean {
+    const bytes = Buffer.from(message);
     const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
     const fn = view.getUint32(0, true) & 0xffff;
     const handler = deliveryHandlers(CpgEngine).find((candidate) => candidate.fn === fn);
     assert.ok(handler, `function ${fn}`);
     const decoded = handler.codec.decode(view, HEADER, bytes.length - HEADER);
     if (decoded.ok) this.method(handler.method)(decoded.value, from);
+    bytes.fill(0xdd);
     return decoded.ok;
   }
 
@@ -161,6 +171,7 @@ export class SimulatedNode {
 
   install(view: View, transitional: readonly NodeId[]): void {
     if (this.pending) this.engine.sync.abort();
+    for (const settle of this.unsettled.splice(0)) settle(false);
     this.view = view;
     this.synchronising = true;
     this.pending = true;
@@ -217,7 +228,7 @@ export class SimulatedNode {
   }
 
   private multicast<T>(fn: number, codec: Codec<T>, value: T, tail?: Uint8Array, safe = false): boolean {
-    if (this.room <= 0) return false;
+    if (this.room <= 0 || this.refuses) return false;
     this.room--;
     const body = encode(codec, value, tail);
     const bytes = new Uint8Array(HEADER + body.length);
@@ -258,6 +269,20 @@ export class SimulatedRing {
     const node = new SimulatedNode(nodeId);
     this.nodes.set(nodeId, node);
     return node;
+  }
+
+  /** Connects a client to a node, and waits until it has joined the group. */
+  member(nodeId: NodeId, group: string, pid: number, flags = 0): FakeClient {
+    const client = this.node(nodeId).connect();
+    assert.equal(this.node(nodeId).join(client, group, pid, flags), CsError.OK);
+    this.settle();
+    return client;
+  }
+
+  /** Forms a ring of each list of nodes, and waits until all of them have synchronised. */
+  change(...rings: readonly (readonly NodeId[])[]): void {
+    for (const members of rings) this.form(members);
+    this.settle();
   }
 
   /** Stops a node without a message. The test then has to form a ring of the others. */
