@@ -122,19 +122,14 @@ export class CpgEngine implements Engine {
     const connection = client.state;
     const group = nameOf(request.group);
     const { pid, flags } = request;
-    let error: CsError;
-    if (group === undefined) error = CsError.NAME_TOO_LONG;
-    else {
-      error = this.checkJoin(connection, group, pid);
-      if (error === CsError.OK && !this.announce(RingMessage.JOIN, group, pid, Reason.JOIN)) {
-        error = CsError.TRY_AGAIN;
-      }
-      if (error === CsError.OK) {
-        connection.join(group, pid, flags);
-        this.local.add(connection);
-      }
-    }
-    client.respond(ClientResponse.JOIN, error);
+    if (group === undefined) return client.respond(ClientResponse.JOIN, CsError.NAME_TOO_LONG);
+    const error = this.checkJoin(connection, group, pid);
+    if (error !== CsError.OK) return client.respond(ClientResponse.JOIN, error);
+    if (!this.announce(RingMessage.JOIN, group, pid, Reason.JOIN))
+      return client.respond(ClientResponse.JOIN, CsError.TRY_AGAIN);
+    connection.join(group, pid, flags);
+    this.local.add(connection);
+    client.respond(ClientResponse.JOIN, CsError.OK);
   }
 
   /**
@@ -302,14 +297,14 @@ export class CpgEngine implements Engine {
   onJoin({ group, pid }: Infer<typeof Membership>, from: NodeId): void {
     const process = { nodeId: from, pid };
     if (!this.groups.add(group, process)) return;
-    this.sync.processJoined(group, process);
+    this.sync.processChanged(group, process, true);
     this.notices.changed(group, [{ ...process, reason: Reason.JOIN }], []);
   }
 
   @Delivery(RingMessage.LEAVE, Membership)
   onLeave({ group, pid, reason }: Infer<typeof Membership>, from: NodeId): void {
     const process = { nodeId: from, pid };
-    this.sync.processLeft(group, process);
+    this.sync.processChanged(group, process, false);
     if (from === this.cluster.nodeId) this.departures.delivered(group, pid);
     if (this.groups.remove(group, process)) this.notices.changed(group, [], [{ ...process, reason }]);
   }

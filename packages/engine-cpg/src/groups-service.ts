@@ -16,13 +16,13 @@ import {
   ClientRequest,
   Configuration,
   Deliver,
-  Fragment,
   Guarantee,
   Join,
   MAX_MESSAGE,
   McastRequestHead,
   PartialDeliver,
 } from './client-messages.js';
+import { Assembly } from './client/assembly.js';
 import { encodeName } from './client/names.js';
 import { unbounded } from './group-name.js';
 
@@ -89,8 +89,7 @@ function boundTo(owner: Owner, listener: GroupListener): GroupListener {
 
 class Membership implements ProcessGroupMember {
   private readonly link: LocalLink;
-  /** The fragments received so far of each long message, keyed by the sender's node id and pid. */
-  private readonly fragments = new Map<string, Uint8Array[]>();
+  private readonly assembly = new Assembly();
   private readonly disown: () => void;
   private isOver = false;
   /** Rejects the promise of `join` if the connection ends before the engine has responded. */
@@ -108,19 +107,12 @@ class Membership implements ProcessGroupMember {
       if (!this.isOver) listener.message?.(data, { nodeId, pid });
     };
     link.on(ClientEvent.DELIVER, Deliver, ({ data, nodeId, pid }) => deliver(data, nodeId, pid));
-    link.on(ClientEvent.PARTIAL_DELIVER, PartialDeliver, ({ data, nodeId, pid, type, total }) => {
-      const sender = `${nodeId}.${pid}`;
-      if (type === Fragment.FIRST) this.fragments.set(sender, []);
-      // No fragments are recorded if the message began before this member joined.
-      const parts = this.fragments.get(sender);
-      parts?.push(data);
-      if (parts === undefined || type !== Fragment.LAST) return;
-      this.fragments.delete(sender);
-      const whole = Buffer.concat(parts);
-      if (whole.length === total) deliver(whole, nodeId, pid);
+    link.on(ClientEvent.PARTIAL_DELIVER, PartialDeliver, (fragment) => {
+      const whole = this.assembly.add(fragment);
+      if (whole !== undefined) deliver(whole, fragment.nodeId, fragment.pid);
     });
     link.on(ClientEvent.CONFIGURATION, Configuration, ({ members, left }) => {
-      for (const { nodeId, pid } of left) this.fragments.delete(`${nodeId}.${pid}`);
+      for (const process of left) this.assembly.drop(process);
       if (!this.isOver) listener.members?.(members.map(({ nodeId, pid }) => ({ nodeId, pid })));
     });
   }

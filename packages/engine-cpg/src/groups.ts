@@ -10,8 +10,9 @@ function compare(a: Process, b: Process): number {
 
 /** A named process group. It exists while at least one process in the ring belongs to it. */
 export class Group {
-  private readonly sorted: Process[] = [];
-  private readonly perNode = new Map<NodeId, number>();
+  private sorted: readonly Process[] = [];
+  /** The nodes that the processes run on. Each delivery looks up its sender here. */
+  private nodes = new Set<NodeId>();
 
   /** @param name the group's name of up to 128 bytes, stored as one character per byte */
   constructor(readonly name: string) {}
@@ -23,37 +24,26 @@ export class Group {
 
   /** Returns whether the group contains a process that runs on the given node. */
   hasNode(nodeId: NodeId): boolean {
-    return this.perNode.has(nodeId);
+    return this.nodes.has(nodeId);
   }
 
   has(process: Process): boolean {
-    return this.hasNode(process.nodeId) && this.sorted.some((member) => compare(member, process) === 0);
+    return this.sorted.some((member) => compare(member, process) === 0);
   }
 
   /** Adds a process. Returns false if it is a member already. */
   add(process: Process): boolean {
-    const at = this.sorted.findIndex((member) => compare(member, process) >= 0);
-    const next = this.sorted[at];
-    if (next !== undefined && compare(next, process) === 0) return false;
-    this.sorted.splice(at === -1 ? this.sorted.length : at, 0, process);
-    this.perNode.set(process.nodeId, (this.perNode.get(process.nodeId) ?? 0) + 1);
+    if (this.has(process)) return false;
+    this.sorted = [...this.sorted, process].sort(compare);
+    this.nodes.add(process.nodeId);
     return true;
   }
 
   /** Removes the processes for which `gone` is true, and returns them in order. */
   removeWhere(gone: (process: Process) => boolean): Process[] {
-    const removed: Process[] = [];
-    let kept = 0;
-    for (const process of this.sorted) {
-      if (gone(process)) removed.push(process);
-      else this.sorted[kept++] = process;
-    }
-    this.sorted.length = kept;
-    for (const { nodeId } of removed) {
-      const left = (this.perNode.get(nodeId) ?? 1) - 1;
-      if (left === 0) this.perNode.delete(nodeId);
-      else this.perNode.set(nodeId, left);
-    }
+    const removed = this.sorted.filter(gone);
+    this.sorted = this.sorted.filter((process) => !gone(process));
+    this.nodes = new Set(this.sorted.map(({ nodeId }) => nodeId));
     return removed;
   }
 }
@@ -76,11 +66,8 @@ export class Groups implements Iterable<Group> {
 
   /** Adds a process to a group. Returns false if it is a member already. */
   add(name: string, process: Process): boolean {
-    let group = this.byName.get(name);
-    if (group === undefined) {
-      group = new Group(name);
-      this.byName.set(name, group);
-    }
+    const group = this.byName.get(name) ?? new Group(name);
+    this.byName.set(name, group);
     return group.add(process);
   }
 
@@ -100,10 +87,10 @@ export class Groups implements Iterable<Group> {
   removeWhere(gone: (process: Process, group: string) => boolean): Map<string, Process[]> {
     const changes = new Map<string, Process[]>();
     for (const name of [...this.byName.keys()].sort()) {
-      const group = this.byName.get(name);
-      const removed = group?.removeWhere((process) => gone(process, name)) ?? [];
+      const group = this.byName.get(name)!;
+      const removed = group.removeWhere((process) => gone(process, name));
       if (removed.length > 0) changes.set(name, removed);
-      if (group?.processes.length === 0) this.byName.delete(name);
+      if (group.processes.length === 0) this.byName.delete(name);
     }
     return changes;
   }

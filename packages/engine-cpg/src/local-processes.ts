@@ -14,8 +14,8 @@ export class LocalProcesses {
    * connection.
    */
   private readonly byGroup = new Map<string, readonly Connection[]>();
-  /** The connections whose joins have not been delivered yet, by group. */
-  private readonly pending = new Map<string, Set<Connection>>();
+  /** The connections whose joins have not been delivered yet. */
+  private readonly pending = new Set<Connection>();
 
   get size(): number {
     return this.byIdentity.size;
@@ -31,20 +31,17 @@ export class LocalProcesses {
   }
 
   joining(group: string): number {
-    return this.pending.get(group)?.size ?? 0;
+    return [...this.pending].filter((connection) => connection.group === group).length;
   }
 
   add(connection: Connection): void {
-    this.pending.set(
-      connection.group,
-      (this.pending.get(connection.group) ?? new Set<Connection>()).add(connection),
-    );
+    this.pending.add(connection);
     this.byIdentity.set(identity(connection.group, connection.pid), connection);
   }
 
   /** Starts to send events of its group to the connection. */
   attach(connection: Connection): void {
-    this.endJoin(connection);
+    this.pending.delete(connection);
     this.byGroup.set(connection.group, [...this.in(connection.group), connection]);
   }
 
@@ -56,15 +53,10 @@ export class LocalProcesses {
   }
 
   remove(connection: Connection): void {
-    this.endJoin(connection);
+    this.pending.delete(connection);
     this.detach(connection);
     const key = identity(connection.group, connection.pid);
     if (this.byIdentity.get(key) === connection) this.byIdentity.delete(key);
-  }
-
-  private endJoin(connection: Connection): void {
-    const pending = this.pending.get(connection.group);
-    if (pending?.delete(connection) === true && pending.size === 0) this.pending.delete(connection.group);
   }
 }
 

@@ -36,11 +36,10 @@ export class GroupSynchroniser implements Synchroniser {
   /** The join lists that have arrived since {@link init}, by sending node. */
   private readonly joinLists = new Map<NodeId, JoinList['processes']>();
   /**
-   * The processes that have joined or left since {@link init}, identified by {@link key}. These changes take precedence
-   * over the join lists, which may be older.
+   * For each process that has joined or left since {@link init}, whether it is a member now. The processes are
+   * identified by {@link key}. These changes take precedence over the join lists, which may be older.
    */
-  private readonly joined = new Set<string>();
-  private readonly left = new Set<string>();
+  private readonly isMember = new Map<string, boolean>();
 
   constructor(
     private readonly cluster: Cluster,
@@ -97,22 +96,14 @@ export class GroupSynchroniser implements Synchroniser {
     this.joinLists.set(from, processes);
   }
 
-  processJoined(group: string, process: Process): void {
-    if (this.view === undefined) return;
-    this.joined.add(key(group, process));
-    this.left.delete(key(group, process));
-  }
-
-  processLeft(group: string, process: Process): void {
-    if (this.view === undefined) return;
-    this.left.add(key(group, process));
-    this.joined.delete(key(group, process));
+  /** Records that the ring has delivered the join or the leave of a process. */
+  processChanged(group: string, process: Process, isMember: boolean): void {
+    if (this.view !== undefined) this.isMember.set(key(group, process), isMember);
   }
 
   private localProcesses(): JoinList['processes'] {
     const processes: { pid: number; group: string }[] = [];
     for (const group of this.groups) {
-      if (!group.hasNode(this.cluster.nodeId)) continue;
       for (const { nodeId, pid } of group.processes) {
         if (nodeId === this.cluster.nodeId) processes.push({ pid, group: group.name });
       }
@@ -128,7 +119,8 @@ export class GroupSynchroniser implements Synchroniser {
   private addListed(): void {
     const changes = new Map<string, Process[]>();
     for (const [group, process] of this.latestFirst()) {
-      if (process.nodeId === this.cluster.nodeId || this.left.has(key(group, process))) continue;
+      if (process.nodeId === this.cluster.nodeId || this.isMember.get(key(group, process)) === false)
+        continue;
       if (!this.groups.add(group, process)) continue;
       const added = changes.get(group);
       if (added === undefined) changes.set(group, [process]);
@@ -144,10 +136,10 @@ export class GroupSynchroniser implements Synchroniser {
    * joinlist_remove_zombie_pi_entries).
    */
   private removeUnlisted(): void {
-    const alive = new Set(this.joined);
-    for (const [group, process] of this.latestFirst()) alive.add(key(group, process));
+    const listed = new Set(Array.from(this.latestFirst(), ([group, process]) => key(group, process)));
+    const isAlive = (id: string): boolean => this.isMember.get(id) ?? listed.has(id);
     const gone = (process: Process, group: string) =>
-      process.nodeId !== this.cluster.nodeId && !alive.has(key(group, process));
+      process.nodeId !== this.cluster.nodeId && !isAlive(key(group, process));
     for (const [group, processes] of this.groups.removeWhere(gone)) {
       this.events.changed(group, [], addresses(processes, Reason.PROCESS_DOWN));
     }
@@ -165,8 +157,7 @@ export class GroupSynchroniser implements Synchroniser {
 
   private forget(): void {
     this.joinLists.clear();
-    this.joined.clear();
-    this.left.clear();
+    this.isMember.clear();
   }
 }
 
