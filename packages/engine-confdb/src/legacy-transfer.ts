@@ -18,6 +18,7 @@ import {
   type Synchroniser,
 } from '@coterie/sdk';
 import type { MapState } from './cluster-wire.js';
+import type { ReplicatedMap } from './replicated-map.js';
 import { isNewer, type Stamp } from './stamp.js';
 import { valueFromBytes, valueToBytes } from './value-bytes.js';
 import { KeyValue } from './wire.js';
@@ -42,19 +43,8 @@ const Snapshot = message({
 /** The approximate size in bytes of the keys and values in a part of a map. */
 const PART_SIZE = 32 * 1024;
 
-/** A map on which the members agree. */
-export interface TransferredMap {
-  readonly stamp: Stamp;
-  entries(): Iterable<[string, DatabaseValue]>;
-  /**
-   * Returns whether another member's map may have this key.
-   * @param bytes the size of all keys and values up to this one
-   */
-  fits(key: string, bytes: number): boolean;
-  /** Called when all members of a ring with quorum have this map. */
-  agreed(ring: number): void;
-  adopt(stamp: Stamp, entries: ReadonlyMap<string, DatabaseValue>): void;
-}
+/** The part of the cluster map that the transfer uses. */
+export type TransferredMap = Pick<ReplicatedMap, 'stamp' | 'entries' | 'fits' | 'agreed' | 'adopt'>;
 
 type Part = Infer<typeof Snapshot>;
 
@@ -73,7 +63,7 @@ interface Offer {
  */
 export function withLegacyTransfer(
   cluster: Cluster,
-  map: TransferredMap & ReplicatedState<MapState>,
+  map: ReplicatedMap,
   logger: Logger,
   replicate: (state: ReplicatedState<MapState>) => Synchroniser,
 ): Required<Synchroniser> {
@@ -226,9 +216,8 @@ export class LegacyTransfer implements Synchroniser {
 
   private best(): Offer | undefined {
     let best: Offer | undefined;
-    for (const node of [...this.offers.keys()].sort((a, b) => a - b)) {
-      const offer = this.offers.get(node);
-      if (offer?.state !== 'whole') continue;
+    for (const [, offer] of [...this.offers].sort(([a], [b]) => a - b)) {
+      if (offer.state !== 'whole') continue;
       if (best === undefined || isNewer(offer.stamp, best.stamp)) best = offer;
     }
     return best;

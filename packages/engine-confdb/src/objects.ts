@@ -158,8 +158,8 @@ export class ObjectsEngine implements Engine {
   @Request(ObjectsRequest.adjust, lib.AdjustIn)
   adjust({ object, name, step }: Infer<typeof lib.AdjustIn>, client: Client<Session>): void {
     const key = this.keyOf(object, name);
-    if (key === undefined) return client.respond(ObjectsRequest.adjust, CsError.ACCESS);
-    if (!this.map.writable(key, client)) return client.respond(ObjectsRequest.adjust, CsError.ACCESS);
+    if (key === undefined || !this.map.writable(key, client))
+      return client.respond(ObjectsRequest.adjust, CsError.ACCESS);
     const old = this.map.get(key);
     this.map.change(adjustment(key, old, step), (error, adjusted) => {
       // Another client has changed the key in the meantime.

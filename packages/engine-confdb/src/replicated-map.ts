@@ -1,7 +1,6 @@
 import { CsError, Database, inject, token, type DatabaseValue, type ReplicatedState } from '@coterie/sdk';
 import { apply, type Change, type ChangeDone } from './change.js';
 import { decodeChange, type ChangeMessage, type MapState } from './cluster-wire.js';
-import type { TransferredMap } from './legacy-transfer.js';
 import type { Proposals } from './proposals.js';
 import type { Stamp } from './stamp.js';
 import { valueFromBytes, valueToBytes } from './value-bytes.js';
@@ -17,7 +16,7 @@ export const Replicated = token<ReplicatedMap>('ReplicatedMap');
  * The part of the database that all ring members share. Each change is sent through the ring, and every node applies it
  * on delivery, so all nodes apply the same changes in the same order.
  */
-export class ReplicatedMap implements ReplicatedState<MapState>, TransferredMap {
+export class ReplicatedMap implements ReplicatedState<MapState> {
   stamp: Stamp = { quorateIn: 0, changes: 0 };
   private proposals: Proposals | undefined;
   private bytes = 0;
@@ -67,10 +66,15 @@ export class ReplicatedMap implements ReplicatedState<MapState>, TransferredMap 
     }
   }
 
+  /**
+   * Returns whether another member's map may contain this key.
+   * @param bytes the size of all keys and values up to and including this one
+   */
   fits(key: string, bytes: number): boolean {
     return key.startsWith(CLUSTER) && bytes <= MAX_BYTES;
   }
 
+  /** Records that all members of a ring with quorum hold this map. */
   agreed(ring: number): void {
     this.stamp = { ...this.stamp, quorateIn: ring };
   }
