@@ -3,7 +3,7 @@
  * source file: see CONTRIBUTING.md.
  */
 import { spawnSync } from 'node:child_process';
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { buildOnly, install, root } from '../build/ready.mjs';
@@ -19,6 +19,20 @@ const TOOLS = ['@stryker-mutator/core@~9.6.1', '@stryker-mutator/mocha-runner@~9
 const MIN_SCORE = 90;
 const FOLDER = join(root, 'build/stryker');
 
+/**
+ * The compiler puts its helpers for decorators and `using` in front of a file's imports. They are not our code, so
+ * they are not mutated.
+ *
+ * @param {string} file a compiled file
+ * @returns {string} the range of lines to mutate as a suffix for the file's name, which is empty for the whole file
+ */
+function ownLines(file) {
+  const lines = readFileSync(file, 'utf8').split('\n');
+  const first = lines.findIndex((line) => line.startsWith('import '));
+  const hasHelpers = first > 0 && lines.slice(0, first).some((line) => line.startsWith('var __'));
+  return hasHelpers ? `:${first + 1}-${lines.length}` : '';
+}
+
 /** @param {string} source @param {readonly string[]} tests @returns {boolean} whether the score suffices */
 function mutate(source, tests) {
   const folder = packageOf(source);
@@ -33,7 +47,7 @@ function mutate(source, tests) {
       require: [join(import.meta.dirname, 'seed.mjs')],
       spec: tests.map((test) => join(root, compiledOf(test))),
     },
-    mutate: [built],
+    mutate: [built + ownLines(join(root, folder, built))],
     mutator: { excludedMutations: ['StringLiteral'] },
     // In a copy of the package, imports by the name of a package would still lead to the original.
     inPlace: true,
