@@ -91,6 +91,14 @@ describe('MemoryDatabase', () => {
     );
   });
 
+  it('keeps a copy of a Buffer, and returns it as a Buffer', () => {
+    const db = database();
+    const bytes = Buffer.from([1, 2, 3]);
+    db.set('some.binary', { type: ValueType.binary, value: bytes });
+    bytes.fill(9);
+    assert.deepEqual(db.get('some.binary')?.value, Buffer.from([1, 2, 3]));
+  });
+
   it('compares binaries by content and keeps a copy', () => {
     const db = database();
     const changes = recorded(db, '', true);

@@ -210,5 +210,7 @@ function follows({ prefixes }: Follower, key: string): boolean {
 
 /** Copies binary values, because the caller may use its buffer again. */
 function owned(value: DatabaseValue): DatabaseValue {
-  return value.type === ValueType.binary ? { type: value.type, value: value.value.slice() } : value;
+  if (value.type !== ValueType.binary) return value;
+  // The `slice` method of a Buffer would share the memory.
+  return { type: value.type, value: Uint8Array.prototype.slice.call(value.value) };
 }
