@@ -142,6 +142,16 @@ describe('CpgClient', () => {
     assert.ok(long.equals(data[3]!));
   });
 
+  it('lets the caller reuse the memory of a short message that waits behind a long one', async () => {
+    const group = await one.join('g', { pid: 1 });
+    void group.send(Buffer.alloc(MAX_MESSAGE + 1));
+    const memory = Buffer.from('short');
+    void group.send(memory);
+    memory.write('wrong');
+    const events = await eventsUntil(group, (event) => event.type === 'deliver' && event.data.length === 5);
+    assert.ok(delivery('short')(events.at(-1)!));
+  });
+
   it('sends a long message again after a change of the group has interrupted it', async () => {
     const a = await one.join('g', { pid: 1 });
     const node = ring.node(1);

@@ -157,8 +157,11 @@ export class Group implements AsyncIterable<GroupEvent>, AsyncDisposable {
     const { safe } = checkOptions(options, { safe: 'flag' }, arguments.length > 2, []);
     if (this.state !== 'joined') throw this.noMember();
     const guarantee = safe ? Guarantee.SAFE : Guarantee.AGREED;
-    if (this.sending !== undefined || bytes.length > this.atomic) return this.sendInTurn(bytes, guarantee);
-    return this.sendWhole(bytes, guarantee);
+    if (bytes.length > this.atomic) return this.sendInTurn(() => this.sendPieces(bytes, guarantee));
+    if (this.sending === undefined) return this.sendWhole(bytes, guarantee);
+    // The caller may reuse the memory of a short message as soon as this method returns.
+    const copy = new Uint8Array(bytes);
+    return this.sendInTurn(() => this.sendWhole(copy, guarantee));
   }
 
   /**
@@ -241,11 +244,11 @@ export class Group implements AsyncIterable<GroupEvent>, AsyncDisposable {
   }
 
   /** Sends after the messages that wait, because the members have to get all messages in the order of the calls. */
-  private sendInTurn(data: Uint8Array, guarantee: number): Promise<void> {
+  private sendInTurn(send: () => Promise<void> | undefined): Promise<void> {
     const before = this.sending;
     const sending = (async () => {
       await before?.catch(() => {});
-      await (data.length > this.atomic ? this.sendPieces(data, guarantee) : this.sendWhole(data, guarantee));
+      await send();
     })().finally(() => {
       if (this.sending === sending) this.sending = undefined;
     });
