@@ -1,7 +1,8 @@
 import { strict as assert } from 'node:assert';
 import type { RingId } from '@coterie/sdk';
+import { Fragment } from '../dist/client-messages.js';
 import { JoinList, Reason } from '../dist/ring-messages.js';
-import { decode } from './fake-client.js';
+import { decode, encode } from './fake-client.js';
 import { SimulatedNode } from './simulated-ring.js';
 
 /** Messages of corosync 3.1.7 from a capture, without the zeros at their ends. */
@@ -159,6 +160,45 @@ describe('messages on the wire', () => {
     }
   });
 
+  it('report no process that is listed and ends during the same synchronisation', () => {
+    const node = node1();
+    const client = node.connect();
+    node.join(client, 'grp', 1);
+    pump(node);
+    client.take();
+    synchronise(
+      node,
+      0x1e,
+      [1, 2, 3],
+      [1, 3],
+      [
+        [2, joinList('f63a0000')],
+        [2, leave('f63a0000', '05')],
+      ],
+    );
+    assert.deepEqual(client.take(), ['ring 1 2 3']);
+  });
+
+  it('do not bring back a local process through an outdated list of this node', () => {
+    const node = node1();
+    synchronise(node, 0x1e, [1, 2, 3], [1, 2, 3], [[1, joinList('f63a0000')]]);
+    assert.deepEqual(node.engine.dump(), {});
+  });
+
+  it('report a join or a leave once even if it is repeated, and end a group with its last member', () => {
+    const node = node1();
+    const client = node.connect();
+    node.join(client, 'grp', 1);
+    pump(node);
+    client.take();
+    const [joins, leaves] = [join('07000000'), leave('07000000', '02')];
+    for (const bytes of [joins, joins, leaves, leaves]) node.deliver(2, bytes);
+    assert.deepEqual(client.take(), ['[1.1 2.7] +2.7 JOIN', '[1.1] -2.7 LEAVE']);
+    client.close('gone');
+    pump(node);
+    assert.deepEqual(node.engine.dump(), {});
+  });
+
   it('keep a process that joins during synchronisation, even if the list of its node lacks it', () => {
     const node = node1();
     synchronise(node, 0x1e, [1, 2, 3], [1, 2, 3], [[2, join('f63a0000')]]);
@@ -197,6 +237,17 @@ describe('messages on the wire', () => {
     assert.equal(client.texts().length, 1);
   });
 
+  it('are not delivered in fragments either if their node has no known member', () => {
+    const node = node1();
+    const client = node.connect();
+    node.join(client, 'grp', 1);
+    node.fragment(client, Fragment.FIRST, 4, 'ab');
+    pump(node);
+    assert.equal(client.take().at(-1), 'fragment ab');
+    node.deliver(2, node.sent.at(-1)!);
+    assert.deepEqual([client.take(), node.counters.get('unknown_sender')?.value], [[], 1]);
+  });
+
   it('with an invalid list, name or length are refused (W25)', () => {
     const node = node1();
     const long = join('f63a0000');
@@ -210,6 +261,19 @@ describe('messages on the wire', () => {
       assert.equal(node.deliver(2, bytes), false);
     }
     assert.deepEqual(node.engine.dump(), {});
+  });
+
+  it('cause events whose lists contain at most the 128 processes that libcpg can read', () => {
+    const node = node1();
+    const client = node.connect();
+    node.join(client, 'grp', 1);
+    pump(node);
+    const processes = Array.from({ length: 129 }, (_, pid) => ({ pid, group: 'grp' }));
+    const list = Buffer.concat([joinList('01000000').subarray(0, 16), encode(JoinList, { processes })]);
+    synchronise(node, 0x11, [1, 2, 3], [1, 3], [[2, list]]);
+    synchronise(node, 0x15, [1, 3], [1, 3]);
+    const [, up, down] = client.configurations();
+    assert.deepEqual([up?.members.length, up?.joined.length, down?.left.length], [128, 128, 128]);
   });
 
   it('can list any number of processes', () => {

@@ -64,6 +64,17 @@ describe('process groups', () => {
     assert.deepEqual(b.texts(), ['before it is delivered', 'too late']);
   });
 
+  it('distinguish processes that have the same pid on different nodes', () => {
+    const ring = new SimulatedRing(1, 2);
+    const [local, remote] = [ring.member(1, 'g', 7), ring.member(2, 'g', 7)];
+    ring.node(2).leave(remote, 'g', 7);
+    ring.node(1).mcast(local, 'first');
+    ring.settle();
+    ring.node(1).mcast(local, 'second');
+    ring.settle();
+    assert.deepEqual(local.take().slice(1), ['[1.7 2.7] +2.7 JOIN', 'first', '[1.7] -2.7 LEAVE', 'second']);
+  });
+
   const ends = {
     'leave, then finalize': { reason: Reason.LEAVE, finalize: true, leave: true },
     'leave, then disconnect': { reason: Reason.LEAVE, finalize: false, leave: true },

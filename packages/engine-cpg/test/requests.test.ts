@@ -294,6 +294,18 @@ describe('requests', () => {
     );
   });
 
+  it('of a slow reader are delayed only at the start of a message, because it reads nothing until the end', () => {
+    const paced = (id: number, request: object) =>
+      requestHandlers(CpgEngine)
+        .find((handler) => handler.id === id)
+        ?.paced?.(request as never);
+    assert.deepEqual(
+      Object.values(Fragment).map((type) => paced(ClientRequest.PARTIAL_MCAST, { type })),
+      [true, false, false],
+    );
+    assert.equal(paced(ClientRequest.ZERO_COPY_EXECUTE, {}), true);
+  });
+
   it('of C programs get safe delivery only if the configuration says so', () => {
     const ring = new SimulatedRing(1);
     const node = ring.node(1);

@@ -1,5 +1,5 @@
 import { strict as assert } from 'node:assert';
-import { DownList, RingMessage } from '../dist/ring-messages.js';
+import { DownList, JoinList, RingMessage } from '../dist/ring-messages.js';
 import { decode } from './fake-client.js';
 import { SimulatedRing } from './simulated-ring.js';
 
@@ -79,6 +79,26 @@ describe('process groups in a changing ring', () => {
     const last = ring.node(1).sent.findLast((bytes) => bytes[0] === RingMessage.DOWN_LIST)!;
     const { oldMembers, nodes } = decode(DownList, last.subarray(16));
     assert.deepEqual([oldMembers, [...nodes]], [4, [2, 3, 10]]);
+  });
+
+  it('list the local processes in the order of their pids, as corosync does', () => {
+    const ring = new SimulatedRing(1);
+    for (const pid of [20, 100, 3]) ring.member(1, `g${pid}`, pid);
+    ring.change([1]);
+    const { processes } = decode(JoinList, ring.node(1).sent.at(-1)!.subarray(16));
+    assert.deepEqual(
+      processes.map(({ pid }) => pid),
+      [3, 20, 100],
+    );
+  });
+
+  it('report the processes of the last list first, as corosync does', () => {
+    const ring = new SimulatedRing(1, 2, 3);
+    const [watcher] = [1, 2, 3].map((nodeId) => ring.member(nodeId, 'g', nodeId));
+    ring.change([1], [2, 3]);
+    watcher!.take();
+    ring.change([1, 2, 3]);
+    assert.equal(watcher!.take()[0], '[1.1 2.2 3.3] +3.3 NODE_UP +2.2 NODE_UP');
   });
 
   it('wait for room in the send queue, and send each list once', () => {

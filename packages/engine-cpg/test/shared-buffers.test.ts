@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
 import { CsError, type ClientFile, type ClientFiles } from '@coterie/sdk';
-import { MAX_MESSAGE } from '../dist/client-messages.js';
+import { ClientRequest, MAX_MESSAGE, ZeroCopyAllocate, ZeroCopyExecute } from '../dist/client-messages.js';
 import { SharedBuffers } from '../dist/shared-buffers.js';
+import { encode } from './fake-client.js';
+import { SimulatedRing } from './simulated-ring.js';
 
 const UID = 7;
 /** The number of bytes in front of the message in a buffer. */
@@ -96,6 +98,27 @@ describe('buffers of zero copy', () => {
     buffers.allocate(pathOf('/dev/shm/short'), UID);
     const handle = files.files.get('/dev/shm/short')!.readBigUInt64LE(8);
     assert.equal(buffers.message(handle, memory), CsError.INVALID_PARAM, 'no room for a length');
+  });
+
+  it('are sent to the group when the send queue accepts them, and are freed when their client disconnects', () => {
+    const ring = new SimulatedRing();
+    const node = ring.start(1, files);
+    ring.change([1]);
+    const client = Object.assign(ring.member(1, 'g', 1), { uid: UID });
+    const file = files.make('/dev/shm/one', Buffer.from('shared'));
+    const allocation = encode(ZeroCopyAllocate, { size: BigInt(file.length), path: pathOf('/dev/shm/one') });
+    assert.equal(node.request(client, ClientRequest.ZERO_COPY_ALLOCATE, allocation), CsError.OK);
+    const handle = encode(ZeroCopyExecute, { handle: file.readBigUInt64LE(8) });
+    const results = [true, false].map((refuses) => {
+      node.refuses = refuses;
+      return node.request(client, ClientRequest.ZERO_COPY_EXECUTE, handle);
+    });
+    ring.settle();
+    assert.deepEqual([results, client.texts()], [[CsError.TRY_AGAIN, CsError.OK], ['shared']]);
+    ring.form([1]);
+    assert.equal(node.request(client, ClientRequest.ZERO_COPY_EXECUTE, handle), 'busy');
+    client.close('gone');
+    assert.equal(files.open, 0);
   });
 
   it('can be numerous', () => {

@@ -2,6 +2,7 @@ import { strict as assert } from 'node:assert';
 import {
   CsError,
   type Client,
+  type ClientFiles,
   type Clients,
   type Cluster,
   type Codec,
@@ -54,7 +55,10 @@ export class SimulatedNode {
   private readonly barriers = new Set<NodeId>();
   private readonly outbox: FakeOutbox;
 
-  constructor(readonly nodeId: NodeId) {
+  constructor(
+    readonly nodeId: NodeId,
+    files?: ClientFiles,
+  ) {
     this.view = { ring: { representative: nodeId, sequence: 0 }, members: [nodeId] };
     const cluster = this.cluster();
     const clients: Clients = {
@@ -72,7 +76,7 @@ export class SimulatedNode {
       },
     };
     this.outbox = new FakeOutbox(cluster);
-    this.engine = new CpgEngine(cluster, clients, this.outbox, counters, undefined, this.safe, {
+    this.engine = new CpgEngine(cluster, clients, this.outbox, counters, files, this.safe, {
       section: this.section,
       present: true,
       onReload: () => () => undefined,
@@ -265,8 +269,8 @@ export class SimulatedRing {
     return node;
   }
 
-  start(nodeId: NodeId): SimulatedNode {
-    const node = new SimulatedNode(nodeId);
+  start(nodeId: NodeId, files?: ClientFiles): SimulatedNode {
+    const node = new SimulatedNode(nodeId, files);
     this.nodes.set(nodeId, node);
     return node;
   }
