@@ -18,18 +18,21 @@ export class ClusterMapService implements ClusterMap {
   }
 
   async set(key: string, value: DatabaseValue): Promise<void> {
-    await this.submit({ kind: 'set', key, value });
+    await this.submit({ kind: 'set', key: checked(key), value: checkedCopy(key, value) });
   }
 
-  delete(key: string): Promise<boolean> {
-    return this.submit({ kind: 'delete', key }, CsError.NOT_EXIST);
+  async delete(key: string): Promise<boolean> {
+    return this.submit({ kind: 'delete', key: checked(key) }, CsError.NOT_EXIST);
   }
 
-  exchange(
+  async exchange(
     key: string,
     expected: DatabaseValue | undefined,
     value: DatabaseValue | undefined,
   ): Promise<boolean> {
+    checked(key);
+    if (value !== undefined) value = checkedCopy(key, value);
+    if (expected !== undefined) expected = checkedCopy(key, expected);
     return this.submit({ kind: 'exchange', key, expected, value }, CsError.FAILED_OPERATION);
   }
 
@@ -38,11 +41,6 @@ export class ClusterMapService implements ClusterMap {
    * @param no the error for which the promise resolves with false instead of rejecting
    */
   private async submit(change: Change, no?: CsError): Promise<boolean> {
-    checked(change.key);
-    if (change.kind === 'set') checkRange(change.key, change.value);
-    if (change.kind === 'exchange')
-      for (const each of [change.value, change.expected])
-        if (each !== undefined) checkRange(change.key, each);
     // Submit the change in a later microtask, because the caller may be a delivery handler.
     await Promise.resolve();
     const error = await new Promise<CsError>((resolve) => this.map.submit(change, resolve));
@@ -56,20 +54,20 @@ export class ClusterMapService implements ClusterMap {
 
 function checked(key: string): string {
   if (checkArgument('key', key, 'string').startsWith(CLUSTER)) return key;
-  throw new ServiceError(
-    'COTERIE_E_CLIENT_REQUEST',
-    CsError.INVALID_PARAM,
-    `${key} does not begin with "${CLUSTER}"`,
-  );
+  throw invalid(`${key} does not begin with "${CLUSTER}"`);
 }
 
-/** Throws if the value has no type, or if it is a number that would overflow its type when it is encoded. */
-function checkRange(key: string, given: DatabaseValue): void {
-  if (codecOf(given?.type)?.check?.(given.value as number | bigint) === undefined)
-    return void written(given, `the value of ${key}`);
-  throw new ServiceError(
-    'COTERIE_E_CLIENT_REQUEST',
-    CsError.INVALID_PARAM,
-    `${key}: the value does not fit its type`,
-  );
+/**
+ * Copies a binary value, because the caller may reuse its memory before the change is sent. Throws if the value has no
+ * type, or if it is a number that would overflow its type when it is encoded.
+ */
+function checkedCopy(key: string, given: DatabaseValue): DatabaseValue {
+  if (codecOf(given?.type)?.check?.(given.value as number | bigint) !== undefined)
+    throw invalid(`${key}: the value does not fit its type`);
+  const bytes = written(given, `the value of ${key}`);
+  return bytes === given.value ? ({ ...given, value: new Uint8Array(bytes) } as DatabaseValue) : given;
+}
+
+function invalid(what: string): ServiceError {
+  return new ServiceError('COTERIE_E_CLIENT_REQUEST', CsError.INVALID_PARAM, what);
 }

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
-import { value } from '@coterie/sdk';
+import { ValueType, value } from '@coterie/sdk';
+import { CATCHING_UP } from '@coterie/sdk/host';
 import { synchronisation, versionChanged, type Captured } from './captured.js';
 import { FakeNode } from './ports.js';
 
@@ -87,6 +88,35 @@ describe('config_version', () => {
     node.engine.sync.activate();
     synchronise();
     assert.equal(node.shutdown, undefined);
+  });
+
+  for (const [fetched, stops] of [
+    [5n, true],
+    [6n, false],
+    [7n, false],
+  ] as const) {
+    it(`${stops ? 'stops' : 'keeps'} a node that has caught up to version ${fetched} in a ring with version 6`, () => {
+      const node = new FakeNode();
+      node.database.set(KEY, value.u64(1n));
+      node.database.set(CATCHING_UP, value.u8(1));
+      node.engine.sync.init({ ring: { representative: 1, sequence: 4 }, members: [1, 3], transitional: [1] });
+      node.deliver(3, bodyOf(versionChanged));
+      node.engine.sync.activate();
+      node.database.set(CATCHING_UP, value.u8(2));
+      assert.equal(node.shutdown, undefined);
+      node.database.set(KEY, value.u64(fetched));
+      node.database.delete(CATCHING_UP);
+      assert.equal(node.shutdown !== undefined, stops);
+    });
+  }
+
+  it('is not affected by keys whose names only begin alike', () => {
+    const node = new FakeNode();
+    node.database.set(`${KEY}s`, value.u64(6n));
+    assert.deepEqual(node.sent, []);
+    const items = [{ key: `${KEY}s`, type: ValueType.uint64, value: new Uint8Array(8).fill(1) }];
+    node.engine.sync.receive({ reason: 0, items }, 3);
+    assert.deepEqual(node.database.get('runtime.members.3.config_version'), value.u64(0n));
   });
 
   it('is sent later if there was no room', () => {
