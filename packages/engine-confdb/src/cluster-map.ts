@@ -28,7 +28,7 @@ import { newerOf } from './stamp.js';
 @ServiceEngine({ name: 'cluster-map', service: 71 })
 export class ClusterMapEngine implements Engine {
   readonly sync: Synchroniser;
-  private readonly replication: Synchroniser;
+  private readonly replication: Required<Synchroniser>;
   private readonly proposals: Proposals;
   private readonly made: Counter;
   private readonly refused: Counter;
@@ -64,7 +64,7 @@ export class ClusterMapEngine implements Engine {
     // Refuse a change from an earlier ring. Its sender knew that the earlier ring was writable, but this ring may not
     // be.
     const error = message.ring === cluster.view.ring.sequence ? map.apply(message) : CsError.TRY_AGAIN;
-    if (error === CsError.OK) this.replication.delivered?.();
+    if (error === CsError.OK) this.replication.delivered();
     (error === CsError.OK ? this.made : this.refused).value++;
     if (from === cluster.nodeId)
       this.proposals.delivered(message.number, error, this.database.get(message.key));

@@ -108,7 +108,6 @@ export class LegacyTransfer implements Synchroniser {
   ];
   /** This node, and the members that have been in all its rings since they last agreed with it. */
   private peers: ReadonlySet<NodeId>;
-  private running = false;
   private readonly present = new Set<NodeId>();
   private readonly offers = new Map<NodeId, Offer>();
   /** The parts of this node's map that have not been created yet, and the next one to send. */
@@ -132,7 +131,6 @@ export class LegacyTransfer implements Synchroniser {
     this.peers = new Set([nodeId, ...transitional.filter((node) => this.peers.has(node))]);
     this.present.clear();
     this.offers.clear();
-    this.running = true;
     this.announced = false;
     const hasNewMembers = members.some((node) => !this.peers.has(node));
     const sendsMap = hasNewMembers && nodeId === Math.min(...this.peers) && this.map.stamp.changes > 0;
@@ -153,24 +151,22 @@ export class LegacyTransfer implements Synchroniser {
   }
 
   activate(): void {
-    this.running = false;
     const best = this.best();
-    const { agreement } = this.cluster;
-    // Changes that wait for their acknowledgement fail when this node's map is replaced.
-    if (best !== undefined && ![...this.peers].some((node) => this.offers.get(node) === best))
-      agreement?.reached(false, agreement.time);
-    this.peers = new Set(this.present);
-    this.offers.clear();
     if (best !== undefined) {
+      const { agreement } = this.cluster;
+      // Changes that wait for their acknowledgement fail when this node's map is replaced.
+      if (![...this.peers].some((node) => this.offers.get(node) === best))
+        agreement?.reached(false, agreement.time);
       this.logger.debug(`the cluster map: ${best.stamp.changes} changes, ${this.map.stamp.changes} before`);
       this.map.adopt(best.stamp, best.entries);
     }
+    this.peers = new Set(this.present);
+    this.offers.clear();
     this.agreedIn = this.cluster.view.ring.sequence;
     this.mark();
   }
 
   abort(): void {
-    this.running = false;
     this.offers.clear();
   }
 
@@ -211,7 +207,7 @@ export class LegacyTransfer implements Synchroniser {
 
   /** Whether a message belongs to this synchronisation, and not to one that was aborted. */
   private isCurrent(ring: number): boolean {
-    return this.running && this.cluster.wire === LEGACY_WIRE && ring === this.cluster.view.ring.sequence;
+    return this.cluster.wire === LEGACY_WIRE && ring === this.cluster.view.ring.sequence;
   }
 
   private best(): Offer | undefined {

@@ -38,10 +38,13 @@ describe('the cluster map', () => {
         answers.map(({ error }) => error),
         [CsError.OK, CsError.FAILED_OPERATION],
       );
-      assert.deepEqual(
-        [two.contents(), two.counters],
-        [{ key: 1 }, { made: { value: 1 }, refused: { value: 1 } }],
-      );
+      assert.deepEqual(two.contents(), { key: 1 });
+    });
+
+    it('is counted as made or as refused', () => {
+      for (const change of [set(value.u8(1)), set(value.u8(2)), swap(undefined, undefined)])
+        commit(change, one, two);
+      assert.deepEqual(two.counters, { made: { value: 2 }, refused: { value: 1 } });
     });
 
     it('is answered with the value that it produced, even if later changes have been applied', () => {

@@ -71,6 +71,15 @@ for (const wire of [1, 2]) {
       }
     });
 
+    it('are not replaced by the map of a higher node with more changes, if it was written in an earlier ring', () => {
+      const [one, two] = apart(wire);
+      write('old', 2, two);
+      form(one);
+      write('new', 1, one);
+      form(one, two);
+      assertKeys(['new'], one, two);
+    });
+
     it('are not replaced by an empty map of a node whose changes were all refused', () => {
       const [one, two, three] = apart(wire, true);
       write('kept', 1, three);
@@ -188,11 +197,12 @@ describe('the transfer of cluster maps in wire version 1', () => {
     assert.deepEqual([parts, two.contents()], [2, {}]);
   });
 
-  it('ignores a map that is too large or contains a key that is not shared, and warns once', () => {
+  it('ignores a map that is too large or contains an invalid key or value, and warns once', () => {
     const large = binary(new Uint8Array(16_380));
     const tooLarge = Array.from({ length: 256 }, (_, i): [string, DatabaseValue] => [`cluster.${i}`, large]);
     const foreign = ['a', 'b', 'c'].map((name): [string, DatabaseValue] => [`totem.${name}`, large]);
-    for (const entries of [tooLarge, foreign]) {
+    const invalid = new Map([['cluster.a', { type: ValueType.uint32, value: Uint8Array.of(1) } as never]]);
+    for (const entries of [tooLarge, foreign, invalid]) {
       const [one, two] = apart(1);
       write('own', 1, one);
       write('newer', 1, two);
@@ -219,6 +229,24 @@ describe('the transfer of cluster maps in wire version 1', () => {
     assert.equal(isStamped(), false);
     one.engine.sync.activate();
     assert.equal(isStamped(), true);
+  });
+
+  it('announces its node before it sends a map, and waits for room to do so', () => {
+    const [one] = apart(1);
+    one.engine.sync.init({ ...one.view, transitional: [1] });
+    one.multicast = (fn, codec, message) =>
+      fn !== LegacyMessage.here && MapNode.prototype.multicast.call(one, fn, codec, message);
+    assert.deepEqual([one.engine.sync.process(), one.sent], ['again', []]);
+  });
+
+  it('keeps a map from an earlier release when the ring is upgraded and more empty nodes join', () => {
+    const [one, two, three] = apart(1, true);
+    three.map.adopt({ quorateIn: 1, changes: 1 }, new Map([['cluster.key', value.u8(1)]]));
+    form(three);
+    for (const node of [one, two, three]) Object.assign(node, { wire: 2 });
+    form(one, two);
+    form(one, two, three);
+    assertKeys(['key'], one, two, three);
   });
 
   it('keeps the map that it has transferred when the ring moves to wire version 2', () => {
