@@ -20,17 +20,23 @@ const MIN_SCORE = 90;
 const FOLDER = join(root, 'build/stryker');
 
 /**
- * The compiler puts its helpers for decorators and `using` in front of a file's imports. They are not our code, so
- * they are not mutated.
+ * Selects the lines of a compiled file that are our own code. The compiler puts its helpers in front of the imports,
+ * and adds the types of the parameters to each list of decorators.
  *
- * @param {string} file a compiled file
- * @returns {string} the range of lines to mutate as a suffix for the file's name, which is empty for the whole file
+ * @param {string} folder the package @param {string} built the file, relative to the package
+ * @returns {string[]} ranges of lines, in the format of Stryker's option `mutate`
  */
-function ownLines(file) {
-  const lines = readFileSync(file, 'utf8').split('\n');
-  const first = lines.findIndex((line) => line.startsWith('import '));
-  const hasHelpers = first > 0 && lines.slice(0, first).some((line) => line.startsWith('var __'));
-  return hasHelpers ? `:${first + 1}-${lines.length}` : '';
+function ownLines(folder, built) {
+  const lines = readFileSync(join(root, folder, built), 'utf8').split('\n');
+  if (!lines.some((line) => line.startsWith('var __'))) return [built];
+  const ranges = [];
+  let first = lines.findIndex((line) => line.startsWith('import ')) + 1 || 1;
+  for (const [index, line] of lines.entries()) {
+    if (!line.includes('__metadata("design:paramtypes"')) continue;
+    ranges.push(`${built}:${first}-${index}`);
+    first = index + 2;
+  }
+  return [...ranges, `${built}:${first}-${lines.length}`];
 }
 
 /** @param {string} source @param {readonly string[]} tests @returns {boolean} whether the score suffices */
@@ -47,7 +53,7 @@ function mutate(source, tests) {
       require: [join(import.meta.dirname, 'seed.mjs')],
       spec: tests.map((test) => join(root, compiledOf(test))),
     },
-    mutate: [built + ownLines(join(root, folder, built))],
+    mutate: ownLines(folder, built),
     mutator: { excludedMutations: ['StringLiteral'] },
     // In a copy of the package, imports by the name of a package would still lead to the original.
     inPlace: true,
