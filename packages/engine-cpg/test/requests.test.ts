@@ -350,6 +350,31 @@ describe('requests', () => {
     assert.equal(node.request(client, 11, new Uint8Array(8)), CsError.BAD_HANDLE);
   });
 
+  it('do not count the pending joins of other groups against the limit of a group', () => {
+    const { node } = alone();
+    for (let pid = 1; pid <= MAX_MEMBERS; pid++) node.join(node.connect(), 'g', pid);
+    assert.equal(node.join(node.connect(), 'h', 1), CsError.OK);
+  });
+
+  it('let only as many local processes join as fit into one join list', () => {
+    const { ring, node } = alone();
+    let joined = 0;
+    while (joined <= 7274 && node.join(node.connect(), `${joined}`, 1) === CsError.OK) {
+      joined++;
+      ring.visit(1);
+    }
+    assert.equal(joined, 7274);
+  });
+
+  it('list no members for a group that does not exist', () => {
+    const { node, client } = alone();
+    assert.equal(
+      node.request(client, 3, encode(MembershipRequest, { group: nameBytes('none') })),
+      CsError.OK,
+    );
+    assert.deepEqual(decode(MembershipResponse, client.responses.at(-1)!.body), { members: [] });
+  });
+
   it('let as many processes join a group as libcpg can list', () => {
     const { ring, node } = alone();
     const first = node.connect();
