@@ -3,7 +3,7 @@
  * source file: see CONTRIBUTING.md.
  */
 import { spawnSync } from 'node:child_process';
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { buildOnly, install, root } from '../build/ready.mjs';
@@ -19,6 +19,26 @@ const TOOLS = ['@stryker-mutator/core@~9.6.1', '@stryker-mutator/mocha-runner@~9
 const MIN_SCORE = 90;
 const FOLDER = join(root, 'build/stryker');
 
+/**
+ * Selects the lines of a compiled file that are our own code. The compiler puts its helpers in front of the imports,
+ * and adds the types of the parameters to each list of decorators.
+ *
+ * @param {string} folder the package @param {string} built the file, relative to the package
+ * @returns {string[]} ranges of lines, in the format of Stryker's option `mutate`
+ */
+function ownLines(folder, built) {
+  const lines = readFileSync(join(root, folder, built), 'utf8').split('\n');
+  if (!lines.some((line) => line.startsWith('var __'))) return [built];
+  const ranges = [];
+  let first = lines.findIndex((line) => line.startsWith('import ')) + 1 || 1;
+  for (const [index, line] of lines.entries()) {
+    if (!line.includes('__metadata("design:paramtypes"')) continue;
+    ranges.push(`${built}:${first}-${index}`);
+    first = index + 2;
+  }
+  return [...ranges, `${built}:${first}-${lines.length}`];
+}
+
 /** @param {string} source @param {readonly string[]} tests @returns {boolean} whether the score suffices */
 function mutate(source, tests) {
   const folder = packageOf(source);
@@ -33,7 +53,7 @@ function mutate(source, tests) {
       require: [join(import.meta.dirname, 'seed.mjs')],
       spec: tests.map((test) => join(root, compiledOf(test))),
     },
-    mutate: [built],
+    mutate: ownLines(folder, built),
     mutator: { excludedMutations: ['StringLiteral'] },
     // In a copy of the package, imports by the name of a package would still lead to the original.
     inPlace: true,

@@ -18,6 +18,7 @@ import {
   type Synchroniser,
 } from '@coterie/sdk';
 import type { MapState } from './cluster-wire.js';
+import type { ReplicatedMap } from './replicated-map.js';
 import { isNewer, type Stamp } from './stamp.js';
 import { valueFromBytes, valueToBytes } from './value-bytes.js';
 import { KeyValue } from './wire.js';
@@ -42,19 +43,8 @@ const Snapshot = message({
 /** The approximate size in bytes of the keys and values in a part of a map. */
 const PART_SIZE = 32 * 1024;
 
-/** A map on which the members agree. */
-export interface TransferredMap {
-  readonly stamp: Stamp;
-  entries(): Iterable<[string, DatabaseValue]>;
-  /**
-   * Returns whether another member's map may have this key.
-   * @param bytes the size of all keys and values up to this one
-   */
-  fits(key: string, bytes: number): boolean;
-  /** Called when all members of a ring with quorum have this map. */
-  agreed(ring: number): void;
-  adopt(stamp: Stamp, entries: ReadonlyMap<string, DatabaseValue>): void;
-}
+/** The part of the cluster map that the transfer uses. */
+export type TransferredMap = Pick<ReplicatedMap, 'stamp' | 'entries' | 'fits' | 'agreed' | 'adopt'>;
 
 type Part = Infer<typeof Snapshot>;
 
@@ -73,7 +63,7 @@ interface Offer {
  */
 export function withLegacyTransfer(
   cluster: Cluster,
-  map: TransferredMap & ReplicatedState<MapState>,
+  map: ReplicatedMap,
   logger: Logger,
   replicate: (state: ReplicatedState<MapState>) => Synchroniser,
 ): Required<Synchroniser> {
@@ -118,7 +108,6 @@ export class LegacyTransfer implements Synchroniser {
   ];
   /** This node, and the members that have been in all its rings since they last agreed with it. */
   private peers: ReadonlySet<NodeId>;
-  private running = false;
   private readonly present = new Set<NodeId>();
   private readonly offers = new Map<NodeId, Offer>();
   /** The parts of this node's map that have not been created yet, and the next one to send. */
@@ -142,7 +131,6 @@ export class LegacyTransfer implements Synchroniser {
     this.peers = new Set([nodeId, ...transitional.filter((node) => this.peers.has(node))]);
     this.present.clear();
     this.offers.clear();
-    this.running = true;
     this.announced = false;
     const hasNewMembers = members.some((node) => !this.peers.has(node));
     const sendsMap = hasNewMembers && nodeId === Math.min(...this.peers) && this.map.stamp.changes > 0;
@@ -163,24 +151,22 @@ export class LegacyTransfer implements Synchroniser {
   }
 
   activate(): void {
-    this.running = false;
     const best = this.best();
-    const { agreement } = this.cluster;
-    // Changes that wait for their acknowledgement fail when this node's map is replaced.
-    if (best !== undefined && ![...this.peers].some((node) => this.offers.get(node) === best))
-      agreement?.reached(false, agreement.time);
-    this.peers = new Set(this.present);
-    this.offers.clear();
     if (best !== undefined) {
+      const { agreement } = this.cluster;
+      // Changes that wait for their acknowledgement fail when this node's map is replaced.
+      if (![...this.peers].some((node) => this.offers.get(node) === best))
+        agreement?.reached(false, agreement.time);
       this.logger.debug(`the cluster map: ${best.stamp.changes} changes, ${this.map.stamp.changes} before`);
       this.map.adopt(best.stamp, best.entries);
     }
+    this.peers = new Set(this.present);
+    this.offers.clear();
     this.agreedIn = this.cluster.view.ring.sequence;
     this.mark();
   }
 
   abort(): void {
-    this.running = false;
     this.offers.clear();
   }
 
@@ -221,14 +207,13 @@ export class LegacyTransfer implements Synchroniser {
 
   /** Whether a message belongs to this synchronisation, and not to one that was aborted. */
   private isCurrent(ring: number): boolean {
-    return this.running && this.cluster.wire === LEGACY_WIRE && ring === this.cluster.view.ring.sequence;
+    return this.cluster.wire === LEGACY_WIRE && ring === this.cluster.view.ring.sequence;
   }
 
   private best(): Offer | undefined {
     let best: Offer | undefined;
-    for (const node of [...this.offers.keys()].sort((a, b) => a - b)) {
-      const offer = this.offers.get(node);
-      if (offer?.state !== 'whole') continue;
+    for (const [, offer] of [...this.offers].sort(([a], [b]) => a - b)) {
+      if (offer.state !== 'whole') continue;
       if (best === undefined || isNewer(offer.stamp, best.stamp)) best = offer;
     }
     return best;
