@@ -1,8 +1,9 @@
 import { createHash } from 'node:crypto';
-import { open, rename, rm } from 'node:fs/promises';
+import { open, rename, rm, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import type { StoreRecord } from '@coterie/sdk';
 import { HASH, checkBeginning, parseBackup } from './backup-format.js';
+import { backupFailure } from './errors.js';
 import { syncFolder } from './folders.js';
 
 const PAGE_BYTES = 256 * 1024;
@@ -26,15 +27,21 @@ export function* pagesOf(parts: Iterable<Uint8Array>): Generator<Uint8Array, und
   if (size > 0) yield page.subarray(0, size);
 }
 
-/** Replaces a file atomically by these pages and their hash. Returns its size in bytes. */
+/**
+ * Replaces a file atomically by these pages and their hash. Returns its size in bytes.
+ * @param beforeRename may throw to prevent the replacement
+ */
 export async function writeBackup(
   path: string,
   pages: Iterable<Uint8Array> | AsyncIterable<Uint8Array>,
+  beforeRename?: () => void,
 ): Promise<number> {
   const partial = `${path}.partial`;
+  await rm(partial, { force: true });
+  await using file = await open(partial, 'wx', 0o600);
+  // A second backup to the same path takes the partial file for a leftover, and replaces it with its own.
+  const isOwn = async (): Promise<boolean> => (await file.stat()).ino === (await stat(partial)).ino;
   try {
-    await rm(partial, { force: true });
-    await using file = await open(partial, 'wx', 0o600);
     const hash = createHash(HASH);
     for await (const page of pages) {
       hash.update(page);
@@ -42,11 +49,15 @@ export async function writeBackup(
     }
     await file.appendFile(hash.digest());
     await file.sync();
+    beforeRename?.();
+    if (!(await isOwn())) throw backupFailure(`another process is writing ${path}`);
     await rename(partial, path);
-    await syncFolder(dirname(path));
+    await syncFolder(dirname(partial));
     return (await file.stat()).size;
   } catch (error) {
-    await rm(partial, { force: true }).catch(() => undefined);
+    await isOwn()
+      .then((own) => (own ? rm(partial) : undefined))
+      .catch(() => undefined);
     throw error;
   }
 }

@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { CoterieError, CsError, empty, raw } from '@coterie/sdk';
+import { CsError, empty, raw } from '@coterie/sdk';
 import {
   Connections,
   checkDaemonOptions,
@@ -11,7 +11,7 @@ import {
 import { checkArgument } from '@coterie/sdk/portable';
 import { writeBackup } from './backup-file.js';
 import { EMPTY_BACKUP } from './backup-format.js';
-import './errors.js';
+import { backupFailure } from './errors.js';
 import { SERVICE, StoreRequest } from './wire.js';
 
 export { backupEntries } from './backup-entries.js';
@@ -24,7 +24,10 @@ export { backupEntries } from './backup-entries.js';
 export async function backup(file: string, options: DaemonOptions = {}): Promise<number> {
   const { signal, ...daemon } = checkDaemonOptions(options);
   if (!Buffer.isBuffer(file)) checkArgument('file', file, 'string');
-  if (existsSync(file)) throw failure(`${file} exists already`);
+  const mustBeNew = (): void => {
+    if (existsSync(file)) throw backupFailure(`${file} exists already`);
+  };
+  mustBeNew();
   const connections = new Connections(daemon);
   try {
     const connection = await connections.connect(
@@ -34,12 +37,12 @@ export async function backup(file: string, options: DaemonOptions = {}): Promise
     await connection.call(StoreRequest.backup, empty, undefined, empty).catch(async (error: unknown) => {
       if (!isAnswer(error, CsError.FAILED_OPERATION)) throw error;
       const engines = await connection.call(StoreRequest.omissions, empty, undefined, raw);
-      throw failure(`it would lack the state of ${Buffer.from(engines).toString() || 'an engine'}`);
+      throw backupFailure(`it would lack the state of ${Buffer.from(engines).toString() || 'an engine'}`);
     });
-    return await writeBackup(file, download(connection, signal));
+    return await writeBackup(file, download(connection, signal), mustBeNew);
   } catch (error) {
-    if (isBusy(error)) throw failure('this node has no quorum, or not the latest state yet');
-    if (error instanceof Error && 'syscall' in error) throw failure(error.message);
+    if (isBusy(error)) throw backupFailure('this node has no quorum, or not the latest state yet');
+    if (error instanceof Error && 'syscall' in error) throw backupFailure(error.message);
     throw error;
   } finally {
     await connections.close();
@@ -53,9 +56,5 @@ async function* download(connection: Connection, signal?: AbortSignal): AsyncGen
     yield page;
     size += page.length;
   }
-  if (size === EMPTY_BACKUP) throw failure('the cluster has no durable state');
-}
-
-function failure(why: string): CoterieError {
-  return new CoterieError('COTERIE_E_BACKUP', `no backup: ${why}`);
+  if (size === EMPTY_BACKUP) throw backupFailure('the cluster has no durable state');
 }

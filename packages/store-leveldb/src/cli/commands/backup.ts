@@ -5,6 +5,7 @@ import { pipeline } from 'node:stream/promises';
 import { Args, DaemonCommand, interruption, printable } from '@coterie/cli-kit';
 import { CoterieError } from '@coterie/sdk';
 import { backup } from '../../client.js';
+import { backupFailure } from '../../errors.js';
 
 export default class Backup extends DaemonCommand {
   static override summary = 'Write an online backup of the durable state of all engines to a file';
@@ -42,8 +43,7 @@ export default class Backup extends DaemonCommand {
       throw new CoterieError('COTERIE_E_USAGE', message);
     }
     const folder = await mkdtemp(join(tmpdir(), 'coterie-backup-')).catch((cause: Error) => {
-      const message = `no backup: set TMPDIR to a folder that can be written to (${cause.message})`;
-      throw new CoterieError('COTERIE_E_BACKUP', message, { cause });
+      throw backupFailure(`set TMPDIR to a folder that can be written to (${cause.message})`, { cause });
     });
     const file = join(folder, 'backup');
     const remove = (): Promise<void> => rm(folder, { recursive: true, force: true });
@@ -57,7 +57,7 @@ export default class Backup extends DaemonCommand {
       return bytes;
     } catch (cause) {
       if (!(cause instanceof Error && 'syscall' in cause)) throw cause;
-      throw new CoterieError('COTERIE_E_BACKUP', `no backup: ${cause.message}`, { cause });
+      throw backupFailure(cause.message, { cause });
     } finally {
       await remove();
     }
