@@ -2,9 +2,11 @@ import { createHash } from 'node:crypto';
 import { open, rename, rm, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import type { StoreRecord } from '@coterie/sdk';
-import { HASH, checkBeginning, parseBackup } from './backup-format.js';
+import { HASH, Kind } from './backup-format.js';
+import { BackupReader } from './backup-reader.js';
 import { backupFailure } from './errors.js';
 import { syncFolder } from './folders.js';
+import { keyText } from './format.js';
 
 const PAGE_BYTES = 256 * 1024;
 
@@ -62,36 +64,18 @@ export async function writeBackup(
   }
 }
 
-/** Reads and checks a whole backup. @throws Error with what is wrong */
+/** Reads and checks a whole backup. @throws RangeError with what is wrong */
 export async function readBackup(stream: AsyncIterable<Buffer>): Promise<Map<string, StoreRecord[]>> {
-  const chunks: Buffer[] = [];
-  let left = 0;
-  for await (const chunk of stream) {
-    // Something else than a backup may never end.
-    checkBeginning(chunk, left);
-    chunks.push(chunk);
-    left += chunk.length;
+  const reader = new BackupReader(stream);
+  const stores = new Map<string, StoreRecord[]>();
+  let records: StoreRecord[] | undefined;
+  for await (const { kind, keySize, valueSize } of reader.frames()) {
+    const key = keyText(await reader.take(keySize));
+    const value = await reader.take(valueSize);
+    // The name of an engine becomes the name of a file.
+    if (kind === Kind.store && /^[a-z][a-z0-9-]{1,39}$/.test(key)) stores.set(key, (records = []));
+    else if (kind === Kind.record && records !== undefined) records.push([key, value]);
+    else throw new RangeError('it is damaged');
   }
-  chunks.reverse();
-  const take = (size: number): Buffer => {
-    if (size > left) throw new Error('it is cut short or damaged');
-    left -= size;
-    const bytes = Buffer.allocUnsafe(size);
-    for (let at = 0; at < size;) {
-      const chunk = chunks.pop()!;
-      const copied = chunk.copy(bytes, at);
-      if (copied < chunk.length) chunks.push(chunk.subarray(copied));
-      at += copied;
-    }
-    return bytes;
-  };
-  const hash = createHash(HASH);
-  const stores = parseBackup((size) => {
-    const bytes = take(size);
-    hash.update(bytes);
-    return bytes;
-  });
-  const digest = hash.digest();
-  if (left !== digest.length || !digest.equals(take(left))) throw new Error('its checksum is wrong');
   return stores;
 }

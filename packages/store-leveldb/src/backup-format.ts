@@ -1,5 +1,5 @@
 import { struct, u32, type StoreRecord } from '@coterie/sdk';
-import { decode, encode, keyBytes, keyText } from './format.js';
+import { encode, keyBytes } from './format.js';
 
 /** A backup is this line, frames, and the SHA-256 of both. */
 export const MAGIC = Buffer.from('coterie backup 1\n');
@@ -33,31 +33,4 @@ export const EMPTY_BACKUP = MAGIC.length + FRAME_SIZE;
 function frame(kind: number, key: string, value: Uint8Array): Uint8Array[] {
   const bytes = keyBytes(key);
   return [encode(Frame, { kind, keySize: bytes.length, valueSize: value.length }), bytes, value];
-}
-
-/** @throws Error if the first line of a backup cannot have these bytes at this offset */
-export function checkBeginning(bytes: Uint8Array, offset: number): void {
-  const expected = MAGIC.subarray(offset, offset + bytes.length);
-  if (!expected.equals(bytes.subarray(0, expected.length))) throw new Error('it does not begin as a backup');
-}
-
-/**
- * Reads a backup up to its hash.
- * @param take returns this many bytes, or throws
- * @throws Error with what is wrong
- */
-export function parseBackup(take: (size: number) => Uint8Array): Map<string, StoreRecord[]> {
-  checkBeginning(take(MAGIC.length), 0);
-  const stores = new Map<string, StoreRecord[]>();
-  for (let records: StoreRecord[] | undefined; ;) {
-    const { kind, keySize, valueSize } = decode(Frame, take(FRAME_SIZE))!;
-    if (kind === Kind.end) return stores;
-    if (keySize % 2 !== 0) throw new Error('it is damaged');
-    const key = keyText(take(keySize));
-    const value = take(valueSize);
-    // The name becomes that of a file.
-    if (kind === Kind.store && /^[a-z][a-z0-9-]{1,39}$/.test(key)) stores.set(key, (records = []));
-    else if (kind === Kind.record && records !== undefined) records.push([key, value]);
-    else throw new Error('it is damaged');
-  }
 }

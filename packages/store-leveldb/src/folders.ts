@@ -1,4 +1,4 @@
-import { mkdir, open, readdir } from 'node:fs/promises';
+import { mkdir, open, readdir, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 
 /** The folder in which a restore prepares its stores. While there is one, the stores beside it may be incomplete. */
@@ -16,6 +16,11 @@ export async function namesIn(folder: string): Promise<string[]> {
 export async function syncFolder(path: string): Promise<void> {
   await using folder = await open(path);
   await folder.sync();
+}
+
+/** Removes a folder with its contents, if it exists. */
+export function discard(folder: string): Promise<void> {
+  return rm(folder, { recursive: true, force: true });
 }
 
 /** `mkdir -p` that survives a power loss. Returns the new folders, the outermost first. */

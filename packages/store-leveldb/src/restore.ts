@@ -1,12 +1,12 @@
 import { randomBytes } from 'node:crypto';
 import { createReadStream } from 'node:fs';
-import { chown, lchown, mkdir, readdir, rename, rm, rmdir, stat } from 'node:fs/promises';
+import { chown, lchown, mkdir, readdir, rename, rmdir, stat } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { CoterieError, type StoreRecord } from '@coterie/sdk';
 import { readBackup } from './backup-file.js';
 import './errors.js';
-import { STAGING, makeFolders, syncFolder } from './folders.js';
+import { STAGING, discard, makeFolders, syncFolder } from './folders.js';
 import { LevelStore } from './level-store.js';
 
 /** By the name of the engine, the number of its records. */
@@ -80,12 +80,11 @@ async function install(
   leftovers: readonly string[],
   owner: RestoreOptions['owner'],
 ): Promise<void> {
-  const remove = (path: string): Promise<void> => rm(path, { recursive: true, force: true });
   const staging = join(folder, `restore-${randomBytes(4).toString('hex')}.partial`);
   const moved: string[] = [];
   await mkdir(staging, 0o700);
   await syncFolder(folder);
-  for (const name of leftovers) await remove(join(folder, name));
+  for (const name of leftovers) await discard(join(folder, name));
   try {
     for (const [name, records] of stores) await writeStore(staging, name, records);
     for (const name of await readdir(staging, { recursive: true }))
@@ -99,7 +98,7 @@ async function install(
     }
     await syncFolder(folder);
   } catch (error) {
-    for (const path of [...moved, staging]) await remove(path);
+    for (const path of [...moved, staging]) await discard(path);
     throw error;
   }
   await rmdir(staging);

@@ -3,12 +3,12 @@
  * slices go into another folder, whose renaming makes them atomic.
  */
 import { existsSync, renameSync } from 'node:fs';
-import { mkdir, rename, rm } from 'node:fs/promises';
+import { mkdir, rename } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { systemMemory } from '@coterie/sdk/host';
 import type { Changes } from './changes.js';
 import { Database, LOST, MEMTABLE_BYTES, type Change } from './database.js';
-import { syncFolder } from './folders.js';
+import { discard, syncFolder } from './folders.js';
 import { keyText, type Seal } from './format.js';
 import { Corruption } from './level-errors.js';
 
@@ -84,8 +84,4 @@ async function staged(
   } finally {
     await discard(staging);
   }
-}
-
-function discard(folder: string): Promise<void> {
-  return rm(folder, { recursive: true, force: true });
 }

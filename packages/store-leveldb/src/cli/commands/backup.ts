@@ -1,4 +1,4 @@
-import { mkdtemp, open, rm } from 'node:fs/promises';
+import { mkdtemp, open } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { pipeline } from 'node:stream/promises';
@@ -6,6 +6,7 @@ import { Args, DaemonCommand, interruption, printable } from '@coterie/cli-kit';
 import { CoterieError } from '@coterie/sdk';
 import { backup } from '../../client.js';
 import { backupFailure } from '../../errors.js';
+import { discard } from '../../folders.js';
 
 export default class Backup extends DaemonCommand {
   static override summary = 'Write an online backup of the durable state of all engines to a file';
@@ -46,20 +47,19 @@ export default class Backup extends DaemonCommand {
       throw backupFailure(`set TMPDIR to a folder that can be written to (${cause.message})`, { cause });
     });
     const file = join(folder, 'backup');
-    const remove = (): Promise<void> => rm(folder, { recursive: true, force: true });
     const signal = interruption();
     try {
       const bytes = await backup(file, { runDir, signal });
       // The open file outlives its name, so no copy stays behind if a closed pipe ends this process.
       const stream = (await open(file)).createReadStream();
-      await remove();
+      await discard(folder);
       await pipeline(stream, process.stdout, { end: false, signal });
       return bytes;
     } catch (cause) {
       if (!(cause instanceof Error && 'syscall' in cause)) throw cause;
       throw backupFailure(cause.message, { cause });
     } finally {
-      await remove();
+      await discard(folder);
     }
   }
 }
