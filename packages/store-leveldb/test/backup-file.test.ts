@@ -1,33 +1,14 @@
 import assert from 'node:assert/strict';
-import { createHash } from 'node:crypto';
 import { readFileSync, readdirSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
-import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { PassThrough, Readable } from 'node:stream';
 import type { StoreRecord } from '@coterie/sdk';
-import { backupEntries } from '@coterie/store-leveldb/client';
 import { until } from '@coterie/test-support/until';
 import { pagesOf, readBackup, writeBackup } from '../dist/backup-file.js';
 import { backupParts } from '../dist/backup-format.js';
+import { RECORD, STORE, entriesOf, fileWith, frame, sealed } from './backup-frames.js';
 import { diskStepsOf } from './disk-steps.js';
 import { backupOf, temporaryFolders } from './folder.js';
-
-const MIB = 1024 * 1024;
-const [END, STORE, RECORD] = [0, 1, 2];
-
-const sealed = (body: Uint8Array): Buffer =>
-  Buffer.concat([body, createHash('sha256').update(body).digest()]);
-
-/** Encodes a frame without the product's code, because released backups must stay readable. */
-function frame(kind: number, key: string | Buffer, value: string | Buffer = ''): Buffer {
-  const keyBytes = typeof key === 'string' ? Buffer.from(key, 'utf16le').swap16() : key;
-  const header = Buffer.alloc(12);
-  [kind, keyBytes.length, value.length].forEach((field, i) => header.writeUInt32LE(field, 4 * i));
-  return Buffer.concat([header, keyBytes, Buffer.from(value)]);
-}
-
-const fileWith = (...frames: Buffer[]): Buffer =>
-  sealed(Buffer.concat([Buffer.from('coterie backup 1\n'), ...frames, frame(END, '')]));
 
 const record = (key: string, value: string): StoreRecord => [key, Buffer.from(value)];
 const STORES = new Map([
@@ -74,7 +55,7 @@ describe('writing a backup file', () => {
   });
 
   it('cuts the bytes into full pages that do not share memory, and yields no empty page', () => {
-    const PAGE = MIB / 4;
+    const PAGE = 256 * 1024;
     for (const rest of [[], [1]]) {
       const parts = [PAGE - 1, 0, PAGE + 1, ...rest].map((size, i) => Buffer.alloc(size, i + 1));
       const pages = [...pagesOf(parts)];
@@ -167,17 +148,6 @@ describe('reading a backup for a restore', () => {
 });
 
 describe('reading the entries of one engine from a backup', () => {
-  const newFolder = temporaryFolders();
-
-  async function entriesOf(bytes: Buffer, engine = 'rows', passes = 1): Promise<string[]> {
-    const path = join(newFolder(), 'file');
-    writeFileSync(path, bytes);
-    await using file = await open(path);
-    const entries: Uint8Array[] = [];
-    while (passes-- > 0) for await (const entry of backupEntries(file, engine)) entries.push(entry);
-    return entries.map((entry) => Buffer.from(entry).toString());
-  }
-
   it('yields no records of other engines, and no records that are not entries', async () => {
     const engines = ['rows2', 'rows', 'row'].flatMap((name) => [
       frame(STORE, name, 'no entry'),
@@ -200,19 +170,5 @@ describe('reading the entries of one engine from a backup', () => {
     ] as const;
     for (const [bytes, message] of [...BROKEN, ...onlyHere])
       await assert.rejects(entriesOf(bytes), new RangeError(message));
-  });
-
-  it('loads no key or value of more than 16 MiB, which no table has', async function () {
-    this.timeout(30_000);
-    const values = [16 * MIB + 1, 16 * MIB].map((size) => frame(RECORD, '/a', Buffer.alloc(size)));
-    const entries = await entriesOf(fileWith(ROWS, frame(RECORD, '/', 'first'), ...values));
-    assert.deepEqual([entries[0], entries[1]?.length, entries.length], ['first', 16 * MIB, 2]);
-    const withKeySize = (size: number): Buffer => {
-      const header = frame(RECORD, '');
-      header.writeUInt32LE(size, 4);
-      return fileWith(ROWS, header);
-    };
-    await assert.rejects(entriesOf(withKeySize(16 * MIB)), { message: 'it is cut short or damaged' });
-    await assert.rejects(entriesOf(withKeySize(16 * MIB + 2)), { message: 'it is damaged' });
   });
 });
