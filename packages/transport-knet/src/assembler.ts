@@ -1,10 +1,9 @@
 import type { Slab } from '@coterie/sdk';
 import type { Drops } from './drops.js';
 import type { FrameMemory } from './frame-memory.js';
-import { ahead } from './frame-window.js';
 import { MAX_FRAME_BYTES } from './packet.js';
 
-/** The maximum number of a sender's incomplete frames. A newer one replaces the oldest. */
+/** The maximum number of a sender's incomplete frames, a power of two. A newer one replaces the oldest. */
 export const MAX_UNFINISHED = 32;
 
 /** A frame whose fragments have not all arrived. */
@@ -43,7 +42,11 @@ export class Assembler {
     private readonly drops: Drops,
   ) {}
 
-  /** Adds fragment `part` (from 1) of `count`. Returns the frame if it is now complete, and the caller must free it. */
+  /**
+   * Adds fragment `part` (from 1) of `count`. Returns the frame if it is now complete, and the caller must free it.
+   * @param number identifies one of the sender's newest {@link MAX_UNFINISHED} frames. It must not wrap around, because
+   * an incomplete frame stays until another one needs its slot.
+   */
   add(
     number: number,
     count: number,
@@ -52,11 +55,8 @@ export class Assembler {
     offset: number,
     length: number,
   ): UnfinishedFrame | undefined {
-    const frame = (this.frames[number % MAX_UNFINISHED] ??= new UnfinishedFrame());
-    if (frame.slab !== undefined && frame.number !== number) {
-      if (ahead(number, frame.number) < 0) return this.drop('rx_dropped.late');
-      this.discard(frame);
-    }
+    const frame = (this.frames[number & (MAX_UNFINISHED - 1)] ??= new UnfinishedFrame());
+    if (frame.slab !== undefined && frame.number !== number) this.discard(frame);
     const last = part === count;
     if (frame.slab === undefined) {
       if (!last && (count - 1) * length >= MAX_FRAME_BYTES) return this.drop('rx_dropped.fragment');
@@ -114,7 +114,7 @@ export class Assembler {
     this.drops.add('rx_dropped.incomplete');
   }
 
-  private drop(reason: 'rx_dropped.late' | 'rx_dropped.fragment' | 'rx_dropped.double'): undefined {
+  private drop(reason: 'rx_dropped.fragment' | 'rx_dropped.double'): undefined {
     this.drops.add(reason);
     return undefined;
   }

@@ -12,7 +12,7 @@ export function ahead(a: number, b: number): number {
 
 /** Remembers which frames of a sender have arrived. Gaps are normal, because some frames are for other nodes. */
 export class FrameWindow {
-  /** The number of the newest frame; undefined before the first one. */
+  /** The number of the newest frame, which keeps growing when the numbers wrap around. Undefined before the first one. */
   private newest: number | undefined;
   private readonly seen = new Uint8Array(SLOTS);
 
@@ -33,7 +33,7 @@ export class FrameWindow {
       this.newest = number;
       return 'far';
     }
-    this.newest = distance > 0 ? number : newest;
+    this.newest = newest + Math.max(0, distance);
     if (distance <= 0) return this.seen[number % SLOTS] === 0 ? 'new' : 'double';
     for (let i = 1; i <= distance; i++) this.seen[(newest + i) % SLOTS] = 0;
     return 'new';
@@ -42,6 +42,11 @@ export class FrameWindow {
   /** How many frames the newest one is ahead of this one. */
   age(number: number): number {
     return ahead(this.newest ?? number, number);
+  }
+
+  /** Returns the number that an admitted frame would have if the numbers did not wrap around. It may be negative. */
+  unwrapped(number: number): number {
+    return this.newest! - this.age(number);
   }
 
   /** Remembers that the whole frame has arrived. */

@@ -53,7 +53,7 @@ export class IncomingFrames {
     if (count === 1) return this.finish(number, slab, start, size, how);
     // The frame may have been discarded already. Its other fragments would then never arrive.
     if (this.window.age(number) >= MAX_UNFINISHED) return drops.add('rx_dropped.late');
-    const frame = this.assembler.add(number, count, part, bytes, start, size);
+    const frame = this.assembler.add(this.window.unwrapped(number), count, part, bytes, start, size);
     if (frame === undefined) return;
     this.finish(number, frame.slab!, frame.offset, frame.length, how);
     frame.free();
