@@ -8,23 +8,21 @@ export const Compressed = { no: 0, zlib: 1 } as const;
 
 /** Statistics of compression in one direction. */
 class Effect {
-  packets = 0;
   original = 0;
   compressed = 0;
   readonly times = new Spans();
 }
 
 export class Compression {
-  readonly sent = new Effect();
-  readonly received = new Effect();
+  sent = new Effect();
+  received = new Effect();
   /** The number of frames that were sent uncompressed. */
   plain = 0;
 
   constructor(private readonly clock: Clock) {}
 
   /** Compresses a frame; undefined if it is better sent as it is. */
-  pack(frame: Uint8Array, { model, threshold, level }: KnetSettings['compression']): Uint8Array | undefined {
-    if (model === 'none') return undefined;
+  pack(frame: Uint8Array, { threshold, level }: KnetSettings['compression']): Uint8Array | undefined {
     if (frame.length >= threshold) {
       const start = this.clock.now();
       const packed = deflateSync(frame, { level: Math.min(9, Math.max(-1, level)) });
@@ -53,14 +51,11 @@ export class Compression {
 
   clear(): void {
     this.plain = 0;
-    for (const effect of [this.sent, this.received]) {
-      effect.packets = effect.original = effect.compressed = 0;
-      effect.times.clear();
-    }
+    this.sent = new Effect();
+    this.received = new Effect();
   }
 
   private record(effect: Effect, start: number, original: number, compressed: number): void {
-    effect.packets++;
     effect.original += original;
     effect.compressed += compressed;
     effect.times.add(this.clock.now() - start, 1);

@@ -27,8 +27,8 @@ export class Keys implements KeyChange {
   private fresh = false;
   private readonly retried = new Packets();
   private readonly indices = new Uint32Array(this.retried.offsets.length);
-  readonly sealing = new Spans();
-  readonly opening = new Spans();
+  sealing = new Spans();
+  opening = new Spans();
   /** The number of bytes that sealing has added to packets. */
   overhead = 0;
 
@@ -66,7 +66,7 @@ export class Keys implements KeyChange {
     const next = this.make(settings, key);
     const known = [this.current, this.other].find((one) => one !== undefined && isSame(one, next));
     if (known === undefined) {
-      if (this.other) wipe(this.other);
+      this.forgetOther();
       this.other = next;
       this.fresh = true;
       return;
@@ -136,8 +136,8 @@ export class Keys implements KeyChange {
   }
 
   clearStatistics(): void {
-    this.sealing.clear();
-    this.opening.clear();
+    this.sealing = new Spans();
+    this.opening = new Spans();
     this.overhead = 0;
   }
 

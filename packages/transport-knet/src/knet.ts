@@ -74,7 +74,7 @@ export class Knet implements Transport {
   /** The frames that the next {@link flush} sends. */
   private readonly queue = new SendQueue();
   private readonly self: SelfDelivery;
-  private readonly ownTraffic = new Traffic();
+  private ownTraffic = new Traffic();
   private readonly complaints: Complaints;
   private readonly beatTimer: Timer;
   private nextBeat = Infinity;
@@ -107,7 +107,8 @@ export class Knet implements Transport {
     const outbox = new Outbox(keys);
     const frames = new OutgoingFrames(ownId, outbox, compression, () => this.sendNumber());
     this.settings = settingsOf(context.totem);
-    const tag = this.settings.comparesClusterNames ? clusterTag(context.totem.clusterName) : undefined;
+    const cluster = clusterTag(context.totem.clusterName);
+    const tag = this.settings.comparesClusterNames ? cluster : undefined;
     const signals = new Signals(ownId, outbox, keys, frames, tag);
     this.peers = new Peers(
       { ownId, arrivals, memory: new FrameMemory(), compression, drops },
@@ -151,13 +152,7 @@ export class Knet implements Transport {
         outbox,
         () => this.arrange(),
       );
-      this.introductions = new Introductions(
-        ownId,
-        clusterTag(context.totem.clusterName),
-        greeter,
-        log,
-        clock,
-      );
+      this.introductions = new Introductions(ownId, cluster, greeter, log, clock);
       this.greetTimer = timers.timer(() => this.greet());
     }
   }
@@ -257,7 +252,7 @@ export class Knet implements Transport {
   }
 
   clearStatistics(): void {
-    this.ownTraffic.clear();
+    this.ownTraffic = new Traffic();
     for (const path of this.peers.paths()) path.clearStatistics();
     this.compression.clear();
     this.keys.clearStatistics();

@@ -39,7 +39,7 @@ export interface PathOwner {
 /** The path to one member over one link. */
 export class Path implements Candidate {
   readonly pings: Pings;
-  readonly traffic = new Traffic();
+  traffic = new Traffic();
   readonly loss = new Loss();
   readonly recentLatency = new RecentLatency();
   /** The index of the member in the list of the link; -1 if its address there is not known. */
@@ -233,7 +233,7 @@ export class Path implements Candidate {
   }
 
   clearStatistics(): void {
-    this.traffic.clear();
+    this.traffic = new Traffic();
     this.pings.clearStatistics();
   }
 

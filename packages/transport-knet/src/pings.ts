@@ -29,11 +29,6 @@ export class Latency {
     this.mean = (this.mean * this.samples + sample) / (this.samples + 1);
     if (this.samples + 1 < precision) this.samples++;
   }
-
-  clear(): void {
-    this.least = Infinity;
-    this.largest = this.mean = this.samples = 0;
-  }
 }
 
 /** Decides by pings and pongs whether a link to a member works. */
@@ -41,7 +36,7 @@ export class Pings {
   up = false;
   /** Whether the link is up, but an answer is late. */
   doubtful = false;
-  readonly latency = new Latency();
+  latency = new Latency();
   /**
    * Pings that left, those of them that were answered, however late, and pings of the member that arrived. Never reset.
    */
@@ -141,7 +136,7 @@ export class Pings {
   }
 
   clearStatistics(): void {
-    this.latency.clear();
+    this.latency = new Latency();
     this.ups = this.downs = 0;
   }
 

@@ -14,7 +14,6 @@ import {
   readU16,
   senderOf,
 } from './packet.js';
-import type { Path } from './path.js';
 import type { Peers } from './peers.js';
 import { sharesAddress } from './status.js';
 import type { Signals } from './signals.js';
@@ -68,7 +67,7 @@ export class Reception {
     path.traffic.received.add(kind, 1, length);
     if (kind === PacketKind.data) {
       peer.dataReceived(path, readU16(bytes, offset + DataField.number));
-      if (!path.up) path.dataReceived(now);
+      path.dataReceived(now);
       return peer.frames.take(slab, offset, length);
     }
     if (linkOf(bytes, offset) !== link.number) return this.drops.add('rx_dropped.link');
@@ -99,7 +98,7 @@ export class Reception {
     reason: 'rx_dropped.seal' | 'rx_dropped.version',
   ): void {
     this.drops.add(reason);
-    const path: Path | undefined = this.peers.get(address)?.paths.get(link.number);
+    const path = this.peers.get(address)?.paths.get(link.number);
     if (path) path.lastUnopened = now;
     else if (address === 0 && link.totem.blockUnlistedIps) this.suspectSharedAddress(link, now);
   }

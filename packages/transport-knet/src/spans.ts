@@ -17,9 +17,4 @@ export class Spans {
   get mean(): number {
     return this.count === 0 ? 0 : this.sum / this.count;
   }
-
-  clear(): void {
-    this.count = this.largest = this.sum = 0;
-    this.least = Infinity;
-  }
 }

@@ -2,6 +2,7 @@ import { type DatabaseValue, value } from '@coterie/sdk';
 import type { Compression } from './compression.js';
 import type { Keys } from './keys.js';
 import type { Path } from './path.js';
+import { Latency, type Pings } from './pings.js';
 import type { Spans } from './spans.js';
 import { type Flow, Traffic, trafficKinds } from './traffic.js';
 
@@ -16,12 +17,11 @@ export class KnetStatistics {
 
   /** The link of this node to itself. */
   addOwn(nodeId: number, traffic: Traffic): void {
-    this.link(nodeId, 0, traffic, true, OWN_MTU, { least: Infinity, largest: 0, mean: 0, samples: 0 }, 1, 0);
+    this.link(nodeId, 0, traffic, true, OWN_MTU, { latency: new Latency(), ups: 1, downs: 0 });
   }
 
   addPath({ nodeId, link, traffic, pings, up, shownMtu }: Path): void {
-    const { latency, ups, downs } = pings;
-    this.link(nodeId, link.number, traffic, up, shownMtu, latency, ups, downs);
+    this.link(nodeId, link.number, traffic, up, shownMtu, pings);
   }
 
   addHandle({ sent, received, plain }: Compression, { sealing, opening, overhead }: Keys): void {
@@ -37,7 +37,7 @@ export class KnetStatistics {
       ['tx', sent, sealing],
       ['rx', received, opening],
     ] as const) {
-      set(`${way}_compressed_packets`, effect.packets);
+      set(`${way}_compressed_packets`, effect.times.count);
       set(`${way}_compressed_original_bytes`, effect.original);
       set(`${way}_compressed_size_bytes`, effect.compressed);
       times(`${way}_compress_time`, effect.times);
@@ -53,14 +53,7 @@ export class KnetStatistics {
     { sent, received }: Traffic,
     connected: boolean,
     mtu: number,
-    latency: {
-      readonly least: number;
-      readonly largest: number;
-      readonly mean: number;
-      readonly samples: number;
-    },
-    ups: number,
-    downs: number,
+    { latency, ups, downs }: Pick<Pings, 'latency' | 'ups' | 'downs'>,
   ): void {
     const set = (name: string, one: DatabaseValue): void =>
       void this.values.set(`knet.node${nodeId}.link${number}.${name}`, one);

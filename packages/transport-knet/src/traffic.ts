@@ -15,20 +15,10 @@ export class Flow {
     this.packets[place]! += packets;
     this.bytes[place]! += bytes;
   }
-
-  clear(): void {
-    this.packets.fill(0);
-    this.bytes.fill(0);
-  }
 }
 
 /** The traffic to and from a member over one link. */
 export class Traffic {
   readonly sent = new Flow();
   readonly received = new Flow();
-
-  clear(): void {
-    this.sent.clear();
-    this.received.clear();
-  }
 }
