@@ -32,6 +32,14 @@ describe('the commands for backups', () => {
     return command.run();
   }
 
+  it('have an example, and describe each of their arguments and flags in the help', () => {
+    for (const { name, examples, args } of [Backup, Restore]) {
+      assert.ok(examples.length > 0, name);
+      for (const [arg, { description }] of Object.entries(args)) assert.ok(description, `${name} ${arg}`);
+    }
+    assert.ok(Restore.flags.owner.description);
+  });
+
   describe('coterie backup', () => {
     let temporary: string;
     let output: Buffer[];
@@ -153,7 +161,10 @@ describe('the commands for backups', () => {
     it('writes nothing if the owner is neither', async () => {
       for (const owner of ['x1:2', '1:2x', '1:']) {
         const message = `--owner: ${owner} is neither a user nor UID:GID`;
-        await assert.rejects(run(Restore, file, folder, '--owner', owner), { message });
+        await assert.rejects(run(Restore, file, folder, '--owner', owner), (error: Error) => {
+          assert.equal(error.message, message);
+          return error.cause instanceof Error;
+        });
       }
       assert.deepEqual(readdirSync(folder), []);
     });

@@ -285,6 +285,7 @@ describe('A restarted node', () => {
   it('resigns for a deferral from an older ring, if the sender is a listed node outside its ring and it could be quorate', () => {
     const resigns = (node: LoneNode): boolean => node.times('resign').length > 0;
     expectCase('an older ring', resigns(deferred(new LoneNode([1]))), true);
+    expectCase('during a round', resigns(deferred(new LoneNode([1]).waiting('gather'))), true);
     expectCase('a ring that is not older', resigns(deferred(new LoneNode([1]), 2, OWN)), false);
     expectCase('from a member', resigns(deferred(new LoneNode([1, 2]))), false);
     expectCase(
