@@ -188,6 +188,37 @@ describe('a node that receives packets', () => {
     assert.deepEqual(receiver.drops, { short: 1, kind: 2 });
   });
 
+  it('learns a member from its sealed greetings', async () => {
+    const settings = { cipher: 'aes256', hash: 'sha256', learnsMembers: true } as const;
+    const ring = new FakeRing({ settings, key: new Uint8Array(256).fill(7) });
+    const node = ring.nodes[0]!;
+    node.transport.setMembers(node.members.slice(0, 1));
+    await ring.open();
+    ring.time.run(1000);
+    assert.deepEqual([node.peer(2).up, node.counter('rx_dropped.kind')], [true, 0]);
+  });
+
+  it('waits a second timeout for the pongs of a link, unless another link to that member answers', async () => {
+    for (const other of ['answers', 'falls silent', 'is down']) {
+      const receiver = await Receiver.start({ link: { pingInterval: 10, pingTimeout: 200 } });
+      for (const link of other === 'is down' ? [0, 0, 0] : [0, 0, 0, 1, 1, 1]) receiver.ponged(0, link);
+      for (let time = 0; time < 300; time += 5) {
+        receiver.ring.time.run(5);
+        if (other === 'answers') receiver.ponged(0, 1);
+      }
+      assert.equal(receiver.node.peer(2).up, other !== 'answers', other);
+    }
+  });
+
+  it('knows nothing of a link after a reload has given it another port', async () => {
+    const receiver = await Receiver.start();
+    const { node } = receiver;
+    for (let i = 0; i < 3; i++) receiver.ponged();
+    const links = node.settings.links.map((link) => ({ ...link, port: link.port + 100 }));
+    node.transport.reconfigure(node.context({ links }));
+    assert.equal(node.peer(2).up, false);
+  });
+
   it('finds the MTU of a link with probes and their replies', async () => {
     const ring = await new FakeRing().settle();
     assert.equal(ring.nodes[0]!.peer(2).mtu, 1500 - 28 - PING_SIZE);
