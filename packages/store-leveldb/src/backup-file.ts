@@ -1,9 +1,12 @@
 import { createHash } from 'node:crypto';
-import { open, rename, rm } from 'node:fs/promises';
+import { open, rename, rm, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import type { StoreRecord } from '@coterie/sdk';
-import { HASH, checkBeginning, parseBackup } from './backup-format.js';
+import { HASH, Kind } from './backup-format.js';
+import { BackupReader } from './backup-reader.js';
+import { backupFailure } from './errors.js';
 import { syncFolder } from './folders.js';
+import { keyText } from './format.js';
 
 const PAGE_BYTES = 256 * 1024;
 
@@ -26,15 +29,21 @@ export function* pagesOf(parts: Iterable<Uint8Array>): Generator<Uint8Array, und
   if (size > 0) yield page.subarray(0, size);
 }
 
-/** Replaces a file atomically by these pages and their hash. Returns its size in bytes. */
+/**
+ * Replaces a file atomically by these pages and their hash. Returns its size in bytes.
+ * @param beforeRename may throw to prevent the replacement
+ */
 export async function writeBackup(
   path: string,
   pages: Iterable<Uint8Array> | AsyncIterable<Uint8Array>,
+  beforeRename?: () => void,
 ): Promise<number> {
   const partial = `${path}.partial`;
+  await rm(partial, { force: true });
+  await using file = await open(partial, 'wx', 0o600);
+  // A second backup to the same path takes the partial file for a leftover, and replaces it with its own.
+  const isOwn = async (): Promise<boolean> => (await file.stat()).ino === (await stat(partial)).ino;
   try {
-    await rm(partial, { force: true });
-    await using file = await open(partial, 'wx', 0o600);
     const hash = createHash(HASH);
     for await (const page of pages) {
       hash.update(page);
@@ -42,45 +51,31 @@ export async function writeBackup(
     }
     await file.appendFile(hash.digest());
     await file.sync();
+    beforeRename?.();
+    if (!(await isOwn())) throw backupFailure(`another process is writing ${path}`);
     await rename(partial, path);
-    await syncFolder(dirname(path));
+    await syncFolder(dirname(partial));
     return (await file.stat()).size;
   } catch (error) {
-    await rm(partial, { force: true }).catch(() => undefined);
+    await isOwn()
+      .then((own) => (own ? rm(partial) : undefined))
+      .catch(() => undefined);
     throw error;
   }
 }
 
-/** Reads and checks a whole backup. @throws Error with what is wrong */
+/** Reads and checks a whole backup. @throws RangeError with what is wrong */
 export async function readBackup(stream: AsyncIterable<Buffer>): Promise<Map<string, StoreRecord[]>> {
-  const chunks: Buffer[] = [];
-  let left = 0;
-  for await (const chunk of stream) {
-    // Something else than a backup may never end.
-    checkBeginning(chunk, left);
-    chunks.push(chunk);
-    left += chunk.length;
+  const reader = new BackupReader(stream);
+  const stores = new Map<string, StoreRecord[]>();
+  let records: StoreRecord[] | undefined;
+  for await (const { kind, keySize, valueSize } of reader.frames()) {
+    const key = keyText(await reader.take(keySize));
+    const value = await reader.take(valueSize);
+    // The name of an engine becomes the name of a file.
+    if (kind === Kind.store && /^[a-z][a-z0-9-]{1,39}$/.test(key)) stores.set(key, (records = []));
+    else if (kind === Kind.record && records !== undefined) records.push([key, value]);
+    else throw new RangeError('it is damaged');
   }
-  chunks.reverse();
-  const take = (size: number): Buffer => {
-    if (size > left) throw new Error('it is cut short or damaged');
-    left -= size;
-    const bytes = Buffer.allocUnsafe(size);
-    for (let at = 0; at < size;) {
-      const chunk = chunks.pop()!;
-      const copied = chunk.copy(bytes, at);
-      if (copied < chunk.length) chunks.push(chunk.subarray(copied));
-      at += copied;
-    }
-    return bytes;
-  };
-  const hash = createHash(HASH);
-  const stores = parseBackup((size) => {
-    const bytes = take(size);
-    hash.update(bytes);
-    return bytes;
-  });
-  const digest = hash.digest();
-  if (left !== digest.length || !digest.equals(take(left))) throw new Error('its checksum is wrong');
   return stores;
 }
