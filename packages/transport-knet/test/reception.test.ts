@@ -250,7 +250,11 @@ describe('packets that a node cannot open', () => {
 
     /** Nodes 2 and 3 share the addresses of host 2, and node 4 has its own. */
     async function start(blockUnlistedIps = true): Promise<void> {
-      receiver = await Receiver.start({ nodes: 4, link: { pingInterval: 100, pingTimeout: 200 } });
+      receiver = await Receiver.start({
+        nodes: 4,
+        settings: { learnsMembers: true },
+        link: { pingInterval: 100, pingTimeout: 200 },
+      });
       const { node } = receiver;
       const links = node.members[1]!.links!.map((end) => ({ ...end, port: 6000 }));
       const members = node.members.map((one) => (one.nodeId === 3 ? { ...one, links } : one));
@@ -263,6 +267,12 @@ describe('packets that a node cannot open', () => {
       await start();
       unopened();
       assert.deepEqual([suspects(receiver), suspects(receiver, 1)], [[2, 3], []]);
+    });
+
+    it('are not confused with packets from an address outside the nodelist', async () => {
+      await start();
+      unopened(9);
+      assert.deepEqual([suspects(receiver), receiver.drops], [[], { version: 1 }]);
     });
 
     it('are blamed on nobody if the node accepts packets from any address', async () => {
