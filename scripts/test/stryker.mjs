@@ -39,10 +39,27 @@ function ownLines(folder, built) {
   return [...ranges, `${built}:${first}-${lines.length}`];
 }
 
+/** @param {string} folder the package @param {readonly string[]} spec the compiled test files @returns {boolean} */
+function passesTwice(folder, spec) {
+  const args = ['--conditions=coterie-modules', join(import.meta.dirname, 'rerun.mjs'), ...spec];
+  const { status, stdout, stderr } = spawnSync(process.execPath, args, {
+    cwd: join(root, folder),
+    encoding: 'utf8',
+  });
+  if (status !== 0)
+    console.log(
+      `${stdout}${stderr}The tests must pass twice in one process, or they would seem to kill every mutant.`,
+    );
+  return status === 0;
+}
+
 /** @param {string} source @param {readonly string[]} tests @returns {boolean} whether the score suffices */
 function mutate(source, tests) {
   const folder = packageOf(source);
   const built = source.replace(`${folder}/src/`, 'dist/').replace(/\.ts$/, '.js');
+  const spec = tests.map((test) => join(root, compiledOf(test)));
+  console.log(`\n${source}`);
+  if (!passesTwice(folder, spec)) return false;
   const config = {
     testRunner: 'mocha',
     plugins: ['@stryker-mutator/mocha-runner'],
@@ -51,7 +68,7 @@ function mutate(source, tests) {
     mochaOptions: {
       'no-config': true,
       require: [join(import.meta.dirname, 'seed.mjs')],
-      spec: tests.map((test) => join(root, compiledOf(test))),
+      spec,
     },
     mutate: ownLines(folder, built),
     mutator: { excludedMutations: ['StringLiteral'] },
@@ -69,7 +86,6 @@ function mutate(source, tests) {
   const file = join(FOLDER, 'config.json');
   mkdirSync(FOLDER, { recursive: true });
   writeFileSync(file, JSON.stringify(config));
-  console.log(`\n${source}`);
   const packages = TOOLS.map((tool) => `--package=${tool}`);
   const { status, signal } = spawnSync('npx', ['--yes', ...packages, 'stryker', 'run', file], {
     cwd: join(root, folder),
