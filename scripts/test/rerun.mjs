@@ -8,6 +8,6 @@ import './seed.mjs';
 const mocha = new Mocha({ reporter: 'dot', timeout: 0 });
 mocha.files = process.argv.slice(2);
 mocha.cleanReferencesAfterRun(false);
-await mocha.lazyLoadFiles(true).loadFilesAsync();
+await mocha.loadFilesAsync();
 const run = () => new Promise((resolve) => mocha.run(resolve));
 process.exit((await run()) || (await run()) ? 1 : 0);
