@@ -105,6 +105,7 @@ export const MUTATED = {
   'packages/store-leveldb/src/client.ts': ['backup'],
   'packages/store-leveldb/src/omissions.ts': ['backup'],
   'packages/store-leveldb/src/restore.ts': ['restore'],
+  'packages/store-leveldb/src/folders.ts': ['folders', 'backup-file', 'restore'],
   'packages/store-leveldb/src/cli/commands/backup.ts': ['commands'],
   'packages/store-leveldb/src/cli/commands/restore.ts': ['commands'],
   'packages/engine-admin/src/cli/cluster/restoration.ts': ['restoration'],
