@@ -4,7 +4,7 @@ import { dirname } from 'node:path';
 import type { StoreRecord } from '@coterie/sdk';
 import { HASH, Kind } from './backup-format.js';
 import { BackupReader } from './backup-reader.js';
-import { backupFailure } from './errors.js';
+import { backupFailure } from './backup-failure.js';
 import { syncFolder } from './folders.js';
 import { keyText } from './format.js';
 

@@ -11,7 +11,7 @@ import {
 import { checkArgument } from '@coterie/sdk/portable';
 import { writeBackup } from './backup-file.js';
 import { EMPTY_BACKUP } from './backup-format.js';
-import { backupFailure } from './errors.js';
+import { backupFailure } from './backup-failure.js';
 import { SERVICE, StoreRequest } from './wire.js';
 
 export { backupEntries } from './backup-entries.js';

@@ -1,4 +1,4 @@
-import { CoterieError, declareErrors } from '@coterie/sdk';
+import { declareErrors } from '@coterie/sdk';
 
 export const errors = declareErrors({
   COTERIE_E_BACKUP: {
@@ -17,8 +17,4 @@ export const errors = declareErrors({
 type Codes = typeof errors;
 declare module '@coterie/sdk' {
   interface DeclaredErrors extends Codes {}
-}
-
-export function backupFailure(why: string, options?: ErrorOptions): CoterieError {
-  return new CoterieError('COTERIE_E_BACKUP', `no backup: ${why}`, options);
 }

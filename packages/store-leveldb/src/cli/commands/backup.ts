@@ -5,7 +5,7 @@ import { pipeline } from 'node:stream/promises';
 import { Args, DaemonCommand, interruption, printable } from '@coterie/cli-kit';
 import { CoterieError } from '@coterie/sdk';
 import { backup } from '../../client.js';
-import { backupFailure } from '../../errors.js';
+import { backupFailure } from '../../backup-failure.js';
 import { discard } from '../../folders.js';
 
 export default class Backup extends DaemonCommand {
