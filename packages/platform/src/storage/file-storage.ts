@@ -67,7 +67,11 @@ export class FileStorage implements Storage {
   async save(name: string, bytes: Uint8Array): Promise<void> {
     const path = this.path(name);
     let file = this.kept.get(path);
-    if (file === undefined) this.kept.set(path, (file = new KeptFile(this.folder, path, this.slots)));
+    if (file === undefined) {
+      // A new ring waits for the ring id. If that write queued behind others, a busy disk would count as hung.
+      const slots = name.startsWith('ringid_') ? new WriteSlots() : this.slots;
+      this.kept.set(path, (file = new KeptFile(this.folder, path, slots)));
+    }
     try {
       await file.save(bytes);
     } catch (cause) {

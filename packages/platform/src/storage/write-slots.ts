@@ -1,6 +1,7 @@
 /**
  * Half of libuv's thread pool. A write to a hung disk keeps its thread, and the log needs one too, as do the file, DNS
- * and crypto calls of the program around a member.
+ * and crypto calls of the program around a member. The ring id does not count towards this limit, so it may occupy a
+ * third thread.
  */
 const SLOTS = 2;
 
