@@ -1,4 +1,5 @@
 /* Finds the ports by which the members of one host differ, without the executive. */
+import { readFileSync } from 'node:fs';
 import { setTimeout } from 'node:timers/promises';
 import { attempt } from '@coterie/sdk/internal';
 import type { MemberConfiguration } from './configuration.js';
@@ -52,7 +53,7 @@ export async function portOfNodeIn(
   ) {
     const { pid, port, clusterId } = readOrigin(folder);
     // A process that has just been elected has not yet replaced the origin of its predecessor.
-    const isCurrent = pid !== undefined && attempt(() => process.kill(pid, 0)) === true;
+    const isCurrent = pid !== undefined && isRunning(pid);
     if (isCurrent && (port !== undefined || clusterId === clusterIdOf(options))) return port;
     const late = setTimeout(ANSWER_TIMEOUT_MS, undefined, { ref: false });
     const answer = await Promise.race([gone, late, askForPort(folder).catch(() => undefined)]);
@@ -61,6 +62,12 @@ export async function portOfNodeIn(
   throw refused(
     `the member in ${folder} does not answer, so it is unknown whether it belongs to this cluster. Stop its process, or give this one a "runDir".`,
   );
+}
+
+/** A killed process accepts signals until its parent collects its exit status, so its state has to be checked too. */
+function isRunning(pid: number): boolean {
+  const status = attempt(() => readFileSync(`/proc/${pid}/status`, 'latin1')) ?? '';
+  return !/^State:\s+Z/m.test(status) && attempt(() => process.kill(pid, 0)) === true;
 }
 
 /** Releases up to 0.1.8 do not write their port into the origin. */
