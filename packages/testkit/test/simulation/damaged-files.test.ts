@@ -5,7 +5,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import { isIPv6 } from 'node:net';
 import { join } from 'node:path';
-import { describeWith, program, root, sourceSeed } from '@coterie/test-support';
+import { describeWith, program, root, sourceSeed, temporaryFolder } from '@coterie/test-support';
 import { Prng } from '@coterie/testkit';
 import { Command } from '../damaged-files/command.js';
 import { hosts } from '../damaged-files/machine.js';
@@ -24,9 +24,12 @@ describe('coteried -t', function () {
   const text = (name: string): string => readFileSync(join(FOLDER, name), 'utf8');
   const { lookup } = dns;
   const { fork } = childProcess;
+  const cwd = process.cwd();
   let trials: Trials;
 
   before(async () => {
+    // The check of a relative path creates a file in the working directory. Other tests copy the clone meanwhile.
+    process.chdir(temporaryFolder('coterie-damaged-'));
     // No name server is asked. Without a child process, the lookups run in this one.
     Object.assign(childProcess, { fork: () => assert.fail('no child process') });
     Object.assign(dns, {
@@ -42,6 +45,7 @@ describe('coteried -t', function () {
   });
 
   after(() => {
+    process.chdir(cwd);
     Object.assign(dns, { lookup });
     Object.assign(childProcess, { fork });
     syncBuiltinESMExports();
