@@ -25,6 +25,7 @@ export const MUTATED = {
   // Leases
   'packages/totem/src/ring/failure/lease.ts': ['lease-boundaries'],
   'packages/totem/src/ring/failure/renewals.ts': ['renewals', 'lease-boundaries'],
+  'packages/totem/src/ring/failure/restarts.ts': ['lease-boundaries'],
   'packages/totem/src/ring/failure/disk-wait.ts': ['disk-wait', 'hung-disk'],
   'packages/engine-sam/src/lease.ts': ['singleton'],
   // Locks and fencing tokens

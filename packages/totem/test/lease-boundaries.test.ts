@@ -557,3 +557,61 @@ describe('A node that has evicted node 3 waits for its resignation', () => {
     expectCase('its own ring at the deadline', afterOwnRing(LOST + CONSENSUS), NO_WAIT);
   });
 });
+
+describe('A member that restarts forgets its leases, so this node', () => {
+  const BOOT = { proc: [2], failed: [], ringSequence: OWN_RING + 1 };
+  const EXCLUSION = { proc: THREE, failed: [1], ringSequence: OWN_RING };
+
+  /** Lets node 2 send these joins. */
+  function heard(node: LoneLease, ...joins: Partial<Join>[]): LoneLease {
+    for (const said of joins) node.lease.joinHeard({ nodeId: 2, systemFrom: 2, ...BOOT, ...said });
+    return node;
+  }
+  /** Returns a node that has formed a ring of its own, because node 2 has sent this join. */
+  const excluded = (said: Partial<Join> = {}): LoneLease =>
+    heard(gathering(), { ...EXCLUSION, ...said }).install([1]);
+  const waitsAfter = (node: LoneLease, ...joins: Partial<Join>[]): number =>
+    waits(heard(node, ...joins).meet(1, 2));
+
+  it('remembers the restart until the next ring, even if it commits to a later ring meanwhile', () => {
+    const knows = (node: LoneLease): boolean => node.lease.restarts.members.has(2);
+    const committed = heard(gathering(), BOOT);
+    committed.r.ring = { representative: 1, sequence: OWN_RING + 8 };
+    expectCase('a commit', knows(heard(committed, BOOT)), true);
+    expectCase('the next ring', knows(heard(gathering(), BOOT).install(THREE)), false);
+    expectCase('a join of the same ring', knows(heard(gathering(), { ringSequence: OWN_RING })), false);
+    expectCase('a LEAVE', knows(heard(gathering(), { nodeId: 0 })), false);
+    expectCase('a node that is not a member', knows(heard(gathering([1, 3, 4]), BOOT)), false);
+  });
+
+  it('waits for the members with which that member has just continued without this node', () => {
+    expectCase('a restart', waitsAfter(excluded(), BOOT), CONSENSUS);
+    expectCase(
+      'a second join',
+      waitsAfter(heard(excluded(), BOOT).at(MEANWHILE), BOOT),
+      LOST + CONSENSUS - MEANWHILE,
+    );
+    expectCase('a late restart', waitsAfter(excluded().at(LOST + LEASE - 1), BOOT), CONSENSUS);
+    const repeated = heard(excluded().at(MEANWHILE), EXCLUSION).at(LOST + LEASE);
+    expectCase('a restart after a repeated exclusion', waitsAfter(repeated, BOOT), CONSENSUS);
+  });
+
+  it('does not wait if that member has not restarted, or had no leases to forget', () => {
+    expectCase('it still knows node 3', waitsAfter(excluded(), { proc: THREE }, BOOT), 0);
+    expectCase(
+      'it has evicted node 3 since',
+      waitsAfter(excluded(), { ...EXCLUSION, failed: [1, 3] }, BOOT),
+      0,
+    );
+    expectCase('it did not know node 3', waitsAfter(excluded({ proc: [1, 2] }), BOOT), 0);
+    expectCase('it had not excluded this node', waitsAfter(excluded({ failed: [] }), BOOT), 0);
+    expectCase('the exclusion is a lease ago', waitsAfter(excluded().at(LOST + LEASE), BOOT), 0);
+    expectCase(
+      'it was not a member',
+      waitsAfter(heard(gathering([1, 3, 4]), EXCLUSION).install([1]), BOOT),
+      0,
+    );
+    expectCase('node 3 is in the next ring', waits(heard(excluded(), BOOT).meet(1, 2, 3)), 0);
+    expectCase('there is no provider', waitsAfter(Object.assign(excluded(), { quorum: undefined }), BOOT), 0);
+  });
+});

@@ -140,6 +140,8 @@ export class SimulatedNetwork {
     this.duplication = this.reordering = 0;
     this.jitter = this.latency / 2;
     this.bandwidth = this.largestBuffer = Infinity;
+    // Unlike other backlogs, that of a node's packets to itself does not stall a ring, so no check would wait for its end.
+    for (const node of this.nodes) this.arrivals[this.pair(node, node)] = 0;
     for (const line of this.lines.values()) line.calm();
     for (const each of this.interfaces.values()) each.calm();
   }

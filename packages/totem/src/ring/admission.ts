@@ -33,6 +33,7 @@ export function joinRefusal(r: RingContext, join: Join): string | undefined {
   else r.excluded.joined(join);
   r.connectivity.record(join);
   r.missedJoins.joined(join);
+  r.lease.joinHeard(join);
   if (r.disk.defers(from, ringSequence)) return 'join_before_disk';
   if (ringSequence > r.sequences.highest) r.sequences.highest = ringSequence;
   // The sender repeats its join. This ring continues until the disk holds the next sequence.

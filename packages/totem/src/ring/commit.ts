@@ -9,8 +9,11 @@ import { stateReasons } from './gather-reasons.js';
 import { nodeSet, sameSet, without } from './node-set.js';
 import { RING_SEQUENCE_STEP } from './ring-sequences.js';
 
-/** Proposes the new ring after consensus, unless no token route exists. Only the representative calls it. */
-export function proposeRing(r: RingContext): void {
+/**
+ * Returns the token route of the new ring. Only the representative calls it, after consensus. If no route exists, it
+ * returns undefined, and may exclude one end of a broken link.
+ */
+export function chooseRoute(r: RingContext): readonly NodeId[] | undefined {
   const { membership, ring } = r;
   const { proc, failed, consensus } = membership;
   // A node that has received a commit token puts that ring sequence into its next join.
@@ -18,12 +21,12 @@ export function proposeRing(r: RingContext): void {
   const { isComplete } = r.connectivity;
   const isBroken = (from: NodeId, to: NodeId): boolean => isComplete && r.connectivity.isBroken(from, to);
   const { route, brokenHop } = r.routes.choose(without(proc, failed), taken, isBroken);
-  if (route !== undefined) return r.transitions.commit(createCommitToken(r, route));
-  // The ends of the reported links declare each other failed at their consensus timeout.
-  if (brokenHop === undefined) return;
+  // Without a route, the ends of the reported links declare each other failed at their consensus timeout.
+  if (brokenHop === undefined) return route;
   const preference = new Preference(r);
   const [out, stays] = [...brokenHop].sort((a, b) => preference.compare(a, b)) as [NodeId, NodeId];
   exclude(r, [[out, stays]]);
+  return undefined;
 }
 
 /** Creates the commit token with which the representative proposes a ring (totemsrp memb_state_commit_token_create). */

@@ -1,7 +1,7 @@
 import type { GatherReason, NodeId } from '@coterie/contract';
 import { MAX_NODES } from '../wire/header.js';
 import type { Join } from '../wire/join.js';
-import { createCommitToken, proposeRing } from './commit.js';
+import { chooseRoute, createCommitToken } from './commit.js';
 import type { MembershipState, RingContext } from './context.js';
 import { resolveConflicts, isConfirmed, isDoubtful } from './failure/exclusion-policy.js';
 import { isUnlisted } from './failure/nodelists.js';
@@ -111,9 +111,12 @@ export function processJoin(r: RingContext, join: Join): void {
         return r.transitions.commit(createCommitToken(r, [r.me]));
       }
       if (without(membership.proc, membership.failed)[0] === r.me && !r.lease.holdsBack) {
+        const route = chooseRoute(r);
+        // Return before the broadcast below. This node processes its own joins, so it would otherwise loop forever.
+        if (route === undefined) return;
         // The commit cancels a delayed join, which may be the only one that informs a member of its eviction.
         if (r.timers.joinDelay.running && membership.failed.length > 0) broadcastJoin(r);
-        return proposeRing(r);
+        return r.transitions.commit(createCommitToken(r, route));
       }
     }
   } else if (
@@ -145,8 +148,8 @@ function learn(r: RingContext, join: Join, proc: NodeSet, failed: NodeSet): bool
   }
   // Only members of this ring know which of its nodes have failed.
   else if (membership.members.includes(from)) {
-    // A member that has restarted comes from a later ring, and knows nothing of the leases of this one.
-    const restarted = join.nodeId !== 0 && join.ringSequence > r.ring.sequence;
+    // A member that has restarted knows nothing of the leases of this ring.
+    const restarted = r.lease.restarts.members.has(from);
     const believed = failed.filter((id) => {
       if (id === from) return true;
       if (restarted && r.lease.protects([id]) > 0) return false;

@@ -4,6 +4,7 @@ import type { LeaseNotice } from '../../wire/timed-notice.js';
 import { isSubset, nodeSet, union, without, type NodeSet } from '../node-set.js';
 import type { FailureContext } from './context.js';
 import { Renewals, type RenewalContext } from './renewals.js';
+import { Restarts } from './restarts.js';
 import { Silence, type SilenceContext } from './silence.js';
 
 /**
@@ -34,6 +35,7 @@ const NO_LEASES: Leases = { nodes: [], until: -Infinity };
 export class Lease {
   readonly silence: Silence;
   readonly renewals: Renewals;
+  readonly restarts: Restarts;
   private readonly timer: Timer;
   /** The ring whose token arrived last. */
   private ring: RingId | undefined;
@@ -71,6 +73,7 @@ export class Lease {
   ) {
     this.silence = new Silence(r);
     this.renewals = new Renewals(r);
+    this.restarts = new Restarts(r);
     this.timer = r.createTimer(() => r.transitions.resume(() => this.check()));
   }
 
@@ -191,6 +194,7 @@ export class Lease {
     this.renewals.clear();
     this.movedOn.clear();
     this.proposals.clear();
+    this.restarts.members.clear();
     // The members of a new ring have new leases. Other deadlines also apply to later rings.
     const now = this.r.ports.clock.now();
     for (const [id, deadline] of this.resignations)
@@ -201,6 +205,12 @@ export class Lease {
   relinquish(): void {
     this.timer.stop();
     this.resign([this.r.me]);
+  }
+
+  /** Called for a join in any state. If its sender has restarted, this node waits for the sender's grants in its place. */
+  joinHeard(join: Join): void {
+    const deadline = this.r.ports.clock.now() + this.r.failureTimeout.longestConsensus;
+    for (const id of this.restarts.record(join)) if (this.quorum) this.resignations.set(id, deadline);
   }
 
   /** Call this before the lists of another node's join are merged. An evicted node cannot prolong the wait for itself. */

@@ -44,10 +44,14 @@ export class MissedJoins {
 
   /** @param unheard the nodes whose joins do not reach the sender */
   heard(from: NodeId, unheard: NodeSet = []): void {
-    const member = this.r.peers.missed.get(from);
+    const { me, peers, lease, ports } = this.r;
+    const member = peers.missed.get(from);
     if (member === undefined) return;
-    member.missed = this.missedBy(from) + (unheard.includes(this.r.me) ? MIN_MISSED : 0);
-    member.heardAt = this.r.ports.clock.now();
+    const now = ports.clock.now();
+    // A deaf member's links return one by one. A node that it hears again must judge it as the other members do.
+    const heardHere = unheard.filter((id) => peers.hasRecentJoin(id, now, lease.silence.gap));
+    member.missed = this.missedBy(from) + (unheard.includes(me) || heardHere.length > 1 ? MIN_MISSED : 0);
+    member.heardAt = now;
   }
 
   /**

@@ -1,0 +1,30 @@
+import type { NodeId } from '@coterie/contract';
+import type { Join } from '../../wire/join.js';
+import type { NodeSet } from '../node-set.js';
+import type { FailureContext } from './context.js';
+
+/** Detects from their joins which members have restarted, and have therefore forgotten the leases that they granted. */
+export class Restarts {
+  /** The members whose joins have come from a later ring than this node's, since this node installed its last ring. */
+  readonly members = new Set<NodeId>();
+  /** For each member that has just excluded this node: the members that it has kept, and when this record expires. */
+  private readonly grantees = new Map<NodeId, { readonly nodes: NodeSet; readonly until: number }>();
+
+  constructor(private readonly r: FailureContext<'failureTimeout'>) {}
+
+  /** Records a join. Returns the nodes that may rely on a grant which the sender has forgotten. */
+  record({ nodeId, systemFrom: from, proc, failed, ringSequence }: Join): NodeSet {
+    const { me, ring, membership, ports, failureTimeout } = this.r;
+    const now = ports.clock.now();
+    const isMember = membership.members.includes(from);
+    if (isMember && nodeId !== 0 && ringSequence > ring.sequence) this.members.add(from);
+    const earlier = this.grantees.get(from);
+    const known = earlier !== undefined && now < earlier.until ? earlier.nodes : undefined;
+    const candidates = known ?? (isMember ? membership.members : []);
+    const nodes = candidates.filter((id) => id !== from && proc.includes(id) && !failed.includes(id));
+    if (failed.includes(me) && nodes.length > 0)
+      this.grantees.set(from, { nodes, until: now + failureTimeout.longestLease });
+    else this.grantees.delete(from);
+    return known?.filter((id) => !proc.includes(id)) ?? [];
+  }
+}
