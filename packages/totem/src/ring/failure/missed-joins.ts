@@ -44,14 +44,13 @@ export class MissedJoins {
 
   /** @param unheard the nodes whose joins do not reach the sender */
   heard(from: NodeId, unheard: NodeSet = []): void {
-    const { me, peers, lease, ports } = this.r;
+    const { me, peers, ports } = this.r;
     const member = peers.missed.get(from);
     if (member === undefined) return;
-    const now = ports.clock.now();
     // A deaf member's links return one by one. A node that it hears again must judge it as the other members do.
-    const heardHere = unheard.filter((id) => peers.hasRecentJoin(id, now, lease.silence.gap));
-    member.missed = this.missedBy(from) + (unheard.includes(me) || heardHere.length > 1 ? MIN_MISSED : 0);
-    member.heardAt = now;
+    const oneWay = unheard.filter((id) => peers.unheard.get(id)?.has(from) === false);
+    member.missed = this.missedBy(from) + (unheard.includes(me) || oneWay.length > 1 ? MIN_MISSED : 0);
+    member.heardAt = ports.clock.now();
   }
 
   /**
