@@ -31,7 +31,6 @@ class ComposedTotem extends Ring implements Totem {
     super(settings, ports, upcalls, groups, pool);
     this.groups = groups;
     groups.onDrop = (reason) => this.context.counters.drop(reason);
-    groups.onMissed = () => upcalls.missed();
   }
 
   join(group: string, deliver: Deliver, complete?: boolean): void {
@@ -65,15 +64,20 @@ class ComposedTotem extends Ring implements Totem {
     this.groups.contributed();
   }
 
-  synchronised(again = false, extended = false): void {
+  synchronised(extended = false): void {
     const { context } = this;
     context.extended = extended && context.state === 'operational';
-    this.groups.synchronised(again);
+    this.groups.synchronised();
     this.messageQueued();
   }
 
   acknowledge(sender: NodeId): void {
     this.context.acks.acknowledge(sender);
+  }
+
+  refuse(node: NodeId, milliseconds: number): void {
+    const { peers, ports } = this.context;
+    peers.refusedUntil.record(node, ports.clock.now() + milliseconds);
   }
 
   reconfigure(settings: TotemSettings): void {
@@ -83,6 +87,10 @@ class ComposedTotem extends Ring implements Totem {
   get failureTimeouts(): Totem['failureTimeouts'] {
     const { tokenLossTimeout, settings } = this.context;
     return { token: tokenLossTimeout, consensus: settings.consensus };
+  }
+
+  get lease(): number {
+    return this.context.lease.remaining;
   }
 
   get state(): Totem['state'] {

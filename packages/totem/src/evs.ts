@@ -27,11 +27,6 @@ export interface TotemUpcalls {
   tokenArrived?(): boolean;
   /** Called when the token has been forwarded. Synchronisation takes its next step now. */
   tokenForwarded(): void;
-  /**
-   * Called when this node cannot deliver a message that older members deliver, because it joined after the first
-   * fragment. See {@link Totem.synchronised}.
-   */
-  missed(): void;
   /** Called when the ring has entered a state. Only `gather` has a `code`. */
   stateChanged(state: RingState, reason: string, code?: GatherReason): void;
   /**

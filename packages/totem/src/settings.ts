@@ -38,6 +38,8 @@ export interface TotemSettings {
   /** The same limit while no other node has messages to send. The default is {@link maxMessages}. */
   readonly maxMessagesAlone?: number;
   readonly missCountConst: number;
+  /** Whether a distant ring that loses packets may request a message before {@link missCountConst} visits. */
+  readonly adaptsMissCount?: boolean;
   /** The maximum number of messages that this node sends after the token at a visit. The default is 0. */
   readonly acceleratedWindow?: number;
   readonly cancelTokenHoldOnRetransmit: boolean;

@@ -98,8 +98,8 @@ export interface Totem {
   receive(batch: PacketBatch): void;
   /**
    * Delivers the messages of this process group to a handler. A group has at most one handler, which joins before
-   * `start`. With `complete`, a message that a configuration change has cut is resent, if {@link synchronised} enables
-   * that.
+   * `start`. With `complete`, a message that a configuration change has cut is dropped by all members, and
+   * its sender resends it before its later ones.
    */
   join(group: string, deliver: Deliver, complete?: boolean): void;
   /**
@@ -126,11 +126,9 @@ export interface Totem {
   contributed(): void;
   /**
    * Call this when the layer above has synchronised the last regular configuration (totempg_trans_ack).
-   * @param again whether `complete` groups drop a message whose beginning new members have missed, and its sender
-   * resends it before its later ones. All members must pass the same value.
    * @param extended whether all members support direct acknowledgements and the early hold of the token
    */
-  synchronised(again?: boolean, extended?: boolean): void;
+  synchronised(extended?: boolean): void;
   /**
    * Acknowledges the message that is being delivered, so that its sender need not wait for the token to know that it is
    * stable.
@@ -145,10 +143,14 @@ export interface Totem {
   leave(): void;
   /** Begins a membership round. */
   gather(reason: GatherRequest): void;
+  /** Leaves a node out of all membership rounds for this long, or until it sends a LEAVE. Call {@link gather} next. */
+  refuse(node: NodeId, milliseconds: number): void;
   /** Applies the settings of a reload. Each takes effect when it is next used. */
   reconfigure(settings: TotemSettings): void;
   /** The effective timeouts. */
   readonly failureTimeouts: FailureTimeouts;
+  /** See `Cluster.lease`. */
+  readonly lease: number;
   readonly state: RingState;
   readonly ring: RingId;
   readonly members: readonly NodeId[];

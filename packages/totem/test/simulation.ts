@@ -94,7 +94,6 @@ export class SimulatedNode {
     this.totem = create(settings, ports, {
       configuration: (configuration) => this.configuration(configuration),
       tokenForwarded: () => this.tokenForwarded(),
-      missed: () => undefined,
       stateChanged: (state, reason) => world.trace(id, state, reason),
       fatal: (error) => (this.fatal = error),
       ...world.upcalls(this),

@@ -27,10 +27,8 @@ interface LinkKeys {
 }
 
 /** @throws CoterieError COTERIE_E_KNET_EXECUTIVE */
-export function settingsOf({ declared, encryption, knet, quarantine }: TotemTransportSettings): KnetSettings {
+export function settingsOf({ declared, encryption, quarantine }: TotemTransportSettings): KnetSettings {
   if (declared === undefined || encryption === undefined) {
-    // A program that creates the context itself may pass the settings in the form of the first release.
-    if (knet) return knet;
     throw new CoterieError(
       'COTERIE_E_KNET_EXECUTIVE',
       'The executive does not pass on the links of corosync.conf',

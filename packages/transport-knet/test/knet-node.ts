@@ -41,6 +41,39 @@ export function linkSettings(
 
 export type Settings = Partial<KnetSettings> & { readonly links: readonly KnetLinkSettings[] };
 
+/** Returns the part of a transport's context from which knet derives these settings. */
+function declare(settings: Settings): Partial<TransportContext['totem']> {
+  const { cipher = 'none', hash = 'none', compression } = settings;
+  return {
+    encryption: { cipher, hash },
+    quarantine: settings.avoidsLoss ?? false,
+    declared: {
+      totem: {
+        link_mode: settings.linkMode ?? 'passive',
+        knet_mtu: settings.mtu ?? 0,
+        knet_pmtud_interval: (settings.mtuInterval ?? 30_000) / 1000,
+        knet_compression_model: compression?.model ?? 'none',
+        knet_compression_threshold: compression?.threshold ?? 0,
+        knet_compression_level: compression?.level ?? 6,
+        compares_cluster_names: settings.comparesClusterNames,
+        learns_members: settings.learnsMembers,
+      },
+      links: settings.links.map((each) => ({
+        link: each.link,
+        port: each.port,
+        interface: {
+          knet_link_priority: each.priority,
+          knet_ping_interval: each.pingInterval,
+          knet_ping_timeout: each.pingTimeout,
+          knet_ping_precision: each.pingPrecision,
+          knet_pong_count: each.pongCount,
+        },
+      })),
+      token: 3650,
+    },
+  };
+}
+
 export interface Site {
   readonly clock: Clock;
   readonly timers: Timers;
@@ -88,16 +121,7 @@ export class KnetNode {
           broadcast: false,
           ttl: 1,
         },
-        knet: {
-          linkMode: 'passive',
-          cipher: 'none',
-          hash: 'none',
-          mtu: 0,
-          mtuInterval: 30_000,
-          compression: { model: 'none', threshold: 0, level: 6 },
-          ...this.settings,
-          ...settings,
-        },
+        ...declare({ ...this.settings, ...settings }),
       },
       ...(key && { key }),
     };

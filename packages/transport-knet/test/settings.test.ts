@@ -19,24 +19,25 @@ function load(totem: Settings) {
     ...declarationsOf({ found: [{ manifest: checked.manifest, schema: undefined }] }),
   });
   assert.ok(configuration);
-  const { knet: deprecated, ...settings } = configuration.transportSettings;
-  return { deprecated, settings: settingsOf(settings) };
+  return settingsOf(configuration.transportSettings);
 }
 
 describe('the settings of knet', () => {
   it('have the defaults of corosync', () => {
-    const { deprecated, settings } = load({ knet_pmtud_interval: 0 });
+    const settings = load({ knet_pmtud_interval: 0 });
     const link = { priority: 1, pingInterval: 750, pingTimeout: 1500, pingPrecision: 2048, pongCount: 2 };
-    assert.deepEqual(settings.links, [
-      { link: 0, port: 5405, ...link },
-      { link: 1, port: 5406, ...link },
-    ]);
-    assert.equal(settings.mtuInterval, 30_000);
-    assert.deepEqual(settings, deprecated);
+    assert.deepEqual(settings, {
+      ...{ cipher: 'none', hash: 'none', linkMode: 'passive', mtu: 0, mtuInterval: 30_000 },
+      compression: { model: 'none', threshold: 100, level: 0 },
+      links: [
+        { link: 0, port: 5405, ...link },
+        { link: 1, port: 5406, ...link },
+      ],
+    });
   });
 
-  it('follow each key, as the deprecated totem.knet does', () => {
-    const { deprecated, settings } = load({
+  it('follow each key', () => {
+    const settings = load({
       ...{
         token: 1001,
         link_mode: 'rr',
@@ -51,13 +52,20 @@ describe('the settings of knet', () => {
         { linknumber: 1, knet_ping_interval: 40, knet_ping_timeout: 90, mcastport: 7000 },
       ],
     });
-    assert.deepEqual(settings.compression, { model: 'zlib', threshold: 50, level: 6 });
-    const [derived, explicit] = deprecated!.links;
-    assert.deepEqual(settings, { ...deprecated, links: [{ ...derived, solePingInterval: 750 }, explicit] });
+    const derived = { pingInterval: 166, solePingInterval: 750, pingTimeout: 333 };
+    const explicit = { pingInterval: 40, pingTimeout: 90 };
+    assert.deepEqual(settings, {
+      ...{ cipher: 'aes256', hash: 'sha256', linkMode: 'rr', mtu: 900, mtuInterval: 4000 },
+      compression: { model: 'zlib', threshold: 50, level: 6 },
+      links: [
+        { link: 0, port: 5405, priority: 7, pingPrecision: 10, pongCount: 3, ...derived },
+        { link: 1, port: 7000, priority: 1, pingPrecision: 2048, pongCount: 2, ...explicit },
+      ],
+    });
   });
 
   it('ping the only link to a member every 750 ms, unless it is down or an answer is late', () => {
-    const pings = new Pings(load({ token: 400 }).settings.links[0]!);
+    const pings = new Pings(load({ token: 400 }).links[0]!);
     pings.sent(0);
     assert.equal(pings.due(true), 100);
     pings.up = true;

@@ -9,9 +9,4 @@ export { NativeSocket } from './native-socket.js';
 export { chooseSockets, explainOpenError } from './open-socket.js';
 export * from './socket.js';
 export { sourcesOf } from './sources.js';
-export {
-  UnlistedSenders,
-  /** @deprecated Use `UnlistedSenders`. */
-  UnlistedSenders as Strangers,
-  warnOfSmallBuffers,
-} from './warnings.js';
+export { UnlistedSenders, warnOfSmallBuffers } from './warnings.js';

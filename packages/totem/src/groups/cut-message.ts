@@ -37,13 +37,7 @@ export class CutMessage {
     const beginning = this.beginning();
     if (beginning === undefined) return;
     const { message, packets } = this.joined(beginning);
-    if (packets === 0) return;
-    if (again(message)) {
-      if (this.copy === 0) this.copy = this.add(message, packets);
-    } else if (this.copy > 0) {
-      this.queue.remove(packets, this.copy);
-      this.copy = 0;
-    }
+    if (packets > 0 && this.copy === 0 && again(message)) this.copy = this.add(message, packets);
   }
 
   /**

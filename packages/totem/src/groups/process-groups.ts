@@ -18,16 +18,12 @@ export class ProcessGroups implements GroupLayer {
   readonly trans: PacketQueue;
   /** Called for each packet or message that is dropped. */
   onDrop: (reason: string) => void = () => undefined;
-  /** Called for the last fragment of a message that began before this node joined, unless the sender will resend it. */
-  onMissed: () => void = () => undefined;
   synchronising = true;
   private readonly groups = new Groups();
   private readonly packer: Packer;
   private readonly assembler: Assembler;
   private readonly packet = new PacketRef();
   private readonly cutMessage: CutMessage;
-  /** Whether all members drop the cut messages of `complete` groups, which their senders then resend. */
-  private again = false;
 
   constructor(me: NodeId, netMtu: number, pool: SlabPool) {
     const packets = Math.floor(QUEUED_BYTES / netMtu);
@@ -38,7 +34,7 @@ export class ProcessGroups implements GroupLayer {
     this.packer.useTransQueue(true);
     this.assembler = new Assembler((from, view, offset, length, cut) => {
       if (cut && from === me) this.cutMessage.ended();
-      const reason = this.groups.dispatch(from, view, offset, length, cut && this.again);
+      const reason = this.groups.dispatch(from, view, offset, length, cut);
       if (reason !== undefined) this.onDrop(reason);
     });
     this.cutMessage = new CutMessage(netMtu, pool, this.normal, () => this.assembler.beginning(me));
@@ -67,9 +63,7 @@ export class ProcessGroups implements GroupLayer {
 
   deliver(from: NodeId, view: DataView, offset: number, length: number): void {
     const reason = this.assembler.receive(from, view, offset, length);
-    if (reason === undefined) return;
-    this.onDrop(reason);
-    if (reason === 'pg_continuation' && !this.synchronising && !this.again) this.onMissed();
+    if (reason !== undefined) this.onDrop(reason);
   }
 
   awaitSynchronised(): void {
@@ -93,9 +87,8 @@ export class ProcessGroups implements GroupLayer {
   /**
    * Called when synchronisation has finished. If no member had a service to synchronise, there was no barrier, and
    * messages may remain in the transitional queue. They are appended to the ordinary ones.
-   * @param again whether all members support {@link CutMessage}
    */
-  synchronised(again: boolean): void {
+  synchronised(): void {
     this.synchronising = false;
     this.packer.useTransQueue(false);
     this.assembler.useTransSet(false);
@@ -103,8 +96,7 @@ export class ProcessGroups implements GroupLayer {
       const { slab, offset, length } = this.packet;
       if (!this.normal.push(slab!, offset, length)) slab!.release();
     }
-    this.again = again;
     this.assembler.cutUnfinished();
-    this.cutMessage.ringChanged((message) => again && this.groups.isForComplete(message));
+    this.cutMessage.ringChanged((message) => this.groups.isForComplete(message));
   }
 }

@@ -99,15 +99,6 @@ export class PacketQueue {
     return true;
   }
 
-  /** Removes `count` packets at `index`. */
-  remove(index: number, count: number): void {
-    for (let i = 0; i < count; i++) this.slabs[(this.head + index + i) % this.slots]!.release();
-    for (let i = index - 1; i >= 0; i--) this.move(i, i + count);
-    for (let i = 0; i < count; i++) this.slabs[(this.head + i) % this.slots] = undefined;
-    this.head = (this.head + count) % this.slots;
-    this.count -= count;
-  }
-
   /** Allocates more slots. Returns false if the queue has reached its maximum. */
   private grow(): boolean {
     if (this.slots === this.maxSlots) return false;
@@ -136,6 +127,10 @@ export class PacketQueue {
 
   /** Drops every packet. */
   clear(): void {
-    this.remove(0, this.count);
+    for (; this.count > 0; this.count--) {
+      this.slabs[this.head]!.release();
+      this.slabs[this.head] = undefined;
+      this.head = (this.head + 1) % this.slots;
+    }
   }
 }

@@ -14,6 +14,9 @@ export function joinRefusal(r: RingContext, join: Join): string | undefined {
   const { systemFrom: from, ringSequence } = join;
   const isLeave = join.nodeId === 0;
   if (!isLeave && isUnlisted(r.settings, from)) return 'join_unlisted';
+  // A node that stops may return with another release.
+  if (isLeave) r.peers.refusedUntil.delete(from);
+  else if (r.peers.isRefused(from, r.ports.clock.now())) return 'refused';
   if (isStaleGoodbye(r, join)) return 'join_stale_goodbye';
   if (r.quarantine.refuses(from)) return 'quarantined';
   r.upcalls.joinHeard?.(from, isLeave, join.crashed === true, isLeave && r.disk.hung.includes(from));
@@ -49,6 +52,7 @@ export function joinRefusal(r: RingContext, join: Join): string | undefined {
 export function foreignRefusal(r: RingContext, packet: McastHeader | MergeDetect): string | undefined {
   const { systemFrom: from, representative, ringSequence: sequence } = packet;
   if (isUnlisted(r.settings, from)) return 'foreign_unlisted';
+  if (r.peers.isRefused(from, r.ports.clock.now())) return 'refused';
   if (r.quarantine.refuses(from)) return 'quarantined';
   r.excluded.record(from, r.ports.clock.now());
   r.lease.foreignPacketReceived(from, representative, sequence);

@@ -30,6 +30,7 @@ import { Quarantine } from './failure/quarantine.js';
 import { Withdrawal } from './failure/withdrawal.js';
 import { JoinPace } from './join-pace.js';
 import { LateToken } from './late-token.js';
+import { LossRepair } from './loss-repair.js';
 import { union, without, type NodeSet } from './node-set.js';
 import { OneWayLinkDetector } from './one-way-links.js';
 import { Progress } from './progress.js';
@@ -296,6 +297,7 @@ export class RingContext {
   private readonly otherTimers: Timer[] = [];
   readonly lateToken: LateToken;
   readonly resend = new TokenResend(this);
+  readonly repair = new LossRepair(this);
   readonly acks = new DirectAcks(this);
   readonly joinPace = new JoinPace(this);
   readonly progress = new Progress(this);
@@ -386,9 +388,12 @@ export class RingContext {
   transmitToken(): void {
     const { sent, sentTo } = this.token;
     if (sent.slab === undefined) return;
+    // A lost token stalls the ring for two rotations, whereas the next member just drops a duplicate.
+    const copies = this.repair.isActive ? 2 : 1;
     if (checkHeader(sent.slab.view, sent.offset, sent.length) === PacketType.orfToken)
-      this.counters.orf_token_tx++;
-    this.ports.transport.unicast(sentTo, sent.slab, sent.offset, sent.length);
+      this.counters.orf_token_tx += copies;
+    for (let i = 0; i < copies; i++)
+      this.ports.transport.unicast(sentTo, sent.slab, sent.offset, sent.length);
   }
 
   /** Sends the packet in the arena to all nodes. */
@@ -404,7 +409,10 @@ export class RingContext {
   enter(state: RingState, reason: string, code?: GatherReason): void {
     if (state === 'gather' && this.state !== 'gather') this.progress.ringEnded();
     if (this.state === 'operational') this.missedJoins.ringEnded();
-    if (state === 'recovery') this.progress.beginRing();
+    if (state === 'recovery') {
+      this.progress.beginRing();
+      this.repair.beginRing();
+    }
     this.state = state;
     this.extended = false;
     this.upcalls.stateChanged(state, reason, code);

@@ -28,7 +28,7 @@ const ownReasons = {
   forced: 'a program has set runtime.force_gather',
   engineRestarted: 'an engine has failed and restarted',
   shortenTimeouts: 'this node no longer needs the lengthened timeouts',
-  resynchronise: 'this node joined in the middle of a message, so the members synchronise again',
+  resynchronise: 'this node has broken off the synchronisation, so the members synchronise again',
 } as const;
 
 const reasons: Readonly<Record<GatherReason, string>> = { ...gatherReasons, ...ownReasons };

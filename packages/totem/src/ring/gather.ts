@@ -27,6 +27,8 @@ export function enterGather(r: RingContext, reason: GatherReason): void {
   // Only other members know these nodes. Waiting for their joins would stop the ring for the consensus timeout.
   const unlisted = without(membership.proc, membership.members).filter((id) => isUnlisted(r.settings, id));
   membership.declareFailed(unlisted, 'unlisted');
+  const refused = membership.proc.filter((id) => r.peers.isRefused(id, r.ports.clock.now()));
+  membership.declareFailed(refused, 'refused');
   r.connectivity.gathering();
   timers.tokenLoss.stop();
   r.lateToken.stop();

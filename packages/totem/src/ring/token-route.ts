@@ -32,7 +32,7 @@ export class RouteFinder {
 
   /**
    * Returns the route of the next ring, which begins at this node. Every second consecutive attempt is ascending,
-   * because nodes of Coterie's first release refuse other routes.
+   * which lets `completed` forget the hops that work again.
    * @param members in ascending order
    * @param taken returns whether a member has received the last commit token
    * @param isReported returns whether a member has reported a hop as broken

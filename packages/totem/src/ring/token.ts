@@ -24,6 +24,7 @@ export function receiveToken(r: RingContext, view: DataView, offset: number, len
 
   r.counters.orf_token_rx++;
   noteRotation(r, token);
+  r.repair.visited(token);
   noteIdle(r, token);
   decideHold(r);
   r.token.holdCancelDue = true;
@@ -86,6 +87,7 @@ function noteRotation(r: RingContext, token: OrfToken): void {
     state.meanRotation += (rotation - state.meanRotation) / 16;
     if (!state.held && !state.wanted) {
       r.resend.rotated(rotation);
+      r.repair.rotated(rotation, token.fcc);
       r.flow.congestion.rotated(rotation, token.fcc);
     }
   }
@@ -156,14 +158,14 @@ function retransmit(r: RingContext, token: OrfToken, allowed: number): number {
   return sent;
 }
 
-/** Requests the messages that were missing at `miss_count_const` visits. Until then they may just be in flight. */
+/** Requests the messages that were missing at several visits. Until then they may just be in flight. */
 function requestMissing(r: RingContext, token: OrfToken): void {
   const { queue, aru } = r.order;
   let seq = aru;
   while (seqLt(seq, token.seq) && token.rtrCount < MAX_RTR) {
     seq = (seq + 1) >>> 0;
     if (!queue.inWindow(seq)) return;
-    if (queue.has(seq) || queue.miss(seq) < r.settings.missCountConst || isListed(token, seq)) continue;
+    if (queue.has(seq) || queue.miss(seq) < r.repair.missCount || isListed(token, seq)) continue;
     token.rtrRepresentative[token.rtrCount] = r.ring.representative;
     token.rtrRingSequence[token.rtrCount] = r.ring.sequence;
     token.rtrSeq[token.rtrCount++] = seq;

@@ -5,9 +5,9 @@ import { readRingSequence, writeRingSequence } from './ring-id.js';
 
 const FIXED_SIZE = 49;
 const ENTRY_SIZE = 8;
-/** The flags in the byte after the entries, which 0.1.6 neither writes nor reads. */
+/** The flags in the byte after the entries. */
 const EXEMPT = 1;
-/** Sent together with `EXEMPT`: 0.1.7 reads only that flag, and would keep a node without its vote out for too long. */
+/** Always sent together with `EXEMPT`, as nodes of 0.1.9 expect. */
 const LACKS_VOTE = 2;
 
 export const Flag = {

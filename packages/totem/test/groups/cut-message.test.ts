@@ -34,12 +34,12 @@ class Member {
 }
 
 /** Installs a ring on which nothing has to be synchronised. */
-function ring(members: readonly Member[], again: boolean): void {
+function ring(members: readonly Member[]): void {
   for (const { groups } of members) {
     groups.awaitSynchronised();
     groups.transitional();
     groups.contributed();
-    groups.synchronised(again);
+    groups.synchronised();
   }
 }
 
@@ -47,11 +47,11 @@ describe('a message that a change of the ring has cut', () => {
   for (const sent of [1, 2, 7]) {
     it(`is sent again, ahead of later ones (${sent} packets sent before)`, () => {
       const [old, sender, joiner] = [new Member(1), new Member(2), new Member(3)];
-      ring([old, sender], true);
+      ring([old, sender]);
       sender.say(1, 3000);
       for (const value of [2, 3]) sender.say(value, 50);
       sender.send(sent, [old, sender]);
-      ring([old, sender, joiner], true);
+      ring([old, sender, joiner]);
       sender.send(Infinity, [old, sender, joiner]);
       for (const { heard } of [old, sender, joiner]) assert.deepEqual(heard, ['1:3000', '2:50', '3:50']);
     });
@@ -62,31 +62,16 @@ describe('a message that a change of the ring has cut', () => {
       for (let second = 0; second < 20; second++) {
         const members = [new Member(1), new Member(2), new Member(3)];
         const [old, sender] = members as [Member, Member, Member];
-        ring([old, sender], true);
+        ring([old, sender]);
         sender.say(1, 3000);
         sender.say(2, 3000);
         sender.send(first, [old, sender]);
-        ring(members, true);
+        ring(members);
         sender.send(second, members);
-        ring(members, true);
+        ring(members);
         sender.send(Infinity, members);
         for (const { heard } of members) assert.deepEqual(heard, ['1:3000', '2:3000'], `${first} ${second}`);
       }
-    }
-  });
-
-  it('is not sent again where a member does not know of that, and its second copy is taken back', () => {
-    for (const before of [false, true]) {
-      const [old, sender, joiner] = [new Member(1), new Member(2), new Member(3)];
-      ring([old, sender], true);
-      sender.say(1, 3000);
-      sender.say(2, 50);
-      sender.send(3, [old, sender]);
-      if (before) ring([old, sender], true);
-      ring([old, sender, joiner], false);
-      sender.send(Infinity, [old, sender, joiner]);
-      for (const { heard } of [old, sender]) assert.deepEqual(heard, ['1:3000', '2:50']);
-      assert.deepEqual(joiner.heard, ['2:50']);
     }
   });
 });

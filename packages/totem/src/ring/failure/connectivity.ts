@@ -3,6 +3,13 @@ import type { Join } from '../../wire/join.js';
 import { without, type NodeSet } from '../node-set.js';
 import type { FailureContext } from './context.js';
 
+// Once a node has received reports from all the nodes that it hears, these rules apply:
+// - The representative routes the commit token around the broken links that were reported. If there is no such route,
+//   it does not propose a ring.
+// - A change to the list of failed nodes does not restart the consensus timeout for unheard nodes.
+// - When two nodes have declared each other failed, the best set of connected nodes determines which of the two is
+//   excluded. All nodes in that set know the links within the set, so they all make the same choice.
+
 /**
  * Tracks who hears whom in a membership round. Each join names the nodes whose joins have not reached its sender, so a
  * node knows all links between its neighbours before the first of them declares another failed. These reports choose
@@ -38,7 +45,7 @@ export class Connectivity {
     return this.waited >= Math.min(this.r.lease.silence.gap, this.r.settings.consensus / 2);
   }
 
-  /** Whether all candidates that this node hears have reported. corosync and releases up to 0.1.4 never do. */
+  /** Whether all candidates that this node hears have reported. corosync nodes never do. */
   get isComplete(): boolean {
     const { me, membership, peers } = this.r;
     const heard = without(membership.proc, [me, ...membership.failed, ...this.unheard]);

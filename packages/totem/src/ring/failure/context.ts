@@ -18,4 +18,4 @@ export interface Absence {
 }
 
 /** Why a node is in the failed list. `adopted` stands for another node's verdict, and `accuser` for one against this node. */
-export type FailureReason = GatherReason | 'unlisted' | 'adopted' | 'accuser';
+export type FailureReason = GatherReason | 'unlisted' | 'refused' | 'adopted' | 'accuser';

@@ -7,6 +7,15 @@ import { broadcastLeave, ownJoin, sendJoin, type Sending } from '../send-join.js
 import type { FailureContext } from './context.js';
 import { areMajority, isUnlisted } from './nodelists.js';
 
+// Normally, a node does not believe another ring's claim that a third node has failed, and waits for that node's own
+// join. While a disk notice lasts, the receiver believes any join that declares its sender failed, unless the sender is
+// in the receiver's own ring.
+//
+// A node sends no deferral if its process has just resumed from a pause, because the other nodes may have continued
+// without it. A receiver acts on a deferral only if it started after the sender's ring was formed, and if its own ring
+// has enough votes for quorum. It then resigns, and begins a membership round with the sender. It does not evict a
+// silent node until the last deferral has expired.
+
 /** The shortest timeout of a write. A busy disk may take this long, however short the token timeout is. */
 const MIN_DISK_TIMEOUT_MS = 1000;
 /** The time after which a disk counts as hung instead of busy. A write has two fsyncs, which take seconds during a backup. */

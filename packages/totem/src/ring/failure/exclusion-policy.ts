@@ -32,7 +32,7 @@ export function resolveConflicts(r: Context, { systemFrom: from, failed }: Join)
   exclude(r, (connectivity.isComplete ? chooseBest : chooseGreedily)(r, alive, preference));
 }
 
-/** Chooses by the rule of 0.1.4. Neighbours that apply different rules exclude each other, so it applies beside such nodes. */
+/** Chooses without complete reports, as in a ring with corosync nodes. All nodes must apply the same rule. */
 function chooseGreedily({ peers }: Context, alive: NodeSet, preference: Preference): Choice[] {
   const conflicts = new Map(
     alive.map((id) => [id, alive.filter((other) => areInConflict(peers, id, other))]),

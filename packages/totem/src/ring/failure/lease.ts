@@ -43,6 +43,8 @@ export class Lease {
   private lostSequence = 0;
   /** A lower bound for each member's last token visit. All times are milliseconds of the monotonic clock. */
   private confirmedAt = -Infinity;
+  /** Like {@link confirmedAt}, but only for installed rings. A ring in recovery may have a later state than this node. */
+  private installedAt = -Infinity;
   /** The time after which the token of that ring counts as lost. */
   private tokenDueAt = Infinity;
   /** The time until which silence is no evidence of failure, because this node has not received for long enough. */
@@ -81,6 +83,7 @@ export class Lease {
   renew(lastAt: number, now: number): void {
     if (this.ring === this.r.ring) this.confirmedAt = lastAt;
     else this.ring = this.r.ring;
+    if (this.r.state === 'operational') this.installedAt = this.confirmedAt;
     this.tokenDueAt = now + this.r.tokenLossTimeout;
   }
 
@@ -90,6 +93,13 @@ export class Lease {
    */
   get tokenIsOverdue(): boolean {
     return this.ring === this.r.ring && this.r.ports.clock.now() > this.tokenDueAt && this.applies;
+  }
+
+  /** The milliseconds for which the members of the installed ring cannot continue without this node. */
+  get remaining(): number {
+    const { membership, ports } = this.r;
+    if (membership.members.length <= 1) return Infinity;
+    return Math.max(0, this.installedAt + this.duration - ports.clock.now());
   }
 
   /** Returns the milliseconds until this node may evict these nodes. With 0 or less, it may do so now. */
@@ -392,7 +402,11 @@ export class Lease {
   }
 
   private get endsAt(): number {
-    return this.confirmedAt + this.r.tokenLossTimeout + this.r.settings.consensus - this.margin;
+    return this.confirmedAt + this.duration;
+  }
+
+  private get duration(): number {
+    return this.r.tokenLossTimeout + this.r.settings.consensus - this.margin;
   }
 
   private get margin(): number {

@@ -14,7 +14,7 @@ export class MissedJoins {
   /** For each member, its first join with the present ring sequence and number of nodes. */
   private readonly first = new Map<NodeId, { readonly join: Join; readonly at: number }>();
   /**
-   * Whether each node reports unheard ones, once that is known. corosync and releases up to 0.1.4 do not. Beside them, all
+   * Whether each node reports unheard ones, once that is known. corosync nodes do not. In a ring with them, all nodes
    * have to decide conflicts by the same greedy rule.
    */
   private readonly reporting = new Map<NodeId, boolean>();

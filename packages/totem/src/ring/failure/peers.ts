@@ -25,6 +25,8 @@ export class Peers {
   readonly disturbedAt = new Column<number>();
   /** Until when a member wants a restarted node kept out, because its own disk lacks that node's ring sequence. */
   readonly reservesUntil = new Column<number>();
+  /** Until when the layer above refuses a node. */
+  readonly refusedUntil = new Column<number>();
   /** The ring sequence of its last join. */
   readonly sequence = new Column<number>(MAX_NODES + 1);
   /** The nodes whose last join did not say that they answer renewals of a lease. */
@@ -41,6 +43,10 @@ export class Peers {
   /** Returns whether a join of this node has arrived in the last `within` milliseconds. */
   hasRecentJoin(id: NodeId, now: number, within: number): boolean {
     return now - (this.joinedAt.get(id) ?? -Infinity) < within;
+  }
+
+  isRefused(id: NodeId, now: number): boolean {
+    return now < (this.refusedUntil.get(id) ?? -Infinity);
   }
 
   hasDeclared(by: NodeId, id: NodeId): boolean {

@@ -9,6 +9,14 @@ import { areMajority, isUnlisted } from './nodelists.js';
 import { Pings, type PingFields } from './pings.js';
 import { accuse, findSuspects } from './suspicion.js';
 
+// The quarantine ends early if the cluster needs the node. That is the case when a node of the majority stops or fails,
+// or is unable to serve or store its state. A node that is stopping waits up to 6 s for the quarantined node to return.
+//
+// In two cases, a node that has been outside the ring could not come back to replace a failed node, and is therefore
+// exempt:
+// - The node is stopping and has no state folder. It must stay in the ring to hand its vote to another node.
+// - The quorum provider does not count votes, as with `corosync_ykd`.
+
 /** The time for which the pings go on without a reason, so that they see the next outage from its start. */
 const LINGER_MS = 10_000;
 /** The time after which an impairment ends a quarantine. Engines take a moment to serve on a new ring. */

@@ -26,7 +26,7 @@ export class Renewals {
 
   constructor(private readonly r: RenewalContext) {}
 
-  /** Whether all nodes of this round answer renewals. corosync and releases up to 0.1.7 do not. */
+  /** Whether all nodes of this round answer renewals. corosync nodes do not. */
   get areSupported(): boolean {
     const { membership, peers } = this.r;
     return !membership.proc.some((id) => peers.ignoresRenewals.has(id));

@@ -3,6 +3,13 @@ import type { Join } from '../../wire/join.js';
 import type { NodeSet } from '../node-set.js';
 import type { FailureContext } from './context.js';
 
+// A node that restarts forgets its promises. The other nodes make up for that in two ways:
+// - They recognise the restarted node by the ring sequence of its joins, which is later than their own. Until they have
+//   installed the next ring, they do not adopt its verdict on a member whose lease is still running.
+// - Suppose that B has excluded A in favour of C, so that only B renews the lease of C. If B restarts within `token`
+//   plus `consensus` of its last join that excluded A, then A waits in its place. For the next `consensus`, A forms no
+//   quorate ring without C.
+
 /** Detects from their joins which members have restarted, and have therefore forgotten the leases that they granted. */
 export class Restarts {
   /** The members whose joins have come from a later ring than this node's, since this node installed its last ring. */

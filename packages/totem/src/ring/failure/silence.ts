@@ -2,6 +2,15 @@ import type { NodeId } from '@coterie/contract';
 import type { NodeSet } from '../node-set.js';
 import type { FailureContext } from './context.js';
 
+// In a round with nodes that ignore renewals, a node treats each join that it receives as a promise from the sender.
+//
+// To keep these promises, the nodes do not continue without a member until the `consensus` timeout has passed since
+// that member's last join. They wait less if the member has answered its eviction with a join that shows that it no
+// longer counts their votes.
+//
+// A node that has resigned does not send renewals either. It treats joins as promises in the same way until its next
+// ring has formed.
+
 /** The number of consecutive missing joins after which a node in the gather state counts as silent. */
 const MISSED_JOINS = 4;
 

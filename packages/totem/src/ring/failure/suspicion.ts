@@ -5,6 +5,13 @@ import type { FailureContext } from './context.js';
 import { areMajority } from './nodelists.js';
 import type { Peer, Pings } from './pings.js';
 
+// A node that misses the answers of most other nodes suspects nobody, as in Lifeguard. A node has to answer before it
+// may disturb the ring, as in Raft's pre-vote.
+//
+// A node that has yet to become a voter of an engine needs to be on the ring for that, so it obeys only verdicts that
+// end as soon as it answers. If such a node is a suspect, its penalty survives a restart. A node that has withdrawn on
+// its own initiative lists itself as a suspect, which the other nodes count as an outage.
+
 /** Suspects the nodes whose penalty is at the limit, if a majority is far better. */
 export function findSuspects(r: FailureContext, pings: Pings): void {
   for (const { penalty, incarnation } of r.peers.pinged.values()) {
