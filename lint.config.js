@@ -19,6 +19,7 @@ const arrows = {
     'totem',
     'config',
     'observe',
+    'platform',
     'core',
     'engine-confdb',
     'engine-cpg',
@@ -304,6 +305,7 @@ export default defineConfig({
         onlyOurs([
           ...['sdk', 'cli-kit', 'config', 'observe', 'core', 'testkit', 'create-coterie', 'store-leveldb'],
           ...['engine-admin', 'engine-cfg', 'engine-confdb', 'engine-cpg', 'engine-history', 'engine-quorum'],
+          'engine-sam',
         ]),
         {
           regex: '^@coterie/(?:engine|store)-[a-z]+$',

@@ -69,9 +69,10 @@ for (const release of releases) {
       });
 
       it('has every kind of key of that release', () => {
-        // Pages and log entries have a line for each key.
+        // Pages and log entries have a line for each key. A short-lived key is only in the log, which a backup omits.
+        const stored = Object.entries(files).filter(([path]) => !path.startsWith('daemon/'));
         const missing = Object.entries(formats.prefixes).filter(
-          ([, prefix]) => !new RegExp(`\n${prefix}[^\t\n]*\t`).test(files['backup']!),
+          ([, prefix]) => !stored.some(([, text]) => new RegExp(`\n${prefix}[^\t\n]*\t`).test(text)),
         );
         assert.deepEqual(missing, [], 'write-member.ts has to write these');
       });

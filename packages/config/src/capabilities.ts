@@ -6,6 +6,10 @@ import { valueOf, type Section } from './corosync-conf.js';
 import { cryptoOf, needsKey } from './crypto.js';
 import { linkPort, linkSection, type TotemSection } from './totem-section.js';
 
+// A fork of the knet transport may support `cipher`, `secondaryKey` and `learnsMembers` without declaring them. A
+// transport therefore counts as such a fork if it declares `encryption`, and either all of knet's settings in `totem`
+// or the same default `netmtu` as knet.
+
 /** The transport that a file selects, installed or not. */
 export interface ChosenTransport extends TransportCapabilities {
   readonly name: string;

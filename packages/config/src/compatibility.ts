@@ -1,15 +1,8 @@
 /**
- * All that this package knows of transports and engines by name. It is frozen: corosync 3.1 and the first release of
- * Coterie have fixed it. Everything new belongs into manifests.
+ * All that this package knows of transports and engines by name. It is frozen, because corosync 3.1 has fixed it.
+ * Everything new belongs into manifests.
  */
-import {
-  value,
-  type DatabaseValue,
-  type DeclaredSettings,
-  type KnetLinkSettings,
-  type KnetSettings,
-  type TotemTransportSettings,
-} from '@coterie/contract';
+import { value, type DatabaseValue, type DeclaredSettings } from '@coterie/contract';
 import type { TransportCapabilities, TransportKeys } from '@coterie/contract/manifest';
 
 /** What corosync takes if `totem.transport` is missing. */
@@ -48,7 +41,10 @@ export const corosyncKeys: Readonly<Record<'totem' | 'interface', TransportKeys>
   },
 };
 
-/** The capabilities of transport packages of the first release, whose manifests have only names. */
+/**
+ * The capabilities of corosync's transports where no manifest declares any: in a simulated cluster, and in the check of
+ * a file whose transport is not installed.
+ */
 export const undeclared: ReadonlyMap<string, TransportCapabilities> = new Map<string, TransportCapabilities>([
   ['udp', { multicast: true, reconfigure: true, ipVersion: 'ipv4' }],
   ['udpu', { reconfigure: true }],
@@ -83,49 +79,13 @@ export function hasCorosyncKeys({ totem = {} }: { readonly totem?: object }): bo
   return Object.keys(corosyncKeys.totem).every((key) => key in totem);
 }
 
-/** What the releases of transport-knet up to 0.1.6, and so their forks, can do without declaring it. */
+/** Returns what a fork of transport-knet can do without declaring it. */
 export function impliedCapabilities(declared: TransportCapabilities): TransportCapabilities {
   // A fork may have renamed the keys. Its default netmtu still shows knet's frames.
   const hasFrames = declared.netmtu?.default === undeclared.get('knet')!.netmtu!.default;
   return declared.encryption && (hasCorosyncKeys(declared) || hasFrames)
     ? { cipher: 'configured', secondaryKey: true, learnsMembers: true }
     : {};
-}
-
-/** Adds the deprecated `knet`, which those packages read. */
-export function withDeprecated(settings: TotemTransportSettings): TotemTransportSettings {
-  const { declared, encryption } = settings;
-  if (declared === undefined || encryption === undefined || !hasCorosyncKeys(declared)) return settings;
-  const { totem } = declared;
-  const knet = {
-    linkMode: totem['link_mode'],
-    links: linksOf(declared),
-    ...encryption,
-    mtu: totem['knet_mtu'],
-    mtuInterval: 1000 * Number(totem['knet_pmtud_interval']),
-    compression: {
-      model: totem['knet_compression_model'],
-      threshold: totem['knet_compression_threshold'],
-      level: totem['knet_compression_level'],
-    },
-  };
-  return { ...settings, knet: knet as KnetSettings };
-}
-
-/** The ping timers are those of calc_knet_ping_timers in totemconfig.c. */
-function linksOf({ links, token }: DeclaredSettings): KnetLinkSettings[] {
-  return links.map(({ link, port, interface: keys }) => {
-    const read = (name: string): number => Number(keys[`knet_${name}`]);
-    return {
-      link,
-      port,
-      priority: read('link_priority'),
-      pingInterval: read('ping_interval') || Math.trunc(token / (2 * read('pong_count'))),
-      pingTimeout: read('ping_timeout') || Math.trunc(token / read('pong_count')),
-      pingPrecision: read('ping_precision'),
-      pongCount: read('pong_count'),
-    };
-  });
 }
 
 /** What corosync shows of {@link corosyncKeys} below `runtime.config.totem.`, whatever the transport is. */
@@ -144,8 +104,13 @@ export function* corosyncRuntimeKeys(
     const given = read(`totem.${name}`);
     yield [name, given?.value ? given : fallback];
   }
-  for (const { link, pingTimeout, pingInterval } of linksOf(declared)) {
-    yield [`interface.${link}.knet_ping_timeout`, value.u32(pingTimeout)];
-    yield [`interface.${link}.knet_ping_interval`, value.u32(pingInterval)];
+  // The ping timers are those of calc_knet_ping_timers in totemconfig.c.
+  for (const { link, interface: keys } of declared.links) {
+    const timeout = declared.token / Number(keys['knet_pong_count']);
+    for (const [name, derived] of [
+      ['knet_ping_timeout', timeout],
+      ['knet_ping_interval', timeout / 2],
+    ] as const)
+      yield [`interface.${link}.${name}`, value.u32(Number(keys[name]) || Math.trunc(derived))];
   }
 }

@@ -7,7 +7,7 @@ export {
   confValue as valueOf,
   type ConfEntry as Entry,
   type ConfSection as Section,
-} from '@coterie/contract';
+} from '@coterie/contract/host';
 
 /** Runs the SDK's parser, and gives its problems their file and their codes. */
 export function parseCorosyncConf(

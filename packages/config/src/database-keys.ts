@@ -35,24 +35,55 @@ export function databaseKeys(
   return writer.keys;
 }
 
-/** The keys for the users and groups in `uidgid` and `readers`. The schema checks the other settings there. */
+/**
+ * The keys for the users and groups in `uidgid` and `readers`, and for the engines that each of the readers may read.
+ * The schema checks the other settings there.
+ */
 export function accessKeys(root: Section, host: Host, problems: Problems): Map<string, DatabaseValue> {
   const keys = new Map<string, DatabaseValue>();
   const items = [...accessLists].flatMap(([name, list]) =>
-    sectionsOf(root, name).flatMap((section) => section.items.map((item) => ({ item, list }))),
+    sectionsOf(root, name).flatMap((section) => {
+      const engines = name === 'readers' ? enginesOf(section, problems) : [];
+      const lists = [list, ...engines.map((engine) => `${list}.engines.${engine}`)];
+      return section.items.map((item) => ({ item, lists }));
+    }),
   );
-  for (const { item, list } of items) {
+  for (const { item, lists } of items) {
     if (item.kind === 'section' || (item.key !== 'uid' && item.key !== 'gid')) continue;
     const named = item.key === 'uid' ? host.users : host.groups;
     const id = accountNumber(item.value) ?? named?.get(item.value);
     if (id !== undefined && id <= 0xffff_ffff) {
-      keys.set(`${list}.${item.key}.${id}`, value.u8(1));
+      for (const list of lists) keys.set(`${list}.${item.key}.${id}`, value.u8(1));
     } else {
       const what = item.key === 'uid' ? 'user' : 'group';
       problems.error('COTERIE_E_CONFIG_ACCOUNT', item.line, `this host has no ${what} ${shown(item.value)}.`);
     }
   }
   return keys;
+}
+
+/** The engines that a `readers` section opens to its own users and groups, but not to those of other sections. */
+function enginesOf({ items }: Section, problems: Problems): string[] {
+  const entries = items.filter((item) => item.kind === 'entry');
+  const hasReaders = entries.some(({ key }) => key === 'uid' || key === 'gid');
+  return entries.flatMap(({ key, value: text, line }) => {
+    if (key !== 'engines') return [];
+    if (!hasReaders)
+      problems.error(
+        'COTERIE_E_CONFIG_MISSING',
+        line,
+        'readers.engines needs a uid or a gid in the same section.',
+      );
+    const names = text.match(/[^\s,]+/g) ?? [];
+    const wrong = names.find((name) => !/^[a-z][a-z0-9-]{1,39}$/.test(name));
+    if (wrong !== undefined)
+      problems.error(
+        'COTERIE_E_CONFIG_VALUE',
+        line,
+        `${shown(wrong)} is not the name of an engine. List each engine by its name, in lower case.`,
+      );
+    return names;
+  });
 }
 
 /** Returns undefined if the text is the name of a user or group. */
@@ -129,6 +160,8 @@ class KeyWriter {
         return `logging.logger_subsys.${valueOf([section], 'subsys') ?? ''}`;
       case 'logging.logging_daemon':
         return loggingDaemonPrefix(valueOf([section], 'name') ?? '', valueOf([section], 'subsys'));
+      case 'sam.process':
+        return `sam.process.${valueOf([section], 'name') ?? ''}`;
       default:
         return outer === '' ? section.name : `${outer}.${section.name}`;
     }

@@ -1,6 +1,6 @@
 /*
  * An engine of `defineEngine` reads the section that bears its own name, also if its plugin has another name. The
- * plugin's schema describes such a section under `$defs`, which earlier releases ignore, so they still load the package.
+ * plugin's schema describes such a section under `$defs`.
  */
 import type { SectionSchema } from './configuration.js';
 import { SchemaCursor } from './secrets/schema-cursor.js';

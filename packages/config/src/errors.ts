@@ -7,7 +7,8 @@ export const errors = declareErrors({
     remedy: 'Add "crypto_hash: sha256" to the totem section on every node.',
   },
   COTERIE_E_CONFIG_ENCODING: {
-    meaning: 'The configuration file is saved as UTF-16, which the daemon cannot read.',
+    meaning:
+      'The configuration file contains a NUL character. This usually means that it is saved as UTF-16, which the daemon cannot read.',
     remedy: 'Save it as UTF-8 in your editor, or convert it with "iconv -f UTF-16 -t UTF-8 OLD > NEW".',
   },
   COTERIE_E_CONFIG_KEY: {
@@ -16,10 +17,22 @@ export const errors = declareErrors({
     remedy:
       'Copy the key file from another node to the path in the message. For a new cluster, generate a key with "coterie keygen" and copy it to all nodes.',
   },
+  COTERIE_E_CONFIG_PLAINTEXT: {
+    meaning:
+      'A line of the configuration asks for encryption, but does not turn it on. Examples are "secauth: yes", a misspelt "crypto_cipher", and a "keyfile" without a cipher.',
+    remedy:
+      'To keep running without encryption, remove the line and set "crypto_cipher: none". To encrypt the packets, set "crypto_cipher: aes256" and "crypto_hash: sha256" on every node. Nodes with and without encryption cannot form a ring, so stop all nodes for that change.',
+  },
   COTERIE_E_CONFIG_REMOVED: {
     meaning: 'A comment in corosync.conf records that this machine was removed from its cluster.',
     remedy:
       'Disable the service. To add the machine again instead, run "coterie cluster invite" on a node of the cluster, and then run the printed command on this machine.',
+  },
+  COTERIE_E_CONFIG_SECTION: {
+    meaning:
+      "The configuration lacks the section of a plugin, but has an unknown section with nearly the same name or with that plugin's settings. The plugin would run with its defaults.",
+    remedy:
+      "Correct the name of the section. If the section belongs to another program, add the plugin's own section, which may be empty.",
   },
   COTERIE_E_CONFIG_SOURCE: {
     meaning: 'A setting comes from a file or an environment variable that is missing, empty or unreadable.',

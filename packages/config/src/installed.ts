@@ -2,7 +2,6 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Plugin } from '@coterie/contract';
 import type { Manifest } from '@coterie/contract/manifest';
 import type { LoadInput, SectionSchema } from './configuration.js';
-import { earlierDefinitions } from './earlier-definitions.js';
 import { definitionsIn, engineSectionsOf, withEngineSettings } from './engine-sections.js';
 import { coreSchemas } from './schema-sections.js';
 
@@ -39,10 +38,7 @@ export function missingSchemaOf(
   { manifest, schema }: Installed['found'][number],
   plugin: Plugin,
 ): SectionSchema | undefined {
-  const known = definitionsIn(plugin);
-  const engines = [...known, ...earlierDefinitions(manifest, known)].filter(
-    (engine) => engine.schema !== undefined,
-  );
+  const engines = definitionsIn(plugin).filter((engine) => engine.schema !== undefined);
   if (engines.length === 0) return undefined;
   const complete = withEngineSettings(manifest, schema, engines, true);
   return isDeepStrictEqual(complete, schema) ? undefined : complete;

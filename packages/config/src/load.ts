@@ -13,6 +13,7 @@ import { joinNodelists } from './joined-nodelist.js';
 import { sharedKey } from './key.js';
 import { checkOwnAddress, findLocalNode } from './local-node.js';
 import { loggingSettings } from './logging.js';
+import { intendedSection } from './misspelt-section.js';
 import { readNodes, reportWithoutAddress, type ListedNode } from './nodes.js';
 import { niceValue } from './priority.js';
 import { Problems } from './problems.js';
@@ -21,13 +22,14 @@ import { coreSchemas } from './schema-sections.js';
 import { totemSchemaFor } from './schema-totem.js';
 import { resolveSettings } from './secrets/resolve.js';
 import { hasSecrets } from './secrets/schema-cursor.js';
-import { Secrets, secretSections } from './secrets/secrets.js';
+import { harmlessSections, Secrets, secretSections } from './secrets/secrets.js';
 import { shown } from './text.js';
 import { runtimeKeys, totemSettings } from './runtime-keys.js';
 import { checkTiming, deriveTiming, type TotemTiming } from './totem-timing.js';
 import { linkPort, type TotemSection } from './totem-section.js';
 import { checkCrypto, checkInstalled, transportSettings } from './transport.js';
 import { uidgidFile } from './uidgid-file.js';
+import { checkWantedEncryption } from './wanted-encryption.js';
 
 const NOZZLE = 'nozzle';
 
@@ -67,7 +69,7 @@ function check(root: Section, input: LoadInput, problems: Problems): MutableConf
   }
   const transport = chosenTransport(sectionsOf(root, 'totem'), input);
   const schemas = new Map([...input.pluginSchemas, ...coreSchemas]).set('totem', totemSchemaFor(transport));
-  reportUnowned(root, schemas, problems);
+  reportUnowned(root, schemas, input, problems);
   const sections = new Map<string, Interpreted>();
   const ofPlugins = new Map(
     [...input.pluginSchemas].filter(([name, schema]) => !isShared(name) || hasSecrets(schema)),
@@ -91,7 +93,8 @@ function check(root: Section, input: LoadInput, problems: Problems): MutableConf
   checkLogging(sections.get('logging') as Interpreted, problems);
   const system = systemSettings(sections.get('system') as Interpreted, problems);
   const isInstalled = checkInstalled(totem, transport, input.transports, problems);
-  if (isInstalled) checkCrypto(totem, transport, problems);
+  if (isInstalled && !checkWantedEncryption(root, totem.value as TotemSection, transport, problems))
+    checkCrypto(totem, transport, problems);
   checkNozzle(root, transport, problems);
   const nodes = checkNodelist(root, nodelist, totem, transport, input, problems);
   const timing = checkedTiming(totem, nodes.length, problems);
@@ -130,7 +133,7 @@ function check(root: Section, input: LoadInput, problems: Problems): MutableConf
     },
     transportSettings: settings,
     key,
-    secrets: new Secrets(secretSections(input), hidden),
+    secrets: new Secrets(secretSections(input), harmlessSections(input), hidden),
     nodes: nodes.map(({ node }) => node),
     local: local.node,
     logging: loggingSettings(keys),
@@ -154,8 +157,16 @@ function check(root: Section, input: LoadInput, problems: Problems): MutableConf
   };
 }
 
-/** Sections and settings at the top that belong to nobody: corosync keeps them, so they only get a warning. */
-function reportUnowned(root: Section, schemas: ReadonlyMap<string, SectionSchema>, problems: Problems): void {
+/**
+ * Reports the sections and settings at the top that belong to nobody. corosync keeps them, so they only get a warning,
+ * unless a plugin would miss its settings.
+ */
+function reportUnowned(
+  root: Section,
+  schemas: ReadonlyMap<string, SectionSchema>,
+  { pluginSchemas }: LoadInput,
+  problems: Problems,
+): void {
   for (const item of root.items) {
     const { line } = item;
     if (item.kind === 'entry') {
@@ -167,6 +178,15 @@ function reportUnowned(root: Section, schemas: ReadonlyMap<string, SectionSchema
         `${shown(item.key)} has no effect outside of a section${remedy}.`,
       );
     } else if (!schemas.has(item.name) && item.name !== NOZZLE) {
+      const meant = intendedSection(item, root, pluginSchemas);
+      if (meant !== undefined) {
+        problems.error(
+          'COTERIE_E_CONFIG_SECTION',
+          line,
+          `no installed plugin has the section ${shown(item.name)}, and the section "${meant}" is missing, so its defaults would apply. Rename the section to "${meant}". If it has another purpose, add an empty section "${meant}".`,
+        );
+        continue;
+      }
       const hint = didYouMean(item.name, schemas.keys());
       problems.warning(
         'COTERIE_W_CONFIG_UNOWNED',

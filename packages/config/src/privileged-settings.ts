@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import { parseCorosyncConf, type Section } from './corosync-conf.js';
 
 /** An allowlist, because the section of any plugin may name a command, a path or a user. */
@@ -9,7 +10,7 @@ export function privilegedChanges(before: string, after: string): string[] {
   const old = privilegedSettings(before);
   const next = privilegedSettings(after);
   const keys = new Set([...old.keys(), ...next.keys()]);
-  return [...keys].filter((key) => JSON.stringify(old.get(key)) !== JSON.stringify(next.get(key)));
+  return [...keys].filter((key) => !isDeepStrictEqual(old.get(key), next.get(key)));
 }
 
 /** Each value comes with the number of its section: `user` must not move from one program to another. */

@@ -1,6 +1,6 @@
 import type { TotemTransportSettings } from '@coterie/contract';
 import type { TransportKeys } from '@coterie/contract/manifest';
-import { corosyncKeys, withDeprecated } from './compatibility.js';
+import { corosyncKeys } from './compatibility.js';
 import type { Configuration } from './configuration.js';
 
 /** Keys that keep their value until the daemon restarts (remove_ro_entries in cfg.c). */
@@ -51,7 +51,7 @@ export function reloadedSettings(old: Configuration, next: Configuration): Totem
     const was = inUse.find(({ link }) => link === each.link) ?? each;
     return links === 1 ? was : { ...was, interface: reloaded(linkKeys, was.interface, each.interface) };
   });
-  return withDeprecated({
+  return {
     ...after,
     clusterName: before.clusterName,
     ipVersion: before.ipVersion,
@@ -63,7 +63,7 @@ export function reloadedSettings(old: Configuration, next: Configuration): Totem
       links: reloadedLinks,
       token: after.declared.token,
     },
-  });
+  };
 }
 
 type Values = Readonly<Record<string, unknown>>;

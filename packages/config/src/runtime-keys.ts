@@ -8,7 +8,7 @@ import {
 } from '@coterie/contract';
 import type { TotemSettings } from '@coterie/totem';
 import { declaredSettings } from './capabilities.js';
-import { corosyncKeys, corosyncRuntimeKeys, hasCorosyncKeys, withDeprecated } from './compatibility.js';
+import { corosyncKeys, corosyncRuntimeKeys, hasCorosyncKeys } from './compatibility.js';
 import type { Configuration } from './configuration.js';
 import type { TotemSection } from './totem-section.js';
 import { shortestToken, checkTiming, deriveTiming, type TotemTiming } from './totem-timing.js';
@@ -76,6 +76,7 @@ export function totemSettings(
     maxMessages,
     maxMessagesAlone: read('totem.max_messages')?.value ? maxMessages : Math.max(maxMessages, spare),
     missCountConst: timing.miss_count_const,
+    adaptsMissCount: !read('totem.miss_count_const')?.value,
     acceleratedWindow: timing.accelerated_window,
     cancelTokenHoldOnRetransmit: isYes(read(CANCEL_HOLD), 'no'),
     netmtu,
@@ -115,7 +116,7 @@ export function withTransportToken(configuration: Configuration, token: number |
   const { transportSettings: settings } = configuration;
   if (token === undefined || settings.declared === undefined) return configuration;
   const declared = { ...settings.declared, token };
-  return { ...configuration, transportSettings: withDeprecated({ ...settings, declared }) };
+  return { ...configuration, transportSettings: { ...settings, declared } };
 }
 
 /** The value of a yes/no setting. `fallback` counts if it is missing or something else, as in corosync. */

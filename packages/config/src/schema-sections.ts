@@ -195,6 +195,9 @@ const system = section({
     ),
     maximum: 60_000,
   },
+  memory_engines: text(
+    'The names of engines with tables whose data this node keeps only in memory, separated by spaces, for example web. That data is lost when all nodes stop. The setting has no effect on an engine whose definition sets durable. A change takes effect when the node restarts.',
+  ),
   state_dir: text(
     'The folder in which the daemon stores the data that must survive a restart. Default: the state folder of the systemd unit. Without such a folder, the default is /var/lib/coterie for root, and ~/.local/state/coterie for other users.',
   ),
@@ -255,11 +258,16 @@ export const coreSchemas: ReadonlyMap<string, SectionSchema> = new Map([
       {
         uid: several(text('Name or number of a user whose programs may only read.')),
         gid: several(text('Name or number of a group. Programs that run with this group may only read.')),
+        engines: several(
+          text(
+            'The names of the engines whose queries and events the users and groups of this section may use, separated by spaces or commas. Default: none.',
+          ),
+        ),
       },
       {
         additionalProperties: false,
         description:
-          'The users and groups that have read-only access to the daemon. They may connect and read everything, but change nothing. A user or group that is also listed in the uidgid section may make changes. corosync accepts this section and ignores it.',
+          'The users and groups that have read-only access to the daemon. They may read the status of the cluster and the engines that their section lists, but change nothing. A user or group that is also listed in the uidgid section may make changes. corosync accepts this section and ignores it.',
       },
     ),
   ],

@@ -91,7 +91,7 @@ const counts: Record<string, SectionSchema> = {
   ),
   miss_count_const: whole(
     'uint32',
-    'A node requests the retransmission of a missing message after this many token rotations. Default: 5.',
+    'A node requests the retransmission of a missing message after this many token rotations. A value that you set always applies. Default: 5, or 2 while a ring of distant Coterie nodes loses packets.',
   ),
   failure_timeout: whole(
     'uint32',
@@ -122,7 +122,7 @@ const counts: Record<string, SectionSchema> = {
 
 const INSTEAD_OF_RINGS = 'the links of transport knet take the place of redundant rings';
 
-/** The settings of older versions, which links have replaced. */
+/** The settings of older versions of corosync, which links have replaced. */
 const rings: Record<string, SectionSchema> = {
   vsftype: unused(text('Membership filter of corosync 1.'), 'it was for corosync 1'),
   rrp_mode: text(

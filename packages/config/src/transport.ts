@@ -1,7 +1,7 @@
 import type { TotemTransportSettings } from '@coterie/contract';
 import type { TransportKeys } from '@coterie/contract/manifest';
 import { ownCipher, settingsByCapabilities, type ChosenTransport } from './capabilities.js';
-import { corosyncKeys, DEFAULT_TRANSPORT, withDeprecated } from './compatibility.js';
+import { corosyncKeys, DEFAULT_TRANSPORT } from './compatibility.js';
 import type { Host, NodeSettings } from './configuration.js';
 import { cryptoOf, needsKey } from './crypto.js';
 import { didYouMean } from './did-you-mean.js';
@@ -104,7 +104,7 @@ export function transportSettings(
   if (local === undefined) return undefined;
   const family = ownFamily(local.address, host, ipVersion);
   if (transport.multicast) checkGroup(totem, transport.name, local, family, problems);
-  return withDeprecated({
+  return {
     clusterName: section.cluster_name ?? '',
     ipVersion,
     netmtu,
@@ -116,7 +116,7 @@ export function transportSettings(
     downcheck: timing.downcheck,
     interface: linkInterface(section, local, family),
     ...settingsByCapabilities(transport, section, links, shortestToken(timing)),
-  });
+  };
 }
 
 /** Reports values of the transport's own keys that it does not implement. */

@@ -27,8 +27,13 @@ describe('corosync.conf as people write and save it', () => {
     for (const bytes of [little, little.subarray(2), Buffer.from(little).swap16()]) {
       const text = bytes.toString('latin1');
       assert.deepEqual(problemsOf(text, { isLegacy: true }), ['1 E ENCODING']);
-      assert.match(messagesOf(text), /saved as UTF-16 .*save it as UTF-8/);
+      assert.match(messagesOf(text), /saved as UTF-16; save it as UTF-8/);
     }
+  });
+
+  it('may have a NUL character in a comment, but not in a setting', () => {
+    assert.deepEqual(problemsOf(`# \0\n${good}`), []);
+    assert.deepEqual(problemsOf(`# a\nkey\0: value\n${good}`), ['2 E ENCODING']);
   });
 
   it('says so where there is nothing in it', () => {
@@ -69,10 +74,10 @@ describe('corosync.conf as people write and save it', () => {
   });
 
   it('has switches that corosync takes for off whatever stands there', () => {
-    const text = totemWith('secauth: yes', 'block_unlisted_ips: off') + nodelist(own);
+    const text = totemWith('secauth: no', 'block_unlisted_ips: off') + nodelist(own);
     const { configuration } = load(text);
     assert.deepEqual(problemsOf(text), ['6 W VALUE', '7 W VALUE']);
-    assert.match(messagesOf(text), /totem.secauth is "yes", which counts as off; it must be one of on, off/);
+    assert.match(messagesOf(text), /totem.secauth is "no", which counts as off; it must be one of on, off/);
     assert.equal(configuration?.transportSettings.blockUnlistedIps, true);
   });
 

@@ -79,7 +79,6 @@ describe('the capabilities of a transport', () => {
     const { key, transportSettings } = loaded(text, input);
     assert.deepEqual(key?.copy(), keyFile().bytes);
     assert.deepEqual(transportSettings.encryption, { cipher: 'none', hash: 'sha1' });
-    assert.equal(transportSettings.knet, undefined);
   });
 
   it('name the cipher in use, unless that is the configured one', () => {
@@ -184,7 +183,7 @@ describe('the transports of this project', () => {
   });
 
   // So the tests that name a transport without its manifest hold for the manifest too.
-  it('declare what their released packages get by name', () => {
+  it('declare the capabilities that their names imply without a manifest', () => {
     const released = [...undeclared].map(
       ([name, each]) => [name, { ...each, ...impliedCapabilities(each) }] as const,
     );

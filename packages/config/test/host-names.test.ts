@@ -88,7 +88,7 @@ describe("files for corosync's main branch", () => {
   it("may have libknet's other names for the ciphers", () => {
     for (const bits of [128, 192, 256]) {
       const { transportSettings } = loaded(withCipher(`aes-${bits}-cbc`), { ...knet, key: keyFile() });
-      assert.equal(transportSettings.knet?.cipher, `aes${bits}`);
+      assert.equal(transportSettings.encryption?.cipher, `aes${bits}`);
     }
   });
 

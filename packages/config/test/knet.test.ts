@@ -9,6 +9,15 @@ import { keyFile, loaded, messagesOf, nodelist, problemsOf } from './files.js';
 const installed = { transports: ['knet', 'udp', 'udpu'] };
 const withKey = { ...installed, key: keyFile() };
 
+const LINK_DEFAULTS = {
+  knet_link_priority: 1,
+  knet_ping_interval: undefined,
+  knet_ping_timeout: undefined,
+  knet_ping_precision: 2048,
+  knet_pong_count: 2,
+  knet_transport: 'udp',
+};
+
 const twoLinks = nodelist(
   ['ring0_addr: 10.0.0.1', 'ring1_addr: fd00::1', 'nodeid: 1', 'name: one'],
   ['ring0_addr: 10.0.0.2', 'ring1_addr: fd00::2', 'ring1_port: 5500', 'nodeid: 2', 'name: two'],
@@ -23,18 +32,22 @@ describe('transport knet in corosync.conf', () => {
   it('is what a file without a transport means, with the defaults of corosync for each link', () => {
     const configuration = loaded(totem('crypto_cipher: none') + twoLinks, installed);
     assert.equal(configuration.transport, 'knet');
-    const timers = { pingInterval: 912, pingTimeout: 1825, pingPrecision: 2048, pongCount: 2 };
-    assert.deepEqual(configuration.transportSettings.knet, {
-      linkMode: 'passive',
+    const { declared, encryption } = configuration.transportSettings;
+    assert.deepEqual(encryption, { cipher: 'none', hash: 'none' });
+    assert.deepEqual(declared, {
+      totem: {
+        link_mode: 'passive',
+        knet_mtu: 0,
+        knet_pmtud_interval: 30,
+        knet_compression_model: 'none',
+        knet_compression_threshold: 100,
+        knet_compression_level: 0,
+      },
       links: [
-        { link: 0, port: 5405, priority: 1, ...timers },
-        { link: 1, port: 5406, priority: 1, ...timers },
+        { link: 0, port: 5405, interface: LINK_DEFAULTS },
+        { link: 1, port: 5406, interface: LINK_DEFAULTS },
       ],
-      cipher: 'none',
-      hash: 'none',
-      mtu: 0,
-      mtuInterval: 30_000,
-      compression: { model: 'none', threshold: 100, level: 0 },
+      token: 3650,
     });
     assert.equal(configuration.key, undefined);
   });
@@ -69,17 +82,29 @@ describe('transport knet in corosync.conf', () => {
       ...['interface {', 'knet_link_priority: 0', 'mcastport: 0', 'knet_ping_interval: 300'],
       ...['knet_ping_timeout: 700', 'knet_transport: udp', '}'],
     );
-    const { knet } = loaded(text + twoLinks, installed).transportSettings;
-    assert.deepEqual(
-      [knet?.linkMode, knet?.mtu, knet?.mtuInterval, knet?.compression],
-      ['rr', 1400, 5000, { model: 'zlib', threshold: 500, level: 9 }],
-    );
-    const one = { port: 5405, priority: 1, pingInterval: 300, pingTimeout: 700, pongCount: 2 };
-    const other = { port: 6000, priority: 9, pingInterval: 365, pingTimeout: 730, pongCount: 5 };
-    assert.deepEqual(knet?.links, [
-      { link: 0, pingPrecision: 2048, ...one },
-      { link: 1, pingPrecision: 2048, ...other },
+    const { transportSettings, keys } = loaded(text + twoLinks, installed);
+    assert.deepEqual(transportSettings.declared?.totem, {
+      link_mode: 'rr',
+      knet_mtu: 1400,
+      knet_pmtud_interval: 5,
+      knet_compression_model: 'zlib',
+      knet_compression_threshold: 500,
+      knet_compression_level: 9,
+    });
+    assert.deepEqual(transportSettings.declared.links, [
+      {
+        link: 0,
+        port: 5405,
+        interface: { ...LINK_DEFAULTS, knet_ping_interval: 300, knet_ping_timeout: 700 },
+      },
+      { link: 1, port: 6000, interface: { ...LINK_DEFAULTS, knet_link_priority: 9, knet_pong_count: 5 } },
     ]);
+    const timers = [0, 1].flatMap((link) =>
+      ['interval', 'timeout'].map(
+        (name) => keys.get(`runtime.config.totem.interface.${link}.knet_ping_${name}`)?.value,
+      ),
+    );
+    assert.deepEqual(timers, [300, 700, 365, 730]);
   });
 
   it('refuses links that corosync refuses', () => {
@@ -117,7 +142,7 @@ describe('transport knet in corosync.conf', () => {
     const { local, transportSettings } = loaded(text, installed);
     assert.equal(local.address, '10.0.0.2');
     assert.deepEqual(
-      transportSettings.knet?.links.map(({ link, port }) => [link, port]),
+      transportSettings.declared?.links.map(({ link, port }) => [link, port]),
       [[3, 5408]],
     );
   });
@@ -147,7 +172,7 @@ describe('transport knet in corosync.conf', () => {
 describe('the key of a cluster', () => {
   const cryptoOf = (lines: string[], more: Partial<LoadInput> = withKey) => {
     const { key, transportSettings } = loaded(totem(...lines) + twoLinks, more);
-    const { cipher, hash } = transportSettings.knet!;
+    const { cipher, hash } = transportSettings.encryption!;
     return [cipher, hash, key?.copy()[0]];
   };
 

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { MemoryDatabase } from '@coterie/core';
+import { MemoryDatabase } from '@coterie/observe';
 import { value } from '@coterie/contract';
 import { RecordedLog } from '@coterie/test-support';
 import { followTiming } from '../dist/live-timing.js';

@@ -283,7 +283,7 @@ describe('loadConfiguration', () => {
 
   it('warns of sections and settings that nobody reads, and keeps them', () => {
     const text = `${totem}${threeNodes}quorm {\nprovider: x\n}\ncompatibility: whitetank\n`;
-    assert.deepEqual(problemsOf(text, { pluginSchemas: new Map([['quorum', { type: 'object' }]]) }), [
+    assert.deepEqual(problemsOf(text, { pluginSchemas: new Map([['sam', { type: 'object' }]]) }), [
       '24 W UNOWNED',
       '27 W UNOWNED',
     ]);
@@ -474,6 +474,25 @@ describe('loadConfiguration', () => {
       problems.map(({ code }) => code),
       ['COTERIE_E_CONFIG_ACCOUNT', 'COTERIE_E_CONFIG_UNKNOWN_KEY'],
     );
+  });
+
+  it('opens the engines of a `readers` section only to the users and groups of that section', () => {
+    const sections = 'readers {\nengines: shop, news\nuid: 5\nengines: web\n}\nreaders {\ngid: 6\n}\n';
+    const { keys } = loaded(totem + threeNodes + sections);
+    assert.deepEqual([...keys.keys()].filter((key) => key.startsWith('readers.')).sort(), [
+      'readers.engines.news.uid.5',
+      'readers.engines.shop.uid.5',
+      'readers.engines.web.uid.5',
+      'readers.gid.6',
+      'readers.uid.5',
+    ]);
+  });
+
+  it('refuses engines in `readers` that apply to nobody, or that are not names', () => {
+    const about = (lines: string) => messagesOf(`${totem}${threeNodes}readers {\n${lines}\n}\n`);
+    assert.match(about('engines: shop'), /needs a uid or a gid in the same section/);
+    for (const names of ['*', 'Shop', 'shop;web', 'shop.stock', 'shop # not web'])
+      assert.match(about(`uid: 5\nengines: ${names}`), /is not the name of an engine/);
   });
 
   it('starts with names that nobody knows today', () => {

@@ -61,7 +61,20 @@ describe('The section of a program', () => {
   it('keeps the values of variables out of the database', () => {
     const { configuration, program } = read('environment: A=hunter2');
     assert.deepEqual(program?.['environment'], ['A=hunter2']);
-    assert.equal(configuration?.keys.get('sam.process.environment')?.value, 'A=(redacted)');
+    assert.equal(configuration?.keys.get('sam.process.web.environment')?.value, 'A=(redacted)');
+  });
+
+  it('has its own keys in the database', () => {
+    const { configuration } = read('kill_timeout: 0\n}\nprocess {\nname: mail\ncommand: send');
+    assert.deepEqual(
+      [...configuration!.keys].flatMap(([key, { value }]) =>
+        key.startsWith('sam.') ? `${key}=${value}` : [],
+      ),
+      [
+        ...['sam.process.web.name=web', 'sam.process.web.command=serve', 'sam.process.web.kill_timeout=0'],
+        ...['sam.process.mail.name=mail', 'sam.process.mail.command=send'],
+      ],
+    );
   });
 
   describe('with environment_file', () => {
@@ -77,10 +90,9 @@ describe('The section of a program', () => {
         ['A=x#y$z', 'B= c #d ', 'C=\\$', 'D={"e":"f"}', 'E=', 'F=#fff'],
       ],
       'line ends of CR alone': ['A=1\rB=hunter2\r', ['A=1', 'B=hunter2']],
-      'a byte order mark': ['\uFEFFA=1\nB=2', ['A=1', 'B=2']],
       'quoted values of several lines': [
-        'A=1\r\nKEY="-----BEGIN \r\n\r\n# x\r\nB=hunter2\r\n-----END"\nC=\'a\n"b"\' # note\nD=2',
-        ['A=1', 'KEY=-----BEGIN \n\n# x\nB=hunter2\n-----END', 'C=a\n"b"', 'D=2'],
+        'A=1\r\nKEY="-----BEGIN \r\n\r\n# x\r\nhunter2=\r\n-----END"\nC=\'a\n"b"\' # note\nD=2',
+        ['A=1', 'KEY=-----BEGIN \n\n# x\nhunter2=\n-----END', 'C=a\n"b"', 'D=2'],
       ],
       'a bare name': ['A=shop\nDEBUG\nB=hunter2', ['A=shop', 'B=hunter2'], /line 2 .*skipped/],
       'a bare name behind its only variable': ['A=shop\nDEBUG', ['A=shop'], /line 2 .*skipped/],
@@ -102,20 +114,19 @@ describe('The section of a program', () => {
         ['A=hunter2\nB=1\nC=5', 'D=2'],
         /line 1 .*assignments up to there/,
       ],
-      'quoted INI and base64': [
-        `A="[db]\nhost=x"\nB="${BASE64}\nQQ=="`,
-        ['A=[db]\nhost=x', `B=${BASE64}\nQQ==`],
+      'quoted base64': [`B="${BASE64}\nQQ=="`, [`B=${BASE64}\nQQ==`]],
+      'the end of base64 without quotes': [
+        `A=${BASE64}\nhunter2=\nB=${BASE64}\nQQ==`,
+        [`A=${BASE64}`, 'hunter2=', `B=${BASE64}`, 'QQ=='],
+        /lines 2, 4 .*end of a value in base64/,
+      ],
+      'a value of several lines without quotes, among other variables': [
+        'A=1\nKEY=-----BEGIN\nhunter2\n-----END',
+        ['A=1', 'KEY=-----BEGIN'],
+        /lines 3, 4 .*skipped.*Put quotes around/,
       ],
       'variables below headings': ['A=shop\n[db]\nhost=x', ['A=shop', 'host=x'], /line 2 .*skipped/],
-      'a heading behind an empty variable': ['A=\n[db]\nHOST=x', ['A=', 'HOST=x'], /line 2 .*skipped/],
-      'a list in brackets': ['A=[a]\nB=1\nDEBUG', ['A=[a]', 'B=1'], /line 3 .*skipped/],
-      'an empty variable behind a key': [`A=${BASE64}\nFOO=`, [`A=${BASE64}`, 'FOO=']],
-      'a bare name behind a key': [`A=${BASE64}\nDEBUG`, [`A=${BASE64}`], /line 2 .*skipped/],
-      'a bare name behind a hexadecimal key': [
-        `A=${'0f'.repeat(32)}\nHOME`,
-        [`A=${'0f'.repeat(32)}`],
-        /line 2 .*skipped/,
-      ],
+      'empty variables': ['A=1\nFOO=\nversion=\nApiKey=', ['A=1', 'FOO=', 'version=', 'ApiKey=']],
       backslashes: ['A=x\\\nB="c \\"d\\"\\n"', ['A=x\\', 'B=c "d"\\n'], /lines 1, 2 .*backslash/],
     };
     for (const [what, [file, variables, warning]] of Object.entries(cases))
@@ -126,26 +137,14 @@ describe('The section of a program', () => {
         else assertProblem(result, new RegExp(`^warning: ${warning.source}`));
       });
 
-    it('keeps a file with one unquoted value of several lines as that variable, and says so', () => {
+    it('refuses a file whose only value continues without quotes, instead of cutting that value', () => {
       for (const text of [
         'KEY=-----BEGIN\nhunter2\n-----END',
         'KEY=-----BEGIN\nhunter2\nAA==\n-----END',
-        `KEY=${'k'.repeat(64)}\nhunter2=`,
         'KEY={\n  "a": "b=hunter2"\n}',
-        `KEY=${BASE64}\nAB12`,
-        `KEY=${BASE64}\nQQ==`,
-        `KEY=${BASE64}\n${BASE64}\nQUI=`,
         `KEY=${BASE64}\n${BASE64}\nhunter2=`,
-        `KEY=-----BEGIN\n${BASE64}\nQQ==\n=abcd\n-----END`,
-        'INI=\n[db]\npassword = hunter2',
-        'INI=debug=1\n[db]\npassword=hunter2',
-        'INI=[db]\nlog.level=1\npassword=hunter2',
-        'INI=[main]\n[db]\nPASSWORD=hunter2',
-      ]) {
-        const result = read(LINE, text);
-        assert.deepEqual(result.program?.['environment'], [text]);
-        assertProblem(result, /^warning: line 2 .* one variable/);
-      }
+      ])
+        assertProblem(read(LINE, text), /^error: line 2 .*Put quotes around/);
     });
 
     it('refuses a file without any variable, and names the line', () =>

@@ -171,7 +171,7 @@ const needed: Readonly<Record<string, string>> = {
   'sam.process': 'name: web\ncommand: serve\n',
 };
 
-describe('A file of the first release', () => {
+describe('A configuration file of any release', () => {
   const pluginSchemas = new Map(['quorum', 'sam'].map((name) => [name, schemaOf(name)]));
 
   for (const [setting, values] of Object.entries(released)) {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { value } from '@coterie/contract';
 import { withNetmtu } from '../dist/netmtu.js';
 import { planReload } from '../dist/reload.js';
-import { MemoryDatabase } from '@coterie/core';
+import { MemoryDatabase } from '@coterie/observe';
 import type { Configuration } from '../dist/configuration.js';
 import { load, loaded, nodelist, threeNodes, totem, totemWith } from './files.js';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { value } from '@coterie/contract';
 import { retune } from '../dist/runtime-keys.js';
-import { MemoryDatabase } from '@coterie/core';
+import { MemoryDatabase } from '@coterie/observe';
 import { loaded, threeNodes, totemWith } from './files.js';
 
 describe('retune', () => {
@@ -56,6 +56,17 @@ describe('retune', () => {
     ] as const) {
       const { totem } = loaded(totemWith(...settings) + threeNodes);
       assert.equal(totem.maxMessagesAlone, expected, settings.join());
+    }
+  });
+
+  it('lets the ring adapt miss_count_const unless the file sets it, even to its default', () => {
+    for (const [settings, expected] of [
+      [[], true],
+      [['miss_count_const: 0'], true],
+      [['miss_count_const: 5'], false],
+    ] as const) {
+      const { totem } = loaded(totemWith(...settings) + threeNodes);
+      assert.deepEqual([totem.missCountConst, totem.adaptsMissCount], [5, expected], settings.join());
     }
   });
 

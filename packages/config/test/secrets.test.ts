@@ -57,7 +57,7 @@ describe('Settings of plugins', () => {
       });
 
     it('are hidden in a section whose name is a misspelling of theirs, unlike its other keys', () => {
-      const text = `${totem}${threeNodes}pgg {\npassword: hunter2\nport: 1\n}\nother {\npassword: public\n}\n`;
+      const text = `${totem}${threeNodes}pgg {\npassword: hunter2\nport: 1\n}\nother {\npassword: public\n}\npg {\n}\n`;
       const configuration = load(text, input()).configuration!;
       assert.doesNotMatch(inspect(configuration, { depth: null, maxArrayLength: null }), /hunter2/);
       const values = ['pgg.port', 'other.password'].map((key) => configuration.keys.get(key)?.value);
@@ -66,7 +66,10 @@ describe('Settings of plugins', () => {
     });
 
     it('are not read from a file for a misspelt section', () => {
-      const { configuration } = load(`${totem}${threeNodes}pgg {\npassword_file: ./absent\n}\n`, input());
+      const { configuration } = load(
+        `${totem}${threeNodes}pgg {\npassword_file: ./absent\n}\npg {\n}\n`,
+        input(),
+      );
       assert.equal(configuration?.keys.get('pgg.password_file')?.value, './absent');
     });
 
@@ -145,6 +148,13 @@ describe('Settings of plugins', () => {
       );
     });
 
+    it('may be saved as UTF-16 with a byte order mark', () => {
+      write(Buffer.from('\ufeffh\u00fcnter2\r\n', 'utf16le'));
+      assert.deepEqual(loaded(pg('password_file: value'), input()).section('pg'), {
+        password: 'h\u00fcnter2',
+      });
+    });
+
     it('leave NAME_file to a plugin that accepts this name itself', () => {
       for (const schema of [PG, { ...section({ ca: text }), additionalProperties: true }])
         assert.deepEqual(loaded(pg('ca_file: value'), input(schema)).section('pg'), { ca_file: 'value' });
@@ -157,6 +167,7 @@ describe('Settings of plugins', () => {
       for (const [content, reason] of [
         ['\n', /is empty/],
         [Buffer.from('hunter2', 'utf16le'), /not text in UTF-8/],
+        [Buffer.from('h\u00fcnter2', 'latin1'), /not text in UTF-8/],
         ['x'.repeat(2 ** 20 + 1), /more than 1048576 bytes/],
       ] as const) {
         write(content);

@@ -27,7 +27,11 @@ export { CallMonitor, type MonitoredCall } from './ports/call-hooks.js';
 export { ImportableEngines, LoadedModules } from './ports/importable-engines.js';
 export { type MemoryLimits, type MemoryUser, NodeMemory } from './ports/node-memory.js';
 export { Terminator } from './ports/terminator.js';
+export { procStat } from './system/proc-stat.js';
 export { systemMemory } from './system/system-memory.js';
+
+// For the files that users write
+export { decodeText, isMisdecoded, NOT_TEXT } from './system/decode-text.js';
 
 // For handlers that run in other threads and processes
 export { claimingStrayErrors, type CodeOrigin, codeOrigin, refuseExit } from './diagnostics/stray-errors.js';
@@ -63,7 +67,11 @@ export {
 } from './configuration/parser.js';
 export { withRemovalMark } from './configuration/removal-mark.js';
 export { listedNodes, settingDifferences } from './configuration/setting-differences.js';
+export { mayHoldSecrets } from './configuration/may-hold-secrets.js';
+export { Redactor } from './diagnostics/redactor.js';
 export { mayHaveWrites } from './replication/epoch-file.js';
 export { isAdministrator } from './system/is-administrator.js';
+export { SPECIAL_FILE } from './system/stat-options.js';
 export { describeError } from './diagnostics/declared-errors.js';
 export { PROBLEM_KEYS } from './diagnostics/problems.js';
+export { slowNodes } from './diagnostics/slow-nodes.js';

@@ -19,6 +19,8 @@ export {
   type Lifecycle,
   type Plugin,
   type PluginDefinition,
+  // The result of `provide`: a package that exports one needs this name for its type declarations.
+  type Provision,
 } from './plugin/plugin.js';
 export {
   type Dependencies,
@@ -208,85 +210,3 @@ export {
   type View,
   type ViewChange,
 } from './ring.js';
-
-// Released names that only the executive, hosts and tools need. Editors rank deprecated names last.
-export {
-  /** @deprecated Import it from `@coterie/sdk/host`. */
-  type DeliveryHandler,
-  /** @deprecated Import it from `@coterie/sdk/host`. */
-  deliveryHandlers,
-  /** @deprecated Import it from `@coterie/sdk/host`. */
-  engineIdentity,
-  /** @deprecated Import it from `@coterie/sdk/host`. */
-  type RequestHandler,
-  /** @deprecated Import it from `@coterie/sdk/host`. */
-  requestHandlers,
-} from './plugin/engine.js';
-export {
-  /** @deprecated Import it from `@coterie/sdk/host`. */
-  type InjectedParameter,
-  /** @deprecated Import it from `@coterie/sdk/host`. */
-  injectedParameters,
-} from './plugin/inject.js';
-export {
-  /** @deprecated Import it from `@coterie/sdk/host`. */
-  type Agreement,
-} from './ports/agreement.js';
-export {
-  /** @deprecated Import it from `@coterie/sdk/host`. */
-  type Provision,
-} from './plugin/plugin.js';
-export {
-  /** @deprecated Import it from `@coterie/sdk/host`. */
-  CATCHING_UP,
-} from './ports/config-editor.js';
-export {
-  /** @deprecated Import it from `@coterie/sdk/host`. */
-  ChangeRound,
-  /** @deprecated Import it from `@coterie/sdk/host`. */
-  truncatedReport,
-} from './configuration/change-round.js';
-export {
-  /** @deprecated Import it from `@coterie/sdk/host`. */
-  type ConfEntry,
-  /** @deprecated Import it from `@coterie/sdk/host`. */
-  type ConfProblem,
-  /** @deprecated Import it from `@coterie/sdk/host`. */
-  type ConfSection,
-  /** @deprecated Import it from `@coterie/sdk/host`. */
-  confSections,
-  /** @deprecated Import it from `@coterie/sdk/host`. */
-  type ConfSettings,
-  /** @deprecated Import it from `@coterie/sdk/host`. */
-  type ConfSource,
-  /** @deprecated Import it from `@coterie/sdk/host`. */
-  confValue,
-  /** @deprecated Import it from `@coterie/sdk/host`. */
-  parseConf,
-} from './configuration/parser.js';
-export {
-  /** @deprecated Import it from `@coterie/sdk/host`. */
-  withRemovalMark,
-} from './configuration/removal-mark.js';
-export {
-  /** @deprecated Import it from `@coterie/sdk/host`. */
-  listedNodes,
-  /** @deprecated Import it from `@coterie/sdk/host`. */
-  settingDifferences,
-} from './configuration/setting-differences.js';
-export {
-  /** @deprecated Import it from `@coterie/sdk/host`. */
-  mayHaveWrites,
-} from './replication/epoch-file.js';
-export {
-  /** @deprecated Import it from `@coterie/sdk/host`. */
-  isAdministrator,
-} from './system/is-administrator.js';
-export {
-  /** @deprecated Import it from `@coterie/sdk/host`. */
-  describeError,
-} from './diagnostics/declared-errors.js';
-export {
-  /** @deprecated Import it from `@coterie/sdk/host`. */
-  PROBLEM_KEYS,
-} from './diagnostics/problems.js';

@@ -92,15 +92,18 @@ describe('A state that meets one of another history', () => {
 
   it('yields to writes if no listed node has had it, unless that holds for both', () => {
     const had = (founded: number, members: readonly number[], flags: number = 0): Report =>
-      holderOf(configOf({ id: idOf(5, founded), members }), Flag.used | Flag.foundersYield | flags);
+      holderOf(configOf({ id: idOf(5, founded), members }), Flag.used | flags);
     assert.equal(replaces(had(100, [4]), had(200, [1])), false);
     assert.equal(replaces(had(100, [4]), had(200, [5])), true);
     assert.equal(replaces(had(100, [2]), had(200, [1])), true);
   });
 
-  it('yields with discovery only to a younger history', () => {
+  it('yields with discovery only to a history with a later epoch', () => {
     const rollingOut = (founded: number): Report =>
-      holderOf(configOf({ id: idOf(5, founded), members: [1], voters: [1] }), Flag.used | Flag.discovers);
+      holderOf(
+        configOf({ id: idOf(founded, founded), members: [1], voters: [1] }),
+        Flag.used | Flag.discovers,
+      );
     assert.equal(replaces(rollingOut(100), rollingOut(200)), false);
     assert.equal(replaces(rollingOut(200), rollingOut(100)), true);
     assert.equal(replaces(reportOf({ flags: Flag.discovers }), rollingOut(100)), true);

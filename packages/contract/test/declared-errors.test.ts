@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
-import { CoterieError, declareErrors, describeError, errors } from '../dist/index.js';
+import { CoterieError, declareErrors, errors } from '../dist/index.js';
+import { describeError } from '../dist/host.js';
 
 const own = declareErrors({
   ACME_E_FULL: { meaning: 'The shelf of the node named in the message is full.', remedy: 'Empty it.' },

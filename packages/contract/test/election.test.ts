@@ -1,12 +1,6 @@
 import assert from 'node:assert/strict';
 import type { SyncView } from '../dist/ports/cluster.js';
-import {
-  Election,
-  included,
-  type Ballots,
-  type Candidate,
-  type Ranking,
-} from '../dist/replication/election.js';
+import { Election, included, type Ballots, type Candidate } from '../dist/replication/election.js';
 import { Flag, type Report } from '../dist/replication/report.js';
 import { configOf } from './epoch-config.js';
 import { RING, holderOf, idOf, logOf, reportOf, versionOf } from './epoch-reports.js';
@@ -26,7 +20,7 @@ function candidateOf(node: number, { size = 1, quorateIn = 0, behind = 0 }: Entr
 /** The election of node 1, after these announcements of nodes 1, 2 and so on. */
 function electionOf(entries: readonly Entry[] = [], ballots: Partial<Ballots> = {}): Election<Candidate> {
   const reports = new Map(entries.flatMap(({ report }, at) => (report ? [[at + 1, report] as const] : [])));
-  const election = new Election(1, { reports, unanimous: true, matchesLogs: true, ...ballots });
+  const election = new Election(1, { reports, matchesLogs: true, ...ballots });
   election.candidates = entries.map((entry, at) => candidateOf(at + 1, entry));
   return election;
 }
@@ -59,7 +53,7 @@ describe("A member's side in an election", () => {
   });
 
   it('keeps only those that have stayed together through all ring changes since they agreed', () => {
-    const election = new Election(3, { reports: new Map(), unanimous: true, matchesLogs: true });
+    const election = new Election(3, { reports: new Map(), matchesLogs: true });
     election.changed = true;
     election.adopt({ ring: RING, members: [1, 2, 3] });
     election.begin(viewOf([2, 3], [2, 3]));
@@ -108,8 +102,8 @@ describe('An election', () => {
   });
 
   it('has no winner without a candidate that has reported', () => {
-    assert.deepEqual(electionOf([{}]).decide('size'), { winner: undefined });
-    assert.equal(electionOf([{ size: 2 }, { report: at(5) }]).decide('size').winner?.node, 2);
+    assert.deepEqual(electionOf([{}]).decide(), { winner: undefined });
+    assert.equal(electionOf([{ size: 2 }, { report: at(5) }]).decide().winner?.node, 2);
   });
 
   it('leaves the members out of the ring that a conflict excludes', () => {
@@ -118,53 +112,43 @@ describe('An election', () => {
     });
     const view = { ring: RING, members: [1, 2, 3] };
     const members = (...entries: Entry[]): readonly number[] =>
-      included(view, electionOf(entries).decide('size')).members;
+      included(view, electionOf(entries).decide()).members;
     assert.deepEqual(members(of(100), of(200), of(200)), [2, 3]);
     assert.deepEqual(members(of(200), of(200), of(200)), [1, 2, 3]);
   });
 });
 
 describe('The ranking of states', () => {
-  const BALLOTS: Record<Ranking, Partial<Ballots>> = {
-    log: {},
-    version: { matchesLogs: false },
-    quorum: { matchesLogs: false, unanimous: false },
-    size: { matchesLogs: false, unanimous: false },
-  };
+  const BOTH = ['log', 'quorum'];
 
   /** The rankings under which `one` beats `other`, with either of the node ids. */
-  function winsBy(one: Entry, other: Entry): Ranking[] {
-    const winner = (ranking: Ranking, entries: Entry[]): number | undefined => {
+  function winsBy(one: Entry, other: Entry): string[] {
+    const winner = (ranking: string, entries: Entry[]): number | undefined => {
       const reported = entries.map((entry) => ({ report: at(5), ...entry }));
-      const fallback = ranking === 'quorum' ? 'quorum' : 'size';
-      return electionOf(reported, BALLOTS[ranking]).decide(fallback).winner?.node;
+      return electionOf(reported, { matchesLogs: ranking === 'log' }).decide().winner?.node;
     };
-    return (['log', 'version', 'quorum', 'size'] as const).filter(
+    return BOTH.filter(
       (ranking) => winner(ranking, [one, other]) === 1 && winner(ranking, [other, one]) === 2,
     );
   }
 
-  it('puts a side with changes before one without, in all releases', () =>
-    assert.equal(winsBy({}, { size: 0, quorateIn: 9, report: at(6) }).length, 4));
+  it('puts a side with changes before one without', () =>
+    assert.equal(winsBy({}, { size: 0, quorateIn: 9, report: at(6) }).length, 2));
 
   it('then prefers the later version, if all members report one', () =>
-    assert.deepEqual(winsBy({ report: at(6), behind: 1 }, { size: 2, quorateIn: 9 }), ['log', 'version']));
+    assert.deepEqual(winsBy({ report: at(6), behind: 1 }, { size: 2, quorateIn: 9 }), ['log']));
 
-  it('then the later quorum, except in the first release', () =>
-    assert.deepEqual(winsBy({ quorateIn: 9, behind: 1 }, { size: 2, quorateIn: 8, report: at(5, 1) }), [
-      'log',
-      'version',
-      'quorum',
-    ]));
+  it('then the later quorum', () =>
+    assert.deepEqual(winsBy({ quorateIn: 9, behind: 1 }, { size: 2, quorateIn: 8, report: at(5, 1) }), BOTH));
 
   it('then a member that awaits no later state', () =>
-    assert.deepEqual(winsBy({}, { size: 2, behind: 1, report: at(5, 1) }), ['log', 'version', 'quorum']));
+    assert.deepEqual(winsBy({}, { size: 2, behind: 1, report: at(5, 1) }), BOTH));
 
   it('then the longer log, if all members match logs', () =>
     assert.deepEqual(winsBy({ report: at(5, 2) }, { size: 2, report: at(5, 1) }), ['log']));
 
   it('and at last the larger side', () =>
-    assert.equal(winsBy({ size: 2, behind: 1 }, { behind: 1 }).length, 4));
+    assert.equal(winsBy({ size: 2, behind: 1 }, { behind: 1 }).length, 2));
 });
 
 describe('The contenders of an election', () => {
@@ -176,9 +160,9 @@ describe('The contenders of an election', () => {
     report: holderOf(configOf({ id: idOf(epoch, founded), members })),
   });
 
-  it('are the leaders of all rankings', () => {
+  it('are the leaders of both rankings', () => {
     const entries = [{ report: at(4) }, { size: 3 }, { quorateIn: 9 }, { size: 2, report: at(5) }];
-    assert.deepEqual(contenders(...entries, { report: at(5, 1) }, {}), [2, 3, 4, 5]);
+    assert.deepEqual(contenders(...entries, { report: at(5, 1) }, {}), [3, 5]);
     assert.deepEqual(contenders({}, { report: at(4) }), [1, 2]);
   });
 

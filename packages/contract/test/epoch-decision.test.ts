@@ -135,10 +135,7 @@ describe('The founding of a history', () => {
     ));
 
   it('makes non-voters its voters while one listed node may yet get the engine', () =>
-    assert.deepEqual(
-      decide({ 4: empty(Flag.foundersVote) }, { idle: [1], corosync: [2, 3] }).config!.voters,
-      [4],
-    ));
+    assert.deepEqual(decide({ 4: empty() }, { idle: [1], corosync: [2, 3] }).config!.voters, [4]));
 });
 
 describe('The next epoch of a history', () => {
@@ -224,10 +221,7 @@ describe('The next epoch of a history', () => {
     assert.equal(decide(each(ALL, stale(0, last({ id: idOf(20) })))).config!.id.epoch, 21));
 
   it('leaves the version alone until it begins', () =>
-    assert.deepEqual(
-      decide(each(ALL, holderOf(last(), Flag.countsMessages))).versionAfter(5),
-      versionOf(idOf(5)),
-    ));
+    assert.deepEqual(decide(each(ALL, holderOf(last()))).versionAfter(5), versionOf(idOf(5))));
 
   it("does not begin with a durable history whose voters are few, while a stranger's files are unknown", () => {
     const trial = (
@@ -349,15 +343,13 @@ describe('The absent nodes of a ring', () => {
     const absent = (first: number, second: number, epoch: number = 5): readonly number[] => {
       const knowing = (id: number, flags: number): Report =>
         reportOf({ flags, config: [last({ id: idOf(id), members: [...ALL, 4] })] });
-      const newcomer = reportOf({ flags: Flag.sparesNonVoters });
-      return decide({ 1: knowing(epoch, Flag.sparesNonVoters | first), 2: knowing(5, second), 3: newcomer })
-        .absent;
+      const newcomer = reportOf();
+      return decide({ 1: knowing(epoch, first), 2: knowing(5, second), 3: newcomer }).absent;
     };
-    assert.deepEqual(absent(Flag.nonVotersLeft, Flag.sparesNonVoters), []);
-    assert.deepEqual(absent(0, Flag.sparesNonVoters), [4]);
-    assert.deepEqual(absent(Flag.nonVotersLeft, Flag.sparesNonVoters, 4), [4]);
-    assert.deepEqual(absent(Flag.nonVotersLeft, Flag.sparesNonVoters | Flag.nonVoterReturned), [4]);
-    assert.deepEqual(absent(Flag.nonVotersLeft, 0), [4]);
+    assert.deepEqual(absent(Flag.nonVotersLeft, 0), []);
+    assert.deepEqual(absent(0, 0), [4]);
+    assert.deepEqual(absent(Flag.nonVotersLeft, 0, 4), [4]);
+    assert.deepEqual(absent(Flag.nonVotersLeft, Flag.nonVoterReturned), [4]);
   });
 
   it('include the members of other histories only if no member has a state', () => {
@@ -397,10 +389,9 @@ describe('An epoch', () => {
 
 describe('The delegate of a leaving voter', () => {
   /** Node 4 of the voters 2 to 4 delegates, after these nodes have said that they leave. Node 1 is no voter. */
-  function delegates(flags: number, leaving: readonly number[] = [], isSaved: boolean = true): number[] {
+  function delegates(leaving: readonly number[] = [], isSaved: boolean = true): number[] {
     const voters = [2, 3, 4];
-    const of = (own: number): Report => voter(own, last({ voters }), { listed: voters });
-    const decision = decide({ 1: of(flags), ...each(voters, of(Flag.sparesNonVoters)) });
+    const decision = decide(each([1, ...voters], voter(0, last({ voters }), { listed: voters })));
     if (isSaved) save(decision);
     for (const node of leaving) raise(decision, node, Flag.leaving);
     for (let times = 0; times < 2; times++) raise(decision, 4, Flag.delegates);
@@ -409,14 +400,12 @@ describe('The delegate of a leaving voter', () => {
     return delegations.map(({ delegate }) => delegate);
   }
 
-  it('is the lowest voter that stays', () =>
-    assert.deepEqual([delegates(Flag.sparesNonVoters), delegates(Flag.sparesNonVoters, [2])], [[2], [3]]));
+  it('is the lowest voter that stays', () => assert.deepEqual([delegates(), delegates([2])], [[2], [3]]));
 
-  it('is a non-voter if no voter stays, or beside an earlier release', () =>
-    assert.deepEqual([delegates(Flag.sparesNonVoters, [2, 3]), delegates(0)], [[1], [1]]));
+  it('is a non-voter if no voter stays', () => assert.deepEqual(delegates([2, 3]), [1]));
 
   it('is nobody if all leave, or before the epoch is writable', () =>
-    assert.deepEqual([delegates(0, [1, 2, 3]), delegates(0, [], false)], [[], []]));
+    assert.deepEqual([delegates([1, 2, 3]), delegates([], false)], [[], []]));
 });
 
 describe('A change of the voters', () => {
@@ -465,7 +454,7 @@ describe('A change of the voters', () => {
 
   it('awaits the new voters of a durable state from the first step to the last, if they are most of the next', () => {
     const awaits = (flags: number, listed: readonly number[]): boolean[] => {
-      const decision = decide(each(listed, voter(Flag.catchesUp | flags, last(), { listed })));
+      const decision = decide(each(listed, voter(flags, last(), { listed })));
       return [1, 2, 3].map(() => save(decision).awaitsNewVoters);
     };
     assert.deepEqual(awaits(STORED, [1, 2, 4, 5]), [true, true, false]);
@@ -474,20 +463,20 @@ describe('A change of the voters', () => {
   });
 
   it('still awaits them in a later epoch that begins during joint consensus', () => {
-    const joint = voter(Flag.catchesUp | STORED, last({ next: [1, 4, 5] }));
+    const joint = voter(STORED, last({ next: [1, 4, 5] }));
     assert.equal(decide(each(FIVE, joint)).awaitsNewVoters, true);
   });
 
   it('counts an absent voter as one that has not caught up', () => {
     const listed = [1, 3, 4, 5];
-    const decision = save(decide(each([1, 2, 4, 5], voter(Flag.catchesUp | STORED, last(), { listed }))));
+    const decision = save(decide(each([1, 2, 4, 5], voter(STORED, last(), { listed }))));
     assert.deepEqual(save(decision, [1, 2, 4]).config!.next, []);
     assert.deepEqual(save(decision, [5]).config!.next, listed);
   });
 
   it('no longer awaits new voters when the nodelist is changed back', () => {
     const listed = [1, 2, 4, 5];
-    const decision = save(decide(each(listed, voter(Flag.catchesUp | STORED, last(), { listed }))));
+    const decision = save(decide(each(listed, voter(STORED, last(), { listed }))));
     for (const node of [1, 2]) decision.take(node, { ...decision.reports.get(node)!, listed: ALL, saved: 2 });
     assert.deepEqual([decision.awaitsNewVoters, decision.config!.next], [false, []]);
   });

@@ -1,34 +1,39 @@
 import assert from 'node:assert/strict';
-import { setImmediate } from 'node:timers/promises';
 import { checkDaemonOptions } from '@coterie/contract/client';
 import { checkOptions } from '@coterie/contract/portable';
 
-async function warningsOf(check: () => unknown): Promise<string[]> {
-  const warnings: string[] = [];
-  const listener = ({ message }: Error): number => warnings.push(message);
-  process.on('warning', listener);
-  check();
-  await setImmediate();
-  process.off('warning', listener);
-  return warnings;
-}
+const refusalOf = (name: string) => ({
+  name: 'TypeError',
+  code: 'COTERIE_E_ARGUMENT',
+  message: new RegExp(`^the option "${name}" is not one of `),
+  mayHaveTakenEffect: false,
+});
 
-describe('An unknown option of a client', () => {
+describe('The options of a client', () => {
   const check = (options: object): object =>
     checkOptions<{ soon?: boolean; ttl?: number }>(options, { soon: 'flag' }, false, ['ttl']);
 
-  it('causes one warning that names the known options, and no error', async () => {
-    const options = { timeout: 200 };
-    assert.deepEqual(await warningsOf(() => check({ soon: true, ttl: 1, signal: undefined })), []);
-    assert.deepEqual(await warningsOf(() => [1, 2].map(() => assert.equal(check(options), options))), [
-      'Coterie ignores the unknown option "timeout". The known options include: soon, ttl, signal.',
-    ]);
+  it('are returned if all of them are known', () => {
+    const options = { soon: true, ttl: undefined };
+    assert.equal(check(options), options);
   });
 
-  it('causes a warning in "connect" only if it is a known name in the wrong case', async () => {
-    // Each client adds options of its own.
-    assert.deepEqual(await warningsOf(() => checkDaemonOptions({ runDir: '/run', map: 'stats' })), []);
-    const warnings = await warningsOf(() => checkDaemonOptions({ rundir: '/run' } as object));
-    assert.match(warnings.join(), /option "rundir".* runDir/);
+  it('are refused with the list of the known options if one is unknown', () => {
+    assert.throws(() => check({ soon: true, timeout: 200 }), {
+      message: 'the option "timeout" is not one of soon, ttl',
+    });
+  });
+
+  for (const name of ['Soon', 'soon ', 'so', 'signal', 'toString'])
+    it(`are refused with "${name}", even if its value is undefined or inherited`, () => {
+      assert.throws(() => check({ [name]: undefined }), refusalOf(name));
+      assert.throws(() => check(Object.create({ [name]: true }) as object), refusalOf(name));
+    });
+
+  it('may contain the options that the client adds to the address of a daemon', () => {
+    const options = { runDir: '/run', map: 'stats' };
+    assert.equal(checkDaemonOptions(options, ['map']), options);
+    assert.throws(() => checkDaemonOptions(options), refusalOf('map'));
+    assert.throws(() => checkDaemonOptions({ rundir: '/run' } as object), refusalOf('rundir'));
   });
 });

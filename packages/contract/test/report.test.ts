@@ -13,7 +13,7 @@ const COMMON = {
 };
 
 describe('A report', () => {
-  // Release 0.1.8 has encoded these bytes.
+  // Release 0.1.9 has encoded these bytes.
   const cases: [label: string, report: Report, hex: string][] = [
     [
       'the wall clock',
@@ -27,7 +27,7 @@ describe('A report', () => {
     ],
   ];
   for (const [label, report, hex] of cases)
-    it(`carries ${label} in the same bytes as in release 0.1.8`, () => {
+    it(`carries ${label} in the same bytes as in release 0.1.9`, () => {
       assert.equal(Buffer.from(encodeValue(Report, report, 'a report')).toString('hex'), hex);
       assert.deepEqual(decoded(Report, Buffer.from(hex, 'hex')), report);
     });

@@ -18,7 +18,7 @@ function configOf(voters: readonly number[], epoch = 5, founded = 100): EpochCon
 function reportOf(flags: number, config?: EpochConfig, more: Partial<Report> = {}): Report {
   return {
     ...{ ring, incarnation: 1, saved: 0, wall: 0, listed: LISTED },
-    flags: Flag.quorate | Flag.foundersVote | Flag.foundersYield | flags,
+    flags: Flag.quorate | flags,
     version: config ? [{ id: config.id, origin: Origin.memory, position: 0 }] : [],
     config: config ? [config] : [],
     ...more,
@@ -56,7 +56,7 @@ describe('the vote of a spare that has moved up', () => {
     assert.equal(decide([1, 2], { 1: moved, 2: reportOf(Flag.discovers, config) }).reason, 'continued');
   });
 
-  it('does not count beside a member of release 0.1.7, which decides so', () =>
+  it('does not count if a member has no discovery', () =>
     assert.equal(decide([1, 2], { 1: moved, 2: reportOf(0) }).reason, undefined));
 
   it('ends when an epoch admits another process under the former id, and not before', () => {
@@ -126,13 +126,12 @@ describe('an older history beside the writes of a younger one', () => {
   it('wins if the younger one has no writes', () =>
     assert.equal(winner([SPARE], Flag.discovers, Flag.discovers), 'older'));
 
-  it('wins without discovery, and beside a member of release 0.1.7', () =>
+  it('wins without discovery, also if only one member lacks it', () =>
     assert.deepEqual([winner([SPARE], 0), winner([SPARE], Flag.discovers, Flag.used)], ['older', 'older']));
 });
 
 describe('two histories of a rollout, of which the earlier one was founded by a clock that is ahead', () => {
-  const OLD = Flag.discovers | Flag.used;
-  const NEW = OLD | Flag.comparesEpochs;
+  const USED = Flag.discovers | Flag.used;
 
   function winner(flagsOfEarlier: number, flagsOfLater: number, voters = [SPARE]): string {
     const reports = new Map([
@@ -146,11 +145,8 @@ describe('two histories of a rollout, of which the earlier one was founded by a 
     return resolve(ranked, reports).winner.node === SPARE ? 'earlier' : 'later';
   }
 
-  it('are compared by their epochs', () => assert.equal(winner(NEW, NEW), 'later'));
-
-  it('are compared by the clocks if a member runs release 0.1.8, which decides so', () =>
-    assert.deepEqual([winner(OLD, NEW), winner(NEW, OLD)], ['earlier', 'earlier']));
+  it('are compared by their epochs', () => assert.equal(winner(USED, USED), 'later'));
 
   it('leave the earlier one if only it has writes, or if its rollout is complete', () =>
-    assert.deepEqual([winner(NEW, NEW & ~Flag.used), winner(NEW, NEW, LISTED)], ['earlier', 'earlier']));
+    assert.deepEqual([winner(USED, USED & ~Flag.used), winner(USED, USED, LISTED)], ['earlier', 'earlier']));
 });

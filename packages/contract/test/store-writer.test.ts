@@ -87,6 +87,9 @@ describe('the writer of a store', () => {
       keep: () => store,
       run: (step) => step(),
       timer: (expire) => time.timer(expire),
+      reached: () => undefined,
+      report: () => false,
+      unwritable: () => undefined,
       file: (suffix) => `rows.${suffix}`,
     };
     writer = new StoreWriter<number>(
@@ -168,14 +171,9 @@ describe('the writer of a store', () => {
     assert.match(log.lines[0]!.message, /aside, in rows\.old\.backup$/);
   });
 
-  it('promises no backup if the executive or the store cannot write one', () => {
-    const file = port.file!.bind(port);
-    const setAside = (): unknown => writer.setAside('old', () => []);
-    delete port.file;
-    assert.equal(setAside(), undefined);
-    port.file = file;
+  it('promises no backup if the store cannot write one', () => {
     delete store.setAside;
-    assert.deepEqual([setAside(), store.writes], [undefined, []]);
+    assert.deepEqual([writer.setAside('old', () => []), store.writes], [undefined, []]);
   });
 
   it('erases the store after the commit in flight, and says so when that is on the disk', () => {

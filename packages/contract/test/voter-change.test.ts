@@ -23,7 +23,7 @@ const config = {
 const empty: Report = {
   ring,
   incarnation: 1,
-  flags: Flag.quorate | Flag.catchesUp,
+  flags: Flag.quorate,
   saved: 0,
   wall: 0,
   listed: ALL,
@@ -32,10 +32,10 @@ const empty: Report = {
 };
 
 /** Nodes 2 and 3 join node 1. The result lets nodes save a step, and returns the next voters. */
-function grow(flagsOfFirst: number): (step: number, nodes: readonly number[]) => readonly number[] {
+function grow(): (step: number, nodes: readonly number[]) => readonly number[] {
   const first: Report = {
     ...empty,
-    flags: Flag.quorate | Flag.votes | Flag.durable | flagsOfFirst,
+    flags: Flag.quorate | Flag.votes | Flag.durable,
     version: [{ id, origin: Origin.memory, position: 0 }],
     config: [config],
   };
@@ -58,7 +58,7 @@ function grow(flagsOfFirst: number): (step: number, nodes: readonly number[]) =>
 
 describe('joint consensus', () => {
   it('begins when a majority of the next voters has caught up', () => {
-    const save = grow(Flag.catchesUp);
+    const save = grow();
     assert.deepEqual([save(1, ALL), save(2, [1]), save(2, [3])], [[], [], ALL]);
   });
 
@@ -85,50 +85,41 @@ describe('joint consensus', () => {
     due.get(Math.min(...due.keys()))!();
     assert.deepEqual(told, [true]);
   });
-
-  it('begins at once beside a member of release 0.1.1, which decides so', () =>
-    assert.deepEqual(grow(0)(1, [1]), ALL));
 });
 
 describe('the first voters of an engine that only non-voters run', () => {
-  function found(flagsOfLast: number, corosync: readonly number[] = []): readonly number[] {
+  function found(corosync: readonly number[] = []): readonly number[] {
     const view = { ring, members: [...ALL, 4, 5], joined: [], left: [] };
     const reports = new Map([
-      [4, { ...empty, flags: empty.flags | Flag.foundersVote }],
-      [5, { ...empty, flags: empty.flags | flagsOfLast }],
+      [4, empty],
+      [5, empty],
     ]);
     const peers = { corosync, suspended: [], retired: [] };
     return new EpochDecision({ view, speakers: [4, 5], reports, winner: undefined, ...peers }).config!.voters;
   }
 
-  it('are those nodes', () => assert.deepEqual(found(Flag.foundersVote), [4, 5]));
+  it('are those nodes', () => assert.deepEqual(found(), [4, 5]));
 
-  it('are the listed nodes beside a member of release 0.1.5, which decides so', () =>
-    assert.deepEqual(found(0), ALL));
-
-  it('are the listed nodes if all of them run corosync', () =>
-    assert.deepEqual(found(Flag.foundersVote, ALL), ALL));
+  it('are the listed nodes if all of them run corosync', () => assert.deepEqual(found(ALL), ALL));
 });
 
 describe('the older state of a non-voter beside the writes of a voter', () => {
-  function winner(members: readonly number[], flagsOfVoter: number): number {
-    const report = (founded: number, epoch: readonly number[], flags: number): Report => ({
+  function winner(members: readonly number[]): number {
+    const report = (founded: number, epoch: readonly number[]): Report => ({
       ...empty,
-      flags: empty.flags | Flag.used | flags,
+      flags: empty.flags | Flag.used,
       version: [{ id: { ...config.id, founded }, position: 0, origin: Origin.memory }],
       config: [{ ...config, id: { ...config.id, founded }, members: epoch }],
     });
     const reports = new Map([
-      [4, report(100, members, Flag.foundersYield)],
-      [1, report(200, [1], flagsOfVoter)],
+      [4, report(100, members)],
+      [1, report(200, [1])],
     ]);
     const ranked = [4, 1].map((node) => ({ node, side: { agreed: ring, lowest: node, size: 1 } }));
     return resolve(ranked, reports).winner.node;
   }
 
-  it('loses if no listed node has had it', () => assert.equal(winner([4], Flag.foundersYield), 1));
+  it('loses if no listed node has had it', () => assert.equal(winner([4]), 1));
 
-  it('wins if a listed node has had it', () => assert.equal(winner([3, 4], Flag.foundersYield), 4));
-
-  it('wins beside a member of release 0.1.6, which decides so', () => assert.equal(winner([4], 0), 4));
+  it('wins if a listed node has had it', () => assert.equal(winner([3, 4]), 4));
 });

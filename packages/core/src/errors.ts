@@ -1,6 +1,12 @@
 import { declareErrors } from '@coterie/contract';
 
 export const errors = declareErrors({
+  COTERIE_E_RELEASE_TOO_OLD: {
+    meaning:
+      'Another node, or the SDK that a plugin or an engine brings with it, has a release before 0.1.9. This release cannot work with it.',
+    remedy:
+      'Upgrade the node or the SDK that the message names to 0.1.9 first, one release at a time. Then continue with this release.',
+  },
   COTERIE_E_PLUGIN_CHOICE: {
     meaning:
       'The options "replace" and "providers" select which plugins a node uses. Either an entry in one of them names a package that is not an installed plugin, or an entry in "providers" selects a plugin for an injection token that the plugin does not provide.',
@@ -11,11 +17,16 @@ export const errors = declareErrors({
     meaning: 'The start hook of a service threw an error, so the node does not start.',
     remedy: 'Fix the cause that the message names, or remove the plugin.',
   },
-  COTERIE_W_PLUGIN_PROVIDERS: {
+  COTERIE_E_PLUGIN_PROVIDERS: {
     meaning:
-      'Several plugins provide a service for the same token. Every plugin that injects the token receives the service from the provider that starts last.',
+      'Several plugins provide a service for the same token, and the node does not know which of them to use.',
     remedy:
       'Choose one provider in "providers". For a daemon, set it under the "coterie" key of the project\'s package.json. For a member, pass it as an option of join.',
+  },
+  COTERIE_E_PLUGIN_UNUSED_PROVIDER: {
+    meaning:
+      'A plugin has a provider that would be ignored. Either the node supplies the object for that token itself, as it does for Logger, or the plugin provides the token twice.',
+    remedy: 'Remove the provider, or give it a token of its own.',
   },
   COTERIE_W_PLUGIN_SCHEMA: {
     meaning:

@@ -80,6 +80,15 @@ export class Executive {
     return problemsOf(this.node.engines.check(), this.node.configuration);
   }
 
+  /** Returns the problems that the front-ends find. Unlike those of {@link check}, they do not prevent a start. */
+  checkFrontEnds(): readonly Problem[] {
+    const { plugins, configuration } = this.node;
+    return problemsOf(
+      plugins.frontEnds.flatMap((frontEnd) => frontEnd.check?.() ?? []),
+      configuration,
+    );
+  }
+
   /** Returns the problems that the running plugins find in a new configuration, without applying it. */
   validate(next: Configuration): readonly Problem[] {
     return problemsOf(this.node.plugins.validate(next), next);

@@ -4,7 +4,6 @@ export { isDatabaseKey } from '@coterie/contract/internal';
 export { loadForRehearsal, rehearse } from './adapters/rehearsal.js';
 export { MAX_FRAME } from './ipc/stream-connection.js';
 export { StreamServer, type StreamServerPorts } from './ipc/stream-server.js';
-export { parseJson } from './plugins/json.js';
 export { decodeSync, encodeBarrier, encodeServices } from './sync/messages.js';
 export { keyFingerprint } from './adapters/key-fingerprint.js';
 export { stateFolderObstacle } from './adapters/places.js';

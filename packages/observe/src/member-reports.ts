@@ -11,8 +11,8 @@ const EXPIRY = 3 * REPEAT;
 const MAX_ENTRIES = 1024;
 
 /**
- * The lists that the members send each other about their links, and the latest of each. Older nodes and corosync have
- * not joined the group, and ignore it.
+ * The lists that the members send each other about their links, and the latest of each. corosync nodes have not
+ * joined the group, and ignore it.
  */
 export class MemberReports<T> {
   readonly latest = new Map<NodeId, { readonly items: readonly T[]; age: number }>();

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { MemoryDatabase } from '@coterie/core';
+import { MemoryDatabase } from '../dist/index.js';
 import { RingKeys } from '../dist/ring-keys.js';
 
 /** A node whose rings come as the test says. */

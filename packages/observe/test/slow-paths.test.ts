@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { MemoryDatabase } from '@coterie/core';
+import { MemoryDatabase } from '../dist/index.js';
 import type { LinkStatus } from '@coterie/contract';
 import type { Totem } from '@coterie/totem';
 import { SlowPaths } from '../dist/slow-paths.js';

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { MemoryDatabase } from '@coterie/core';
+import { MemoryDatabase } from '../dist/index.js';
 import { ManualTime, RecordedLog } from '@coterie/test-support';
 import { StallDetector } from '../dist/stall-detector.js';
 

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { MemoryDatabase } from '@coterie/core';
+import { MemoryDatabase } from '../dist/index.js';
 import { value, type DatabaseValue, type LinkStatus, type Transport } from '@coterie/contract';
 import { ManualTime } from '@coterie/test-support';
 import type { Totem } from '@coterie/totem';

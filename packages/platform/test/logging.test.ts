@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, readFileSync, renameSync, rmSync } from 'node:fs';
+import { chmodSync, mkdtempSync, readFileSync, renameSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { LoggingSettings } from '@coterie/config';
@@ -42,6 +42,14 @@ describe('log lines', () => {
       'warning [TOTEM ] a warning node=3 text=words list=[ 1, 2, 3, 4, 5, 6, 7 ]',
       'error   [TOTEM ] an error',
     ]);
+  });
+
+  it('go to a file that other users cannot read, even if it existed before, and that its group keeps', async () => {
+    await new Logging(settings(), false).close();
+    assert.equal(statSync(logfile).mode & 0o007, 0);
+    chmodSync(logfile, 0o664);
+    await new Logging(settings(), false).close();
+    assert.equal(statSync(logfile).mode & 0o777, 0o660);
   });
 
   it('have the level notice, which "coterie logs" gets as info', async () => {

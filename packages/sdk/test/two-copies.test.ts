@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import * as sdk from '@coterie/sdk';
+import * as host from '@coterie/sdk/host';
 import * as client from '@coterie/sdk/client';
 
 type Sdk = typeof sdk;
@@ -81,12 +82,12 @@ describe('a second copy of the SDK', () => {
 
     const { engines } = other.definePlugin({ engines: [Counter] });
     assert.equal(engines[0], Counter);
-    assert.deepEqual(sdk.engineIdentity(Counter), { name: 'counter', service: 1027 });
-    assert.deepEqual(sdk.requestHandlers(Counter), [
+    assert.deepEqual(host.engineIdentity(Counter), { name: 'counter', service: 1027 });
+    assert.deepEqual(host.requestHandlers(Counter), [
       { id: 4, codec: Amount, method: 'add', flowControl: true, oneWay: false },
     ]);
-    assert.deepEqual(sdk.deliveryHandlers(Counter), [{ fn: 5, codec: Amount, method: 'added' }]);
-    assert.deepEqual(sdk.injectedParameters(Counter), [
+    assert.deepEqual(host.deliveryHandlers(Counter), [{ fn: 5, codec: Amount, method: 'added' }]);
+    assert.deepEqual(host.injectedParameters(Counter), [
       { token: sdk.Cluster, optional: false },
       { token: sdk.Nodelist, optional: true },
     ]);

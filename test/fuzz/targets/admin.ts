@@ -18,10 +18,7 @@ import { decoder, type Target } from '../target.js';
 const ADMIN = 'engine-admin';
 const wire = await privateModule<typeof messages>(ADMIN, 'wire');
 const { stamped, stampOf, supersedes } = await privateModule<typeof stamps>(ADMIN, 'stamp');
-const { formatToken, hasChecksum, parseToken } = await privateModule<typeof tokens>(
-  ADMIN,
-  'cli/cluster/token',
-);
+const { formatToken, parseToken } = await privateModule<typeof tokens>(ADMIN, 'cli/cluster/token');
 const { applicantOf } = await privateModule<typeof applicants>(ADMIN, 'cli/cluster/applicant');
 const { Conversation } = await privateModule<typeof conversations>(ADMIN, 'cli/cluster/conversation');
 
@@ -98,7 +95,7 @@ export const invitationTokens: Target = decoder({
   name: 'tokens',
   about: 'pasted tokens of invitations',
   inputs: 1_000_000,
-  expected: ['intact', 'without checksum', 'refused'],
+  expected: ['intact', 'refused'],
   generate: (random) => mutator.next(random, pasted),
   decode(input) {
     let token: tokens.Token;
@@ -108,7 +105,6 @@ export const invitationTokens: Target = decoder({
       return refused(error);
     }
     assert.deepEqual(parseToken(formatToken(token)), token);
-    if (!hasChecksum(token)) return 'without checksum';
     assert.deepEqual(token, issued, 'a valid secret would be used with another address');
     return 'intact';
   },

@@ -63,6 +63,7 @@ export const callValues: Target = decoder({
 
 const withState = defineEngine({
   name: 'with-state',
+  durable: false,
   state: () => ({ rows: new Map<string, unknown>() }),
   events: { changed: event<string>() },
   commands: {
@@ -79,6 +80,7 @@ const withTables = defineEngine({
   tables: { rows: table<{ rank: number }>({ indexes: ['rank'] }) },
   events: { changed: event<string>() },
   expose: { calls: ['put', 'get'] },
+  schemas: { put: true, get: true },
   internal: { expire: ({ rows }, key: string) => rows.delete(key) },
   commands: {
     put({ rows, emit }, key: string, row: { rank: number }) {

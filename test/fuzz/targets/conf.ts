@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { loadConfiguration, namesToResolve } from '@coterie/core';
+import { loadConfiguration, namesToResolve } from '@coterie/config';
 import { type Material, Mutator, texts } from '@coterie/test-support/hostile-input/mutate';
 import { decoder, type Target } from '../target.js';
 

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { MemoryDatabase } from '@coterie/core';
+import { MemoryDatabase } from '@coterie/observe';
 import { CoterieError, ValueType, type DatabaseValue } from '@coterie/sdk';
 import { isDatabaseKey } from '@coterie/sdk/internal';
 import { type Material, Mutator, texts } from '@coterie/test-support/hostile-input/mutate';

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { StoredRingId } from '@coterie/core';
+import { StoredRingId } from '@coterie/platform';
 import { CoterieError, type Logger } from '@coterie/sdk';
 import { type Material, Mutator } from '@coterie/test-support/hostile-input/mutate';
 import { decoder, type Target } from '../target.js';

@@ -106,7 +106,6 @@ class Node {
       {
         configuration: nothing,
         tokenForwarded: nothing,
-        missed: nothing,
         stateChanged: nothing,
         fatal: (error) => (this.fatal = error),
       },

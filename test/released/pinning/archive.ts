@@ -1,4 +1,5 @@
 import { mkdirSync, readFileSync, readdirSync, statSync, writeFileSync } from 'node:fs';
+import { homedir, hostname, tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { gunzipSync, gzipSync } from 'node:zlib';
 
@@ -28,4 +29,10 @@ export function writeArchive(file: string, files: Files): void {
 
 export function readArchive(file: string): Files {
   return JSON.parse(gunzipSync(readFileSync(file)).toString()) as Files;
+}
+
+export function refuseTracesOfMachine(all: Files, checkout: string): void {
+  const traces = [`${checkout}/`, `${tmpdir()}/`, `${homedir()}/`, `"${hostname()}"`];
+  for (const [path, bytes] of Object.entries(all))
+    for (const trace of traces) if (bytes.includes(trace)) throw new Error(`${path} contains ${trace}`);
 }

@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict';
-import { readFileSync, rmSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Member } from '@coterie/member';
 import type * as Define from '@coterie/sdk/define';
@@ -91,13 +90,12 @@ export async function writeMemberState(build: Build, stateDir: string, backupFil
     }
     setClock(WRITTEN_AT + CLOCK_STEP);
     const { Prefix } = await build.load<Keyspace>(build.ofDefine('storage/keyspace.js'));
-    const hasShifted = async (): Promise<boolean> => {
-      await backup(backupFile, member);
-      const text = readFileSync(backupFile, 'latin1');
-      rmSync(backupFile);
-      // The members confirm the time after the shift, which deletes its key.
-      return new RegExp(`\n${Prefix.provisionalTime}(?![\ta-z])`).test(text);
-    };
+    // The members confirm the time after the shift, which deletes its key. Only the redo log shows that deletion.
+    const hasShifted = (): boolean =>
+      Object.entries(readFolder(folder)).some(
+        ([path, text]) =>
+          /^shop_1\.store\/.*\.log$/.test(path) && text.includes(`\n${Prefix.provisionalTime}\n`),
+      );
     if ('timeShift' in Prefix) await until(hasShifted, () => 'a shift of the time', PATIENCE);
     // The tally checks its clock on a timer of its own, and needs one check to shift and one to confirm. No client can
     // see that, but the timers of this thread fire in order. With a provisional time, the pin's timer would not be due.

@@ -7,6 +7,7 @@ import type {
   Logger,
   ReloadReport,
 } from '@coterie/contract';
+import { mayHoldSecrets } from '@coterie/contract/host';
 import { agreedSettings } from '../agreed-settings.js';
 import type { Configuration } from '../configuration.js';
 import { keyFileOf } from '../key.js';
@@ -24,6 +25,10 @@ export interface EditedDaemon {
 class KeyReplacement extends FileReplacement implements KeyFileEditor {
   read(): Uint8Array {
     return readFileSync(this.path);
+  }
+
+  protected isPrivate(): boolean {
+    return true;
   }
 }
 
@@ -92,5 +97,9 @@ export class FileEditor extends FileReplacement implements ConfigurationEditor {
       this.listeners.delete(listener);
       watcher?.close();
     };
+  }
+
+  protected isPrivate(content: Buffer): boolean {
+    return mayHoldSecrets(textOf(content).text, this.daemon.inForce().secrets.harmless);
   }
 }

@@ -5,7 +5,7 @@ import { dirname } from 'node:path';
 /**
  * Replaces a file in two steps, of which only the first needs disk space. After a crash the file is whole, old or new.
  */
-export class FileReplacement {
+export abstract class FileReplacement {
   private staged: { readonly file: string; readonly content: Buffer; readonly old: Buffer } | undefined;
 
   /** @param suffix of the temporary files; daemons that share the file need different ones */
@@ -13,6 +13,9 @@ export class FileReplacement {
     readonly path: string,
     protected readonly suffix: string,
   ) {}
+
+  /** Whether other users must not have access to a file with this content, whatever the mode of the original is. */
+  protected abstract isPrivate(content: Buffer): boolean;
 
   async stage(given: string | Uint8Array): Promise<void> {
     const content = Buffer.from(given);
@@ -22,8 +25,8 @@ export class FileReplacement {
     if (this.staged?.content.equals(content) && this.staged.old.equals(old)) return;
     this.staged = { file, content, old };
     try {
-      await writeLike(status, `${file}${this.suffix}`, content);
-      await writeLike(status, `${file}.previous${this.suffix}`, old);
+      await writeLike(status, `${file}${this.suffix}`, content, this.isPrivate(content));
+      await writeLike(status, `${file}.previous${this.suffix}`, old, this.isPrivate(old));
     } catch (error) {
       await this.discard();
       throw error;
@@ -55,14 +58,19 @@ export class FileReplacement {
 }
 
 /** The file may contain the key, so nobody else can read the copy before it has the owner and mode of the original. */
-async function writeLike({ uid, gid, mode }: Stats, path: string, content: Buffer): Promise<void> {
+async function writeLike(
+  { uid, gid, mode }: Stats,
+  path: string,
+  content: Buffer,
+  isPrivate: boolean,
+): Promise<void> {
   await rm(path, { force: true });
   const file = await open(path, 'wx', 0o600);
   try {
     await file.writeFile(content);
     // Only root can give a file away.
     await file.chown(uid, gid).catch(() => file.chown(-1, gid).catch(() => undefined));
-    await file.chmod(mode & 0o777);
+    await file.chmod(mode & (isPrivate ? 0o770 : 0o777));
     await file.sync();
   } finally {
     await file.close();

@@ -2,6 +2,7 @@ import { isUtf8 } from 'node:buffer';
 import { readFileSync, readdirSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { CoterieError } from '@coterie/contract';
+import { decodeText } from '@coterie/contract/host';
 import { SPECIAL_FILE } from '@coterie/contract/internal';
 import type { Loaded, LoadInput, SourceFile } from '../configuration.js';
 import { declarationsOf, type Installed } from '../installed.js';
@@ -13,7 +14,11 @@ import { readKeyFile } from './key-file.js';
 import { settingSources } from './setting-sources.js';
 
 /** The problems that say that no plugin has a transport or a section. */
-const NO_PLUGIN = new Set(['COTERIE_E_CONFIG_TRANSPORT', 'COTERIE_W_CONFIG_UNOWNED']);
+const NO_PLUGIN = new Set([
+  'COTERIE_E_CONFIG_TRANSPORT',
+  'COTERIE_E_CONFIG_SECTION',
+  'COTERIE_W_CONFIG_UNOWNED',
+]);
 
 /** The places of the configuration and of the plugins. */
 export interface Place {
@@ -66,9 +71,9 @@ export async function readConfiguration(
   return { ...loaded, problems: loaded.problems.filter(({ code }) => !NO_PLUGIN.has(code)) };
 }
 
-/** The text of a configuration file, whatever it was saved as. */
+/** Returns the text of a configuration file. corosync accepts any bytes, so a file that is not UTF-8 counts as Latin-1. */
 export function textOf(bytes: Buffer): Pick<SourceFile, 'text' | 'isLegacy'> {
-  return isUtf8(bytes) ? { text: bytes.toString() } : { text: bytes.toString('latin1'), isLegacy: true };
+  return isUtf8(bytes) ? { text: decodeText(bytes) } : { text: bytes.toString('latin1'), isLegacy: true };
 }
 
 function readSource(file: string): SourceFile {

@@ -1,6 +1,6 @@
-import { isUtf8 } from 'node:buffer';
 import { readFileSync, statSync } from 'node:fs';
 import { resolve } from 'node:path';
+import { decodeText, isMisdecoded, NOT_TEXT } from '@coterie/contract/host';
 import { SPECIAL_FILE } from '@coterie/contract/internal';
 import type { SettingSources, SettingText } from '../configuration.js';
 
@@ -31,9 +31,9 @@ function readText(folder: string, path: string): SettingText {
     // A FIFO would block the ring's thread.
     if (!status.isFile()) return { fault: 'is not a regular file' };
     if (status.size > MAX_FILE_BYTES) return { fault: `has more than ${MAX_FILE_BYTES} bytes` };
-    const bytes = readFileSync(file);
-    if (!isUtf8(bytes) || bytes.includes(0)) return { fault: 'is not text in UTF-8' };
-    return bytes.toString().replace(/^\ufeff|\r?\n$/g, '') || { fault: 'is empty', isEmpty: true };
+    const text = decodeText(readFileSync(file));
+    if (isMisdecoded(text)) return { fault: NOT_TEXT };
+    return text.replace(/\r?\n$/, '') || { fault: 'is empty', isEmpty: true };
   } catch (error) {
     return { fault: `cannot be read (${(error as NodeJS.ErrnoException).code})` };
   }

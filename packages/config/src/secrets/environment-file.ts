@@ -3,9 +3,8 @@ const ASSIGNMENT = /^\s*(?:export\s+)?([A-Za-z_]\w*)\s*=(.*)$/s;
 const NAME = /^[A-Za-z_]\w*=/;
 /** A line that is meant as a variable: a name without a value, or a name with dots or dashes. */
 const MALFORMED = /^\s*(?:export\s+)?(?:[A-Z_][A-Z\d_]*\s*$|[A-Za-z_]\w*[.-][\w.-]*\s*=)/;
-const INI_SECTION = /^\s*\[[^\]]+\]\s*$/;
-/** The last 60 characters of a wrapped line of base64, which is rarely shorter. Mixed case rules out hexadecimal. */
-const WRAPPED = /^(?=.*[a-z])(?=.*[A-Z])[A-Za-z\d+/]{60}$/;
+/** The padding at the end of wrapped base64 looks like an assignment. An empty variable rarely has such a name. */
+const PADDING = /^(?:[A-Za-z\d]+==|(?=.*[a-z])(?=.*[A-Z\d])(?:[A-Za-z\d]{4})*[A-Za-z\d]{3}=)$/;
 /** The text up to the closing quote, and the rest of that line. */
 const CLOSING: Readonly<Record<string, RegExp | undefined>> = {
   '"': /^((?:[^"\\]|\\.)*)"(.*)$/s,
@@ -13,7 +12,7 @@ const CLOSING: Readonly<Record<string, RegExp | undefined>> = {
 };
 
 /** Why a line may not mean what its author thinks. With the last three, systemd and dotenv read it differently. */
-export type Doubt = 'skipped' | 'whole' | 'unclosed' | 'comment' | 'quotes' | 'backslash';
+export type Doubt = 'skipped' | 'unquoted' | 'padding' | 'unclosed' | 'comment' | 'quotes' | 'backslash';
 
 export interface Environment {
   /** Each as `NAME=value`. */
@@ -32,38 +31,21 @@ export function parseEnvironment(text: string): Environment {
     if (BLANK.test(lines[at]!)) continue;
     const [, name, rest] = ASSIGNMENT.exec(lines[at]!) ?? [];
     let doubt: Doubt | undefined = 'skipped';
-    if (rest !== undefined && !endsWrappedBase64(lines, at)) {
+    if (rest !== undefined) {
       const read = valueAt(lines, at, rest.trimStart());
       variables.push(`${name}=${read.value}`);
       at = read.last;
       doubt = read.doubt ?? (/^\s+#/.test(rest) ? 'comment' : undefined);
+      if (PADDING.test(lines[number - 1]!)) doubt = 'padding';
     }
     if (doubt !== undefined) (doubts.get(doubt) ?? doubts.set(doubt, []).get(doubt)!).push(number);
   }
-  const skipped = doubts.get('skipped') ?? [];
-  const continued = skipped.find(
-    (number) => !MALFORMED.test(lines[number - 1]!) || endsBase64(lines, number - 1),
-  );
-  const isWhole =
-    NAME.test(text) &&
-    skipped.length > 0 &&
-    (variables.length === 1 && continued !== undefined
-      ? !isQuoted(text, variables[0]!)
-      : isIni(lines, variables));
-  // A file with one unquoted value of several lines, such as a certificate, is that variable.
-  return isWhole
-    ? { variables: [text], doubts: new Map([['whole', [continued ?? skipped[0]!]]]) }
-    : { variables, doubts };
-}
-
-/** Whether the first value begins an INI text, whose settings only look like further variables. */
-function isIni([head = '', ...rest]: readonly string[], variables: readonly string[]): boolean {
-  const inline = head.slice(assignedName(head).length);
-  const [first = '', ...more] = [inline, ...rest].filter((line) => !BLANK.test(line));
-  const hasMoreSections = more.some((line) => INI_SECTION.test(line));
-  if (INI_SECTION.test(inline) && hasMoreSections) return true;
-  const begins = INI_SECTION.test(first) || (hasMoreSections && ASSIGNMENT.test(inline));
-  return begins && !variables.slice(1).some((variable) => /^[A-Z_][A-Z\d_]*=/.test(variable));
+  // If a file's only value continues without quotes, as a certificate may, its first line alone would be a wrong value.
+  const isOnlyValue = /^\w+=(?!["'])/.test(text) && variables.slice(1).every((each) => /^\w+==?$/.test(each));
+  const continued = doubts.get('skipped')?.find((number) => !MALFORMED.test(lines[number - 1]!));
+  if (isOnlyValue && continued !== undefined)
+    return { variables: [], doubts: new Map([['unquoted', [continued]]]) };
+  return { variables, doubts };
 }
 
 /** The `NAME=` with which a text begins, or ''. */
@@ -71,33 +53,9 @@ export function assignedName(text: string): string {
   return NAME.exec(text)?.[0] ?? '';
 }
 
-/** Whether the first variable of a text has lost its quotes. */
-function isQuoted(text: string, variable: string): boolean {
-  const start = assignedName(text).length;
-  return text[start]! in CLOSING && variable[start] !== text[start];
-}
-
-/** Returns whether this line ends a wrapped key, whose padding makes it look like an assignment. */
-function endsWrappedBase64(lines: readonly string[], at: number): boolean {
-  const [previous = '', line = '', next = ''] = [lines[at - 1], lines[at], lines[at + 1]];
-  if (!/^[A-Za-z\d]+==?$/.test(line)) return false;
-  // `ABC=` may be an empty variable. Lower case, a second `=`, or pure base64 in the line before rules that out.
-  if (endsBase64(lines, at) && (/[a-z]|==/.test(line) || !previous.includes('='))) return true;
-  const isPadded = line.length % 4 === 0 && /[a-z]/.test(line);
-  return next.startsWith('-----END') || (isPadded && /^[A-Za-z\d+/]{64}$/.test(previous.slice(-64)));
-}
-
-function endsBase64(lines: readonly string[], at: number): boolean {
-  const [previous = '', line = ''] = [lines[at - 1], lines[at]];
-  return line.length % 4 === 0 && /^[A-Za-z\d+/]+=*$/.test(line) && WRAPPED.test(previous.slice(-60));
-}
-
-/** Whether a quoted value contains assignments, so that its closing quote is probably missing. PEM and INI may. */
+/** Returns whether a quoted value contains assignments, so that its closing quote is probably missing. */
 function takesInAssignments(parts: readonly string[]): boolean {
-  if (/^\s*(-----BEGIN|\[)/.test(parts.join('\n'))) return false;
-  return parts.some(
-    (line, at) => at > 0 && /^(export\s+)?[A-Za-z_]\w*=/.test(line) && !endsWrappedBase64(parts, at),
-  );
+  return parts.slice(1).some((line) => /^(export\s+)?[A-Za-z_]\w*=[^=]/.test(line));
 }
 
 function doubtOfUnquoted(value: string): Doubt | undefined {

@@ -1,19 +1,21 @@
+import { Redactor } from '@coterie/contract/host';
 import type { LoadInput, SectionSchema } from '../configuration.js';
 import type { Entry, Section } from '../corosync-conf.js';
 import { closestName } from '../did-you-mean.js';
 import type { Problems } from '../problems.js';
 import { shown } from '../text.js';
 import { assignedName, parseEnvironment, type Doubt } from './environment-file.js';
-import { MASK } from './redactor.js';
 import { SchemaCursor } from './schema-cursor.js';
 
 const REFERENCE = /^(.+)_(file|env)$/;
 const MAX_LINES = 10;
 /** The warning for each doubt. None shows a name or a value, because any line may be a part of a secret. */
 const DOUBTS: Readonly<Record<Doubt, string>> = {
-  skipped: 'skipped, because that is not NAME=value with a name of letters, digits and _',
-  whole:
-    'that is not NAME=value, so the whole file is one variable. Put quotes around a value of several lines',
+  skipped:
+    'skipped, because that is not NAME=value with a name of letters, digits and _. Put quotes around a value of several lines',
+  unquoted: 'that is not NAME=value. Put quotes around a value of several lines',
+  padding:
+    'that sets a variable, but looks like the end of a value in base64. Put quotes around a value of several lines',
   unclosed: 'the quote is closed only in a later line, so the assignments up to there are part of this value',
   comment:
     'the comment is part of the value. Move it to a line of its own, or put quotes around the whole value',
@@ -85,7 +87,8 @@ export function resolveSettings(
         resolved.items.push({ ...item, key, value: each });
       if (isSecret || hasVariables || !isInline)
         hidden.push({ path: [...path, key], line: item.line, value, isSecret, isInline });
-      if (hasVariables && isInline) visible.items.push({ ...item, value: assignedName(item.value) + MASK });
+      if (hasVariables && isInline)
+        visible.items.push({ ...item, value: assignedName(item.value) + Redactor.mask });
       else if (!isSecret || !isInline) visible.items.push(item);
       else if (input.readableByOthers)
         problems.warning(
@@ -113,7 +116,8 @@ function variablesIn(text: string, { value: file, line }: Entry, problems: Probl
   for (const [doubt, numbers] of doubts) {
     const more = numbers.length > MAX_LINES ? ' and more' : '';
     const place = `line${numbers.length > 1 ? 's' : ''} ${numbers.slice(0, MAX_LINES).join(', ')}${more} of ${shown(file)}`;
-    if (variables.length === 0) problems.error('COTERIE_E_CONFIG_SOURCE', line, `${place}: no NAME=value.`);
+    if (variables.length === 0)
+      problems.error('COTERIE_E_CONFIG_SOURCE', line, `${place}: ${DOUBTS.unquoted}.`);
     else problems.warning('COTERIE_W_CONFIG_SUSPICIOUS', line, `${place}: ${DOUBTS[doubt]}.`);
   }
   return variables;

@@ -48,8 +48,18 @@ export class SchemaCursor {
 
 /** Whether any setting of the schema is secret. */
 export function hasSecrets(schema: unknown): boolean {
+  return hasKeyword(schema, 'x-secret', true);
+}
+
+/** Whether any setting of the schema is a list of environment variables. */
+export function hasVariables(schema: unknown): boolean {
+  return hasKeyword(schema, 'x-syntax', 'variable');
+}
+
+function hasKeyword(schema: unknown, keyword: string, value: unknown): boolean {
   if (typeof schema !== 'object' || schema === null) return false;
-  return (schema as SectionSchema)['x-secret'] === true || Object.values(schema).some(hasSecrets);
+  if ((schema as SectionSchema)[keyword] === value) return true;
+  return Object.values(schema).some((inner) => hasKeyword(inner, keyword, value));
 }
 
 function declares({ properties }: SectionSchema, key: string): boolean {

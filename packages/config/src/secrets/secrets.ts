@@ -1,20 +1,31 @@
+import { Redactor } from '@coterie/contract/host';
 import type { LoadInput } from '../configuration.js';
-import { Redactor } from './redactor.js';
 import type { HiddenSetting } from './resolve.js';
-import { hasSecrets } from './schema-cursor.js';
+import { hasSecrets, hasVariables } from './schema-cursor.js';
 
 /** The sections whose schemas have a secret setting, whether it is set or not. */
 export function secretSections({ pluginSchemas }: Pick<LoadInput, 'pluginSchemas'>): string[] {
   return [...pluginSchemas].flatMap(([name, schema]) => (hasSecrets(schema) ? name : []));
 }
 
+/** The sections whose schemas have neither a secret setting nor environment variables. */
+export function harmlessSections({ pluginSchemas }: Pick<LoadInput, 'pluginSchemas'>): string[] {
+  return [...pluginSchemas].flatMap(([name, schema]) =>
+    hasSecrets(schema) || hasVariables(schema) ? [] : name,
+  );
+}
+
 /** What a configuration knows about its hidden settings. Their values are not properties of it. */
 export class Secrets {
   readonly #hidden: readonly HiddenSetting[];
 
-  /** @param sections see {@link secretSections} */
+  /**
+   * @param sections see {@link secretSections}
+   * @param harmless see {@link harmlessSections}
+   */
   constructor(
     readonly sections: readonly string[],
+    readonly harmless: readonly string[],
     hidden: readonly HiddenSetting[],
     readonly redactor: Redactor = new Redactor(
       hidden.flatMap(({ isSecret, value }) => (isSecret && value) || []),
@@ -31,7 +42,7 @@ export class Secrets {
 
   /** The secrets after a reload. A node keeps one redactor, which its log and its database hold on to. */
   after(old: Secrets): Secrets {
-    return new Secrets(this.sections, this.#hidden, old.redactor.absorb(this.redactor));
+    return new Secrets(this.sections, this.harmless, this.#hidden, old.redactor.absorb(this.redactor));
   }
 
   /** The names of the hidden settings that differ. */

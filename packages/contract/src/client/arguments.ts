@@ -1,15 +1,5 @@
 import { attempt } from '../diagnostics/attempt.js';
-import { checkOptions, wrongArgument } from '../portable/check-argument.js';
-import type { DaemonOptions } from './connect.js';
-
-/**
- * Validates the argument of a client's `connect` method. Without this check, passing a string or the promise of a
- * member would silently select the default daemon, which may belong to another cluster.
- * @throws TypeError COTERIE_E_ARGUMENT if the argument is invalid
- */
-export function checkDaemonOptions<T extends DaemonOptions>(options: T): T {
-  return checkOptions<DaemonOptions>(options, { path: 'string', runDir: 'string', wait: 'number' }) as T;
-}
+import { wrongArgument } from '../portable/check-argument.js';
 
 /**
  * Converts an argument to bytes. A string is encoded as UTF-8. A typed array, a DataView or an ArrayBuffer yields its

@@ -3,48 +3,18 @@ import { setTimeout } from 'node:timers/promises';
 import { CsError } from '../diagnostics/cs-error.js';
 import { CoterieError } from '../diagnostics/coterie-error.js';
 import { Connection } from './connection.js';
+import { checkDaemonOptions, type DaemonOptions } from './daemon-options.js';
 import { SOCKET_NAME } from './frames.js';
 import { shakeHands, type Greeted, Refusal } from './handshake.js';
 import { limitHandshakes } from './handshake-limit.js';
 import { localSockets, rememberSocket } from './local-daemon.js';
 import type { RequestNames } from './request-name.js';
 import { ServiceError } from './service-error.js';
-import type { StreamSocket } from './stream-socket.js';
 
 /** Default for a daemon that listens: milliseconds that it has to join its ring. */
 const JOIN_TIMEOUT_MS = 10_000;
 /** Milliseconds between attempts. */
 const RETRY_DELAY_MS = 50;
-
-/** Which daemon to connect to, and how long to wait for it. */
-export interface DaemonOptions {
-  /** The path of the daemon's socket. Default: `coteried.sock` in `runDir`. */
-  readonly path?: string;
-  /**
-   * Opens a stream to a node that runs in this process. The client then uses this stream instead of a socket. A
-   * `Member` from `@coterie/member` provides this function.
-   */
-  readonly open?: (options?: Pick<DaemonOptions, 'leases'>) => StreamSocket;
-  /**
-   * Whether the connection holds a lease that other programs wait for, such as a lock. A member closes such a
-   * connection when the program's event loop has been blocked for longer than the member's `stallTimeout`. A daemon
-   * never does so. Default: true for the locks engine, and false for all other engines.
-   */
-  readonly leases?: boolean;
-  /**
-   * The folder that contains the daemon's socket. Default: the result of `defaultRunDir`, or `SYSTEM_RUN_DIR` if no
-   * daemon listens in that folder.
-   */
-  readonly runDir?: string;
-  /**
-   * How long to wait for a daemon that is still starting, in milliseconds. By default, the client waits up to 10,000 ms
-   * for a daemon that is listening but has not joined its ring yet, and does not wait for a daemon that is not
-   * listening.
-   */
-  readonly wait?: number;
-  /** Aborts the attempt to connect. */
-  readonly signal?: AbortSignal;
-}
 
 export interface ServiceOptions {
   /** The service number. */
@@ -67,8 +37,14 @@ export interface ConnectOptions extends DaemonOptions, ServiceOptions {}
  * NOT_EXIST (there is no such service), TRY_AGAIN (the node has not synchronised within `wait`), ACCESS, NO_RESOURCES
  * or VERSION.
  * @throws CoterieError COTERIE_E_CLIENT_ABSENT (no daemon is listening), _ACCESS, _LOST or _PROTOCOL
+ * @throws TypeError COTERIE_E_ARGUMENT if an option is unknown or invalid
  */
 export async function connect(options: ConnectOptions): Promise<Connection> {
+  return openConnection(checkDaemonOptions(options, ['service', 'requests', 'plugin']));
+}
+
+/** Like {@link connect}, for options that a client has validated. */
+export async function openConnection(options: ConnectOptions): Promise<Connection> {
   const { service, requests, path, runDir, wait, signal, open, leases } = options;
   const named = open
     ? 'this process'
@@ -156,7 +132,7 @@ function isForbidden(error: unknown): boolean {
 function whatIsMissing(error: unknown, maybeAbsent: boolean): 'ring' | 'daemon' | undefined {
   if (error instanceof ServiceError) return error.csError === CsError.TRY_AGAIN ? 'ring' : undefined;
   if (!maybeAbsent || !(error instanceof CoterieError)) return undefined;
-  // An old daemon that has just ended loses the connection.
+  // A daemon that is ending closes the connection.
   return error.code === 'COTERIE_E_CLIENT_ABSENT' || error.code === 'COTERIE_E_CLIENT_LOST'
     ? 'daemon'
     : undefined;

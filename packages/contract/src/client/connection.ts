@@ -2,6 +2,7 @@ import { faultOf, invalidValue } from '../codec/check.js';
 import type { Codec } from '../codec/codec.js';
 import { CoterieError } from '../diagnostics/coterie-error.js';
 import type { NodeId } from '../ring.js';
+import { refuseUnknownOptions } from '../portable/check-argument.js';
 import { Call } from './call.js';
 import { withEffect } from './effect.js';
 import { Fifo } from '../portable/fifo.js';
@@ -14,6 +15,7 @@ import { type RequestNames, requestName } from './request-name.js';
 import { copyError } from './copy-error.js';
 import type { StreamSocket } from './stream-socket.js';
 
+const CALL_OPTIONS = ['tail', 'signal', 'pipelined'];
 /** Milliseconds that {@link Connection.close} gives the daemon to read what was sent. */
 const CLOSE_MS = 1000;
 const EVENT_LIMIT = 8192;
@@ -119,8 +121,10 @@ export class Connection implements AsyncDisposable {
     codec: Codec<Q>,
     value: Q,
     answer: Codec<A>,
-    { tail, signal, pipelined = false }: CallOptions = {},
+    options: CallOptions = {},
   ): Promise<A> {
+    refuseUnknownOptions(options, CALL_OPTIONS);
+    const { tail, signal, pipelined = false } = options;
     signal?.throwIfAborted();
     const call = new Call(id, this.frameOf(id, codec, value, tail), answer, this.names, pipelined);
     this.calls.push(call as Call<unknown>);
@@ -191,8 +195,10 @@ export class Connection implements AsyncDisposable {
    */
   collect<E>(
     register: (push: (event: E) => void) => readonly (() => void)[],
-    { limit = EVENT_LIMIT, signal }: EventOptions = {},
+    options: EventOptions = {},
   ): AsyncIterableIterator<E, undefined> {
+    refuseUnknownOptions(options, ['limit', 'signal']);
+    const { limit = EVENT_LIMIT, signal } = options;
     signal?.throwIfAborted();
     const queue = new EventQueue<E>(limit, this.queueOwner);
     if (this.over !== undefined) {

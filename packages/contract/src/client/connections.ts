@@ -1,5 +1,6 @@
 import { CoterieError } from '../diagnostics/coterie-error.js';
-import { type DaemonOptions, type ServiceOptions, connect } from './connect.js';
+import { type ServiceOptions, openConnection } from './connect.js';
+import type { DaemonOptions } from './daemon-options.js';
 import type { Connection } from './connection.js';
 import { leavable } from './leavable.js';
 
@@ -51,7 +52,7 @@ export class Connections implements AsyncDisposable {
       const either = signal === undefined ? closing : AbortSignal.any([signal, closing]);
       const connection = await (this.daemon instanceof Connections
         ? this.daemon.connect(service, either)
-        : connect({ ...this.daemon, ...service, signal: either }));
+        : openConnection({ ...this.daemon, ...service, signal: either }));
       this.connected = true;
       this.open.add(connection);
       void connection.closed.then(() => this.open.delete(connection));

@@ -32,7 +32,7 @@ export const EVENT = 1;
 
 /** The id of the handshake frame, which is the first frame that each side sends. */
 export const HELLO_ID = -1;
-/** The kind of the first frame of a diagnostic tool. Earlier releases ignore it. */
+/** The kind of the first frame of a diagnostic tool. */
 export const DIAGNOSTIC_HELLO = 1;
 /** The id of a response with ACCESS whose body is the reason for which a call hook has refused the request. */
 export const REFUSED_ID = -2;

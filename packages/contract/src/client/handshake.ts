@@ -154,7 +154,7 @@ function readWelcome(reader: FrameReader, path: string, service: number): Infer<
   return welcome.value;
 }
 
-/** The frame behind a refusal. The daemon writes both at once; earlier releases send none. */
+/** Reads the frame that may follow a refusal. The daemon writes both at once. */
 function readReason(reader: FrameReader): string | undefined {
   reader.smallest = RESPONSE_HEADER;
   reader.largest = MAX_REFUSAL_BYTES;

@@ -1,9 +1,10 @@
 export { encodeValue, invalidValue } from '../codec/check.js';
 export { makeFolderSync } from '../system/make-folder.js';
 export { defaultStateDir } from '../system/state-dir.js';
-export { bytesFrom, checkDaemonOptions } from './arguments.js';
+export { bytesFrom } from './arguments.js';
+export { checkDaemonOptions, type DaemonOptions } from './daemon-options.js';
 export { Channel, type ChannelOptions, type Exchange } from './channel.js';
-export { type ConnectOptions, type DaemonOptions, type ServiceOptions, connect } from './connect.js';
+export { type ConnectOptions, type ServiceOptions, connect } from './connect.js';
 export { type CallOptions, type Connection, type EventOptions } from './connection.js';
 export { Connections } from './connections.js';
 export { copyError } from './copy-error.js';

@@ -47,6 +47,8 @@ export interface ConfSection {
 const LINE_LIMIT_BYTES = 511;
 /** A key with its path has fewer characters than this (ICMAP_KEYNAME_MAXLEN). */
 const PATH_LIMIT_CHARS = 255;
+/** The assignment of an environment variable, whose value may be a password. */
+const VARIABLE = /\b[A-Z][A-Z\d_]*=/;
 
 /**
  * Parses a corosync.conf with the grammar of corosync's parse_section (coroparse.c). It never throws, and continues
@@ -56,25 +58,12 @@ const PATH_LIMIT_CHARS = 255;
 export function parseConf(source: ConfSource): { root: ConfSection; problems: readonly ConfProblem[] } {
   const { text = '', sections = {} } = source;
   const parser = new Parser(source.isLegacy ?? false, source.secretSections ?? []);
-  if (isWide(text)) {
-    const message = 'the file is saved as UTF-16 ("Unicode"); save it as UTF-8.';
-    parser.problems.push({ kind: 'utf-16', line: 1, message });
-    return { root: parser.end(1), problems: parser.problems };
-  }
-  // Windows begins UTF-8 with a byte order mark. A file without any line feed has the line ends of old Macs.
+  // `readFile(path, 'utf8')` keeps a byte order mark. A file without any line feed has the line ends of old Macs.
   const lines = text.replace(/^\ufeff/, '').split(text.includes('\n') ? '\n' : '\r');
   if (lines.at(-1) === '') lines.pop();
   lines.forEach((line, index) => parser.line(line, index + 1));
   for (const [name, settings] of Object.entries(sections)) parser.given(name, settings);
   return { root: parser.end(lines.length), problems: parser.problems };
-}
-
-/**
- * Returns whether each character of the text has two bytes or more. In such a file every ASCII character has a zero.
- */
-function isWide(text: string): boolean {
-  const beginning = text.slice(0, 200);
-  return beginning.split('\0').length - 1 > beginning.length / 4;
 }
 
 /** Returns all direct subsections of `parent` that have this name. */
@@ -106,6 +95,7 @@ class Parser {
   private mask: string | undefined;
   /** Given sections have no lines, so their items are numbered instead. */
   private givenItems = 0;
+  private hasNul = false;
 
   /** The parameters are as in {@link ConfSource}. */
   constructor(
@@ -124,9 +114,13 @@ class Parser {
     const text = trimBlanks(raw.endsWith('\r') ? raw.slice(0, -1) : raw);
     if (text === '' || text.startsWith('#')) return;
     const mayHaveSecret = this.innermost.hasSecrets || this.secretSections.includes(/^[\w-]*/.exec(text)![0]);
-    this.mask = /^key\b/.test(text) ? '"key ..."' : mayHaveSecret ? '"(hidden)"' : undefined;
+    const secretSetting = /^(key|environment)\b/.exec(text)?.[0];
+    const isHidden = mayHaveSecret || VARIABLE.test(text);
+    this.mask = secretSetting ? `"${secretSetting} ..."` : isHidden ? '"(hidden)"' : undefined;
     if (text.includes('\0')) {
-      this.syntax(line, 'the line contains a NUL character');
+      const message = 'the file has NUL characters, as if it were saved as UTF-16; save it as UTF-8.';
+      if (!this.hasNul) this.problems.push({ kind: 'utf-16', line, message });
+      this.hasNul = true;
       return;
     }
     if (this.isLegacy && /[^\0-\x7f]/.test(text)) {

@@ -35,7 +35,7 @@ export const errors = {
     meaning:
       'The daemon refused the connection. The message gives the reason as a name that begins with CS_ERR.',
     remedy:
-      'For CS_ERR_TRY_AGAIN, wait until the node has joined the ring. For CS_ERR_NOT_EXIST, install the engine. For CS_ERR_ACCESS, add the user who runs the program to a uidgid section of corosync.conf.',
+      'For CS_ERR_TRY_AGAIN, wait until the node has joined the ring. For CS_ERR_NOT_EXIST, install the engine. For CS_ERR_ACCESS, add the user who runs the program to a uidgid section of corosync.conf, or list the engine in the readers section of that user.',
   },
   COTERIE_E_CLIENT_REQUEST: {
     meaning: 'A service refused a request. The message gives the reason as a name that begins with CS_ERR.',
@@ -54,11 +54,6 @@ export const errors = {
     meaning:
       'The IP version of an address in the configuration differs from the version of the other addresses or from totem.ip_version. The error also occurs if mcastaddr is not a multicast address.',
     remedy: 'Correct the address that the message names, or change totem.ip_version.',
-  },
-  COTERIE_E_CONFIG_CRYPTO_MISSING: {
-    meaning:
-      'The configuration does not explicitly allow the nodes to send unencrypted packets. Only earlier versions of Coterie refuse such a configuration. This version prints the warning COTERIE_W_CONFIG_PLAINTEXT instead.',
-    remedy: 'If the network between the nodes is trusted, add "crypto_cipher: none" to the totem section.',
   },
   COTERIE_E_CONFIG_CRYPTO_UNSUPPORTED: {
     meaning:
@@ -388,7 +383,7 @@ export const errors = {
   },
   COTERIE_E_QUORUM_PROVIDER: {
     meaning:
-      'Either no installed engine implements the quorum provider that the configuration names, or two engines implement it.',
+      'The configuration names no quorum provider, although the nodelist has several nodes and an engine needs one. Or no installed engine implements the provider that the configuration names, or two engines implement it.',
     remedy:
       'Set quorum.provider to corosync_votequorum, to corosync_ykd or to the provider of an installed plugin. If two plugins implement the same provider, remove one of them.',
   },

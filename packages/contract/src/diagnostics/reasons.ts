@@ -26,7 +26,7 @@ export type ShutdownReason = 'asked' | 'killed' | 'configVersion';
  * - `interfaceChanged`: this node's network interface has changed.
  * - `forced`: a program has set `runtime.force_gather`.
  * - `engineRestarted`: an engine has failed and restarted.
- * - `resynchronise`: this node has missed part of a message.
+ * - `resynchronise`: this node has broken off a synchronisation, for example because a member's release is too old.
  * - `shortenTimeouts`: the ring members lengthened their timeouts because of pauses, and the pauses have ended.
  */
 export type GatherRequest =

@@ -2,8 +2,8 @@ import type { GatherReason, LinkDownReason, ShutdownReason } from '../diagnostic
 import type { HistoryRecord } from './record.js';
 
 /*
- * Earlier releases gave reasons as text alone: in their history files, and in the database of their daemons. These are
- * their words, so the patterns never change. Nothing else may read the text of a reason.
+ * Old history files contain reasons as text alone. These are their words, so the patterns never change. Nothing else
+ * may read the text of a reason.
  */
 
 type Wording<Code> = readonly (readonly [RegExp, Code])[];

@@ -29,22 +29,10 @@ export function schemaKey(schema: object, options: Options): string {
   return JSON.stringify([options, schema]);
 }
 
-/** @deprecated Use {@link precompiled} and {@link createAjv}. */
-export function validatorOf<T>(
-  schema: object,
-  options: Options,
-  create = (Ajv: typeof Ajv2020) => new Ajv(options),
-): ValidateFunction<T> {
-  return create(loadAjv()).compile<T>(schema);
-}
-
 /** Loads ajv on first use. */
 export function createAjv(options?: Options): Ajv2020 {
-  return new (loadAjv())(options);
-}
-
-function loadAjv(): typeof Ajv2020 {
-  return (require('ajv/dist/2020.js') as typeof import('ajv/dist/2020.js')).Ajv2020;
+  const ajv = require('ajv/dist/2020.js') as typeof import('ajv/dist/2020.js');
+  return new ajv.Ajv2020(options);
 }
 
 function read(file: URL): Validators {

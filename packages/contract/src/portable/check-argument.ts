@@ -18,8 +18,6 @@ const KINDS = {
 } satisfies Record<string, [string, (value: unknown) => boolean]>;
 
 const NEGATIVE_WORDS: readonly unknown[] = ['false', '0', 'no', 'off'];
-/** The lists of known options that a warning has named. Each method warns only once. */
-const warned = new Set<string>();
 
 /**
  * Validates an argument at run time, for callers that use JavaScript without type checks. Returns the argument. If the
@@ -35,26 +33,22 @@ export function checkArgument<T>(name: string, value: T, kind: ArgumentKind): T 
 }
 
 /**
- * Validates an options object, its `signal`, and each option in `kinds` that is not undefined or null. Other properties
- * are allowed, because programs often pass the same object to several methods.
+ * Validates an options object, and each option in `kinds` that is not undefined or null.
  * @param isCallback whether the method may be used as a callback of `map` or `forEach`, which pass an index instead of
  * the options
- * @param others the method's options that are not in `kinds`. If you pass them, any other property causes a process
- * warning. Otherwise only a name that differs in case from one in `kinds` does.
+ * @param others the method's options that are not in `kinds`, and that the method validates itself
  * @returns the options, with numeric strings converted to numbers
- * @throws TypeError under the same conditions as {@link checkArgument}
+ * @throws TypeError under the same conditions as {@link checkArgument} and {@link refuseUnknownOptions}
  */
 export function checkOptions<T extends object>(
   options: T,
   kinds: OptionKinds<T> = {},
   isCallback = false,
-  others?: readonly string[],
+  others: readonly string[] = [],
 ): T {
   if (isCallback && typeof options !== 'object') return {} as T;
-  checkArgument('options', options, 'object');
-  checkArgument('signal', (options as { signal?: unknown }).signal, 'signal');
-  for (const name in options)
-    if (!(name in kinds) && name !== 'signal' && !others?.includes(name)) warnOfUnknown(name, kinds, others);
+  for (const name in checkArgument('options', options, 'object'))
+    if (!Object.hasOwn(kinds, name)) refuseUnknownOptions(options, [...Object.keys(kinds), ...others]);
   for (const name in kinds) {
     const value = options[name] ?? undefined;
     if (value !== undefined && !Object.is(checkArgument(name, value, kinds[name]!), value))
@@ -63,15 +57,19 @@ export function checkOptions<T extends object>(
   return options;
 }
 
-function warnOfUnknown(name: string, kinds: object, others: readonly string[] | undefined): void {
-  const known = [...Object.keys(kinds), ...(others ?? []), 'signal'];
-  if (!others && !known.some((each) => each.toLowerCase() === name.toLowerCase())) return;
-  const list = known.join(', ');
-  if (warned.has(list)) return;
-  warned.add(list);
-  globalThis.process?.emitWarning?.(
-    `Coterie ignores the unknown option "${name}". The known options include: ${list}.`,
-  );
+/**
+ * Refuses an option that is not in `known`, even if its value is undefined. If such an option were ignored, a misspelt
+ * or misplaced one would silently lose its guarantee.
+ * @param advice a sentence that the error message ends with
+ * @throws TypeError COTERIE_E_ARGUMENT, with a message that names the option and the known options
+ */
+export function refuseUnknownOptions(options: object, known: readonly string[], advice?: string): void {
+  for (const name in checkArgument('options', options, 'object')) {
+    if (known.includes(name)) continue;
+    const message = `the option ${JSON.stringify(name)} is not one of ${known.join(', ')}`;
+    const error = invalidArgument(advice === undefined ? message : `${message}. ${advice}`);
+    throw Object.assign(error, { mayHaveTakenEffect: false });
+  }
 }
 
 /**

@@ -6,6 +6,7 @@ export {
   type OptionKinds,
   checkArgument,
   checkOptions,
+  refuseUnknownOptions,
   wrongArgument,
 } from './check-argument.js';
 export { oneLine, printable, printableJson } from './escape.js';

@@ -58,8 +58,12 @@ function encode(value: unknown, depth: number, readable: boolean, whole: unknown
   if (value instanceof Date) return { $: 'Date', v: (readable && value.toJSON()) || `${value.getTime()}` };
   if (value instanceof Set) return { $: 'Set', v: Array.from(value, part) };
   if (value instanceof Map) return { $: 'Map', v: Array.from(value, (pair) => pair.map(part)) };
-  if (value instanceof Uint8Array)
-    return { $: value.constructor === Uint8Array ? 'Uint8Array' : 'Buffer', v: base64Of(value) };
+  // jsdom replaces the global Uint8Array, so that `instanceof` misses a Buffer.
+  if (ArrayBuffer.isView(value) && Reflect.get(value, Symbol.toStringTag) === 'Uint8Array')
+    return {
+      $: value.constructor.name === 'Uint8Array' ? 'Uint8Array' : 'Buffer',
+      v: base64Of(value as Uint8Array),
+    };
   if (typeof value !== 'object' || !isPlainObject(value)) throw invalidArgument(notPlainData(value, whole));
   const fields = mapFields(value, part, false);
   return Object.hasOwn(value, '$') ? { $: 'object', v: fields } : fields;

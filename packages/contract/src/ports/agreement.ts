@@ -3,9 +3,9 @@ import type { Custody } from './custody.js';
 import type { Durability } from './durability.js';
 
 /**
- * The port through which a synchroniser, such as `replicate`, communicates with the executive. A plugin may use an
- * earlier or a later version of the SDK than the executive, so every addition to this port or to its sub-ports is
- * optional. `@coterie/sdk/host` exports the types of the sub-ports.
+ * The port through which a synchroniser, such as `replicate`, communicates with the executive. A plugin may use the
+ * SDK of 0.1.9, so no member of this port or of its sub-ports may be removed or renamed.
+ * `@coterie/sdk/host` exports the types of the sub-ports.
  */
 export interface Agreement {
   /** The agreed time of this node's state. */
@@ -36,6 +36,11 @@ export interface Agreement {
   work(step: () => boolean): void;
   /** The port for voters and epochs. Undefined if the node has no quorum provider. */
   readonly custody?: Custody | undefined;
+  /**
+   * Declares that the state cannot be merged. Call it if {@link custody} is undefined. While the nodelist has several
+   * nodes, the engine's `Cluster.quorate` is then false, and the node refuses the engine's clients.
+   */
+  requireProvider?(): void;
   /** The port for the engine's store, and for acknowledging that changes are on disk. */
   readonly durability?: Durability | undefined;
   /** The port for reporting that the members' states differ. Undefined for service numbers below 1024. */

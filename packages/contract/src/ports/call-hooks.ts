@@ -25,7 +25,7 @@ export interface EngineCall {
    * `defineEngine`, the only argument is the decoded request.
    *
    * The property is not enumerable, so a hook that logs the call does not log the arguments. It is absent if the
-   * request is `confidential`, or if the engine uses release 0.1.4 of the SDK or an earlier release.
+   * request is `confidential`.
    */
   readonly args?: readonly unknown[];
   /**

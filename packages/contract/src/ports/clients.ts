@@ -13,9 +13,7 @@ export interface Client<State = unknown> {
   readonly pid: number;
   readonly uid: number;
   readonly gid: number;
-  /**
-   * Whether the client's user may send only `readOnly` requests. Absent if the executive is from an earlier release.
-   */
+  /** Whether the client's user may send only `readOnly` requests. Only a test's fake may omit it. */
   readonly readOnly?: boolean;
   /** Whether the client has 4 MiB or more of unread data. An engine may refuse requests that would add to it. */
   readonly behind: boolean;

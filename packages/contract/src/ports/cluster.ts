@@ -31,8 +31,8 @@ export interface Cluster {
   /** True from the moment when a new ring is installed until its synchronisation has finished. */
   readonly synchronising: boolean;
   /**
-   * Whether the quorum provider considers the current ring quorate. It is false until the provider has decided, and
-   * always true if there is no provider.
+   * Whether the quorum provider considers the current ring quorate. It is false until the provider has decided. Without
+   * a provider it is true, unless the nodelist has several nodes and the engine replicates a state without `merge`.
    */
   readonly quorate: boolean;
   /**
@@ -42,9 +42,16 @@ export interface Cluster {
   readonly quorateIn?: number;
   /**
    * The timeouts that currently apply. `totem.failure_timeout` may have shortened them, and repeated pauses may have
-   * lengthened them. Undefined if the executive is from an earlier release.
+   * lengthened them. Only a test's fake may omit it.
    */
   readonly failureTimeouts?: FailureTimeouts | undefined;
+  /**
+   * The milliseconds for which the other members cannot evict this node, or 0 if they may already have done so. Each
+   * visit of the token renews this lease, and it is infinite on a ring of one node. A node that was paused is still
+   * {@link quorate} when it resumes, so answer a read from local state only while the lease is above 0. Only a test's
+   * fake may omit it.
+   */
+  readonly lease?: number;
   /** The port that synchronisers use. Undefined for service numbers below 64. */
   readonly agreement?: Agreement;
   /**

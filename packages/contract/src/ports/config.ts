@@ -8,14 +8,13 @@ export interface Config<T = Record<string, unknown>> {
   /** Whether corosync.conf contains the section, even if the section is empty. */
   readonly present: boolean;
   /**
-   * The keys of `section` that currently hold a secret, as marked by `x-secret` in the schema. Absent if the executive
-   * is from an earlier release.
+   * The keys of `section` that currently hold a secret, as marked by `x-secret` in the schema. Only a test's fake
+   * may omit it.
    */
   readonly secretKeys?: readonly string[];
   /**
    * Returns the text with the values of this node's secret settings masked. Use it before you store or send an error
-   * message. The log and `reportProblem` mask secrets automatically. Absent if the executive is from an earlier
-   * release.
+   * message. The log and `reportProblem` mask secrets automatically. Only a test's fake may omit it.
    */
   readonly redact?: (text: string) => string;
   /**
@@ -26,7 +25,7 @@ export interface Config<T = Record<string, unknown>> {
   /**
    * Calls `validator` with the new section whenever `coterie reload` or `coterie config apply` checks a file. To reject
    * the section, the validator must call `refuse` synchronously. A reload through SIGHUP skips this check. Returns a
-   * function that removes the validator. Absent if the executive is from an earlier release.
+   * function that removes the validator. Only a test's fake may omit it.
    */
   onValidate?(validator: (section: T, refuse: (fault: ConfigurationFault) => void) => void): () => void;
 }

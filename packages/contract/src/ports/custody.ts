@@ -13,6 +13,8 @@ export interface CustodyVerdict {
   readonly reason: string;
   /** Why the state is waiting. It is set only if the wait cannot end without other nodes or an operator. */
   readonly code?: 'absentNodes' | 'lostFiles' | 'conflict';
+  /** Whether no member knows of a write to the state, and the founding timeout can still end the wait. */
+  readonly unused?: boolean;
   /** Describes what would happen if an operator forced the engine to continue. */
   readonly force?: string;
   /**
@@ -37,25 +39,25 @@ export interface Custodian {
    * times out.
    */
   handOver(): boolean;
-  /** The voters that this node knows of. Earlier releases of the SDK lack this property and all that follow it. */
-  readonly voters?: readonly NodeId[];
+  /** The voters that this node knows of. */
+  readonly voters: readonly NodeId[];
   /**
    * Whether this node currently has a vote. A node has no vote until the other voters admit it, for example after it
    * has restarted without a state folder.
    */
-  readonly votes?: boolean;
+  readonly votes: boolean;
   /** Whether the state is unused. If so, the node's readiness does not depend on the state. */
-  readonly dormant?: boolean;
+  readonly dormant: boolean;
   /** Whether this node knows of a durable write to the state. */
-  readonly durable?: boolean;
+  readonly durable: boolean;
   /**
    * Returns the state of a node that has left its ring. The node that replaces it in the same process receives the
    * result through `import`.
    */
-  export?(): unknown;
-  import?(state: unknown): void;
+  export(): unknown;
+  import(state: unknown): void;
   /** Called for each new ring, with the members that come from this node's previous ring. */
-  stayedWith?(nodes: readonly NodeId[]): void;
+  stayedWith(nodes: readonly NodeId[]): void;
 }
 
 /**
@@ -77,8 +79,8 @@ export interface Peers {
  */
 export interface Recovery {
   /**
-   * The members that do not run the engine. Undefined if any member runs the engine with the replication rules of an
-   * earlier release.
+   * The members that do not run the engine. Undefined if any member runs the engine without epochs,
+   * because it has no quorum provider or merges the state.
    */
   readonly peers: Peers | undefined;
   /** Whether this node's state is preserved through `Custodian.export` when the node leaves the ring. */
@@ -100,17 +102,17 @@ export interface Recovery {
  * (the hard state), and the verdict on whether the engine may accept writes. Engines do not use this port directly.
  */
 export interface Custody {
-  /** The operations for conflicts and lost writes. Undefined if the executive is from an earlier release. */
-  readonly recovery?: Recovery | undefined;
+  /** The operations for conflicts and lost writes. */
+  readonly recovery: Recovery;
   /** The ids of the nodes that have votes according to this node's nodelist, in ascending order. */
   readonly listed: readonly NodeId[];
   /** The members of the current ring that run the engine. */
   readonly speakers: readonly NodeId[];
   /**
    * Whether messages are currently delivered in a regular configuration. It is false from the start of a transitional
-   * configuration until the next ring has synchronised. Undefined if the executive is from an earlier release.
+   * configuration until the next ring has synchronised.
    */
-  readonly regular?: boolean;
+  readonly regular: boolean;
   /** Whether the quorum provider considers the current ring quorate. */
   readonly quorate: boolean;
   /**
@@ -154,9 +156,9 @@ export interface Custody {
   follow(custodian: Custodian): void;
   /**
    * Keeps the node from leaving until `mayLeave` returns true. A state without epochs uses this method instead of
-   * `Custodian.handOver`. Undefined if the executive is from an earlier release.
+   * `Custodian.handOver`.
    */
-  delayLeave?(mayLeave: () => boolean): void;
+  delayLeave(mayLeave: () => boolean): void;
   tell(verdict: CustodyVerdict): void;
   /** Reports that the ring continues without the latest state. */
   lost(reason: string): void;

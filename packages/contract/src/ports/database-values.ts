@@ -1,3 +1,4 @@
+import { isUint8Array } from 'node:util/types';
 import { CoterieError } from '../diagnostics/coterie-error.js';
 import { ValueType, type DatabaseValue } from './database.js';
 
@@ -69,7 +70,7 @@ function invalid({ type, value }: DatabaseValue): string | undefined {
       if (value.includes('\0')) return 'a string cannot hold a NUL character';
       return tooLong(value.length > MAX_VALUE_BYTES / 4 ? Buffer.byteLength(value) : value.length);
     case ValueType.binary:
-      return value instanceof Uint8Array ? tooLong(value.length) : 'binary needs a Uint8Array';
+      return isUint8Array(value) ? tooLong(value.length) : 'binary needs a Uint8Array';
     default: {
       const range = numberRanges.get(type);
       if (range && Number.isInteger(value) && value >= range.min && value <= range.max) return undefined;

@@ -9,10 +9,10 @@ export interface Keeper {
   /** Like `Stability.reached`, but waits until the changes have been stored on disk. */
   stored(listener: (stored: boolean) => void): void;
   readonly current: CurrentRecords;
-  /** Called when another member has called {@link Durability.report}. Absent in earlier releases of the SDK. */
-  reported?(ring: RingId, from: NodeId, position: number): void;
-  /** The position of the commit that is in progress, if there is one. Absent in earlier releases of the SDK. */
-  readonly committing?: number | undefined;
+  /** Called when another member has called {@link Durability.report}. */
+  reported(ring: RingId, from: NodeId, position: number): void;
+  /** The position of the commit that is in progress, if there is one. */
+  readonly committing: number | undefined;
 }
 
 /** The executive's port for durable state. Engines do not use it. */
@@ -27,20 +27,18 @@ export interface Durability extends Timers {
   keep(keeper: Keeper): DurableStore | undefined;
   /** Runs a callback from the store in the engine's context. Does nothing if the engine has ended. */
   run(step: () => void): void;
-  /**
-   * Calls the engine's `Stability.reached`. Earlier releases of the executive lack this method and all that follow it.
-   */
-  reached?(listener: (acknowledged: boolean) => void): void;
+  /** Calls the engine's `Stability.reached`. */
+  reached(listener: (acknowledged: boolean) => void): void;
   /**
    * Immediately sends the position that this node has stored to the other members. Delivery is not guaranteed. Returns
    * false if the current ring does not support these reports.
    */
-  report?(ring: RingId, position: number): boolean;
+  report(ring: RingId, position: number): boolean;
   /** Returns the name of the engine's file that has this suffix. */
-  file?(suffix: string): string;
+  file(suffix: string): string;
   /**
    * Publishes the reason why durable writes fail on this node. Pass undefined to report that they work.
    * @param serves whether the other members' disks are sufficient for the engine to keep serving
    */
-  unwritable?(why: string | undefined, serves: boolean): void;
+  unwritable(why: string | undefined, serves: boolean): void;
 }

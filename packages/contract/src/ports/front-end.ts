@@ -1,3 +1,4 @@
+import type { ConfigurationFault } from './config.js';
 import { token } from './token.js';
 
 /** The process at the other end of a connection. A field is -1 if the operating system does not report it. */
@@ -128,6 +129,11 @@ export const LocalSocket = token<LocalSocket>('LocalSocket');
  * A front-end, through which local programs or monitoring systems connect to the daemon (`kind: ipc` in the manifest).
  */
 export interface FrontEnd {
+  /**
+   * Returns the problems that `coteried -t` reports for this front-end, for example in the files that its settings name.
+   * A starting daemon does not call this method, so these problems do not keep the node out of its ring.
+   */
+  check?(): readonly ConfigurationFault[];
   start(): Promise<void>;
   stop(): Promise<void>;
 }

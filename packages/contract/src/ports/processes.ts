@@ -81,10 +81,7 @@ export const CHANNEL_LIMIT = 2 * 1024 * 1024;
 export type ProcessEnd =
   | { readonly kind: 'exit'; readonly code: number }
   | { readonly kind: 'signal'; readonly signal: string }
-  /**
-   * The program never ran. `reason` comes from the operating system. Releases up to 0.1.7 provide only `reason`,
-   * without `step` and `code`.
-   */
+  /** The program never ran. `reason` comes from the operating system. */
   | {
       readonly kind: 'not-started';
       readonly reason: string;

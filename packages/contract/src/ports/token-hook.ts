@@ -7,8 +7,7 @@ import type { Outbox } from './outbox.js';
 export interface TokenOutbox extends Outbox {
   /**
    * Requests the token, and calls `listener` once when the token arrives, before this node sends its messages. The ring
-   * waits until the listener returns. A second call replaces the pending listener. Executives of earlier releases lack
-   * this method.
+   * waits until the listener returns. A second call replaces the pending listener.
    */
-  atToken?(listener: () => void): void;
+  atToken(listener: () => void): void;
 }

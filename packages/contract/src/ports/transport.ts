@@ -284,11 +284,6 @@ export interface TotemTransportSettings {
    * settings, no encryption and only one link.
    */
   readonly declared?: DeclaredSettings;
-  /**
-   * @deprecated Use `declared` and `encryption` instead. This property is present only for a transport that declares
-   * corosync's `knet_` settings.
-   */
-  readonly knet?: KnetSettings;
 }
 
 /** The cipher and the hash that `crypto_cipher` and `crypto_hash` select, or that `secauth` implies. */

@@ -10,7 +10,7 @@ import { fingerprint, fingerprintOfSample } from './fingerprint.js';
 import { Ring } from './sides.js';
 import { syncDelivery } from './sync-delivery.js';
 
-/** Message ids within the engine's service. Earlier releases drop these messages. */
+/** Message ids within the engine's service. */
 const CHECK = 0xfff2;
 const DIGEST = 0xfff3;
 /**

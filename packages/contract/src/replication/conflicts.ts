@@ -1,5 +1,5 @@
 import type { NodeId } from '../ring.js';
-import { compareEpochs, compareVersions, isRolledOut, sameHistory } from './epoch.js';
+import { compareVersions, isRolledOut, sameHistory } from './epoch.js';
 import { contains } from './log-summary.js';
 import { most } from './majority.js';
 import {
@@ -89,12 +89,10 @@ function mayReplace(winner: Report, loser: Report, changed: boolean, reports: Re
  * epochs show which one that is: they are ring sequences, so unlike the founding times they do not depend on a clock.
  */
 function mustYield(own: Report, other: Report, reports: Reports): boolean {
-  if (!allHave(reports, Flag.discovers))
-    return allHave(reports, Flag.foundersYield) && isProvisional(own) && !isProvisional(other);
+  if (!allHave(reports, Flag.discovers)) return isProvisional(own) && !isProvisional(other);
   const id = historyOf(own);
   const theirs = historyOf(other)!;
   if (id === undefined) return false;
-  if (!allHave(reports, Flag.comparesEpochs)) return compareEpochs(id, theirs) > 0 && isInRollout(own);
   // Only the latest state of a history speaks for it. Otherwise each of two histories could have to yield.
   const ids = [...reports.values()].flatMap((report) => historyOf(report) ?? []);
   if (ids.some((each) => sameHistory(each, theirs) && each.epoch > theirs.epoch)) return false;

@@ -5,7 +5,7 @@ export function decoded<T>(codec: Codec<T>, bytes: Uint8Array): T | undefined {
   return result.ok ? result.value : undefined;
 }
 
-/** A struct followed by an optional field. Releases that do not know the field ignore its bytes. */
+/** A struct followed by an optional field. */
 export function extended<T extends object, Name extends string, E>(
   base: Codec<T>,
   name: Name,

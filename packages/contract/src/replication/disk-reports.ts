@@ -18,9 +18,8 @@ const NACK = 0xfff4;
 const SEND_RETRY_MS = 2;
 
 /**
- * Reports this node's stored position to the members. A direct report needs no token, but can be lost, and earlier
- * releases ignore it. So each report is also multicast until every member has sent a direct one, and when a member asks
- * for it.
+ * Reports this node's stored position to the members. A direct report needs no token, but can be lost. So each
+ * report is also multicast until every member has sent a direct one, and when a member asks for it.
  */
 export class DiskReports {
   readonly deliveries: readonly SyncDelivery[] = [
@@ -65,7 +64,7 @@ export class DiskReports {
     const recovers = this.last?.failing === 1 || this.retry.running;
     this.last = report;
     this.ordered = false;
-    const sent = failing === 0 && this.port.report?.(ring, position) === true;
+    const sent = failing === 0 && this.port.report(ring, position);
     const { nodeId } = this.cluster;
     if (!sent || recovers || !this.members().every((node) => node === nodeId || this.direct.has(node)))
       this.multicast();

@@ -41,6 +41,7 @@ export interface DurableData<T> {
   /** Returns the wire version in which entries are stored. */
   wire(): number;
   keyed(): Iterable<Keyed<T>>;
+  compacted?(): Iterable<Keyed<T>> | undefined;
   /** Called before the stored entries are added. */
   clear?(): void;
   /**
@@ -221,9 +222,9 @@ export class DurableState<T> implements Keeper, Disk {
 
   readonly current = (): Iterable<StoreRecord> | undefined => {
     if (!this.isWritable || !this.cluster.quorate) return undefined;
-    const entries = [...this.data.keyed()];
+    const entries = this.data.compacted?.() ?? [...this.data.keyed()];
     const head = this.head();
-    return entries.length === 0
+    return Array.isArray(entries) && entries.length === 0
       ? []
       : backupRecords(head, this.releasing(entries), this.data.codec(head.wire));
   };
@@ -349,7 +350,7 @@ export class DurableState<T> implements Keeper, Disk {
   }
 
   /** Releases each entry when the next one is requested. */
-  private *releasing(entries: readonly Keyed<T>[]): Generator<Keyed<T>, void> {
+  private *releasing(entries: Iterable<Keyed<T>>): Generator<Keyed<T>, void> {
     for (const keyed of entries) {
       yield keyed;
       this.data.release?.(keyed[1]);
@@ -361,8 +362,8 @@ export class DurableState<T> implements Keeper, Disk {
     // While `durable` is rolled out, a change is as durable as the members can make it.
     if (members.every((node) => nodes.has(node) || volatile.includes(node))) return true;
     if (decision === undefined || decision.hasWitness) return false;
-    // A listed member may be about to become a voter. The rules of an earlier release take the voters from each
-    // nodelist.
+    // A listed member may be about to become a voter. While a member has no epochs, the voters are taken from
+    // each nodelist.
     const counted = decision.isChecked ? members.filter((node) => decision.isVoter(node)) : members;
     if (2 * nodes.size <= counted.length) return false;
     // A quorum device, or a corosync node, can make any single node quorate.
@@ -397,7 +398,7 @@ export class DurableState<T> implements Keeper, Disk {
     )
       return;
     this.awaited = lastWrite;
-    this.port.reached?.((acknowledged) => {
+    this.port.reached((acknowledged) => {
       if (!acknowledged) return;
       node.log.acknowledged(lastWrite);
       if (node.durable || this.store === undefined) return;
@@ -496,7 +497,7 @@ export class DurableState<T> implements Keeper, Disk {
   private showHealth(): void {
     const { possible } = this.acks;
     const why = this.failure ?? (possible ? undefined : 'too many members cannot write to their disks');
-    this.port.unwritable?.(why, possible && this.store === undefined);
+    this.port.unwritable(why, possible && this.store === undefined);
   }
 
   private heard(from: NodeId, position: number | undefined, direct: boolean): void {

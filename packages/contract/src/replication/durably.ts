@@ -8,8 +8,8 @@ export interface ReplicationOptions {
    * Whether the state survives a stop of all nodes. Each node stores the state in its state folder, and
    * `Stability.reached` reports when a majority has a change on disk. Defaults to false.
    *
-   * Durable state requires a store plugin such as `@coterie/store-leveldb` and a service number of 64 or higher. In a
-   * cluster of several nodes, it also requires a quorum provider or a `merge` function. See docs/reference/durable.md.
+   * Durable state requires a store plugin such as `@coterie/store-leveldb` and a service number of 64 or higher. See
+   * docs/reference/durable.md.
    */
   readonly durable?: boolean;
   /**

@@ -18,12 +18,8 @@ export interface Candidate {
   readonly behind: number;
 }
 
-/**
- * The rules for ranking two states, from the current release back to the first. The latest rule that all members know
- * applies.
- */
-const RANKINGS = ['log', 'version', 'quorum', 'size'] as const;
-export type Ranking = (typeof RANKINGS)[number];
+/** The rules for ranking two states: `log` if all members have epochs, and otherwise `quorum`. */
+type Ranking = 'log' | 'quorum';
 
 export interface Outcome<C = Candidate> {
   /** The member whose state wins. Undefined if all members already have the same state. */
@@ -34,9 +30,7 @@ export interface Outcome<C = Candidate> {
 /** The members' epoch reports in the current synchronisation. */
 export interface Ballots {
   readonly reports: Reports;
-  /** Whether all members that run the engine have reported. */
-  readonly unanimous: boolean;
-  /** Whether all those members run a release with log matching. */
+  /** Whether all members that run the engine have epochs. */
   readonly matchesLogs: boolean;
 }
 
@@ -107,16 +101,13 @@ export class Election<C extends Candidate> {
       if (id !== undefined) histories.set(key, [...(histories.get(key) ?? []), candidate]);
     }
     const leaders = [established, ...histories.values()].map((group) => this.leader('log', group));
-    return [...RANKINGS.map((ranking) => this.leader(ranking)), ...leaders];
+    return [this.leader('log'), this.leader('quorum'), ...leaders];
   }
 
-  /**
-   * Chooses the winner.
-   * @param fallback the ranking that applies if a member's release has no epochs
-   */
-  decide(fallback: Ranking): Outcome<C> {
-    const { reports, unanimous, matchesLogs } = this.ballots;
-    if (!matchesLogs) return { winner: this.leader(unanimous ? 'version' : fallback) };
+  /** Chooses the winner. */
+  decide(): Outcome<C> {
+    const { reports, matchesLogs } = this.ballots;
+    if (!matchesLogs) return { winner: this.leader('quorum') };
     const ranked = this.candidates
       .filter(({ node }) => reports.has(node))
       .sort((a, b) => Number(this.beats(b, a, 'log')) - Number(this.beats(a, b, 'log')));
@@ -141,9 +132,9 @@ export class Election<C extends Candidate> {
 
   private beats(a: C, b: C, ranking: Ranking): boolean {
     // A side without changes has nothing to lose.
-    if (ranking === 'size' || a.side.size > 0 !== b.side.size > 0) return better(a.side, b.side);
+    if (a.side.size > 0 !== b.side.size > 0) return better(a.side, b.side);
     const [one, other] = [a, b].map(({ node }) => this.ballots.reports.get(node));
-    const byVersion = ranking === 'quorum' ? 0 : compareVersions(one?.version[0], other?.version[0]);
+    const byVersion = ranking === 'log' ? compareVersions(one?.version[0], other?.version[0]) : 0;
     const byLog = ranking === 'log' ? compareLogs(one?.log, other?.log) : 0;
     const order = byVersion || a.quorateIn - b.quorateIn || b.behind - a.behind || byLog;
     return order === 0 ? better(a.side, b.side) : order > 0;

@@ -18,6 +18,31 @@ import {
 import { meetsEachMajority, most, mostVoters } from './majority.js';
 import { Flag, allHave, has, longestList, type Report } from './report.js';
 
+// With discovery, spares may be the first voters of an engine, although their node ids are only temporary. These rules
+// apply if all ring members that run the engine report that they use discovery:
+// - A vote moves with its process. Suppose that a spare with the id 1001 founds an engine's state, and then takes over
+//   the id 3. The set of voters still contains the old id. The process names that id in its report, and keeps casting
+//   the vote of id 1001 until the set of voters contains the new id instead. The process loses that vote if it misses
+//   an epoch, or if an epoch includes another process with the id 1001.
+// - The ring does not wait for a spare that discovery has dropped. Discovery keeps each replica on a list until the
+//   replica leaves, or has been silent for five seconds. Once all replicas on that list are on the ring, the ring can
+//   begin an epoch without waiting for any other process. A process that takes over another id stays on the list
+//   throughout, under one of its two ids.
+// - A replica that may be cut off drops no spare. If a replica hears fewer than half of the voters and knows of no
+//   quorate ring, it cannot conclude that a silent spare has gone. The replica keeps all spares on its list until five
+//   seconds after that condition has ended.
+// - A spare that was separated from a majority of the listed nodes loses its vote, because those nodes may have dropped
+//   it from their lists. Its vote counts again when an epoch has readmitted it.
+// - The rollout of an engine is incomplete until each listed node has run that engine. During that time, the spares
+//   count wherever a rule for beginning an epoch requires all nodes.
+// - A history with an incomplete rollout can lose to another history that contains writes, whatever the ranking says.
+//   The ring chooses the other history if that history's rollout is complete, or if its last epoch is the later of the
+//   two. Epochs are numbered by ring sequences, so this comparison does not depend on a clock.
+// - During a rollout, a ring in which no member's vote counts waits for the other nodes of the history's last epoch,
+//   because they may have continued without it. It does not wait for a node that has delegated its vote. The wait lasts
+//   only while a process of that epoch is on the ring. Once those processes have been replaced, the ring continues and
+//   logs that data may have been lost. So does a ring in which a node of 0.1.9 runs the engine.
+
 /** Why a ring begins an epoch. `reset`: the latest state was in memory only, and is gone. */
 export type StartReason = 'founded' | 'continued' | 'reset' | 'forced';
 
@@ -83,7 +108,7 @@ export class EpochDecision {
     this.reports.set(from, report);
     if (has(report, Flag.delegates) && this.voting.delete(from) && this.writable) {
       const staying = [...this.voting].filter((node) => !this.says(node, Flag.leaving));
-      const voters = this.every(Flag.sparesNonVoters) ? staying.filter((node) => this.isVoter(node)) : [];
+      const voters = staying.filter((node) => this.isVoter(node));
       const delegate = Math.min(...(voters.length > 0 ? voters : staying));
       if (staying.length > 0) this.step({ delegations: delegated(this.config!, from, delegate) });
     }
@@ -111,6 +136,36 @@ export class EpochDecision {
     return !isRolledOut(this.config, longestList(this.reports));
   }
 
+  /** The members whose processes were in the epoch of the ring's state. */
+  get returned(): readonly NodeId[] {
+    return this.peers.flatMap(([node, report]) => (has(report, Flag.tookPart) ? node : []));
+  }
+
+  /**
+   * Whether a member of the last epoch may have continued without the members of this ring. A member that still votes
+   * would know of that, and a voter that has delegated its vote has stopped. The members are counted instead of looked
+   * up, because discovery gives their ids to other processes. After the rollout, a ring has no vote only when all voters
+   * have been replaced, which ordinary deploys do.
+   */
+  get mayHaveMissedEpochs(): boolean {
+    const { voting, config, reports } = this;
+    if (!this.every(Flag.discovers) || voting.size > 0 || isRolledOut(config, longestList(reports)))
+      return false;
+    const { members = [], delegations = [] } = this.peers[0]?.[1].config[0] ?? {};
+    const running = members.filter(
+      (node) => !delegations.some((each) => each.voter === node && !each.incarnation),
+    );
+    return this.returned.length < running.length;
+  }
+
+  /**
+   * Whether to wait for a replica that may have continued while these members were cut off. The wait ends with the
+   * processes that were cut off, so that a platform can end it by replacing them.
+   */
+  get awaitsLaterEpoch(): boolean {
+    return this.every(Flag.awaitsLaterEpoch) && this.mayHaveMissedEpochs && this.returned.length > 0;
+  }
+
   /** The members that have not saved the current configuration step. */
   get unsaved(): readonly NodeId[] {
     const step = this.config?.step ?? 0;
@@ -128,7 +183,7 @@ export class EpochDecision {
     return next.length > 0 ? this.needsCatchUp(next) : this.catchingUp;
   }
 
-  /** Whether the invariants are asserted. They do not hold under the rules of an earlier release. */
+  /** Whether the invariants are asserted. They do not hold while a member runs without epochs. */
   get isChecked(): boolean {
     return true;
   }
@@ -143,11 +198,9 @@ export class EpochDecision {
    * last of them, so the members that it leaves out must not drop them when they meet.
    */
   versionAfter(messages: number): StateVersion | undefined {
-    // That case needs three members. The two halves of a smaller cluster are ranked by their logs, which earlier
-    // releases report too.
+    // That case needs three members. The two halves of a smaller cluster are ranked by their logs.
     if (this.reason === undefined || this.reports.size < 3) return this.version;
-    // A member of an earlier release would always seem to lag.
-    return this.every(Flag.countsMessages) ? { ...this.version!, position: messages } : this.version;
+    return { ...this.version!, position: messages };
   }
 
   some(flag: number): boolean {
@@ -231,7 +284,7 @@ export class EpochDecision {
       this.isMajority(this.votesOf([...this.reports.keys()])) ||
       (trusted && voting.size > 0) ||
       (everybody && (!durable || meetsEachMajority(config, (node) => voting.has(node))));
-    if (!knowsLastEpoch) return undefined;
+    if (!knowsLastEpoch || this.awaitsLaterEpoch) return undefined;
     // An absent node may still have in its memory what was not on the disks.
     if (this.hasLastEpoch || (durable && this.hasAllCommits(config, everybody, trusted)))
       return everybody || timedOut || version!.origin !== Origin.partialDisk ? 'continued' : undefined;
@@ -251,7 +304,7 @@ export class EpochDecision {
     if (running.length > 0) return running;
     // A rollout may bring a new engine to the non-voters first. Listed nodes without it could confirm no further epoch.
     const mayFollow = listed.some((node) => !this.round.corosync.includes(node));
-    return mayFollow && this.every(Flag.foundersVote) ? [...this.reports.keys()] : listed;
+    return mayFollow ? [...this.reports.keys()] : listed;
   }
 
   /** Joint consensus (Ongaro and Ousterhout, In Search of an Understandable Consensus Algorithm, 6). */
@@ -305,6 +358,11 @@ export class EpochDecision {
     return { ...BEFORE_EPOCHS, founded, nonce: this.all[0]!.incarnation };
   }
 
+  /** The members that know the epoch of the ring's state as their last one. */
+  private get peers(): (readonly [NodeId, Report])[] {
+    return [...this.reports].filter(([, { config }]) => config[0]?.id.epoch === this.source?.id.epoch);
+  }
+
   private every(flag: number): boolean {
     return allHave(this.reports, flag);
   }
@@ -321,7 +379,7 @@ export class EpochDecision {
       ({ config: [own] }) => own !== undefined && compareEpochs(own.id, id) === 0,
     );
     const says = (flag: number): boolean => witnesses.some((report) => has(report, flag));
-    return says(Flag.nonVotersLeft) && !says(Flag.nonVoterReturned) && this.every(Flag.sparesNonVoters);
+    return says(Flag.nonVotersLeft) && !says(Flag.nonVoterReturned);
   }
 
   /**
@@ -339,7 +397,7 @@ export class EpochDecision {
    * like voters that have lost their files.
    */
   private needsCatchUp(next: readonly NodeId[]): boolean {
-    if (!this.some(Flag.durable) || !this.every(Flag.catchesUp)) return false;
+    if (!this.some(Flag.durable)) return false;
     return !most(next, (node) => this.config!.voters.includes(node));
   }
 

@@ -9,12 +9,12 @@ import { Origin, withoutMessageCount } from './epoch.js';
 import { lossOf, verdictOf, verdictOfConflict, type Verdict } from './explanations.js';
 import { HandOver } from './hand-over.js';
 import { assertConfirmed, assertKeepsCommit } from './invariants.js';
-import { LegacyDecision } from './legacy-decision.js';
 import { RingLog, unknownLog } from './log-summary.js';
 import { most } from './majority.js';
+import { MixedDecision } from './mixed-decision.js';
 import { NodeState, type Knowledge } from './node-state.js';
 import { giveUp, preserve, type Disk, type Transfer } from './replacement.js';
-import { Flag, REPORT, Report, flagsOf, isVolatile } from './report.js';
+import { CURRENT_RULES, Flag, REPORT, Report, flagsOf, has } from './report.js';
 import { syncDelivery } from './sync-delivery.js';
 
 /** How long requests wait for the members to save a new epoch before they are refused. */
@@ -86,7 +86,11 @@ export class EpochTracker implements Custodian, Ballots {
 
   constructor(
     private readonly transfer: Transfer,
-    private readonly options: { readonly ephemeral?: boolean; readonly onDemand?: boolean },
+    private readonly options: {
+      readonly ephemeral?: boolean;
+      readonly onDemand?: boolean;
+      readonly recoversOmitted?: boolean;
+    },
   ) {
     this.node = new NodeState(options.ephemeral ?? false);
     this.log = this.node.log;
@@ -126,12 +130,8 @@ export class EpochTracker implements Custodian, Ballots {
     return (byProvider ? this.cluster.quorateIn : this.node.version?.id.epoch) ?? 0;
   }
 
-  get unanimous(): boolean {
-    return this.custody?.speakers.every((node) => this.reports.has(node)) ?? false;
-  }
-
   get matchesLogs(): boolean {
-    return this.custody?.recovery?.peers !== undefined;
+    return this.custody?.recovery.peers !== undefined;
   }
 
   /**
@@ -140,7 +140,7 @@ export class EpochTracker implements Custodian, Ballots {
   connect(cluster: Cluster, governed: boolean): void {
     this.cluster = cluster;
     const custody = governed ? cluster.agreement?.custody : undefined;
-    if (custody === undefined) return;
+    if (custody === undefined) return governed ? cluster.agreement?.requireProvider?.() : undefined;
     this.custody = custody;
     this.incarnation = custody.nonce();
     const after = (expired: () => unknown): Timer =>
@@ -200,7 +200,7 @@ export class EpochTracker implements Custodian, Ballots {
   /** Called before a message changes the state. */
   delivered(): void {
     this.log.delivered();
-    if (this.custody?.regular === true) this.messages++;
+    if (this.custody?.regular) this.messages++;
     if (this.writes++ === 0 && !this.node.used && this.custody !== undefined) this.timers.writes.start(0);
   }
 
@@ -248,7 +248,7 @@ export class EpochTracker implements Custodian, Ballots {
     if (theirs !== undefined && !isExcluded && this.matchesLogs && transfer.changed())
       assertKeepsCommit(theirs, node.version?.id, node.log.summary);
     if (isExcluded) this.exclude(verdictOfConflict(conflict, this.cluster.nodeId, own));
-    else if (this.exclusion === 'givingUp') custody.recovery!.exclude('it sets its state aside');
+    else if (this.exclusion === 'givingUp') custody.recovery.exclude('it sets its state aside');
     else if (
       theirs === undefined ||
       preserve({ custody, transfer, disk }, own, theirs, this.changedInMinority)
@@ -257,7 +257,7 @@ export class EpochTracker implements Custodian, Ballots {
       // A ring without a majority of the nodelist does not show that the conflict is resolved.
       node.setExcluded(node.excluded && kept && !this.hasMajorityOfList(own));
       this.exclusion = 'none';
-      custody.recovery?.exclude(undefined);
+      custody.recovery.exclude(undefined);
       return true;
     }
     this.view = undefined;
@@ -272,14 +272,14 @@ export class EpochTracker implements Custodian, Ballots {
     const taking = [...this.reports].filter(([node]) => conflict?.excluded.includes(node) !== true);
     const reports = new Map(taking.sort(([a], [b]) => a - b));
     const round = { view, reports, winner };
-    const peers = custody.recovery?.peers;
+    const peers = custody.recovery.peers;
     const suspended = [...(peers?.suspended ?? []), ...custody.speakers.filter((node) => !reports.has(node))];
     this.log = logOf(round);
-    this.volatile = taking.flatMap(([node, report]) => (isVolatile(report) ? node : []));
+    this.volatile = taking.flatMap(([node, report]) => (has(report, Flag.volatile) ? node : []));
     this.messages = 0;
     this.decision = peers
       ? new EpochDecision({ ...round, ...peers, suspended, speakers: [...reports.keys()] })
-      : new LegacyDecision({ ...round, ...NO_PEERS, speakers: custody.speakers });
+      : new MixedDecision({ ...round, ...NO_PEERS, speakers: custody.speakers });
     this.wasWithoutEpochs = this.decision.withoutEpochs;
     this.node.inherit(this.decision);
     this.follow(this.decision, { reason: undefined, writable: false });
@@ -329,7 +329,7 @@ export class EpochTracker implements Custodian, Ballots {
     this.changed();
     if (disk?.settle() === false || (hasState && leaving.isSending(decision))) return false;
     const losesWrites = hasState && (node.flags & Flag.used) !== 0 && disk?.hasEverything !== true;
-    if (losesWrites && recovery?.carriesOver !== true && leaving.isLastCopy(decision)) return false;
+    if (losesWrites && !recovery.carriesOver && leaving.isLastCopy(decision)) return false;
     const staying = leaving.staying(decision);
     if (losesWrites && this.timers.grace.running && decision.isVoter(cluster.nodeId)) {
       const isLastVoter = !staying.some((member) => decision.isVoter(member));
@@ -397,10 +397,10 @@ export class EpochTracker implements Custodian, Ballots {
     node.setExcluded(true);
     if (this.exclusion !== 'givingUp') this.exclusion = verdict.code ? 'excluded' : 'none';
     if (isNew) this.saveExclusion();
-    custody.recovery!.exclude(`it ${verdict.reason}`);
+    custody.recovery.exclude(`it ${verdict.reason}`);
     custody.tell({ ...verdict, voters });
     // A transfer has begun to overwrite the state in memory, so only the store has a complete copy.
-    if (this.disk?.canSetAside === false) custody.recovery!.restart('it loads its own state again');
+    if (this.disk?.canSetAside === false) custody.recovery.restart('it loads its own state again');
   }
 
   /** Stores this node's exclusion, with retries. {@link save} would do nothing, because an excluded node has no decision. */
@@ -440,7 +440,7 @@ export class EpochTracker implements Custodian, Ballots {
     this.node.follow(decision, nodeId);
     if (![0, flags].includes(this.node.nonVoters.flags)) this.saveAtOnce();
     if (decision.reason !== before.reason) {
-      const loss = lossOf(decision);
+      const loss = lossOf(decision, this.options.recoversOmitted);
       if (loss !== undefined) custody.lost(loss);
       this.node.inherit(decision);
       this.timers.disks.start(DISK_TIMEOUT_MS);
@@ -459,29 +459,24 @@ export class EpochTracker implements Custodian, Ballots {
     const { incarnation, saved, forces, node } = this;
     const custody = this.custody!;
     const { founders = [], speakers, quorate, byMajority, allPresent } = custody;
-    // The members of every release wait for a listed node before they found a state.
+    // The members wait for a listed node before they found a state.
     const awaited = founders.filter((id) => !speakers.includes(id) && !custody.listed.includes(id));
     const listed = [...custody.listed, ...awaited];
     // A member may have told this node of a founder since the timer was started.
     const timedOut = this.timedOut && founders.length === 0;
     const leaving = this.leaving !== undefined;
-    const countsMessages = custody.regular !== undefined;
     const flags =
       node.flags |
-      Flag.catchesUp |
-      Flag.sparesNonVoters |
-      Flag.foundersVote |
-      Flag.foundersYield |
-      Flag.comparesEpochs |
+      CURRENT_RULES |
       flagsOf({
         quorate,
         lenient: !byMajority,
         timedOut,
         forces,
         leaving,
-        countsMessages,
         discovers: allPresent !== undefined,
         allPresent: allPresent === true,
+        awaitsLaterEpoch: allPresent !== undefined && this.options.ephemeral !== true,
         volatile: this.disk === undefined,
       });
     const text = `${flags & REPORTED} ${saved} ${listed.join()}`;

@@ -3,14 +3,18 @@ import { list } from '../codec/list.js';
 import { safeU64, u32 } from '../codec/scalars.js';
 import { struct } from '../codec/struct.js';
 
+// In this folder, a participant (`Custody.speakers`) is a ring member that runs the engine. The protocol (`Custodian`)
+// is the object that applies the rules to one engine, and the host (`Custody`) is what the executive offers to it: the
+// nodelist, the quorum and files.
+
 /**
  * Identifies an epoch, which is Raft's term. `founded` (milliseconds since 1970) and `nonce` identify the history that
- * it belongs to. `generation` rises with each force. docs/internals/replication.md defines all terms of this folder.
+ * it belongs to. `generation` rises with each force. docs/internals/replication.md defines the other terms of this folder.
  */
 export const EpochId = struct({ founded: safeU64, epoch: safeU64, nonce: u32, generation: u32 });
 export type EpochId = Infer<typeof EpochId>;
 
-/** The history of every state that comes from a release without epochs. It is older than all others. */
+/** The history of every state that was founded without epochs. It is older than all others. */
 export const BEFORE_EPOCHS: EpochId = { founded: 1, nonce: 0, generation: 0, epoch: 0 };
 
 export function sameHistory(a: EpochId | undefined, b: EpochId | undefined): boolean {

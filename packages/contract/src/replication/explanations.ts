@@ -2,7 +2,7 @@ import type { CustodyVerdict } from '../ports/custody.js';
 import type { NodeId } from '../ring.js';
 import { wasForcedOut, type Conflict } from './conflicts.js';
 import type { EpochDecision } from './epoch-decision.js';
-import { Origin, isRolledOut, sameHistory, type EpochId } from './epoch.js';
+import { Origin, sameHistory, type EpochId } from './epoch.js';
 import { contains } from './log-summary.js';
 import { Flag, allHave, has, historyOf, longestList, type Report } from './report.js';
 
@@ -26,6 +26,13 @@ export function verdictOf(decision: EpochDecision, self: NodeId, disksAreLate: b
   const { absent, config, reports, voting, round } = decision;
   if (absent.length === 0 && decision.awaitsSpares)
     return { kind: 'pending', reason: 'waits for the spares that discovery lists' };
+  if (absent.length === 0 && decision.awaitsLaterEpoch)
+    return {
+      kind: 'waiting',
+      code: 'absentNodes',
+      reason: `waits for the replicas that ran it before ${named(decision.returned)} lost contact, because they may have later writes. If they are gone, replace ${named(decision.returned)}`,
+      force: `gives up the later writes of those replicas: ${startOf(decision)}`,
+    };
   const emptied = [...reports.keys()].filter(
     (node) => !voting.has(node) || !decision.says(node, Flag.stored),
   );
@@ -48,6 +55,7 @@ export function verdictOf(decision: EpochDecision, self: NodeId, disksAreLate: b
     kind: 'waiting',
     code: 'absentNodes',
     reason: `waits for ${holders}, which may have ${what}${note}`,
+    unused: !decision.some(Flag.used | Flag.durable) && !allHave(reports, Flag.timedOut),
     force,
   };
 }
@@ -61,37 +69,23 @@ export function verdictOfConflict({ supporters, others }: Conflict, me: NodeId, 
   return { kind: 'waiting', code: 'conflict', reason, force };
 }
 
-/** Describes what was lost when the new epoch began. Returns undefined if nothing was. */
-export function lossOf(decision: EpochDecision): string | undefined {
+/**
+ * Describes what was lost when the new epoch began. Returns undefined if nothing was.
+ * @param recoversOmitted whether the engine gets back later what the disks lack
+ */
+export function lossOf(decision: EpochDecision, recoversOmitted = false): string | undefined {
   const { reason, source } = decision;
   if (reason === 'founded' && decision.missed.length > decision.absent.length)
     return `discovery has given up ${named(decision.missed)}, which may have had the only copy of its state: it begins empty`;
-  if (reason === 'continued' && mayHaveMissedEpochs(decision))
+  if (reason === 'continued' && decision.mayHaveMissedEpochs)
     return `discovery has given up replicas that may have had later writes: ${startOf(decision)}`;
   if (reason === 'reset' && decision.some(Flag.used))
     return `no member has its latest state: ${startOf(decision)}`;
-  if (reason !== 'forced' && source?.origin !== Origin.partialDisk) return undefined;
+  if (reason !== 'forced' && (recoversOmitted || source?.origin !== Origin.partialDisk)) return undefined;
   const { absent } = decision;
   const without = absent.length > 0 ? ` without ${named(absent)}` : '';
   if (reason === 'forced') return `forced on${without}: ${startOf(decision)}`;
   return absent.length > 0 ? `goes on from the disks${without}: what was in memory only is gone` : undefined;
-}
-
-/**
- * Whether a member of the last epoch may have continued without the members of this ring. A member that still votes
- * would know of that, and a voter that has delegated its vote has stopped. The members are counted instead of looked up,
- * because discovery gives their ids to other processes. After the rollout, a ring has no vote only when all voters have
- * been replaced, which ordinary deploys do.
- */
-function mayHaveMissedEpochs({ reports, voting, source, config }: EpochDecision): boolean {
-  if (!allHave(reports, Flag.discovers) || voting.size > 0 || isRolledOut(config, longestList(reports)))
-    return false;
-  const peers = [...reports.values()].filter(({ config }) => config[0]?.id.epoch === source?.id.epoch);
-  const { members = [], delegations = [] } = peers[0]?.config[0] ?? {};
-  const running = members.filter(
-    (node) => !delegations.some((each) => each.voter === node && !each.incarnation),
-  );
-  return peers.filter((report) => has(report, Flag.tookPart)).length < running.length;
 }
 
 /**

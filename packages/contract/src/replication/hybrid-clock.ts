@@ -65,7 +65,7 @@ export class HybridClock {
     const { name, storage, cluster } = options;
     this.file = `${name}_${cluster.nodeId}.clock`;
     this.saved = numberIn(storage.read(this.file));
-    // Earlier releases derived their numbers from the ring id.
+    // A folder without this file may come from a version that derived its numbers from the ring id.
     this.remembered = this.saved ?? numberIn(storage.read(`ringid_${cluster.nodeId}`)) ?? 0;
   }
 

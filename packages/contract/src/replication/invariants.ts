@@ -9,7 +9,7 @@ import type { Report } from './report.js';
 
 /**
  * What one node can check of the invariants in docs/internals/replication.md. Each check runs before the step that would do harm,
- * and a violation suspends the engine, with its files as they are. Rings with the rules of an earlier release are not
+ * and a violation suspends the engine, with its files as they are. A ring in which a member has no epochs is not
  * checked.
  */
 

@@ -30,7 +30,7 @@ export class MergedHandOver {
   connect(cluster: Cluster, merged: boolean): void {
     this.cluster = cluster;
     this.custody = merged ? cluster.agreement?.custody : undefined;
-    this.custody?.delayLeave?.(() => this.mayLeave(this.custody!));
+    this.custody?.delayLeave(() => this.mayLeave(this.custody!));
   }
 
   /** Called when the ring has ended. */

@@ -3,6 +3,11 @@ import type { EpochDecision } from './epoch-decision.js';
 import { compareEpochs, type EpochId } from './epoch.js';
 import { Flag } from './report.js';
 
+// A non-voter of the last epoch may hold the last copy of a state in memory, so a reset waits for non-voters too. If a
+// non-voter restarts and receives the state again, the records of its departure are out of date. A voter that sees this
+// happen records the non-voter's return instead. The last voter to stop stays up for at most 3 s, so that it can hear
+// the non-voters leave.
+
 export const NON_VOTER_FLAGS: number = Flag.nonVotersLeft | Flag.nonVoterReturned;
 
 /**

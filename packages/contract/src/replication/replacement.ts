@@ -78,7 +78,7 @@ export function giveUp(replica: Replica): void {
   const { custody, disk } = replica;
   const forget = (): void =>
     custody.save(new Uint8Array(), (saved) => {
-      if (saved) custody.recovery!.restart('its state was given up');
+      if (saved) custody.recovery.restart('its state was given up');
       else custody.timer(forget).start(SAVE_RETRY_MS);
     });
   discard(replica, 'an operator has given it up');
@@ -88,9 +88,8 @@ export function giveUp(replica: Replica): void {
 
 function discard({ custody, transfer, disk }: Replica, why: string): void {
   const backup = disk?.setAside(`discarded-${Math.floor(custody.wall())}`);
-  if (backup !== undefined) custody.recovery?.setAside(why, backup);
-  if (backup === undefined || custody.recovery === undefined || !disk!.hasEverything)
-    custody.discarded(why, transfer.copy());
+  if (backup !== undefined) custody.recovery.setAside(why, backup);
+  if (backup === undefined || !disk!.hasEverything) custody.discarded(why, transfer.copy());
 }
 
 /**

@@ -41,6 +41,11 @@ export interface ReplicatedEntries<T> {
    */
   keyed?(): Iterable<readonly [key: string, entry: T]>;
   /**
+   * Returns the entries for a backup, if those of {@link keyed} contain deleted data. They are read later, but must show
+   * the state at the time of this call.
+   */
+  compacted?(): Iterable<readonly [key: string, entry: T]> | undefined;
+  /**
    * Receives two callbacks through which the engine reports its changes, so that a commit need not compare all
    * {@link keyed} entries with the previous commit. Call `changed` for each key that you set or delete, except within
    * `clear` and `add`. Alternatively, call `rescan` to make the next commit compare all entries. All members must make
@@ -58,6 +63,11 @@ export interface ReplicatedEntries<T> {
    * may still hold the omitted entries.
    */
   partial?(): boolean;
+  /**
+   * Set this if the engine itself gets the omitted entries from those nodes when they return. The ring then reports no
+   * loss when it resumes without them.
+   */
+  readonly recoversOmitted?: boolean;
 }
 
 /**
@@ -172,7 +182,7 @@ class EntryTransfer<T> implements Synchroniser {
           this.load(copy.map((part) => entryOf(written, entryOf(Framed, part).data)));
         },
       },
-      options,
+      { ...options, recoversOmitted: state.recoversOmitted ?? false },
     );
     this.comparison = new Comparison(
       { codec, complete: () => this.held === undefined, parts: () => [...state.entries()], whole: false },
@@ -189,6 +199,7 @@ class EntryTransfer<T> implements Synchroniser {
       codec: (wire) => agreedCodec(codecs, { wire }),
       wire: () => storedWire(codecs, this.cluster),
       keyed: () => state.keyed!(),
+      compacted: () => state.compacted?.(),
       clear: () => this.load([]),
       add: (entry) => stepsOf(state.add(entry)),
       complete: () => this.held === undefined,
@@ -242,7 +253,7 @@ class EntryTransfer<T> implements Synchroniser {
   activate(): void {
     const { cluster, election, epochs } = this;
     if (election.view === undefined) return;
-    const outcome = election.decide('quorum');
+    const outcome = election.decide();
     const { winner } = outcome;
     const view = included(election.view, outcome);
     const announcements = election.candidates.filter(({ node }) => view.members.includes(node));

@@ -6,7 +6,6 @@ import { f64, safeU64, u32 } from '../codec/scalars.js';
 import { struct } from '../codec/struct.js';
 import { argumentOutOfRange } from '../portable/invalid-argument.js';
 import { Comparison } from './comparison.js';
-import { decoded } from './decoding.js';
 import { entryOf } from './durable-format.js';
 import { DurableState } from './durable-state.js';
 import { durably, type ReplicationOptions, type StateSynchroniser } from './durably.js';
@@ -42,10 +41,8 @@ export const PIECE = 0xffff;
 const PIECE_SIZE = 32 * 1024;
 
 /** A member's announcement of its state. Like each message it names its ring, so those of an aborted round are ignored. */
-const Announcement = struct({ ring: Ring, side: Side, more: rest });
+const Announcement = struct({ ring: Ring, side: Side, quorateIn: safeU64, time: f64 });
 type Announcement = Infer<typeof Announcement>;
-/** The extension of an announcement. Members that run an earlier release neither send nor read it. */
-const More = struct({ quorateIn: safeU64, time: f64 });
 export const Piece = struct({ ring: Ring, total: u32, offset: u32, data: rest });
 export type Piece = Infer<typeof Piece>;
 
@@ -55,13 +52,13 @@ export type Piece = Infer<typeof Piece>;
  *
  * After a partition, all nodes adopt the whole state of one side, which is chosen by these rules:
  * - The side that was writable most recently wins.
- * - If several sides qualify, or if there is no quorum provider, the winner is the side with the most nodes that have
+ * - If several sides qualify, the winner is the side with the most nodes that have
  *   stayed together since they last agreed on a state.
  * - In a tie, the side with the lowest node id wins.
  * - Nodes that have received no message since they started adopt the state of any other side.
  *
  * The engine's `Cluster.quorate` is true only on a ring that knows that it holds the latest state. See
- * docs/concepts/guarantees.md.
+ * docs/concepts/guarantees.md. In a nodelist of several nodes, a state without `merge` needs a quorum provider.
  *
  * The changes that the other sides made are lost. If your engine must not lose changes, make none while the cluster is
  * not quorate, or use a state that can be merged. See {@link ReplicatedState.merge} and {@link LastWriter}.
@@ -103,8 +100,6 @@ class SnapshotTransfer<T> implements Synchroniser {
   private inherited = 0;
   /** The sides, in the order of their announcements. */
   private sides: SideState[] = [];
-  /** Whether all announcements so far include the last ring on which their side had quorum. */
-  private quorumKnown = true;
   /** The snapshot that this node sends, and the number of bytes sent so far. */
   private outgoing: Uint8Array | undefined;
   private sent = 0;
@@ -189,8 +184,9 @@ class SnapshotTransfer<T> implements Synchroniser {
     if (!this.epochs.announce()) return 'again';
     if (view === undefined || !election.isNeeded) return 'done';
     const heard = election.announce(() => {
-      const more = encoded(More, { quorateIn: this.quorateIn, time: cluster.agreement?.time ?? 0 });
-      return cluster.multicast(ANNOUNCE, Announcement, { ring: view.ring, side: this.own, more });
+      const { own: side, quorateIn } = this;
+      const time = cluster.agreement?.time ?? 0;
+      return cluster.multicast(ANNOUNCE, Announcement, { ring: view.ring, side, quorateIn, time });
     });
     if (!heard) return 'again';
     // A later announcement may let a durable state of any rank win.
@@ -202,7 +198,7 @@ class SnapshotTransfer<T> implements Synchroniser {
     const { election, epochs } = this;
     const { view } = election;
     if (view === undefined) return;
-    const outcome = election.decide(this.quorumKnown ? 'quorum' : 'size');
+    const outcome = election.decide();
     const needed = this.needed(outcome.winner);
     this.reset();
     const [first, ...others] = needed;
@@ -252,11 +248,8 @@ class SnapshotTransfer<T> implements Synchroniser {
     return sameSide(side, this.own);
   }
 
-  private announced({ ring, side, more }: Announcement, from: NodeId): void {
+  private announced({ ring, side, quorateIn, time }: Announcement, from: NodeId): void {
     if (!this.election.isAbout(ring)) return;
-    const about = decoded(More, more);
-    if (about === undefined) this.quorumKnown = false;
-    const { quorateIn = 0, time = 0 } = about ?? {};
     const first = this.sides.find((known) => sameSide(known.side, side));
     if (first === undefined) this.sides.push(new SideState(side, from, quorateIn, time));
     this.election.candidates.push({
@@ -299,7 +292,6 @@ class SnapshotTransfer<T> implements Synchroniser {
   private reset(): void {
     this.election.end();
     this.sides = [];
-    this.quorumKnown = true;
     this.outgoing = undefined;
     this.sent = 0;
   }

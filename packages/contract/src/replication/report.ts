@@ -39,36 +39,32 @@ export const Flag = {
   restored: 4096,
   /** A ring has excluded the member, and none has admitted it since. */
   excluded: 8192,
-  /**
-   * The member's release lets the next voters catch up before joint consensus. That needs the flag from all members, so
-   * that they reach the same decision.
-   */
-  catchesUp: 16384,
-  /** The member's release reports the position of a state in memory. */
-  countsMessages: 32768,
   /** The member's version of the engine is not durable. */
   volatile: 65536,
-  /** The member's release avoids depending on non-voters. Like `catchesUp`, that needs the flag from all members. */
-  sparesNonVoters: 131072,
   /** The member has seen each non-voter of its last epoch leave. */
   nonVotersLeft: 262144,
   /** The member has seen a non-voter get the state again after a restart, outside any epoch. */
   nonVoterReturned: 524288,
-  /** The member's release lets non-voters be an engine's first voters. That too needs the flag from all members. */
-  foundersVote: 1048576,
-  /** The member's release lets no provisional state replace another's writes. That too needs the flag from all. */
-  foundersYield: 2097152,
   /** The member's nodelist comes from discovery. The next two flags count only if all members have this one. */
   discovers: 4194304,
   /** All replicas that discovery still lists are on the ring, so the member waits for no other. */
   allPresent: 8388608,
   /** The member has moved to another id, and has kept the vote of its former one. The report contains that id. */
   moved: 16777216,
-  /** The member's release compares the histories of a rollout by their epochs. That needs the flag from all members. */
-  comparesEpochs: 33554432,
   /** The member's process was a member of the last epoch that it knows, under its present id or a former one. */
   tookPart: 67108864,
+  /**
+   * The member waits if it may have missed an epoch during a rollout. It counts only if all members have it, because a
+   * member of 0.1.9 would continue. An ephemeral state never waits.
+   */
+  awaitsLaterEpoch: 134217728,
 } as const;
+
+/**
+ * Bits 14, 15, 17, 20, 21 and 25 of the flags, which every report sets. A member of 0.1.9 applies older rules unless
+ * all reports have them, and would then reach another decision than this node.
+ */
+export const CURRENT_RULES = 0x232c000;
 
 export const REPORT = 0xfff8;
 
@@ -80,7 +76,7 @@ const Encoded = extended(
     /** The last configuration step of this ring's epoch that the member has saved. */
     saved: u32,
     /**
-     * Earlier releases accept no further field, so with `Flag.moved` the former id replaces the wall clock. Only a
+     * Members of 0.1.9 accept no further field, so with `Flag.moved` the former id replaces the wall clock. Only a
      * founding reads the clock, and a ring with a member that has moved founds nothing.
      */
     wallOrFormerId: safeU64,
@@ -123,12 +119,9 @@ export function has(report: Pick<Report, 'flags'> | undefined, flag: number): bo
   return report !== undefined && (report.flags & flag) !== 0;
 }
 
-/**
- * Whether a member's state is not durable. Earlier releases lack the flag, but omit the log in that case.
- * @param first the member's first report on the ring
- */
-export function isVolatile(first: Report): boolean {
-  return has(first, Flag.volatile) || (has(first, Flag.catchesUp) && first.log === undefined);
+/** Whether a message of a synchroniser is the report of an SDK before 0.1.9, which decides by other rules. */
+export function isOutdatedReport(fn: number, message: unknown): boolean {
+  return fn === REPORT && ((message as Report).flags & CURRENT_RULES) !== CURRENT_RULES;
 }
 
 export function flagsOf(set: Readonly<Partial<Record<keyof typeof Flag, boolean>>>): number {

@@ -46,13 +46,10 @@ export class StoreWriter<T> {
     });
   }
 
-  /**
-   * Queues a backup and returns its file name. Returns undefined if the store or the executive is too old to support
-   * backups.
-   */
+  /** Queues a backup and returns its file name. Returns undefined if the store does not support backups. */
   setAside(label: string, records: () => Iterable<StoreRecord>): string | undefined {
-    const file = this.port.file?.(`${label}.backup`);
-    if (file === undefined || this.store.setAside === undefined) return undefined;
+    if (this.store.setAside === undefined) return undefined;
+    const file = this.port.file(`${label}.backup`);
     const written = (): void => this.port.log.info(`has set its former durable state aside, in ${file}`);
     this.persist((done) => this.store.setAside!(file, records(), done), written);
     return file;

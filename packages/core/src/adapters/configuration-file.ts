@@ -45,8 +45,9 @@ export class DaemonConfigurationFile implements ConfigurationFile {
   /** Sets the executive to reload. */
   attach(executive: Executive): void {
     this.executive = executive;
-    // `coterie doctor` checks the same file for the same node.
-    const { config, node } = this.line;
+    // `coterie doctor` and `coterie plugins add` check the same file.
+    const { config, node, project } = this.line;
+    executive.database.set('runtime.daemon.project', value.string(project));
     executive.database.set('runtime.daemon.config_file', value.string(config));
     if (node !== undefined) executive.database.set('runtime.daemon.node', value.string(node));
     this.showKey();

@@ -40,6 +40,7 @@ import { packageVersion } from '../plugins/installed.js';
 import { loadPlugins, type LoadResult } from '../plugins/load.js';
 import type { PluginPlan } from '../plugins/plan.js';
 import type { PluginProblem } from '../plugins/plugin-package.js';
+import { declaredSettingKeys } from '../plugins/declared-settings.js';
 import { reportKeys, reportPlugins } from '../plugins/report.js';
 import { USAGE, parseCommandLine, type CommandLine } from './command-line.js';
 import { DaemonConfigurationFile } from './configuration-file.js';
@@ -217,7 +218,8 @@ class Daemon {
       ),
       recentLog: this.logging.recent,
     });
-    for (const [key, entry] of reportKeys(reportPlugins(this.plan, warnings, importTimes, plugins)))
+    const report = reportKeys(reportPlugins(this.plan, warnings, importTimes, plugins));
+    for (const [key, entry] of [...report, ...declaredSettingKeys(loaded.plan)])
       executive.database.set(key, entry);
     publishVersion(executive.database);
     refuse(executive.check());

@@ -17,6 +17,8 @@ export type ExitCode = (typeof ExitCode)[keyof typeof ExitCode];
 
 const byPrefix: readonly (readonly [prefix: string, code: ExitCode])[] = [
   ['COTERIE_E_CONFIG_', ExitCode.CONFIGURATION],
+  // systemd does not restart a daemon after this exit code. Each restart would interrupt the other nodes' ring.
+  ['COTERIE_E_RELEASE_', ExitCode.CONFIGURATION],
   ['COTERIE_E_PLUGIN_', ExitCode.PLUGINS],
   ['COTERIE_E_INJECT_', ExitCode.PLUGINS],
   ['COTERIE_E_SDK_', ExitCode.PLUGINS],

@@ -66,5 +66,7 @@ export async function rehearse(
     uid: -1,
   });
   const folders = plugins.flatMap(({ manifest }) => manifest.folder ?? []);
-  return [...placeProblems(configuration, folders, places), ...executive.check()];
+  // The files of a front-end have no bearing on a change of plugins, which is rehearsed without places.
+  const ofFrontEnds = places === undefined ? [] : executive.checkFrontEnds();
+  return [...placeProblems(configuration, folders, places), ...executive.check(), ...ofFrontEnds];
 }

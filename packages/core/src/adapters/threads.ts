@@ -1,16 +1,12 @@
-import { readFileSync, readdirSync } from 'node:fs';
+import { readdirSync } from 'node:fs';
+import { procStat } from '@coterie/contract/host';
 
 /** Returns whether another thread of this process is runnable, and false if the system does not report that. */
 export function otherThreadsWork(): boolean {
+  const isRunning = (thread: string): boolean => procStat(`self/task/${thread}`)[0] === 'R';
   try {
     return readdirSync('/proc/self/task').some((id) => Number(id) !== process.pid && isRunning(id));
   } catch {
     return false;
   }
-}
-
-function isRunning(thread: string): boolean {
-  const stat = readFileSync(`/proc/self/task/${thread}/stat`, 'latin1');
-  // The thread's name is in parentheses, and may itself contain parentheses.
-  return stat.slice(stat.lastIndexOf(')') + 2).startsWith('R');
 }

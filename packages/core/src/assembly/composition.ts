@@ -50,7 +50,7 @@ export class Composition {
   readonly nodelist: LiveNodelist;
   readonly containers: PluginContainers;
   readonly transport: Transport;
-  readonly frontEnds: Part[] = [];
+  readonly frontEnds: (Part & { check?(): readonly ConfigurationFault[] })[] = [];
   private readonly hosts = new Map<RunningEngine, EngineHost>();
   private readonly sections: LiveSection[] = [];
   private readonly openSection: (nameIn: (configuration: Configuration) => string) => LiveSection;
@@ -139,6 +139,7 @@ export class Composition {
         const owner = offer.owners.open(manifest.name, guard);
         const frontEnd = container.construct(type, new Map(), owner);
         this.frontEnds.push({
+          check: () => guard.runLocal('check', () => frontEnd.check?.() ?? [], []),
           start: () => owner.run('start', () => frontEnd.start?.()),
           stop: () => owner.run('stop', () => frontEnd.stop()),
           log: guard.log,

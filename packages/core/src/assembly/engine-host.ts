@@ -17,6 +17,7 @@ import { engineIdentity, EngineSettings } from '@coterie/contract/host';
 import { INVARIANT } from '@coterie/contract/internal';
 import { FIRST_FREE_SERVICE } from '../engines/service-numbers.js';
 import type { EngineOffer } from '../offer.js';
+import { hasOldSdk, OLDEST_RELEASE, TOO_OLD } from '../oldest-release.js';
 import type { PluginOwner } from '../owners/owner.js';
 import type { PluginContainer } from '../plugins/container.js';
 import { Callers } from '../engines/callers.js';
@@ -106,12 +107,7 @@ export class EngineHost {
   open(): RunningEngine | undefined {
     const { identity, guard, offer } = this;
     const banned = offer.supervisor?.banned?.(identity.name);
-    if (banned !== undefined) {
-      guard.log.warn(`${identity.name} is suspended: ${banned}`, { code: 'COTERIE_W_ENGINE_HELD' });
-      describeBug(offer.database, identity, 'held', banned);
-      offer.inventory.banned.set(identity.name, banned);
-      return undefined;
-    }
+    if (banned !== undefined) return this.ban(banned, 'warn', 'COTERIE_W_ENGINE_HELD');
     const participation = new Participation(this.range);
     // A constructor must send nothing, because the configuration may turn out not to enable this engine.
     participation.suspended = 'it is being constructed';
@@ -122,6 +118,10 @@ export class EngineHost {
       offer.counters.forget(identity.name);
       this.end();
       return undefined;
+    }
+    if (participation.custodian !== undefined && hasOldSdk(participation.custodian)) {
+      this.end();
+      return this.ban(`its SDK is too old; upgrade that SDK to ${OLDEST_RELEASE} first`, 'error', TOO_OLD);
     }
     this.running = runningEngine(identity, engine, guard, participation, this.followers);
     this.install(this.running);
@@ -148,6 +148,14 @@ export class EngineHost {
   end(): void {
     this.loadRetry?.stop();
     for (const follower of this.followers) follower.end?.();
+  }
+
+  /** Reports that the node runs without this engine, whose files stay unopened. */
+  private ban(why: string, level: 'warn' | 'error', code: string): undefined {
+    const { identity, guard, offer } = this;
+    guard.log[level](`${identity.name} is suspended: ${why}`, { code });
+    describeBug(offer.database, identity, 'held', why);
+    offer.inventory.banned.set(identity.name, why);
   }
 
   /** What a service opens in a call of the engine inherits the engine's async context, so that alone is no proof. */

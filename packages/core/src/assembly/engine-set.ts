@@ -52,7 +52,7 @@ export class EngineSet {
     const running = this.all.find(({ identity }) => identity.service === service);
     if (running === undefined || running.participation.suspended !== undefined) return;
     const { ring } = this.offer.state.view;
-    const report = () => running.participation.keeper?.reported?.(ring, from, position);
+    const report = () => running.participation.keeper?.reported(ring, from, position);
     running.guard.runReplicated('storing the state', report, undefined);
   }
 

@@ -57,6 +57,7 @@ import { Composition } from './composition.js';
 import { EngineSet } from './engine-set.js';
 import { LengthenedToken } from './lengthened-token.js';
 import type { EngineOffer, PluginOffer } from '../offer.js';
+import { OldMembers } from './old-members.js';
 import { SilentMembers } from './silent-members.js';
 import { withTransportKeys } from './transport-keys.js';
 
@@ -87,6 +88,7 @@ export class NodeParts {
   private readonly lengthened: LengthenedToken;
   private readonly tokens: TokenKeys;
   private readonly synchronisation: Synchronisation;
+  private readonly oldMembers: OldMembers;
   private readonly stable: StableMessages;
   private readonly isImpaired: () => boolean;
   private readonly standing: Standing;
@@ -143,6 +145,7 @@ export class NodeParts {
     });
     const totem = (this.totem = this.createRing());
     state.failureTimeouts = () => totem.failureTimeouts;
+    state.lease = () => totem.lease;
     const stable = (this.stable = new StableMessages(totem));
     const watch = new HandlerWatch(clock, () => settings().token * HANDLER_SHARE);
     const router = (this.engineRouter = new EngineRouter(totem, logs('serv'), watch, counters, stable));
@@ -183,14 +186,18 @@ export class NodeParts {
     const credentials = containers.provided(PeerCredentials);
     for (const { identity } of running) describeService(database, identity);
     this.engines = new EngineSet(running, engineOffer, log);
+    const gather = (why: string) => this.gather('resynchronise', why);
+    this.oldMembers = new OldMembers({ totem, state, timers, log, gather, fail: events.fail });
     const syncEvents: SynchronisationEvents = {
       synchronised: () => this.synchronised(),
       participationChanged: (engine) => this.engines.participationChanged(engine),
+      tooOld: (members) => this.oldMembers.refuse(members),
       quorumReported: (ring) => state.quorumReported(ring),
     };
     const synchronisation = new Synchronisation(totem, nodeId, running, logs('sync'), syncEvents, stable);
     this.synchronisation = synchronisation;
     synchronisation.inventory = inventory;
+    router.onOutdatedReport = (engine, from) => synchronisation.refuseSdk(engine, from);
     this.tokens = synchronisation.tokens = new TokenKeys(database, () => settings().token);
     state.quorumFound = () => synchronisation.reportQuorum(state.view.ring);
 
@@ -268,7 +275,6 @@ export class NodeParts {
           this.clientRouter.resume();
           this.tokenSeen?.();
         },
-        missed: () => this.catchUp(),
         joinHeard: (from, goodbye, crashed, disk) =>
           observations.emit({
             kind: 'join',
@@ -325,20 +331,11 @@ export class NodeParts {
     this.synchronisation.configuration(change);
   }
 
-  /**
-   * A member that runs the first release does not resend a cut message. So the members synchronise once more, on a ring
-   * that cuts no message for this node.
-   */
-  private catchUp(): void {
-    if (!this.synchronisation.missed()) return;
-    this.log.info('a message was cut when this node came: the members synchronise again');
-    this.ports.timers.timer(() => this.gather('resynchronise')).start(0);
-  }
-
   private synchronised(): void {
     const { observations, state } = this;
     observations.emit({ kind: 'synchronised' });
     this.progress.synchronised();
+    this.oldMembers.synchronised();
     state.synchronised();
     if (!state.open && !state.leaving) {
       state.open = true;

@@ -10,6 +10,7 @@ import { EngineStability } from '../engines/engine-stability.js';
 import { EngineTime } from '../engines/engine-time.js';
 import { EngineTokenHook } from '../engines/engine-token-hook.js';
 import type { Instance } from '../engines/instance.js';
+import { ProviderRequirement } from '../engines/provider-requirement.js';
 import type { RingFollower } from '../engines/ring-follower.js';
 import { FIRST_FOREIGN_SERVICE, FIRST_FREE_SERVICE } from '../engines/service-numbers.js';
 import type { Ports } from '../plugins/container.js';
@@ -34,8 +35,8 @@ export function ringPorts(instance: Instance): { ports: Ports; followers: readon
   ports.set(Outbox, Object.assign(outbox, { atToken: hook.atToken }));
   ports.set(Sessions, sessions);
   ports.set(AgreedTime, time);
-  // Without a quorum provider, every ring accepts writes.
   const custody = database.get('quorum.provider') && new EngineCustody(instance, stability);
+  const requirement = custody ? undefined : new ProviderRequirement(instance);
   const durability = new EngineDurability(instance, time, stability);
   const followers = [
     outbox,
@@ -44,9 +45,9 @@ export function ringPorts(instance: Instance): { ports: Ports; followers: readon
     sessions,
     time,
     durability,
-    ...(custody ? [custody, custody.recovery] : []),
+    ...(custody ? [custody, custody.recovery] : [requirement!]),
   ];
   const audit = identity.service < FIRST_FREE_SERVICE ? undefined : new EngineAudit(instance);
-  cluster.agreement = new EngineAgreement(instance, followers, time, durability, custody, audit);
+  cluster.agreement = new EngineAgreement(instance, followers, time, durability, custody, audit, requirement);
   return { ports, followers };
 }

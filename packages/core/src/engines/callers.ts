@@ -1,7 +1,7 @@
 import type { Client, NodeId } from '@coterie/contract';
 import type { Handler } from '@coterie/contract/internal';
 
-/** The offset at which a message's header names its caller. Earlier releases treat these bytes as padding. */
+/** The offset at which a message's header names its caller. */
 const CLIENT_AT = 4;
 const REQUEST_AT = 12;
 

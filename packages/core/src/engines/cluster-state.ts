@@ -35,6 +35,8 @@ export class ClusterState implements QuorumControl {
   /** Called when this node finds the ring quorate before another member has reported that. */
   quorumFound: () => void = () => undefined;
   failureTimeouts: () => FailureTimeouts | undefined = () => undefined;
+  /** See `Cluster.lease`. */
+  lease: () => number = () => Infinity;
   /** The provider's forecast for Totem, or undefined if there is no provider. */
   outlook: QuorumForecast | undefined;
   private readonly changed: Listeners<boolean>;

@@ -3,6 +3,7 @@ import { Backlog } from './backlog.js';
 import type { EngineDurability } from './engine-durability.js';
 import type { EngineTime } from './engine-time.js';
 import type { Instance } from './instance.js';
+import type { ProviderRequirement } from './provider-requirement.js';
 import type { RingFollower } from './ring-follower.js';
 
 /** The pause between two steps of long work. */
@@ -17,6 +18,7 @@ export class EngineAgreement implements Agreement {
     readonly durability: EngineDurability,
     readonly custody: Custody | undefined,
     readonly audit: Audit | undefined,
+    private readonly requirement: ProviderRequirement | undefined,
   ) {}
 
   get time(): number {
@@ -25,6 +27,10 @@ export class EngineAgreement implements Agreement {
 
   reached(kept: boolean, time: number): void {
     for (const follower of this.followers) follower.agreed?.(kept, time);
+  }
+
+  requireProvider(): void {
+    this.requirement?.enforce();
   }
 
   postpone(): void {

@@ -95,6 +95,10 @@ export class EngineCluster implements Cluster {
     return this.state.failureTimeouts();
   }
 
+  get lease() {
+    return this.state.lease();
+  }
+
   get wire() {
     return this.participation.wire;
   }

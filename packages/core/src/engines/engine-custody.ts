@@ -4,6 +4,7 @@ import { EngineRecovery } from './engine-recovery.js';
 import type { EngineStability } from './engine-stability.js';
 import type { Instance } from './instance.js';
 import type { RingFollower } from './ring-follower.js';
+import { FIRST_FREE_SERVICE } from './service-numbers.js';
 import { fileOf, readOrRetry, stemOf } from './state-folder.js';
 
 /** The defaults of `quorum.founding_timeout` and `quorum.handover_timeout`, in milliseconds. */
@@ -71,7 +72,7 @@ export class EngineCustody implements Custody, RingFollower {
 
   get founders(): readonly NodeId[] | undefined {
     const { participation, inventory, identity } = this.instance;
-    if (participation.custodian?.voters?.length !== 0) return undefined;
+    if (participation.custodian?.voters.length !== 0) return undefined;
     return inventory.seen.awaited(stemOf(identity.name), participation.speakers);
   }
 
@@ -153,17 +154,25 @@ export class EngineCustody implements Custody, RingFollower {
     const before = participation.verdict;
     const { kind, reason, unready, voters } = verdict;
     const sameVoters = before?.voters.join() === voters.join();
-    if (before?.kind === kind && before.reason === reason && before.unready === unready && sameVoters) return;
+    const level = this.levelOf(verdict);
+    const isSame = before?.kind === kind && before.reason === reason && before.unready === unready;
+    if (isSame && sameVoters && this.levelOf(before) === level) return;
     participation.verdict = verdict;
     // The first writable verdict comes before the state transfer begins, so only its end shows that it was in effect.
     if (before?.kind === 'writable' && kind !== 'writable' && participation.backlog === undefined)
       participation.wasWritable = true;
     const matters = participation.custodian?.dormant !== true;
     if (matters && kind === 'waiting' && participation.excluded === undefined)
-      guard.log.warn(`accepts no writes: it ${reason}`, { code: 'COTERIE_W_STATE_WAITS' });
+      guard.log[level](`accepts no writes: it ${reason}`, { code: 'COTERIE_W_STATE_WAITS' });
     if (matters && !sameVoters && voters.length > 0)
       guard.log.info(`voters: ${voters.join(' ')}`, { event: 'voters' });
     this.judged();
+  }
+
+  /** Every node runs the built-in engines, so the short wait of one that nobody has written to is routine. */
+  private levelOf({ unused }: CustodyVerdict): 'info' | 'warn' {
+    const isBuiltIn = this.instance.identity.service < FIRST_FREE_SERVICE;
+    return unused && isBuiltIn && this.foundingTimeout <= FOUNDING_TIMEOUT_MS ? 'info' : 'warn';
   }
 
   lost(reason: string): void {
@@ -181,7 +190,7 @@ export class EngineCustody implements Custody, RingFollower {
 
   viewChanged({ members, joined }: ViewChange): void {
     const { verdict, custodian } = this.instance.participation;
-    custodian?.stayedWith?.(members.filter((node) => !joined.includes(node)));
+    custodian?.stayedWith(members.filter((node) => !joined.includes(node)));
     if (verdict !== undefined) this.tell(undecided(verdict.voters));
   }
 

@@ -47,14 +47,14 @@ export class EngineRecovery implements Recovery, RingFollower {
     const { carryOver, identity, participation } = this.instance;
     const state = carryOver?.states.get(identity.name);
     carryOver?.states.delete(identity.name);
-    if (state !== undefined) participation.custodian?.import?.(state);
+    if (state !== undefined) participation.custodian?.import(state);
   }
 
   /** The node has left its ring by now, so the state has every write that was acknowledged with it. */
   end(): void {
     const { carryOver, identity, participation, guard } = this.instance;
     if (!this.carriesOver || participation.disabled) return;
-    const state = guard.runLocal('keeping the state', () => participation.custodian?.export?.(), undefined);
+    const state = guard.runLocal('keeping the state', () => participation.custodian?.export(), undefined);
     if (state !== undefined) carryOver!.states.set(identity.name, state);
   }
 }

@@ -26,7 +26,7 @@ export function needsRing(
 
 /** Returns whether this node has yet to become a voter of an engine. For that, it has to be in the ring. */
 export function lacksVote(standing: Standing, engines: readonly RunningEngine[]): boolean {
-  return hasVotes(standing) && custodiansOf(engines).some(({ votes }) => votes === false);
+  return hasVotes(standing) && custodiansOf(engines).some(({ votes }) => !votes);
 }
 
 function hasVotes({ state, nodelist }: Pick<Standing, 'state' | 'nodelist'>): boolean {

@@ -4,11 +4,11 @@ import type { Sighting } from './seen-engines.js';
 export const NAME = /^\w[\w-]{0,99}$/;
 /** The most items in an inventory: far more engines than a node can synchronise. */
 const MAX_ITEMS = 1024;
-/** Marks an item whose numbers are sightings. Earlier releases skip it, because its name is invalid. */
+/** Marks an item whose numbers are sightings. No engine's name contains this character. */
 const SIGHTED = '?';
 const WORDS_PER_SIGHTING = 4;
 
-/** `held`: the node has files of the engine, or an instance with the SDK of an earlier release. */
+/** `held`: the node has files of the engine, but cannot run it. */
 export const Status = { held: 0, current: 1, retired: 2, dormant: 3 } as const;
 const Item = struct({ status: u8, size: u8, count: u16, words: list(u32, 'count'), name: bytes('size') });
 const Message = struct({ incarnation: u32, items: list(Item) });

@@ -77,12 +77,11 @@ export class Inventory {
       const { custodian, keeper } = participation;
       if (custodian === undefined) continue;
       const name = stemOf(identity.name);
-      const status =
-        custodian.voters === undefined ? Status.held : custodian.dormant ? Status.dormant : Status.current;
-      items.set(name, { status, voters: custodian.voters ?? [] });
+      const status = custodian.dormant ? Status.dormant : Status.current;
+      items.set(name, { status, voters: custodian.voters });
       if (status !== Status.current || this.listed.includes(this.me)) continue;
       const inMemory = this.phase === undefined ? Holds.inMemory : Holds.nothing;
-      const stored = custodian.durable === false ? Holds.nothing : Holds.onDisk;
+      const stored = custodian.durable ? Holds.onDisk : Holds.nothing;
       const holds = keeper === undefined ? inMemory : this.phase === 'leaves' ? stored : Holds.unknown;
       const own = { node: this.me, ring: ring.sequence, holds };
       sightings.set(name, [...(sightings.get(name) ?? []), own]);
@@ -222,7 +221,7 @@ export class Inventory {
   private knowsVoters(stem: string): boolean {
     return this.engines.some(
       ({ identity, participation }) =>
-        stemOf(identity.name) === stem && (participation.custodian?.voters?.length ?? 0) > 0,
+        stemOf(identity.name) === stem && (participation.custodian?.voters.length ?? 0) > 0,
     );
   }
 

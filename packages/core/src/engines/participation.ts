@@ -22,11 +22,6 @@ export class Participation {
   /** Whether the engine has taken part since it was synchronised, so that the members can rely on its state. */
   active = false;
   /**
-   * Whether the engine has missed a message, so that its next synchronisation must compare its state with that of the
-   * others.
-   */
-  doubtful = false;
-  /**
    * Why the engine is suspended, or undefined if it takes part. A suspended engine neither receives nor sends messages,
    * and has no clients.
    */
@@ -50,6 +45,8 @@ export class Participation {
   speakers: readonly NodeId[] = [];
   /** Whether its replicated state accepts writes. If this is undefined, quorum alone decides. */
   verdict: CustodyVerdict | undefined = undefined;
+  /** Whether the engine needs a quorum provider, and the node has none. The reason of {@link verdict} says so. */
+  lacksProvider = false;
   /** Whether the engine has accepted writes on this node before the current verdict. */
   wasWritable = false;
   /** Undefined if the engine has no epochs. */

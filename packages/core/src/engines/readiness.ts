@@ -2,6 +2,7 @@ import type { EngineProblem, ObservedEngine } from '@coterie/contract';
 import { RETIRED, type Inventory } from './inventory.js';
 import type { Problem } from './participation.js';
 import type { RunningEngine } from './running-engine.js';
+import { FIRST_FREE_SERVICE } from './service-numbers.js';
 
 /** Whether a replicated engine serves on this node. */
 export interface Readiness {
@@ -13,7 +14,11 @@ export interface Readiness {
   readonly waitsForProblem?: boolean;
 }
 
-export function readinessOf({ identity: { name }, engine, participation }: RunningEngine): Readiness {
+export function readinessOf({
+  identity: { name, service },
+  engine,
+  participation,
+}: RunningEngine): Readiness {
   const { suspended, excluded, unloaded, verdict, backlog, custodian } = participation;
   const why = participation.disabled ? suspended : (excluded ?? suspended);
   // The conflict is between other members.
@@ -21,7 +26,9 @@ export function readinessOf({ identity: { name }, engine, participation }: Runni
     return { name, waiting: `${name} is suspended: ${why}`, problems: [] };
   if (why !== undefined && (engine.sync !== undefined || unloaded !== undefined))
     return blocked(name, unloaded ?? (why === excluded ? 'conflict' : 'failed'), `is suspended: ${why}`);
-  if (custodian?.dormant) return { name, waiting: undefined, problems: [] };
+  // A cluster that uses only corosync's services needs no quorum provider, although the built-in engines are installed.
+  const isSpare = participation.lacksProvider && service < FIRST_FREE_SERVICE;
+  if (isSpare || custodian?.dormant) return { name, waiting: undefined, problems: [] };
   const problems = [...participation.problems.values()];
   const earlier =
     (verdict?.kind === 'writable' ? undefined : verdict?.reason) ??

@@ -2,6 +2,17 @@ import type { NodeId, Storage } from '@coterie/contract';
 import { attempt } from '@coterie/contract/internal';
 import { fileOf } from './state-folder.js';
 
+// Nodes exchange their sightings in each synchronisation, until they know the engine's voters. If there are two
+// sightings of the same node, the sighting from the later ring counts. A node's report contains its nodelist. The node
+// adds each sighted node to that list, so that all ring members wait for the sighted node.
+//
+// A sighting is deleted when its node returns with neither the engine nor the engine's files. If the sighted node has
+// no quorum vote, as is the case for a spare, the sighting is also deleted in each of these cases:
+// - A voter that is in the nodelist runs the engine on a ring that lacks the sighted node.
+// - The engine keeps its state only in memory, and the sighted node begins to stop, or dies.
+// - The engine is durable, and the sighted node has stopped without having stored a durable write.
+// - Discovery has dropped the sighted node from its list, and no ring member has the engine.
+
 const SEEN = 'seen';
 /** The limits of the record: far more engines than a node can synchronise, and nodes than run one before the others. */
 const MAX_ENGINES = 256;
@@ -95,7 +106,7 @@ export class SeenEngines {
     return seen;
   }
 
-  /** Stores an engine's sightings after the plain ids of their holders, because release 0.1.6 reads only those. */
+  /** Stores an engine's sightings after the plain ids of their holders, which are all that the files of 0.1.6 contain. */
   private save(engine: string, seen: Seen): void {
     const all = [...seen.sightings.values()];
     const text = [...holders(all), ...all.map(({ node, ring, holds }) => `${node}:${ring}:${holds}`)].join(

@@ -68,7 +68,7 @@ export class FolderClaim {
     if (usable && !hasStore)
       throw this.foreign(
         usable,
-        'would be ignored. Make the engine durable and install the plugin with its store (@coterie/store-leveldb)',
+        'would be ignored. Make the engine durable (check its definition and system.memory_engines) and install the plugin with its store (@coterie/store-leveldb)',
       );
     if (own && restored)
       throw this.foreign(restored, `would be ignored beside ${own.file}. Restore into an empty folder`);

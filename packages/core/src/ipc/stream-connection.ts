@@ -33,6 +33,8 @@ import { Output } from './output.js';
 
 /** The maximum length of the reason for a refusal. */
 const MAX_REASON_CHARS = 1000;
+/** The refusals whose reason the client receives. */
+const EXPLAINED: readonly number[] = [CsError.TRY_AGAIN, CsError.NOT_SUPPORTED, CsError.ACCESS];
 
 /** The size of an engine's largest message, including all headers. */
 export const MAX_FRAME = 1024 * 1024 + 64 * 1024;
@@ -183,7 +185,7 @@ export class StreamConnection implements Connection, ByteStreamEvents {
       return;
     }
     this.welcome(answer.error);
-    if (answer.error === CsError.TRY_AGAIN && 'reason' in answer) this.explain(answer.reason);
+    if (EXPLAINED.includes(answer.error) && 'reason' in answer) this.explain(answer.reason);
     this.shut(false);
   }
 

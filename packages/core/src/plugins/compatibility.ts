@@ -2,6 +2,7 @@ import parse from 'semver/functions/parse.js';
 import prerelease from 'semver/functions/prerelease.js';
 import satisfies from 'semver/functions/satisfies.js';
 import { FIRST_FOREIGN_SERVICE, FIRST_FREE_SERVICE } from '../engines/service-numbers.js';
+import { isTooOld, OLDEST_RELEASE, TOO_OLD } from '../oldest-release.js';
 import { findPackage, neededBy, packageVersion, readPackageJson } from './installed.js';
 import type { PackageFiles, PluginPackage, PluginProblem } from './plugin-package.js';
 import { problemOf } from './problems.js';
@@ -38,13 +39,17 @@ export function checkCompatibility(
   return [...problems, ...checkDuplicates(plugins)];
 }
 
-/** Finds a plugin that uses another copy of the SDK. That is harmless if the versions are compatible. */
+/** Finds a plugin that uses another copy of the SDK. That is harmless if the copy is compatible and not too old. */
 function checkCopy(plugin: PluginPackage, sdk: HostSdk, files: PackageFiles): PluginProblem[] {
   const copy = findPackage('@coterie/sdk', plugin.directory, files);
   if (copy === undefined)
     return neededBy(plugin.directory, files).includes('@coterie/sdk') ? [lacksSdk(plugin)] : [];
   if (copy === sdk.directory || readPackageJson(copy, files)?.aliasOf !== undefined) return [];
   const version = packageVersion(copy, files) ?? 'of unknown version';
+  if (isTooOld(version)) {
+    const message = `it uses the SDK ${version} in ${copy}; upgrade that SDK to ${OLDEST_RELEASE} first`;
+    return [problemOf(plugin.packageName, TOO_OLD, message)];
+  }
   const both = `it uses the SDK ${version} in ${copy}, but the daemon uses ${sdk.version} in ${sdk.directory}`;
   const remedy =
     'npm link causes this, and so does npm install with a folder: use npm install --install-links';

@@ -19,7 +19,7 @@ import type { PluginOwner } from '../owners/owner.js';
 import { portFor } from '../owners/port-views.js';
 import { parameterProblems } from './parameters.js';
 import type { LoadedPlugin } from './plugin-package.js';
-import { whyMissing } from './providers.js';
+import { refuseHidden, refuseRepeated, whyMissing } from './providers.js';
 import { describeThrown } from './thrown.js';
 
 /** Values by token: the ports that the executive gives to all plugins, to one, or to an engine. */
@@ -78,6 +78,8 @@ export class PluginContainers {
    * @param openOwner returns the owner for one more object of the plugin. Without it, objects get no views.
    */
   open(plugin: LoadedPlugin, ports: Ports, openOwner?: () => PluginOwner): PluginContainer {
+    refuseRepeated(plugin);
+    refuseHidden([plugin], ports);
     this.shared.plugins.push(plugin);
     return new PluginContainer(plugin, ports, this.shared, openOwner);
   }
@@ -89,6 +91,7 @@ export class PluginContainers {
 
   /** Adds ports for every plugin. Objects that are constructed from now on can use them. */
   add(ports: Ports): void {
+    refuseHidden(this.shared.plugins, ports);
     registerAll(this.root, ports);
   }
 
@@ -186,6 +189,7 @@ export class PluginContainer {
     const [problem] = parameterProblems(type, this.who(type));
     if (problem !== undefined) throw new CoterieError(problem.code, `${problem.message}.`);
     const { plugins } = this.shared;
+    refuseHidden(plugins, ports, this.plugin);
     const scope = this.container.createChildContainer();
     registerAll(scope, ports);
     injectedParameters(type).forEach((parameter, index) => {

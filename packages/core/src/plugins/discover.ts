@@ -1,5 +1,7 @@
 import { isAbsolute, relative, resolve } from 'node:path';
 import { compileSchema, totemSchemaFor, type SectionSchema } from '@coterie/config';
+import { isMisdecoded, NOT_TEXT } from '@coterie/contract/host';
+import { parseJson } from '@coterie/contract/internal';
 import type { Manifest } from '@coterie/contract/manifest';
 import type { PluginChoices } from './choices.js';
 import { missingManifest } from './ignored-packages.js';
@@ -12,7 +14,7 @@ import {
   readPackageJson,
   whyUnreadable,
 } from './installed.js';
-import { objectOrEmpty, parseJson } from './json.js';
+import { objectOrEmpty } from './json.js';
 import { readManifest } from './manifest.js';
 import type { PackageFiles, PluginPackage, PluginProblem } from './plugin-package.js';
 import { problemOf, type Report } from './problems.js';
@@ -136,13 +138,16 @@ function readSchema(
   };
   const path = fileInside(directory, config, files);
   if (typeof path !== 'string') return refuse(path.fault);
+  const text = files.readFile(path) ?? '';
+  // A schema supplies default values, which must not contain replacement characters.
+  if (isMisdecoded(text)) return refuse(NOT_TEXT);
   try {
-    const schema = parseJson(files.readFile(path) ?? '') as SectionSchema;
+    const schema = parseJson(text) as SectionSchema;
     if (schema?.type !== 'object') throw new Error('it must have "type": "object"');
     compileSchema(schema);
     return schema;
   } catch (error) {
-    return refuse(`cannot be used: ${error instanceof Error ? error.message : String(error)}`);
+    return refuse(`${error instanceof SyntaxError ? '' : 'cannot be used: '}${(error as Error).message}`);
   }
 }
 

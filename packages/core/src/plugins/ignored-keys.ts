@@ -4,8 +4,8 @@ import { didYouMean } from '@coterie/config';
 import { shown } from '@coterie/contract/internal';
 import { manifestSchema } from '@coterie/contract/manifest';
 import { isChoice } from './choices.js';
+import { duplicateKeys } from './duplicate-keys.js';
 import { type PackageJson, readPackageJson } from './installed.js';
-import { duplicateKeys } from './json-syntax.js';
 import { isObject, objectOrEmpty } from './json.js';
 import type { PackageFiles } from './plugin-package.js';
 

@@ -1,8 +1,8 @@
 import { dirname, join, resolve } from 'node:path';
-import { attempt } from '@coterie/contract/internal';
-import { describeInvalid } from './json-syntax.js';
-import { isObject, objectOrEmpty, parseJson } from './json.js';
+import { attempt, parseJson } from '@coterie/contract/internal';
+import { isObject, objectOrEmpty } from './json.js';
 import type { PackageFiles, PluginProblem } from './plugin-package.js';
+import { failureOf } from './thrown.js';
 
 /** A dependency of a project. Nothing of it has been checked. */
 export interface InstalledPackage {
@@ -135,7 +135,7 @@ export function readPackageJson(directory: string, files: PackageFiles): Package
 export function whyUnreadable(directory: string, files: PackageFiles): string {
   const file = join(directory, 'package.json');
   const text = files.readFile(file);
-  if (text !== undefined) return `${file} ${describeInvalid(text)}`;
+  if (text !== undefined) return `${file} ${failureOf(() => parseJson(text)) ?? 'is not a JSON object'}`;
   return `${file} ${files.realpath(file) === undefined ? 'does not exist' : 'cannot be read'}`;
 }
 

@@ -1,7 +1,6 @@
 import { missingSchemaOf, type SectionSchema } from '@coterie/config';
 import { CoterieError, type Clock, type Plugin, type Timers } from '@coterie/contract';
 import { engineIdentity } from '@coterie/contract/host';
-import { collectDefinitions } from '@coterie/contract/internal';
 import type { PluginChoices } from './choices.js';
 import { isSupervised } from './code.js';
 import { exportOf } from './exported.js';
@@ -53,8 +52,6 @@ export async function loadPlugins(
   const problems: PluginProblem[] = [];
   const importTimes = new Map<string, number>();
   const schemas = new Map<string, SectionSchema>();
-  // `missingSchemaOf` needs the definitions of packages that bring an earlier SDK.
-  collectDefinitions();
   for (const found of packages) {
     const { manifest, packageName, version, entry, unusedDependencies } = found;
     const report: Report = (code, message) => problems.push(problemOf(packageName, code, message));

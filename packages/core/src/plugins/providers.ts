@@ -1,11 +1,13 @@
-/* Chooses among the providers of a token, and explains a token without one. */
+/* Chooses among the providers of a token, refuses those without effect, and explains a token without one. */
+import { CoterieError } from '@coterie/contract';
 import { describeToken, injectedParameters, type Provision } from '@coterie/contract/host';
 import { classesOf } from './parameters.js';
 import type { LoadedPlugin, PluginProblem } from './plugin-package.js';
 import { problemOf } from './problems.js';
 
 /**
- * Leaves one provider for each token that all plugins share: the chosen one, or else the last.
+ * Leaves one provider for each token that all plugins share: the chosen one. Several providers without a choice are
+ * reported as a problem.
  * @param chosen packages by the names of tokens
  */
 export function chooseProviders(
@@ -31,8 +33,8 @@ export function chooseProviders(
         problemOf(winner, 'COTERIE_E_PLUGIN_CHOICE', `"providers" chooses it for ${name}, but ${instead}`),
       );
     } else if (choice === undefined && all.length > 1) {
-      const message = `it provides ${name} in place of ${all.slice(0, -1).join(' and ')}; choose one with "providers": ${JSON.stringify({ [name]: winner })}`;
-      problems.push({ ...problemOf(winner, 'COTERIE_W_PLUGIN_PROVIDERS', message), severity: 'warning' });
+      const message = `it provides ${name}, as does ${all.slice(0, -1).join(' and ')}; choose one with "providers": ${JSON.stringify({ [name]: winner })}`;
+      problems.push(problemOf(winner, 'COTERIE_E_PLUGIN_PROVIDERS', message));
     }
   }
   const withoutLosers = (loaded: LoadedPlugin): LoadedPlugin => {
@@ -51,6 +53,33 @@ export function chooseProviders(
 function sharedNameOf({ token, scope }: Provision): string[] {
   const { name, isExtensionPoint } = describeToken(token);
   return scope === 'daemon' && !isExtensionPoint ? [name] : [];
+}
+
+/**
+ * Refuses a provider that `ports` would hide.
+ * @param asker the plugin whose private providers they would hide too
+ */
+export function refuseHidden(
+  plugins: readonly LoadedPlugin[],
+  ports: ReadonlyMap<symbol, unknown>,
+  asker?: LoadedPlugin,
+): void {
+  for (const loaded of plugins)
+    for (const { token, scope } of loaded.plugin.provides)
+      if (ports.has(token) && (scope === 'daemon' || loaded === asker))
+        throw ignored(loaded, token, ', but the node supplies that itself');
+}
+
+export function refuseRepeated(loaded: LoadedPlugin): void {
+  const single = loaded.plugin.provides.filter(({ token }) => !describeToken(token).isExtensionPoint);
+  for (const { token, scope } of single)
+    if (single.filter((each) => each.token === token && each.scope === scope).length > 1)
+      throw ignored(loaded, token, ' twice');
+}
+
+function ignored({ manifest, packageName }: LoadedPlugin, token: symbol, why: string): CoterieError {
+  const message = `plugin ${manifest.name} (${packageName}) provides ${describeToken(token).name}${why}.`;
+  return new CoterieError('COTERIE_E_PLUGIN_UNUSED_PROVIDER', message);
 }
 
 /** Returns the end of the error message for a token that `asker` injects, but that no plugin provides. */

@@ -11,6 +11,7 @@ import {
 import type { RefusalRegistry } from '@coterie/observe';
 import type { ClusterState } from '../engines/cluster-state.js';
 import type { RunningEngine } from '../engines/running-engine.js';
+import { FIRST_FREE_SERVICE } from '../engines/service-numbers.js';
 
 export const MAX_CONNECTIONS = 1024;
 export const MAX_CONNECTIONS_OF_A_USER = 64;
@@ -59,8 +60,8 @@ export class Admission {
 
   /** Returns why the connection is refused. If it is admitted, it counts towards the limits until {@link release}. */
   admit({ peer, diagnostic }: Connection, running: RunningEngine): Refusal | undefined {
-    if (!this.mayChange(peer) && !this.isListed(['readers'], peer.uid, peer.gid))
-      return this.refuse('access', peer, CsError.ACCESS, 'it is not allowed to connect (uidgid, readers)');
+    const denial = this.mayChange(peer) ? undefined : this.whyNotRead(peer, running);
+    if (denial !== undefined) return this.refuse('access', peer, CsError.ACCESS, denial);
     return this.whyNotYet(running) ?? this.claim(peer, diagnostic === true);
   }
 
@@ -92,6 +93,14 @@ export class Admission {
     return { error, reason };
   }
 
+  /** Coterie's own services give a reader the status. The engines of applications hold data, and must be listed. */
+  private whyNotRead({ uid, gid }: Peer, { identity: { name, service } }: RunningEngine): string | undefined {
+    if (!this.isListed(['readers'], uid, gid)) return 'it is not allowed to connect (uidgid, readers)';
+    if (service < FIRST_FREE_SERVICE || this.isListed([`readers.engines.${name}`], uid, gid))
+      return undefined;
+    return `it has read-only access, and its readers section in corosync.conf lacks "engines: ${name}"`;
+  }
+
   private whyNotYet({ identity: { name }, participation }: RunningEngine): Refusal | undefined {
     if (!this.ports.state.open) {
       const { stall } = this.ports.state;
@@ -100,6 +109,10 @@ export class Admission {
     }
     const suspended = participation.suspended ?? participation.excluded;
     if (suspended !== undefined) return this.postpone('held', `${name} is suspended: ${suspended}`);
+    if (participation.lacksProvider) {
+      this.refused.service++;
+      return { error: CsError.NOT_SUPPORTED, reason: `${name} ${participation.verdict!.reason}` };
+    }
     if (participation.backlog === undefined) return undefined;
     return this.postpone('early', `${name} still gets its state from the other members`);
   }

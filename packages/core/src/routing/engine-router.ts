@@ -1,6 +1,7 @@
 import type { CounterRegistry, EngineTraffic, Traffic } from '@coterie/observe';
 import type { Codec, Counter, EngineIdentity, Logger, NodeId } from '@coterie/contract';
 import { deliveryHandlers } from '@coterie/contract/host';
+import { isOutdatedReport } from '@coterie/contract/internal';
 import type { Deliver, Totem } from '@coterie/totem';
 import type { HandlerWatch } from '../engines/handler-watch.js';
 import type { MessageSender } from '../engines/engine-cluster.js';
@@ -51,6 +52,8 @@ export class EngineRouter implements MessageSender, EngineTraffic {
   bytesSent = 0;
   /** Messages that reached no engine, by reason. */
   readonly dropped = { short: 0, size: 0, service: 0, function: 0, held: 0, malformed: 0 };
+  /** Called instead of the delivery, if a member runs an engine with an SDK that is too old. */
+  onOutdatedReport: (running: RunningEngine, from: NodeId) => void = () => undefined;
 
   constructor(
     private readonly totem: Pick<Totem, 'join' | 'multicast' | 'room' | 'acknowledge'>,
@@ -65,7 +68,8 @@ export class EngineRouter implements MessageSender, EngineTraffic {
     totem.join(FOREIGN_GROUP, foreign, true);
   }
 
-  add({ identity, engine, guard, participation, followers }: RunningEngine): void {
+  add(running: RunningEngine): void {
+    const { identity, engine, guard, participation, followers } = running;
     this.services.add(identity.service);
     const route = (
       fn: number,
@@ -100,8 +104,13 @@ export class EngineRouter implements MessageSender, EngineTraffic {
       const safe = when === 'safe';
       route(fn, codec, sync?.delivered ? delivered : handle, where, { safe });
     }
-    for (const { fn, codec, deliver } of sync?.deliveries ?? [])
-      route(fn, codec, deliver, `delivery ${fn} of synchronisation`, { waits: false });
+    for (const { fn, codec, deliver } of sync?.deliveries ?? []) {
+      const checked: Route['deliver'] = (message, from) =>
+        participation.custodian && isOutdatedReport(fn, message)
+          ? this.onOutdatedReport(running, from)
+          : deliver(message, from);
+      route(fn, codec, checked, `delivery ${fn} of synchronisation`, { waits: false });
+    }
     for (const { fn, codec, deliver } of followers.flatMap((follower) => follower.deliveries ?? []))
       route(fn, codec, deliver, `delivery ${fn} of the executive`);
   }

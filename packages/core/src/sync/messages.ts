@@ -12,7 +12,7 @@ export const SERVICE_BUILD = 1;
 const WIRE = 2;
 /** Only Coterie has this message too. */
 const QUORUM = 3;
-/** Only Coterie has this message too, and its earlier releases ignore it. */
+/** Only Coterie has this message too. */
 const STABLE = 4;
 
 const RING = 16;
@@ -29,14 +29,11 @@ const STABLE_SIZE = 48;
 const SERVICE_BUILD_SIZE = SERVICES + 4 * MAX_SERVICES;
 /** After the ring and a u32 count come the entries: u32 service, u8 min, u8 max, u8 active, padding. */
 const OFFERS = 40;
-/** A u32 in the padding before the entries, which earlier releases leave 0. */
+/** The sender's token timeout: a u32 in the padding before the entries. */
 const TOKEN = 36;
 const OFFER_SIZE = 8;
 const MAX_OFFERS = 1024;
-/**
- * After the entries come a u8 length, the sender's release and its inventory. Earlier releases neither send nor read
- * them.
- */
+/** After the entries come a u8 length, the sender's release and its inventory. */
 const RELEASE = /^[\dA-Za-z.+-]{1,64}$/;
 
 export type SyncMessage =
@@ -160,7 +157,7 @@ function decodeWire(bytes: DataView, offset: number, length: number, ring: RingI
   };
 }
 
-/** The release is only displayed, so an invalid one does not invalidate the message. */
+/** An invalid release counts as a missing one, and does not invalidate the message. */
 function readRelease(bytes: DataView, at: number, end: number): string | undefined {
   if (at === end || at + 1 + bytes.getUint8(at) > end) return undefined;
   const text = String.fromCharCode(

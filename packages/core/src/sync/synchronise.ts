@@ -11,6 +11,7 @@ import type { Inventory } from '../engines/inventory.js';
 import type { RunningEngine } from '../engines/running-engine.js';
 import { FIRST_FOREIGN_SERVICE } from '../engines/service-numbers.js';
 import type { Participation } from '../engines/participation.js';
+import { isTooOld } from '../oldest-release.js';
 import {
   decodeSync,
   encodeBarrier,
@@ -39,8 +40,8 @@ const FOREIGN_GATE = 63;
 
 /**
  * The service number under which a node offers the executive's own wire version. No engine has it. Version 1 resends
- * messages that a configuration change has cut ({@link Totem.synchronised}), which nodes without an offer do not
- * support. Version 2 adds direct acknowledgements and the early hold of the token.
+ * messages that a configuration change has cut, which a node of 0.1.9 does only if all members make this offer.
+ * Version 2 adds direct acknowledgements and the early hold of the token, which corosync nodes do not support.
  */
 const EXECUTIVE = 0;
 const EXTENDED = 2;
@@ -87,6 +88,7 @@ class Round {
   readonly classic = new Announcements();
   readonly foreign = new Announcements();
   readonly offers = new Offers();
+  readonly releases = new Map<NodeId, string | undefined>();
   readonly inventories = new Map<NodeId, Uint8Array>();
   /**
    * The members that have restarted. One that has lost its folder may repeat a ring id, and Totem then mistakes it for
@@ -124,6 +126,8 @@ export interface SynchronisationEvents {
   synchronised(): void;
   /** Called when an engine was suspended, or takes part again. */
   participationChanged(running: RunningEngine): void;
+  /** Called with what each of these members runs, when the round was aborted because that is too old. */
+  tooOld(members: ReadonlyMap<NodeId, string>): void;
   /** Called when a member finds this ring quorate. */
   quorumReported(ring: RingId): void;
 }
@@ -144,11 +148,6 @@ export class Synchronisation {
    */
   private readonly lastParticipants = new Map<number, readonly NodeId[]>();
   private transitional: readonly NodeId[] = [];
-  /**
-   * Whether all members of the last ring offered {@link EXECUTIVE}, so that each message was delivered to all of them
-   * or to none.
-   */
-  private complete = true;
   private round: Round | undefined;
   /** Messages for which the send queue had no room, oldest first. */
   private unsent: { group: string; bytes: Uint8Array }[] = [];
@@ -206,18 +205,13 @@ export class Synchronisation {
     this.round?.pending.delete(running);
   }
 
-  /**
-   * Called when this node has missed a message that older members deliver. Returns true if its non-corosync engines
-   * will compare their states with the others' in the next round, as those of a new node do.
-   */
-  missed(): boolean {
-    const cameAlone = this.transitional.length <= 1;
-    const concerned = this.foreign.filter(
-      ({ engine, participation: { active, doubtful } }) => engine.sync && active && !doubtful,
-    );
-    if (!cameAlone) return false;
-    for (const { participation } of concerned) participation.doubtful = true;
-    return concerned.length > 0;
+  /** Aborts the round, because another member runs this engine with an SDK that is too old. */
+  refuseSdk({ identity, participation }: RunningEngine, member: NodeId): void {
+    if (this.round === undefined) return;
+    this.abort();
+    // If this node has sent its barrier, members of 0.1.9 activate the engine without it.
+    participation.active = false;
+    this.events.tooOld(new Map([[member, `the engine ${identity.name} with an old SDK`]]));
   }
 
   /** Called when the ring has forwarded the token. */
@@ -288,9 +282,7 @@ export class Synchronisation {
     const transitional = this.transitional.filter((node) => members.includes(node));
     if (!isForeign(running)) return transitional;
     const last = this.lastParticipants.get(running.identity.service) ?? [];
-    const { active, doubtful } = running.participation;
-    if (doubtful) return [this.me];
-    return active ? transitional.filter((node) => last.includes(node)) : [];
+    return running.participation.active ? transitional.filter((node) => last.includes(node)) : [];
   }
 
   private deliver(foreign: boolean, from: NodeId, bytes: DataView, offset: number, length: number): void {
@@ -322,6 +314,7 @@ export class Synchronisation {
     if (message.kind === 'wire') {
       if (foreign && round.list === undefined) round.offers.set(from, message.offers);
       if (foreign && message.inventory) round.inventories.set(from, message.inventory);
+      if (foreign) round.releases.set(from, message.release);
       if (foreign) this.tokens?.record(from, message);
     } else if (message.kind === 'services') this.announced(round, foreign, from, message.services);
     else if (foreign) round.foreignList?.barrier(from);
@@ -339,13 +332,22 @@ export class Synchronisation {
     }
     round.classic.set(from, services);
     if (round.classic.lacking(round.members).length > 0) return;
+    const gated = round.classic.naming(round.members, FOREIGN_GATE);
+    // corosync nodes lack the gate. Simulated nodes have no release, so they refuse nobody.
+    const old = isTooOld(this.tokens?.release)
+      ? []
+      : gated.filter((node) => isTooOld(round.releases.get(node)));
+    if (old.length > 0) {
+      // Without this node's barriers, no member activates an engine, so no state changes on either side.
+      this.abort();
+      return this.events.tooOld(new Map(old.map((node) => [node, round.releases.get(node) ?? '0.1.0'])));
+    }
     for (const running of round.late) {
       const view = round.pending.get(running);
       if (view !== undefined) initialise(running, view);
     }
     round.late.clear();
     round.list = this.listOf(round, SYNC_GROUP, round.members, round.classic.union(round.members));
-    const gated = round.classic.naming(round.members, FOREIGN_GATE);
     if (this.foreign.length > 0) {
       const corosync = round.members.filter((node) => !gated.includes(node));
       this.tokens?.corosync(corosync);
@@ -396,11 +398,8 @@ export class Synchronisation {
     const { engine, guard } = running;
     const view = round.pending.get(running);
     if (view === undefined) return;
-    // Members may have missed messages while one of them ran the first release, so now all adopt the same state.
-    const isDoubtful = !this.complete && this.offersExecutive(round);
     const transitional = view.transitional.filter(
-      (node) =>
-        node === this.me || (offers.get(node)?.active && !isDoubtful && !round.restarted.includes(node)),
+      (node) => node === this.me || (offers.get(node)?.active && !round.restarted.includes(node)),
     );
     if (transitional.length === view.transitional.length) return;
     const known = { ...view, transitional };
@@ -417,18 +416,11 @@ export class Synchronisation {
   private finish(round: Round): void {
     this.log.debug(`synchronisation of ring ${formatRing(round.ring)} complete`);
     this.round = undefined;
-    this.complete = this.offersExecutive(round);
     const extended = round.members.every(
       (node) => (round.offers.get(node)?.get(EXECUTIVE)?.max ?? 0) >= EXTENDED,
     );
-    this.totem.synchronised(this.complete, extended);
+    this.totem.synchronised(extended);
     this.events.synchronised();
-  }
-
-  /** Returns whether all members with non-corosync services offer {@link EXECUTIVE}. */
-  private offersExecutive({ classic, offers, members }: Round): boolean {
-    const gated = classic.naming(members, FOREIGN_GATE);
-    return offers.of(EXECUTIVE, gated).size === gated.length;
   }
 
   private listOf(
@@ -459,7 +451,6 @@ export class Synchronisation {
         if (!round.pending.delete(running)) return;
         this.lastParticipants.set(service, speakers);
         running.participation.active = true;
-        running.participation.doubtful = false;
         running.guard.runReplicated('sync.activate', () => sync.activate(), undefined);
       },
     };
@@ -498,8 +489,8 @@ function isForeign({ identity }: RunningEngine): boolean {
 }
 
 function offerOf({ identity, participation }: RunningEngine): [number, WireOffer] {
-  const { range, active, doubtful } = participation;
-  return [identity.service, { ...range, active: active && !doubtful }];
+  const { range, active } = participation;
+  return [identity.service, { ...range, active }];
 }
 
 function foreignGate(round: Round): Participant {

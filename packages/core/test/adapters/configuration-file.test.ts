@@ -6,13 +6,9 @@ import type { Logging } from '@coterie/platform';
 import { RecordedLog } from '@coterie/test-support';
 import { DaemonConfigurationFile } from '../../dist/adapters/configuration-file.js';
 import type { CommandLine } from '../../dist/adapters/command-line.js';
-import {
-  MemoryDatabase,
-  readConfiguration,
-  type Executive,
-  type PluginPlan,
-  type Reload,
-} from '../../dist/index.js';
+import { type Executive, type PluginPlan } from '../../dist/index.js';
+import { MemoryDatabase } from '@coterie/observe';
+import { readConfiguration, type Reload } from '@coterie/config';
 
 describe('the configuration file of a daemon', () => {
   const folder = mkdtempSync(join(tmpdir(), 'coterie-reload-'));

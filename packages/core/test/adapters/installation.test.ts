@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import { chmodSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { projectAround, readConfiguration, type PluginPlan } from '../../dist/index.js';
+import { projectAround, type PluginPlan } from '../../dist/index.js';
+import { readConfiguration } from '@coterie/config';
 import { threeNodes, totem } from '../../../config/dist-test/files.js';
 
 describe('what a daemon reads at its place', () => {

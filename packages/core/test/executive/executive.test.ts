@@ -13,14 +13,9 @@ import {
 } from '@coterie/contract';
 import type { Manifest } from '@coterie/contract/manifest';
 import { ManualTime, RecordedLog } from '@coterie/test-support';
-import {
-  Executive,
-  StoredRingId,
-  loadConfiguration,
-  type Configuration,
-  type Ending,
-  type LoadedPlugin,
-} from '../../dist/index.js';
+import { Executive, type Ending, type LoadedPlugin } from '../../dist/index.js';
+import { StoredRingId } from '@coterie/platform';
+import { loadConfiguration, type Configuration } from '@coterie/config';
 import { hello, request } from '../ipc/raw-client.js';
 import { MemoryListener, type MemoryProgram } from './memory-listener.js';
 import { SimulatedNetwork } from './simulated-network.js';

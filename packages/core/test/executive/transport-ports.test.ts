@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { Configuration, LoadInput } from '@coterie/config';
+import { planReload, type Configuration, type LoadInput } from '@coterie/config';
 import {
   KeyChange,
   Links,
@@ -15,7 +15,8 @@ import {
 } from '@coterie/contract';
 import type { Manifest } from '@coterie/contract/manifest';
 import { ManualTime, RecordedLog } from '@coterie/test-support';
-import { Executive, StoredRingId, planReload } from '../../dist/index.js';
+import { Executive } from '../../dist/index.js';
+import { StoredRingId } from '@coterie/platform';
 import { keyFile, loaded, nodelist } from '../../../config/dist-test/files.js';
 
 const change = { pending: false, use: () => undefined, finish: () => undefined };
@@ -128,7 +129,7 @@ describe('the transport of an executive', () => {
     const wide = reload(executive, same, loaded(file('secauth: on') + more, sealed(1)));
     assert.deepEqual(Recorder.last.members[0]?.links?.[1], { link: 1, address: '10.1.0.1', port: 0 });
     assert.deepEqual(
-      told.map(({ members, totem }) => [members.length, totem.knet?.links.length]),
+      told.map(({ members, totem }) => [members.length, totem.declared?.links.length]),
       [[2, 2]],
     );
     assert.equal(executive.database.get('totem.interface.1.bindnetaddr')?.value, '10.1.0.2');
@@ -139,12 +140,9 @@ describe('the transport of an executive', () => {
 
     const slow = file('secauth: on', 'token: 10000', 'block_unlisted_ips: no', 'knet_mtu: 1400');
     reload(executive, renewed, loaded(slow + two, sealed(2)));
-    const { blockUnlistedIps, knet } = told[2]!.totem;
-    assert.deepEqual([blockUnlistedIps, knet?.mtu], [false, 1400]);
-    assert.deepEqual(
-      knet?.links.map(({ link, pingInterval, pingTimeout }) => [link, pingInterval, pingTimeout]),
-      [[0, 2500, 5000]],
-    );
+    const { blockUnlistedIps, declared } = told[2]!.totem;
+    assert.deepEqual([blockUnlistedIps, declared?.totem['knet_mtu']], [false, 1400]);
+    assert.deepEqual([declared?.links.map(({ link }) => link), declared?.token], [[0], 10_000]);
     assert.equal(executive.database.get('totem.interface.1.bindnetaddr'), undefined);
   });
 
@@ -152,7 +150,7 @@ describe('the transport of an executive', () => {
     const executive = run(loaded(file('secauth: on') + two, sealed(1)));
     executive.database.set('totem.token', value.u32(1000));
     const [context] = Recorder.last.told;
-    assert.equal(context?.totem.knet?.links[0]?.pingTimeout, 500);
+    assert.equal(context?.totem.declared?.token, 1000);
     assert.deepEqual(context?.key, new Uint8Array(256).fill(1));
   });
 

@@ -130,18 +130,18 @@ describe('Two providers of one token', () => {
       plugin.provides.some((each) => each.token === wanted) ? packageName : [],
     );
 
-  it('get a warning with both names, which an extension point does not', async () => {
+  it('are refused with both names, unlike those of an extension point', async () => {
     const loaded = await load();
     assert.match(
-      problems({ problems: loaded.warnings }),
-      /^COTERIE_W_PLUGIN_PROVIDERS smtp.* Mail in place of ses; .*\{"Mail":"smtp"\}\.$/,
+      problems(loaded),
+      /^COTERIE_E_PLUGIN_PROVIDERS smtp.* Mail, as does ses; .*\{"Mail":"smtp"\}\.$/,
     );
-    assert.deepEqual([providersOf(loaded, Mail), providersOf(loaded, Routes)], [['smtp'], ['ses', 'smtp']]);
   });
 
-  it('get none once the owner has chosen', async () => {
+  it('are accepted once the owner has chosen', async () => {
     const loaded = await load({ Mail: 'ses' });
-    assert.deepEqual([loaded.warnings, providersOf(loaded, Mail)], [[], ['ses']]);
+    assert.deepEqual([loaded.problems, loaded.warnings], [[], []]);
+    assert.deepEqual([providersOf(loaded, Mail), providersOf(loaded, Routes)], [['ses'], ['ses', 'smtp']]);
   });
 
   it('are refused with a choice that does not fit', async () => {

@@ -32,23 +32,15 @@ function assertStarts({ order, problems }: PluginPlan, names: string[], warning?
 const needs = (dependencies: Json): Json => ({ dependencies });
 
 describe('A package.json that cannot be parsed', () => {
-  const utf16 = Buffer.from('\uFEFF{}', 'utf16le');
   for (const [what, text, expected] of [
-    ['a trailing comma', '{\n "a": 1,\n}', 'line 2, column 8: remove the trailing comma'],
+    ['a trailing comma', '{\n "a": 1,\n}', 'is not valid JSON: Expected double-quoted property name'],
     [
-      'one in an array, after a BOM',
-      '\uFEFF{\r\n "a": [1,\r\n]}',
-      'line 2, column 9: remove the trailing comma',
+      'a secret without quotes',
+      '{"a":\n hunter2}',
+      'is not valid JSON: Unexpected text outside double quotes',
     ],
-    ['a comment', '// mine\n{}', 'line 1, column 1: remove the comment'],
-    ['single quotes', `{\n"a": 'b'}`, 'line 2, column 6: write straight double quotes'],
-    ['a missing comma', '{"a": 1\n"b": 2}', "line 2, column 1: Expected ','"],
-    ['a bare word', '{"a":\n yes}', 'line 2, column 2: unexpected "y"'],
-    ['a merge conflict', '{\n<<<<<<< HEAD\n', 'line 2, column 1: resolve the merge conflict'],
-    ['truncation', '{\n"a":\n', 'line 2, column 5: unexpected end'],
-    ['UTF-16LE', utf16.toString(), 'UTF-16'],
-    ['UTF-16BE', Buffer.from(utf16).swap16().toString(), 'UTF-16'],
-    ['no text', '\n', 'is empty'],
+    ['UTF-16 without a byte order mark', '{\0}\0', 'is not text in UTF-8'],
+    ['an array', '[]', 'is not a JSON object'],
   ] as const)
     it(`is refused for ${what}, in a project and in a plugin`, () => {
       for (const { problems } of [plan(text), plan(needs({ tax: '*' }), { tax: text })]) {
@@ -96,7 +88,7 @@ describe("A mistake in a project's package.json", () => {
       { coterie: { plugins: 'dependencies' }, devDependencies: { extra: '*' } },
       { optionalDependencies: { tax: '*', library: '*', absent: '*' } },
     ])
-      assertStarts(plan(`\uFEFF${JSON.stringify({ ...own, ...more })}`, packages), ['fork', 'tax']);
+      assertStarts(plan({ ...own, ...more }, packages), ['fork', 'tax']);
     const fork = { coterie: manifest({ service: { number: 64 } }) };
     const uninstalled = { ...needs({ fork: '*' }), coterie: { replace: { '@coterie/engine-sam': 'fork' } } };
     assertStarts(plan(uninstalled, { fork }), ['fork']);
@@ -110,9 +102,24 @@ describe("A mistake in a plugin's package.json", () => {
     assertStarts(plan(own, { tax: { keywords: ['coterie-plugin'] } }), [], /coterie.manifest is missing/);
   });
 
+  it('is an error if its configuration schema is not JSON, or not in UTF-8', () => {
+    for (const [schema, message] of [
+      ['{"type":"object","default":hunter2}', /not valid JSON: Unexpected text outside double quotes.?$/],
+      ['{"type":"object","title":"K\ufffdln"}', /not text in UTF-8/],
+    ] as const) {
+      const files = fakeFiles({
+        '/app/package.json': needs({ tax: '*' }),
+        '/app/node_modules/tax/package.json': { coterie: manifest({ config: './section.json' }) },
+        '/app/node_modules/tax/dist/plugin.js': '',
+        '/app/node_modules/tax/section.json': schema,
+      });
+      assert.match(planPlugins('/app', sdk, files).problems[0]!.message, message);
+    }
+  });
+
   it('is a warning if another plugin does not bring it', () => {
     for (const [section, tax, warning] of [
-      ['dependencies', '{"a":1,}', /trailing comma/],
+      ['dependencies', '{"a":1,}', /not valid JSON/],
       ['dependencies', { coterie: manifest({ manifest: undefined }) }, /coterie.manifest is missing/],
       ['optionalDependencies', service('tax'), /shop\/package.json: the plugin tax does not run/],
     ] as const) {

@@ -161,21 +161,6 @@ describe('planPlugins', () => {
     assert.deepEqual(codes({ own: engine('own') }, without), []);
   });
 
-  it('reads files that begin with a byte order mark, as npm does', () => {
-    const marked = (json: Json): string => `\uFEFF${JSON.stringify(json)}`;
-    const { order, problems } = plan(
-      {},
-      {
-        '/app/package.json': marked({ dependencies: { counter: '*' } }),
-        '/app/node_modules/counter/package.json': marked({ coterie: manifest({ config: './section.json' }) }),
-        '/app/node_modules/counter/dist/plugin.js': '',
-        '/app/node_modules/counter/section.json': marked({ type: 'object' }),
-      },
-    );
-    assert.deepEqual(problems, []);
-    assert.deepEqual(order[0]?.schema, { type: 'object' });
-  });
-
   it('reports dependencies that are not installed or have no name', () => {
     const dependencies = { gone: '*', '../../etc': '*' };
     const tree = { '/app/package.json': { dependencies }, '/etc/package.json': { coterie: manifest() } };
@@ -236,6 +221,24 @@ describe('planPlugins', () => {
       'npm',
     ]) {
       assert.ok(words.includes(part), words);
+    }
+  });
+
+  it('refuses a copy of the SDK before 0.1.9, whatever range the manifest declares', () => {
+    const withCopy = (version: string) => {
+      const copy = { '/app/node_modules/counter/node_modules/@coterie/sdk/package.json': { version } };
+      const files = fakeFiles(project({ counter: manifest({ sdk: '^0.1.0' }) }, copy));
+      const { problems, order } = planPlugins('/app', { ...sdk, version: '0.1.10' }, files);
+      return { codes: problems.map(({ code }) => code), loaded: order.length, text: problems[0]!.message };
+    };
+    assert.deepEqual(withCopy('0.1.8'), {
+      codes: ['COTERIE_E_RELEASE_TOO_OLD'],
+      loaded: 0,
+      text: 'counter: it uses the SDK 0.1.8 in /app/node_modules/counter/node_modules/@coterie/sdk; upgrade that SDK to 0.1.9 first.',
+    });
+    for (const version of ['0.1.9', '0.1.10', '0.1.20']) {
+      const { codes, loaded } = withCopy(version);
+      assert.deepEqual([codes, loaded], [['COTERIE_W_SDK_DUPLICATE'], 1], version);
     }
   });
 

@@ -40,8 +40,12 @@ describe('The admission of local programs', () => {
     admission = new Admission({ state, database, uid: DAEMON, clock: new ManualTime(), refusals, log });
   });
 
-  function connect(from: Peer, diagnostic = false): ReturnType<Admission['admit']> {
-    const engine = { identity: { name: 'counter', service: 1027 }, participation } as RunningEngine;
+  function connect(
+    from: Peer,
+    diagnostic = false,
+    identity = { name: 'counter', service: 1023 },
+  ): ReturnType<Admission['admit']> {
+    const engine = { identity, participation } as RunningEngine;
     return admission.admit(Object.assign(new FakeConnection(from), { diagnostic }), engine);
   }
 
@@ -83,6 +87,29 @@ describe('The admission of local programs', () => {
       assert.equal(rightsOf(peer(20_010, 30_010)), 'none', 'these begin with the listed numbers');
     });
   }
+
+  it("lets a reader connect only to those of the applications' engines that are listed for it", () => {
+    const to = (name: string, from: Peer) => connect(from, false, { name, service: 1024 });
+    for (const key of [
+      `uid.${USER}`,
+      'uid.7',
+      `engines.shop.uid.${USER}`,
+      'engines.news.gid.8',
+      'engines.shop.uid.9',
+    ])
+      database.set(`readers.${key}`, value.u8(1));
+    assert.equal(to('shop', peer(USER)), undefined);
+    assert.equal(to('news', peer(7, 8)), undefined);
+    assert.deepEqual(to('web', peer(USER)), {
+      error: CsError.ACCESS,
+      reason: 'it has read-only access, and its readers section in corosync.conf lacks "engines: web"',
+    });
+    for (const name of ['sho', 'shop-2', 'news']) assert.equal(to(name, peer(USER))?.error, CsError.ACCESS);
+    assert.equal(to('shop', peer(7))?.error, CsError.ACCESS, 'it is listed for another reader');
+    assert.equal(to('shop', peer(9))?.error, CsError.ACCESS, 'this user is no reader');
+    database.set(`uidgid.uid.${USER}`, value.u8(1));
+    for (const uid of [USER, DAEMON, ROOT]) assert.equal(to('web', peer(uid)), undefined);
+  });
 
   it('grants nothing for an entry whose value is not the number 1', () => {
     for (const held of [value.u8(0), value.u8(2), value.string('1')]) {

@@ -189,6 +189,8 @@ describe('client router', () => {
     ];
     setup.database.set('readers.uid.2001', value.u8(1));
     setup.database.set('readers.gid.2002', value.u8(1));
+    for (const who of ['uid.2001', 'gid.2002'])
+      setup.database.set(`readers.engines.counter.${who}`, value.u8(1));
     const ask = (peer: Peer) => {
       const { connection, handle } = setup.connect(peer);
       setup.engine.asked.length = 0;
@@ -235,6 +237,7 @@ describe('client router', () => {
     const setup = new Setup();
     const peer = { pid: 5, uid: 2001, gid: 2001 };
     setup.database.set('readers.uid.2001', value.u8(1));
+    setup.database.set('readers.engines.counter.uid.2001', value.u8(1));
     const reader = setup.connect(peer);
     setup.database.set('uidgid.uid.2001', value.u8(1));
     const other = setup.connect(peer);

@@ -5,7 +5,6 @@ import { Guard } from '../../dist/engines/guard.js';
 import type { RunningEngine } from '../../dist/engines/running-engine.js';
 import { Participation } from '../../dist/engines/participation.js';
 import type { WireRange } from '../../dist/engines/wire-range.js';
-import { decodeSync, encodeWire } from '../../dist/sync/messages.js';
 import { StableMessages } from '../../dist/sync/stable-messages.js';
 import { Synchronisation, type SynchronisationEvents } from '../../dist/sync/synchronise.js';
 
@@ -62,10 +61,8 @@ export class SyncNode {
   readonly handlers = new Map<string, Deliver>();
   /** How many messages of the ring had been delivered when a round ended here. */
   readonly completedAt: number[] = [];
-  /** For each of these rounds: whether cut messages are sent again on the ring. */
-  readonly again: boolean[] = [];
-  /** True: this node runs the first release, which does not know of cut messages. */
-  isFirstRelease = false;
+  /** Whether this node sends only in corosync's group. */
+  isCorosync = false;
   /** Calls of multicast that find no room from now on. */
   full = 0;
 
@@ -95,31 +92,21 @@ export class SyncNode {
           this.full--;
           return false;
         }
-        const bytes = this.said(header);
-        if (bytes !== undefined) this.ring.queue.push({ from: id, group, bytes });
+        const bytes = header.slice();
+        if (!this.isCorosync || group === 'sync') this.ring.queue.push({ from: id, group, bytes });
         return true;
       },
       contributed: () => undefined,
-      synchronised: (again) => {
-        this.completedAt.push(this.ring.delivered);
-        this.again.push(again ?? false);
-      },
+      synchronised: () => void this.completedAt.push(this.ring.delivered),
     };
     const events: SynchronisationEvents = {
       synchronised: () => this.journal.push('complete'),
+      tooOld: () => undefined,
       quorumReported: () => undefined,
       participationChanged: ({ identity, participation }) =>
         this.journal.push(`${participation.suspended === undefined ? 'back' : 'held'} ${identity.service}`),
     };
     this.sync = new Synchronisation(totem, id, this.running, this.log, events, this.stable);
-  }
-
-  /** The first release offers versions for its engines only, and does not tell which messages are stable. */
-  private said(bytes: Uint8Array): Uint8Array | undefined {
-    const message = decodeSync(new DataView(bytes.buffer, bytes.byteOffset), 0, bytes.length);
-    if (this.isFirstRelease && typeof message !== 'string' && message.kind === 'stable') return undefined;
-    if (!this.isFirstRelease || typeof message === 'string' || message.kind !== 'wire') return bytes.slice();
-    return encodeWire(message.ring, new Map([...message.offers].filter(([service]) => service > 0)));
   }
 
   engine(service: number): RecordingEngine {

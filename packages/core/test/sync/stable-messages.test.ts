@@ -46,17 +46,20 @@ describe('stable messages', () => {
     for (const each of told.values()) assert.deepEqual(each, ['5 true', '6 true', '7 false']);
   });
 
-  it('do not block if a member runs the first release, which does not report them', () => {
+  it('do not block if a member runs corosync, which does not report them', () => {
     const { ring, nodes, ids, told } = started(3);
-    const [first, second, third] = nodes as [SyncNode, SyncNode, SyncNode];
-    first.isFirstRelease = true;
+    const [, second, third] = nodes as [SyncNode, SyncNode, SyncNode];
+    const first = ring.node(1, [3]);
+    first.isCorosync = true;
+    ring.install(ids, () => ids);
+    ring.settle();
     deliver(told, [second, third], 5, 6);
     first.stable.reached(6);
     second.stable.reached(5);
     ring.install(ids, () => ids);
     ring.settle();
     assert.deepEqual([...told.values()], [[], ['5 true', '6 false'], ['5 true', '6 false']]);
-    assert.ok(nodes.every(({ completedAt }) => completedAt.length === 2));
+    assert.ok([second, third].every(({ completedAt }) => completedAt.length === 3));
   });
 
   it('are agreed on a later ring if the next one ends too early, whose own messages nobody has called stable', () => {

@@ -10,6 +10,7 @@ export const readOnlyPrefixes: readonly string[] = [
   'runtime.daemon.',
   'runtime.ring.',
   'runtime.services.',
+  'runtime.settings.',
   'runtime.state.',
   'runtime.totem.',
   'system.',

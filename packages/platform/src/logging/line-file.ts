@@ -1,5 +1,5 @@
-import { closeSync, constants, open, openSync, write, writeSync } from 'node:fs';
-import { attempt } from '@coterie/contract/internal';
+import { closeSync, constants, fchmodSync, fstatSync, open, openSync, write, writeSync } from 'node:fs';
+import { attempt, SPECIAL_FILE } from '@coterie/contract/internal';
 
 /** The largest number of characters that wait. Further lines are left out. */
 const ROOM = 4 * 1024 * 1024;
@@ -8,6 +8,8 @@ const RETRY_SLOW = 20;
 const RETRY_FAILED = 1000;
 /** These flags refuse a FIFO without a reader, and do not wait for one. */
 const FLAGS = constants.O_WRONLY | constants.O_APPEND | constants.O_CREAT | constants.O_NONBLOCK;
+/** The log contains the output of programs, so other users get no rights. */
+const MODE = 0o660;
 const STDERR = 2;
 const DISK_ERRORS = ['ENOSPC', 'EDQUOT', 'EROFS', 'EIO'];
 
@@ -45,7 +47,7 @@ export class LineFile {
     private readonly events: LineFileEvents,
   ) {
     try {
-      this.file = path === undefined ? standardError() : openSync(path, FLAGS, 0o666);
+      this.file = path === undefined ? standardError() : closedToOthers(openSync(path, FLAGS, MODE));
     } catch (error) {
       if (!isOfDisk(error)) throw error;
     }
@@ -107,9 +109,9 @@ export class LineFile {
     this.sending = true;
     const { file, path } = this;
     if (file === undefined) {
-      return open(path!, FLAGS, (error, opened) => {
+      return open(path!, FLAGS, MODE, (error, opened) => {
         if (error) return this.refused(error);
-        this.file = opened;
+        this.file = closedToOthers(opened);
         this.send();
       });
     }
@@ -143,6 +145,15 @@ export class LineFile {
     if (this.file !== undefined && this.file !== STDERR) closeSync(this.file);
     this.closed?.();
   }
+}
+
+/** Takes the rights of other users from a file that already existed. A file of another owner stays as it is. */
+function closedToOthers(file: number): number {
+  attempt(() => {
+    const status = fstatSync(file, SPECIAL_FILE);
+    if (status.isFile() && (status.mode & 0o007n) !== 0n) fchmodSync(file, Number(status.mode & 0o770n));
+  });
+  return file;
 }
 
 /** Standard error must not block. If lines still waited in the background, the process could not end. */

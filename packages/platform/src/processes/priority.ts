@@ -1,5 +1,6 @@
-import { existsSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, writeFileSync } from 'node:fs';
 import { getPriority, setPriority } from 'node:os';
+import { procStat } from '@coterie/contract/host';
 
 const NORMAL = 0;
 /** Linux shares the processors among sessions first, and then among the processes of each. */
@@ -40,8 +41,6 @@ export function atFirstPriority<T>(start: () => T): T {
 
 /** Otherwise the session also has programs of others, such as the shell from which this process was started. */
 function leadsSession(): boolean {
-  const stat = readFileSync('/proc/self/stat', 'latin1');
-  // The name is in parentheses, and may have some itself.
-  const [, , , session] = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
+  const [, , , session] = procStat('self');
   return Number(session) === process.pid;
 }

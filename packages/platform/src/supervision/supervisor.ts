@@ -17,6 +17,14 @@ import { authorsOf, dependentsOf, isForUsers } from './attribution.js';
 import { currentFrames, framesOf, isExecutiveAlone, originOf } from './frames.js';
 import { BEAT, ENTRY, HOOK, LIMIT, type Interrupted, type WatchdogData } from './watchdog-protocol.js';
 
+// The async context alone cannot tell which plugin caused an uncaught error, because a pooled socket inherits the
+// context of its first user. The supervisor therefore blames the first of these plugins that it can identify:
+// 1. The plugin whose files contain the innermost frame of the error's stack.
+// 2. If that frame is in a library instead, the plugin that depends on the library.
+// 3. The plugin to which the async context belongs.
+//
+// Transports are not supervised, because a node cannot continue without its transport.
+
 /** The frames of an engine that an error shows. */
 const MAX_FRAMES = 10;
 /** Milliseconds of the longest timeout that Node and an Int32Array hold. */

@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { attempt } from '../../diagnostics/attempt.js';
 import type { ProcessIdentity } from '../../ports/processes.js';
+import { procStat } from '../../system/proc-stat.js';
 
 let boot: string | undefined;
 
@@ -10,7 +11,7 @@ let boot: string | undefined;
  */
 export function birthOf(pid: number): string | undefined {
   boot ??= attempt(() => readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim());
-  const fields = statOf(pid);
+  const fields = procStat(pid);
   return boot === undefined || /^[ZXx]/.test(fields[0] ?? 'X') ? undefined : `${boot}:${fields[19]}`;
 }
 
@@ -20,12 +21,6 @@ export function isAlive({ pid, birth }: ProcessIdentity): boolean {
 
 /** A daemon that has forked twice does not lead its process group. */
 export function groupOf(pid: number): number {
-  const group = Number(statOf(pid)[2]);
+  const group = Number(procStat(pid)[2]);
   return group > 1 ? group : pid;
-}
-
-/** The fields of proc(5) from the third on. The name before them is in parentheses, and may contain any character. */
-function statOf(pid: number): string[] {
-  const stat = attempt(() => readFileSync(`/proc/${pid}/stat`, 'utf8'));
-  return stat?.slice(stat.lastIndexOf(')') + 2).split(' ') ?? [];
 }

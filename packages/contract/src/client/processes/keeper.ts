@@ -6,6 +6,9 @@ import { join } from 'node:path';
 import { invalidArgument } from '../../portable/invalid-argument.js';
 import type { ProcessLease, ProgramToStart } from '../../ports/processes.js';
 
+// The supervisor keeps the keeper's executable file open, and starts each keeper from that file descriptor. It can
+// therefore still start keepers after an upgrade has removed the file.
+
 /** The name fills `sun_path`, because versions of Node.js disagree on the padding of a shorter one. */
 const ADDRESS_LENGTH = 107;
 
@@ -91,7 +94,6 @@ export function leaseCommand({ duration, grace, signal, watchesChannel }: Proces
   return `lease ${whole(until)} ${whole(grace)} ${number} ${watchesChannel ? 0 : number}`;
 }
 
-/** A keeper of 0.1.5 ignores the delay. */
 export function signalCommand(name: string, workerDelay: number): string {
   return `signal ${signalNumber(name)} ${whole(workerDelay)}`;
 }
