@@ -2,6 +2,7 @@ import { definePlugin, inject, type Injectable, ServiceEngine } from '@coterie/c
 import { callingModules } from '@coterie/contract/host';
 import { invalidArgument } from '@coterie/contract/portable';
 import type {
+  ActionContext,
   Anything,
   CallsOf,
   CommandContext,
@@ -19,6 +20,7 @@ import type {
   Tokens,
   WatchesOf,
   Widened,
+  WithContext,
 } from './definition/spec.js';
 import { VERSIONS, serviceOf, versionsOf } from './definition/identify.js';
 import { DefinedEngine } from './ring/engine.js';
@@ -80,7 +82,16 @@ export function defineEngine<
   Any = Anything,
 >(
   spec: TablesSpec<B, N, P, C, Q, E, T, I, Old, M, A, U, Commands, Queries, Any>,
-): EngineDefinition<MapsOf<B>, CallsOf<C & Q> & WatchesOf<Q> & Migratable, E, U>;
+): EngineDefinition<
+  MapsOf<B>,
+  CallsOf<C & Q> & WatchesOf<Q> & Migratable,
+  E,
+  U,
+  WithContext<
+    A,
+    ActionContext<WithContext<P, never>, Widened<T>, N | Commands | Queries | keyof Migratable> & Injected<I>
+  >
+>;
 export function defineEngine(given: object): EngineDefinition {
   const spec = given as Spec;
   const earlier = versionsOf(spec.upgrade?.from) ?? [];
@@ -89,7 +100,7 @@ export function defineEngine(given: object): EngineDefinition {
   noteDefinition(latest);
   const versions = [...earlier, latest];
   if (latest.tables === undefined) checkFirstState(spec);
-  const { name, durable = false } = spec;
+  const { name, durable = true } = spec;
   const service = versions.findLast((each) => each.spec.service)?.spec.service ?? serviceOf(name);
   const handlers = Object.entries({ ...spec.commands, ...spec.queries });
   const description: EngineDescription = {
@@ -107,7 +118,7 @@ export function defineEngine(given: object): EngineDefinition {
   const settings = versions.flatMap((each) => Object.entries(each.spec.settings ?? {}));
   const secrets = versions.flatMap((each) => each.spec.secrets ?? []);
   const plugin = definePlugin({ engines: [engine] });
-  // A plugin with further parts has only the class. Earlier releases of `coterie generate manifest` read its `wire`.
+  // A plugin with further parts has only the class, from which tools can still find its definition and its versions.
   Object.assign(engine, { wire, definition: plugin });
   return Object.assign(plugin, description, {
     [VERSIONS]: versions,

@@ -92,8 +92,14 @@ export const errors = declareErrors({
   },
   COTERIE_E_SERVICE_VALUE: {
     meaning:
-      "An action uses a service that runs in the node's process, and a value cannot be passed between that process and the action's process. Examples of such values are a database cursor and a method of a class instance.",
+      "An action uses a service that runs in the node's process, and a value cannot be passed between that process and the action's process. Examples of such values are a database cursor, a method of a class instance, and the result of a callback that the service does not await.",
     remedy: 'Provide the service with "perProcess: true", or pass plain data.',
+  },
+  COTERIE_E_SIDE_EFFECT: {
+    meaning:
+      'A command or a query tried to change the cluster map, to join a process group or to request a lock. Such a side effect could not be rolled back if the command failed, and would be repeated whenever the command ran again. The side effect has not happened.',
+    remedy:
+      'Move the call to an action, and start the action from the command with "after". An engine with "state" has no actions: move the call to the program, or give the engine tables.',
   },
   COTERIE_E_STATE_UNUSABLE: {
     meaning:
@@ -101,22 +107,11 @@ export const errors = declareErrors({
     remedy:
       "Install a version of the engine that supports the state's version. Do not store functions or class instances in the state.",
   },
-  COTERIE_W_RESULT_FIELD: {
-    meaning:
-      'An end user received a result with a field that is not declared in "returns", the schema for the results of that command or query. Coterie uses this schema only to validate a result. It does not remove undeclared fields, even if the schema library normally does.',
-    remedy:
-      'Return only the fields that users may see. If you use a strict schema, such as z.strictObject, any additional field makes the call fail.',
-  },
   COTERIE_W_SERVICE_VALUE: {
     meaning:
       "An action passed a value to a service that runs in the node's process, and the service receives only part of the value. For example, a class instance arrives without its class. In a test, the warning means that the call would behave differently or fail in production.",
     remedy:
       'Set "perProcess: true" where you provide the service, so that it runs in the action\'s process. Alternatively, pass only plain data and callbacks. A callback then returns a promise, which the service must await.',
-  },
-  COTERIE_W_SIDE_EFFECT: {
-    meaning:
-      'A command or a query has changed the cluster map, joined a process group or requested a lock. Such a side effect is not rolled back if the command fails, and it is repeated whenever the command runs again.',
-    remedy: 'Move the call to an action, and start the action from the command with "after".',
   },
 });
 

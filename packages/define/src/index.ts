@@ -73,10 +73,12 @@ export type {
   TableRow,
   TableSnapshot,
 } from './wire/repair-types.js';
+export type { Condition, Where } from './wire/conditions.js';
 export {
   table,
   type EngineTable,
   type EngineTableOptions,
+  type IndexOptions,
   type KeyBounds,
   type KeyRange,
   type MapsOf,

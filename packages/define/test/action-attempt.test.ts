@@ -1,48 +1,60 @@
 import assert from 'node:assert/strict';
-import asyncHooks, { AsyncResource } from 'node:async_hooks';
-import { once } from 'node:events';
-import { syncBuiltinESMExports } from 'node:module';
 import { mock } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import { codeOrigin } from '@coterie/contract/host';
 import type { Timer } from '@coterie/sdk';
 import { ManualTime } from '@coterie/test-support';
 import { TerminalError } from '../dist/definition/terminal-error.js';
-import { AttemptClocks } from '../dist/workers/actions/attempt-clocks.js';
-import { runHere, type Abort, type AttemptFailure } from '../dist/workers/actions/attempt.js';
+import { LocalAttempt, type AttemptFailure } from '../dist/workers/actions/attempt.js';
+import { Timeouts } from '../dist/workers/actions/timeouts.js';
 
-/** One attempt, whose function waits for the test to settle it. */
+interface Pending {
+  resolve(): void;
+  reject(error: unknown): void;
+}
+
+/** One attempt, whose function and calls wait for the test to settle them. */
 class Run {
-  signal!: AbortSignal;
-  resolve!: () => void;
-  reject!: (error: unknown) => void;
+  work: Pending | undefined;
   /** Receives an error as if it had escaped from the function. */
   escape!: (error: unknown) => void;
-  readonly ends: (AttemptFailure | undefined)[] = [];
+  readonly failures: (AttemptFailure | undefined)[] = [];
   readonly late: unknown[] = [];
-  readonly abort: Abort;
+  hasSignal: boolean | undefined;
+  readonly local = new LocalAttempt({
+    ended: (failure, hasSignal) => (this.failures.push(failure), (this.hasSignal = hasSignal)),
+    late: (error) => void this.late.push(error),
+    soon: (step) => process.nextTick(step),
+    nextTurn: (step) => void setImmediate(step),
+  });
 
   constructor() {
-    const run = (_run: unknown, _order: unknown, signal: AbortSignal): Promise<void> =>
+    const work = (): Promise<void> =>
       new Promise((resolve, reject) => {
-        Object.assign(this, { signal, resolve, reject, escape: codeOrigin.getStore()!.claimant });
+        this.work = { resolve, reject };
+        this.escape = codeOrigin.getStore()!.claimant!;
       });
-    this.abort = codeOrigin.run({}, () =>
-      runHere(
-        { run } as never,
-        () => undefined,
-        { name: 'work' } as never,
-        (failure) => void this.ends.push(failure),
-        (...call) => void this.late.push(call),
-      ),
-    );
+    codeOrigin.run({}, () => this.local.start(work));
   }
 
-  /** Lets the function return, and returns the errors with which the attempt has ended. */
-  async finish(): Promise<(string | undefined)[]> {
-    this.resolve();
+  /** How the attempt has ended: with `returned` or an error. The list is empty while the attempt goes on. */
+  get ends(): string[] {
+    return this.failures.map((failure) => failure?.error ?? 'returned');
+  }
+
+  /** Makes a call. `next` continues after its success. */
+  call(next?: () => unknown): Pending {
+    let pending!: Pending;
+    const call = new Promise<void>((resolve, reject) => (pending = { resolve, reject }));
+    void this.local.track(call).then(next, () => undefined);
+    return pending;
+  }
+
+  async finish(): Promise<string[]> {
+    this.work!.resolve();
     await turn();
-    return this.ends.map((failure) => failure?.error);
+    await turn();
+    return this.ends;
   }
 }
 
@@ -50,13 +62,15 @@ describe('the function of an action', () => {
   let run: Run;
   beforeEach(async () => {
     run = new Run();
-    assert.equal(run.signal, undefined, 'the function must not run inside the delivery of a message');
+    assert.equal(run.work, undefined, 'the function must not run inside the delivery of a message');
     await turn();
   });
 
-  it('completes its job by returning, and its unfinished calls are then aborted', async () => {
-    assert.equal(run.signal.aborted, false);
-    assert.deepEqual([await run.finish(), run.signal.aborted], [[undefined], true]);
+  it('ends its attempt by returning, which aborts its signal and later calls', async () => {
+    const { signal } = run.local;
+    assert.equal(signal.aborted, false);
+    assert.deepEqual([await run.finish(), run.hasSignal], [['returned'], true]);
+    assert.deepEqual([(signal.reason as Error).name, run.local.callSignal.aborted], ['AbortError', true]);
   });
 
   for (const [thrown, terminal] of [
@@ -64,69 +78,126 @@ describe('the function of an action', () => {
     [new Error('refused'), false],
     [new TerminalError('refused'), true],
   ] as const)
-    it(`fails by throwing ${String(thrown)}`, async () => {
-      run.reject(thrown);
+    it(`fails by throwing ${String(thrown)}, without waiting for its calls`, async () => {
+      run.call();
+      run.work!.reject(thrown);
       await turn();
       assert.deepEqual(
-        [run.ends.map((failure) => failure?.terminal), run.signal.aborted],
-        [[terminal], true],
+        run.failures.map((failure) => failure?.terminal),
+        [terminal],
       );
+      assert.deepEqual([run.local.signal.aborted, run.local.callSignal.aborted], [true, true]);
     });
 
   it('fails by an error that escapes before it returns, and later errors are only logged', async () => {
+    run.call().reject('handled');
+    await turn();
     for (const error of ['first', 'second']) run.escape(error);
-    assert.match((await run.finish()).join('|'), /^[^|]*first[^|]*$/);
-    assert.deepEqual(run.late, [['second', 'work']]);
+    assert.deepEqual([await run.finish(), run.late], [['first'], ['second']]);
   });
 
-  it('keeps its slot after an abort until it returns, even if an error escapes meanwhile', async () => {
-    run.abort('enough');
+  it('keeps its slot after an abort until it returns, but cannot succeed if an error has escaped', async () => {
+    run.local.abort('enough', true);
     run.escape('stray');
-    assert.deepEqual([run.ends, run.late], [[], [['stray', 'work']]]);
-    assert.deepEqual(await run.finish(), [undefined]);
+    assert.deepEqual([run.ends, run.late, run.local.callSignal.aborted], [[], ['stray'], true]);
+    assert.deepEqual([await run.finish(), run.hasSignal], [['returned'], true]);
   });
 
-  it('has not completed its job if its signal had a listener at the abort', async () => {
-    const aborted = once(run.signal, 'abort');
-    run.abort('enough');
-    await aborted;
-    assert.deepEqual(await run.finish(), ['enough']);
-  });
-
-  const checks: Record<string, (signal: AbortSignal) => void> = {
-    aborted: (signal) => assert.equal(signal.aborted, true),
-    reason: (signal) => assert.match(String(signal.reason), /enough/),
-    throwIfAborted: (signal) => assert.throws(() => signal.throwIfAborted(), /enough/),
-  };
-  for (const [key, check] of Object.entries(checks))
-    it(`has not completed its job if it has used "${key}" since the abort`, async () => {
-      run.abort('enough');
-      check(run.signal);
-      assert.deepEqual(await run.finish(), ['enough']);
+  describe('at its timeout', () => {
+    it('keeps its calls if it has never obtained a signal, even if one of them fails', async () => {
+      run.local.abort('enough', true);
+      run.call().reject('handled');
+      assert.equal(run.local.callSignal.aborted, false);
+      assert.deepEqual([await run.finish(), run.hasSignal], [['returned'], false]);
     });
 
-  it('completes its job late if it has checked its signal only before the abort', async () => {
-    run.signal.throwIfAborted();
-    run.abort('enough');
-    assert.deepEqual(await run.finish(), [undefined]);
+    it('loses its calls if it has obtained a signal', () => {
+      const { signal, callSignal } = run.local;
+      run.local.abort('enough', true);
+      assert.deepEqual([String(signal.reason), callSignal.reason], ['Error: enough', signal.reason]);
+    });
+
+    it('loses its calls when it obtains a signal later', async () => {
+      const { callSignal } = run.local;
+      run.local.abort('enough', true);
+      assert.deepEqual([String(run.local.signal.reason), callSignal.aborted], ['Error: enough', true]);
+      await run.finish();
+      assert.equal(run.hasSignal, true);
+    });
+  });
+
+  for (const isRefused of [false, true])
+    it(`loses its calls at any other abort, and ${isRefused ? 'notices that through a refused call' : 'need not notice that'}`, async () => {
+      run.local.abort('timeout', true);
+      run.local.abort('cancelled', false);
+      assert.equal(run.local.callSignal.aborted, true);
+      if (isRefused) run.call().reject('aborted');
+      await run.finish();
+      assert.equal(run.hasSignal, isRefused);
+    });
+
+  describe('that returns before its calls have ended', () => {
+    it('waits for them and for the calls that follow them, while its signal aborts at once', async () => {
+      let second: Pending | undefined;
+      const first = run.call(() => (second = run.call()));
+      assert.deepEqual(await run.finish(), []);
+      assert.deepEqual([run.local.signal.aborted, run.local.callSignal.aborted], [true, false]);
+      first.resolve();
+      assert.deepEqual(await run.finish(), []);
+      second!.resolve();
+      assert.deepEqual(await run.finish(), ['returned']);
+    });
+
+    /** Returns, lets one call fail, and lets the error escape as Node.js does: after all ticks. */
+    async function escaping(error: unknown): Promise<string[]> {
+      setImmediate(run.escape, error);
+      run.call().reject('refused');
+      return run.finish();
+    }
+
+    it('fails if nobody handles the failure of a call', async () => {
+      assert.deepEqual([await escaping('refused'), run.late], [['refused'], []]);
+    });
+
+    for (const wrap of [(reason: unknown) => reason, (cause: unknown) => new Error('aborted', { cause })])
+      it('succeeds if only background work rejects because the signal has aborted', async () => {
+        const { signal } = run.local;
+        const pending = run.call();
+        await run.finish();
+        assert.deepEqual(await escaping(wrap(signal.reason)), []);
+        pending.resolve();
+        assert.deepEqual([await run.finish(), run.late.length], [['returned'], 1]);
+      });
+
+    it('succeeds if an error escapes although no call has failed', async () => {
+      const pending = run.call();
+      await run.finish();
+      run.escape('stray');
+      pending.resolve();
+      assert.deepEqual([await run.finish(), run.late], [['returned'], ['stray']]);
+    });
   });
 });
 
-describe('the timeout of an attempt that shares its process', () => {
+describe('the timeout of an attempt in a process', () => {
   const TIMEOUT_MS = 1000;
   let time: ManualTime;
-  let clocks: AttemptClocks;
-  /** The time at which each attempt has timed out, from the start of the test. */
-  let timeouts: Record<number, number>;
+  let timeouts: Timeouts;
+  let expired: string[];
+  /** The share of the time for which the event loop is occupied. */
+  let utilization: number;
 
   /** Runs a synchronous test in simulated time. */
   const simulated = (test: () => void) => (): void => {
     time = new ManualTime();
-    time.advance(5000);
-    timeouts = {};
-    const hooks = mock.method(asyncHooks, 'createHook');
-    syncBuiltinESMExports();
-    mock.method(performance, 'now', () => time.now());
+    expired = [];
+    utilization = 0.51;
+    timeouts = new Timeouts((attempt, isDoubtful) => {
+      expired.push(`${attempt} at ${time.now()}${isDoubtful ? ' in doubt' : ''}`);
+    });
+    mock.method(performance, 'eventLoopUtilization', (since?: object) => ({
+      utilization: since && utilization,
+    }));
     mock.method(globalThis, 'clearTimeout', (timer?: Timer) => timer?.stop());
     mock.method(globalThis, 'setTimeout', (expire: () => void, ms: number) => {
       const timer = time.timer(expire);
@@ -134,64 +205,60 @@ describe('the timeout of an attempt that shares its process', () => {
       return timer;
     });
     try {
-      clocks = new AttemptClocks();
       test();
     } finally {
-      hooks.mock.calls[0]?.result?.disable();
       mock.reset();
-      syncBuiltinESMExports();
     }
   };
 
-  /** Starts an attempt that first computes for `ms`, and returns a resource for its later callbacks. */
-  const start = (attempt: number, ms = 0): AsyncResource =>
-    clocks.start(
-      attempt,
-      TIMEOUT_MS,
-      () => void (timeouts[attempt] = time.now() - 5000),
-      () => (time.advance(ms), new AsyncResource('work')),
-    );
-  const compute = (resource: AsyncResource, ms: number): void =>
-    resource.runInAsyncScope(() => time.advance(ms));
+  function assertExpires(...expected: string[]): void {
+    time.advance(10 * TIMEOUT_MS);
+    assert.deepEqual(expired, expected);
+  }
 
   it(
-    'counts its own work and its waiting, but not the work of other attempts',
+    'is wall time for an attempt that runs alone, however busy it is',
     simulated(() => {
-      const first = start(1, 100);
-      const second = start(2, 200);
-      compute(first, 40);
-      compute(second, 10);
-      compute(new AsyncResource('of no attempt'), 300);
-      time.advance(5000);
-      assert.deepEqual(timeouts, { 1: TIMEOUT_MS + 210, 2: 100 + TIMEOUT_MS + 40 });
+      timeouts.start(1, TIMEOUT_MS);
+      timeouts.stop(1);
+      timeouts.start(2, TIMEOUT_MS);
+      assertExpires('2 at 1000');
     }),
   );
 
   it(
-    'does not expire after the attempt has ended, whose remaining work still holds up the others',
+    'is wall time in a shared process that is busy for at most half of the time',
     simulated(() => {
-      const first = start(1);
-      start(2);
-      clocks.stop(1);
-      clocks.stop(1);
-      compute(first, 500);
-      time.advance(5000);
-      assert.deepEqual(timeouts, { 2: TIMEOUT_MS + 500 });
+      utilization = 0.5;
+      for (const attempt of [1, 2]) timeouts.start(attempt, TIMEOUT_MS);
+      assertExpires('1 at 1000', '2 at 1000');
     }),
   );
 
   it(
-    'follows nested callbacks, and tells the node which attempt has run last',
+    'starts again once in a busier shared process, and then expires in doubt',
     simulated(() => {
-      const [first, second] = [start(1), start(2)];
-      first.runInAsyncScope(() => {
-        second.runInAsyncScope(() => (time.advance(30), assert.equal(clocks.latest[0], 2)));
-        assert.equal(clocks.latest[0], 1);
-        time.advance(200);
-      });
-      assert.equal(clocks.latest[0], 1);
-      time.advance(5000);
-      assert.deepEqual(timeouts, { 1: TIMEOUT_MS + 30, 2: TIMEOUT_MS + 200 });
+      for (const attempt of [1, 2]) timeouts.start(attempt, TIMEOUT_MS);
+      assertExpires('1 at 2000 in doubt', '2 at 2000 in doubt');
+    }),
+  );
+
+  it(
+    'counts the second time if the attempt has been alone since it started again',
+    simulated(() => {
+      for (const attempt of [1, 2]) timeouts.start(attempt, TIMEOUT_MS);
+      timeouts.stop(2);
+      assertExpires('1 at 2000');
+    }),
+  );
+
+  it(
+    'counts the second time if the process has been idle since it started again',
+    simulated(() => {
+      for (const attempt of [1, 2]) timeouts.start(attempt, TIMEOUT_MS);
+      time.advance(TIMEOUT_MS);
+      utilization = 0;
+      assertExpires('1 at 2000', '2 at 2000');
     }),
   );
 });

@@ -3,13 +3,17 @@ import { mock } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import { token } from '@coterie/contract';
 import { MAX_FRAME_BYTES, frameOf } from '../dist/workers/actions/frames.js';
-import { MESSAGES_FD, OPERATIONS_FD, type FromChild } from '../dist/workers/actions/protocol.js';
+import { MESSAGES_FD, OPERATIONS_FD } from '../dist/workers/actions/protocol.js';
 import { PING_MS, PoolBench, restoreChildren, type FakeChild } from './fake-children.js';
 
-const COMPLETED = { kind: 'completed' };
+const COMPLETED = { kind: 'completed', hasSignal: false };
+const EVICTED = {
+  kind: 'interrupted',
+  error: 'its process was ended, because a job there has ignored its signal',
+  isolate: true,
+};
 const IDLE_MS = 300_000;
 const Mailer = token<object>('Mailer');
-const done = (attempt: number): FromChild => ({ kind: 'ended', attempt, failure: undefined });
 
 describe('a process that runs actions', () => {
   let b: PoolBench;
@@ -27,12 +31,13 @@ describe('a process that runs actions', () => {
   it('reports the timeout and the outcome of each attempt once', () => {
     const child = b.running('a', 'b');
     assert.equal(child.received('begin')[0]?.engine.name, 'queue');
-    child.say({ kind: 'ended', attempt: 2, failure: { error: 'refused', terminal: true } });
-    child.say({ kind: 'timedOut', attempt: 2 }, { kind: 'timedOut', attempt: 1 }, done(1), done(1));
-    assert.deepEqual([b.timedOut.map(({ id }) => id), child.killed], [['a'], undefined]);
+    child.say({ kind: 'ended', attempt: 2, failure: { error: 'refused', terminal: true }, hasSignal: false });
+    for (const attempt of [2, 1]) child.say({ kind: 'timedOut', attempt, isDoubtful: true });
+    for (const hasSignal of [true, false]) child.returns(1, hasSignal);
+    assert.deepEqual([b.timedOut, child.killed], [[['a', true]], undefined]);
     assert.deepEqual(b.ended, [
       ['b', { kind: 'failed', error: 'refused', terminal: true }],
-      ['a', COMPLETED],
+      ['a', { ...COMPLETED, hasSignal: true }],
     ]);
   });
 
@@ -43,7 +48,7 @@ describe('a process that runs actions', () => {
     it(`fails its only attempt if it ends with ${how}, but keeps a result that is still on its way`, async () => {
       const child = b.running('a', 'b');
       child.emit('exit', status, signal);
-      child.say(done(1));
+      child.returns(1);
       await turn();
       const error = `its process has ended with ${how}`;
       assert.deepEqual(outcomes(), { a: COMPLETED, b: { kind: 'failed', error, isolate: true } });
@@ -66,7 +71,7 @@ describe('a process that runs actions', () => {
     child.say({ kind: 'unusable', reason: 'broken' }, { kind: 'strayError', error: 'late', action: 'work' });
     child.killed = undefined;
     child.emit('error', new Error('again'));
-    b.pool.abort(attempt, 'enough');
+    b.pool.abort(attempt, 'enough', false);
     assert.deepEqual([b.link.close.mock.callCount(), b.log.lines, child.received('abort')], [1, [], []]);
     assert.deepEqual([child.killed, child.stdio![MESSAGES_FD]!.isDestroyed], [undefined, true]);
   });
@@ -81,80 +86,127 @@ describe('a process that runs actions', () => {
     assert.match(JSON.stringify(b.ended), /"a".*has sent nonsense.*"b".*does not read/);
   });
 
-  it('is killed once one attempt has blocked it for its timeout and grace period, and only that attempt fails', () => {
-    b.submit('a', { timeout: 60_000 });
-    const child = b.running('b');
-    child.block(1, 2);
-    assertKilledAfter(child, 13_000);
+  const HOUR = { timeout: 3_600_000 };
+  for (const [who, attempts, ms] of [
+    ['each attempt has waited for its timeout and grace period', [{ timeout: 5000 }, {}], 15_000],
+    ['it has held up several attempts for a minute', [HOUR, HOUR], 60_000],
+    ['an attempt with maxAttempts: 1 has had all its time', [{ ...HOUR, isOnlyChance: true }, {}], 3_900_000],
+  ] as const)
+    it(`is killed for blocking once ${who}, and its attempts then run alone`, () => {
+      attempts.forEach((options, at) => b.submit('ab'[at]!, options));
+      const child = b.load();
+      child.block();
+      assertKilledAfter(child, ms + 2 * PING_MS);
+      const error = 'its process was blocked for too long; another job in that process may be the cause';
+      const outcome = { kind: 'interrupted', error, isolate: true };
+      assert.deepEqual(outcomes(), { a: outcome, b: outcome });
+    });
+
+  it('lets a single attempt block it for its whole timeout and grace period, and then fails that attempt', () => {
+    b.submit('a', HOUR);
+    const child = b.load();
+    child.block();
+    assertKilledAfter(child, 3_900_000 + 2 * PING_MS);
     assert.deepEqual(outcomes(), {
-      a: { kind: 'interrupted', error: 'the action work has blocked its process' },
-      b: { kind: 'failed', error: 'it has not ended within 2000 ms', isolate: true },
+      a: { kind: 'failed', error: 'its process was blocked for too long', isolate: true },
     });
   });
 
-  it('is not killed for blocks of different attempts, or for blocks with an answer between them', () => {
-    const child = b.running('a', 'b');
-    for (const attempt of [1, 2]) {
-      child.block(attempt);
-      b.run(12_000);
-    }
+  it('is not killed for blocks with an answer or the end of an attempt between them', () => {
+    const child = b.running('a', 'b', 'c');
+    child.block();
+    b.run(12_000);
+    child.returns(1);
+    b.run(12_000);
     child.say({ kind: 'pong' });
     assertKilledAfter(child, 13_000);
-    assert.match(JSON.stringify(b.ended), /"a",{"kind":"interrupted".*"b",{"kind":"failed"/);
-  });
-
-  it('is killed only after the longest limit of its attempts if none of them is known to block it', () => {
-    b.submit('a', { timeout: 5000 });
-    const child = b.running('b');
-    child.block();
-    assertKilledAfter(child, 16_000);
-    assert.match(JSON.stringify(b.ended), /does not answer; another job/);
   });
 
   it('is killed after five seconds if it blocks without attempts', () => {
     const child = b.running('a');
-    child.say(done(1));
-    child.block(1);
+    child.returns(1);
+    child.block();
     assertKilledAfter(child, 5000 + PING_MS);
   });
 
-  it('ends after five minutes without attempts, and spares the programs that its actions have started', () => {
+  async function assertStopsAfter(child: FakeChild, ms: number, how = 'with its programs'): Promise<void> {
+    b.run(ms - 1);
+    assert.equal(child.received('stop').length, 0);
+    b.run(1);
+    assert.equal(child.killed, undefined);
+    await child.exit();
+    assert.equal(child.killed, how);
+  }
+
+  it('exits after five minutes without attempts, and the programs that its actions have started are spared', () => {
     const child = b.running('a');
-    child.say(done(1));
+    child.returns(1);
     b.run(IDLE_MS / 2);
     b.submit('b');
     b.run(2 * PING_MS);
-    child.say(done(2));
-    assertKilledAfter(child, IDLE_MS + PING_MS, 'alone');
+    child.returns(2);
+    return assertStopsAfter(child, IDLE_MS + PING_MS, 'alone');
   });
 
   it('does not spare those programs if an attempt was aborted', () => {
     const attempt = b.submit('a');
     const child = b.load();
-    b.pool.abort(attempt, 'enough');
-    child.say(done(1));
-    assertKilledAfter(child, IDLE_MS + PING_MS);
+    b.pool.abort(attempt, 'enough', true);
+    assert.equal(child.received('abort')[0]?.isTimeout, true);
+    child.returns(1);
+    return assertStopsAfter(child, IDLE_MS + PING_MS);
   });
 
-  it('ends at once if its only attempt is evicted', () => {
+  it('exits for an evicted attempt, and its other attempts run alone next unless they were aborted for good', async () => {
+    const [attempt, , revoked] = ['a', 'b', 'c'].map((id) => b.submit(id, { isOnlyChance: id === 'a' }));
+    const child = b.load();
+    revoked!.phase = 'revoked';
+    b.pool.evict(attempt!);
+    await child.exit();
+    assert.deepEqual(outcomes(), { a: EVICTED, b: EVICTED, c: { ...EVICTED, isolate: undefined } });
+  });
+
+  it('accepts only the success of an attempt without a signal while it is stopping', async () => {
+    const attempt = b.submit('a');
+    const child = b.running('b', 'c', 'd');
+    b.pool.evict(attempt);
+    child.returns(2);
+    child.returns(3, true);
+    child.say({ kind: 'ended', attempt: 4, failure: { error: 'the pool is closed' }, hasSignal: false });
+    await child.exit();
+    assert.deepEqual(outcomes(), { a: EVICTED, b: COMPLETED, c: EVICTED, d: EVICTED });
+  });
+
+  it('is killed at once for an evicted attempt if it is blocked', () => {
     const attempt = b.submit('a');
     const child = b.load();
-    attempt.isExpendable = true;
-    b.run(5000);
-    assert.equal(child.killed, undefined);
+    child.block();
+    b.run(3 * PING_MS);
     b.pool.evict(attempt);
-    assert.deepEqual(outcomes(), { a: { kind: 'interrupted', error: 'its process was ended' } });
+    assert.deepEqual([child.killed, outcomes()], ['with its programs', { a: EVICTED }]);
   });
 
-  it('takes no further attempt after an eviction, and ends when the other attempts have ended', () => {
+  it('takes no further attempt after an eviction, and waits only for the attempts with maxAttempts: 1', async () => {
     const attempt = b.submit('a');
+    b.submit('once', { isOnlyChance: true });
     const child = b.running('b');
     b.pool.evict(attempt);
     b.running('c');
     b.run(5000);
-    child.say(done(2));
-    assertKilledAfter(child, PING_MS);
-    assert.deepEqual(b.jobs, [['a', 'b'], ['c']]);
+    child.returns(2);
+    await assertStopsAfter(child, PING_MS);
+    assert.deepEqual(b.jobs, [['a', 'once', 'b'], ['c']]);
+  });
+
+  it('goes on if the evicted attempt ends during that wait', () => {
+    const attempt = b.submit('a');
+    b.submit('once', { isOnlyChance: true });
+    const child = b.load();
+    b.pool.evict(attempt);
+    for (const number of [1, 2]) child.returns(number);
+    b.submit('b');
+    b.run(5000);
+    assert.deepEqual([b.jobs, child.received('stop')], [[['a', 'once', 'b']], []]);
   });
 
   it('fails an attempt whose services cannot be injected, and keeps running', async () => {
@@ -200,9 +252,10 @@ describe('a process that runs actions', () => {
       await turn();
       b.running('b');
       assert.deepEqual([child.received('stop').length, child.killed, child.jobs], [1, undefined, ['a']]);
-      child.say({ kind: 'stopped' });
-      await turn();
-      assert.deepEqual(outcomes(), { a: { kind: 'interrupted', error: 'its node is stopping' } });
+      await child.exit();
+      assert.deepEqual(outcomes(), {
+        a: { kind: 'interrupted', error: 'its node is stopping', isolate: undefined },
+      });
       assert.ok(ends.includes('the process of its actions has ended'));
     });
 
@@ -228,7 +281,7 @@ describe('a process that runs actions', () => {
       const attempt = b.submit('a');
       b.load();
       assert.equal(ends.length, 0);
-      b.pool.abort(attempt, 'enough');
+      b.pool.abort(attempt, 'enough', false);
       assert.deepEqual(ends, ['the attempt of its action has ended']);
     });
   });

@@ -104,7 +104,7 @@ describe('a connection from the process of an action', () => {
 
 describe('a message between a node and the process of an action', () => {
   it('may have 64 MiB, and no more', () => {
-    const overhead = serialize(Buffer.alloc(2 ** 22)).length - 2 ** 22;
+    const overhead = serialize([Buffer.alloc(2 ** 22)]).length - 2 ** 22;
     const tooLarge = Buffer.alloc(MAX_FRAME_BYTES - overhead + 1);
     assert.throws(() => frameOf(tooLarge), /a value of more than 67108864 bytes/);
     assert.equal(carried(tooLarge.subarray(1)).length, tooLarge.length - 1);

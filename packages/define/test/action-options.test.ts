@@ -9,7 +9,7 @@ const actionWith = (options: unknown): Action =>
 describe('the options of an action', () => {
   it('have the documented defaults, and a fractional timeout is rounded up', () => {
     const { timeout, concurrency, backoff } = actionWith(undefined);
-    assert.deepEqual([timeout, concurrency, backoff], [30_000, 16, { first: 1000, max: 600_000 }]);
+    assert.deepEqual([timeout, concurrency, backoff], [3_600_000, 16, { first: 1000, max: 600_000 }]);
     assert.equal(actionWith({ timeout: 1.2 }).timeout, 2);
   });
 
@@ -40,6 +40,14 @@ describe('the options of an action', () => {
       for (const value of refused)
         assert.throws(() => actionWith({ [key]: value }), new RegExp(`the ${key} of send is`));
     });
+
+  it('accept only an internal command as onGiveUp', () => {
+    const withHook = (onGiveUp: unknown): unknown =>
+      actionsOf({ send }, { send: { onGiveUp } as object }, assert.ok, { lost: send }).get('send')!.onGiveUp;
+    assert.deepEqual([withHook('lost'), withHook(undefined)], ['lost', undefined]);
+    for (const wrong of ['send', 'toString', ['lost'], send])
+      assert.throws(() => withHook(wrong), /"onGiveUp" of send must be the name of a command in "internal"/);
+  });
 
   it('are refused if they are misspelt, or belong to no function', () => {
     for (const options of [{ timeOut: 1 }, 5000])

@@ -19,7 +19,7 @@ describe('the pool of processes for actions', () => {
       assert.ok(b.pool.hasRoom);
       b.submit(id, { timeout: 60_000 });
       assert.ok(b.pool.hasRoom);
-      b.load().block(1);
+      b.load().block();
       b.run(BUSY_MS);
     }
   }
@@ -40,9 +40,9 @@ describe('the pool of processes for actions', () => {
     assert.deepEqual(b.jobs, [['a']]);
     child.say({ kind: 'started', attempt: 1 });
     assert.deepEqual(b.jobs, [['a', 'b']]);
-    child.say({ kind: 'ended', attempt: 1, failure: undefined });
+    child.returns(1);
     assert.deepEqual(b.jobs, [['a', 'b']]);
-    child.say({ kind: 'ended', attempt: 2, failure: undefined });
+    child.returns(2);
     assert.deepEqual(b.jobs, [['a', 'b', 'c']]);
   });
 
@@ -62,7 +62,7 @@ describe('the pool of processes for actions', () => {
   });
 
   it('starts a further process at once if the others are busy', () => {
-    b.running('a').block(1);
+    b.running('a').block();
     b.run(BUSY_MS - 1);
     b.submit('b');
     b.run(1);
@@ -93,34 +93,87 @@ describe('the pool of processes for actions', () => {
     const shared = b.running('a');
     b.submit('alone', ISOLATED);
     const own = b.load();
-    shared.block(1);
+    shared.block();
     b.run(BUSY_MS);
     b.submit('b');
     assert.deepEqual(b.jobs, [['a'], ['alone'], []]);
-    own.say({ kind: 'ended', attempt: 1, failure: undefined });
+    own.returns(1);
     assert.deepEqual(own.jobs, ['alone', 'b']);
   });
 
   it('keeps one process for the attempts that can share it', () => {
-    const [first] = ['a', 'b', 'c'].map((id) => [b.submit(id, ISOLATED), b.load()] as const);
-    const shared = b.submit('shared');
-    assert.equal(b.pool.needsProcessOf(first![0]), false);
+    const [first] = ['a', 'b', 'c'].map((id) => (b.submit(id, { ...ISOLATED, action: id }), b.load()));
     b.submit('d', ISOLATED);
-    assert.deepEqual([b.pool.needsProcessOf(first![0]), b.pool.needsProcessOf(shared)], [true, false]);
-    b.load().say({ kind: 'ended', attempt: 1, failure: undefined });
+    b.running('shared').returns(1);
     assert.deepEqual(b.jobs, [['a'], ['b'], ['c'], ['shared']]);
-    first![1].say({ kind: 'ended', attempt: 1, failure: undefined });
+    first!.returns(1);
     assert.deepEqual(b.jobs[0], ['a', 'd']);
+  });
+
+  it('gives one action at most two of the three isolating processes', () => {
+    for (const id of 'abc') {
+      b.submit(id, ISOLATED);
+      b.load();
+    }
+    b.run(5000);
+    assert.deepEqual(b.jobs, [['a'], ['b']]);
+    b.submit('other', { ...ISOLATED, action: 'other' });
+    b.load();
+    b.children[1]!.returns(1);
+    assert.deepEqual(b.jobs, [['a'], ['b', 'c'], ['other']]);
+  });
+
+  it('starts a further process only with 120 MiB of free memory, but the first one in any case', () => {
+    b.freeMib = 119;
+    b.running('a').block();
+    b.run(BUSY_MS);
+    b.submit('b');
+    b.run(5000);
+    assert.deepEqual([b.jobs, b.ended, b.pool.hasRoom], [[['a']], [['b', UNSTARTED]], false]);
+    b.freeMib = 120;
+    b.run(PING_MS);
+    assert.deepEqual([b.pool.hasRoom, b.roomsFreed], [true, 1]);
+    b.running('c');
+    assert.deepEqual(b.jobs, [['a'], ['c']]);
+  });
+
+  it('lets the shared process empty for an isolated attempt if it lacks the memory for another one', () => {
+    const child = b.running('a');
+    b.freeMib = 119;
+    b.submit('alone', ISOLATED);
+    b.submit('b');
+    assert.deepEqual([b.jobs, b.pool.hasRoom], [[['a']], false]);
+    child.returns(1);
+    assert.deepEqual(b.jobs, [['a', 'alone']]);
+    child.returns(2);
+    b.submit('c');
+    assert.deepEqual([b.jobs, b.pool.hasRoom], [[['a', 'alone', 'b', 'c']], true]);
+  });
+
+  it('goes on sharing a process without that memory if an isolating process exists already', () => {
+    b.running('a');
+    b.submit('first', ISOLATED);
+    const own = b.load();
+    b.freeMib = 119;
+    b.submit('second', ISOLATED);
+    b.submit('b');
+    own.returns(1);
+    assert.deepEqual(b.jobs, [
+      ['a', 'b'],
+      ['first', 'second'],
+    ]);
   });
 
   it('hands back an aborted attempt that has not begun, and passes the abort on to one that has', () => {
     const [first, second] = [b.submit('a'), b.submit('b')];
-    b.pool.abort(second, 'enough');
+    b.pool.abort(second, 'enough', false);
     b.pool.evict(second);
     const child = b.load();
-    b.pool.abort(first, 'enough');
+    b.pool.abort(first, 'enough', false);
     assert.deepEqual([b.jobs, b.ended], [[['a']], [['b', UNSTARTED]]]);
-    assert.deepEqual(child.received('abort'), [{ kind: 'abort', attempt: 1, reason: 'enough' }]);
+    assert.deepEqual(child.received('abort'), [
+      { kind: 'abort', attempt: 1, reason: 'enough', isTimeout: false },
+    ]);
   });
 
   it('hands back all waiting attempts on request', () => {
@@ -129,13 +182,16 @@ describe('the pool of processes for actions', () => {
     assert.deepEqual(Object.fromEntries(b.ended), { a: UNSTARTED, b: UNSTARTED });
   });
 
-  it('ends its processes when it stops, and neither starts another nor reports a problem', () => {
+  it('ends its processes when it stops, and neither starts another nor reports a problem', async () => {
     const child = b.running('a');
     b.submit('b', ISOLATED);
     b.pool.stop();
+    await child.exit();
     b.run(10_000);
     assert.deepEqual([child.killed, b.children.length, b.problems.size], ['with its programs', 2, 0]);
-    assert.deepEqual(b.ended, [['a', { kind: 'interrupted', error: 'its node has stopped' }]]);
+    assert.deepEqual(b.ended, [
+      ['a', { kind: 'interrupted', error: 'its node has stopped', isolate: undefined }],
+    ]);
   });
 
   it("runs attempts in the node's thread if no other process may import the engine", async () => {
@@ -149,7 +205,7 @@ describe('the pool of processes for actions', () => {
     b.pool.evict(attempt);
     assert.deepEqual(
       [b.timedOut, b.ended],
-      [[attempt], [['a', { kind: 'failed', error: 'it ignores its signal' }]]],
+      [[['a', false]], [['a', { kind: 'failed', error: 'it ignores its signal' }]]],
     );
   });
 
@@ -191,7 +247,7 @@ describe('the pool of processes for actions', () => {
     });
 
   it("does not use the node's thread while a process that has loaded is merely busy", async () => {
-    b.running('a').block(1);
+    b.running('a').block();
     b.run(BUSY_MS);
     b.submit('b');
     b.children[1]!.say({ kind: 'unusable', reason: 'no memory' });

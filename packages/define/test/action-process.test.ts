@@ -8,7 +8,7 @@ import { ServiceError } from '@coterie/contract/client';
 import { until } from '@coterie/test-support';
 import { TerminalError } from '../dist/definition/terminal-error.js';
 import { readValue, writeValue } from '../dist/wire/values.js';
-import { FrameParser, frameOf } from '../dist/workers/actions/frames.js';
+import { FrameParser, FrameWriter, frameOf } from '../dist/workers/actions/frames.js';
 import { RemoteObjects } from '../dist/workers/services/remote-objects.js';
 import { References } from '../dist/workers/services/references.js';
 
@@ -46,7 +46,7 @@ const NAMES_OPTION = { code: 'COTERIE_E_SERVICE_VALUE', message: /perProcess/ };
 describe('the frames between a node and its actions', () => {
   it('survive any cut of the stream', () => {
     const values = [{ kind: 'ping' }, new Map([[1n, 'x'.repeat(100)]]), undefined];
-    const stream = Buffer.concat(values.map(frameOf));
+    const stream = Buffer.concat(values.map((value) => frameOf(value)));
     for (let size = 1; size <= stream.length; size++) {
       const parser = new FrameParser();
       const taken: unknown[] = [];
@@ -54,6 +54,21 @@ describe('the frames between a node and its actions', () => {
         taken.push(...parser.take(stream.subarray(at, at + size)));
       assert.deepEqual(taken, values);
     }
+  });
+
+  it('contain up to 32 gathered values of one tick, and keep the order of all values', async () => {
+    const frames: number[][] = [];
+    const writer = new FrameWriter<number>((frame) =>
+      frames.push([...new FrameParser<number>().take(frame)]),
+    );
+    writer.gather(0);
+    writer.write(1);
+    for (let value = 2; value < 36; value++) writer.gather(value);
+    await new Promise((resolve) => process.nextTick(resolve));
+    assert.deepEqual(
+      [frames.map(({ length }) => length), frames.flat()],
+      [[1, 1, 32, 2], [...Array(36).keys()]],
+    );
   });
 
   it('are refused at once for an absurd length', () => {
@@ -105,6 +120,72 @@ describe('an injected object in the process of an action', () => {
     port.ask(() => new Promise(() => undefined));
     node.close();
     await assert.rejects(result as Promise<unknown>, /has ended/);
+  });
+});
+
+describe('a callback that a service calls during its method', () => {
+  const rows = [1, 2, 3];
+  const seen: unknown[] = [];
+  type Callback = (row: number) => unknown;
+  const service = () =>
+    seenByChild({
+      filter: (keep: Callback) => rows.filter(keep),
+      query: ({ where }: { where: Callback }) => rows.filter(where),
+      map: (change: Callback) => rows.map(change),
+      each: (visit: Callback) => rows.forEach(visit),
+      subscribe: (listener: Callback) => (listener(0), (): void => undefined),
+      start: (work: Callback) => void (async () => seen.push(await work(1)))(),
+      filterAtOnce: async (keep: Callback) => rows.filter(keep),
+      filterLater: async (keep: Callback) => (await Promise.resolve(rows)).filter(keep),
+      filterAwaiting: async (keep: Callback) => {
+        const verdicts = rows.map(keep);
+        await new Promise(setImmediate);
+        return (await Promise.all(verdicts)).flatMap((verdict, at) => (verdict ? [rows[at]] : []));
+      },
+      download: async (progress: Callback) => (progress(50), 'done'),
+    })[0];
+
+  beforeEach(() => void (seen.length = 0));
+
+  it('fails the call if a synchronous method needs its result', () => {
+    for (const keep of [(row: number) => row > 1, (row: number) => row % 2, (): null => null]) {
+      assert.throws(() => service().filter(keep), NAMES_OPTION);
+      assert.throws(() => service().query({ where: keep }), NAMES_OPTION);
+      assert.throws(() => service().map(keep), NAMES_OPTION);
+    }
+    assert.throws(() => service().each((row) => row > 1), NAMES_OPTION);
+  });
+
+  it('fails the call if an async method does not await it as a predicate', async () => {
+    await assert.rejects(
+      service().filterAtOnce((row) => row > 1),
+      NAMES_OPTION,
+    );
+    await assert.rejects(
+      service().filterLater((row) => row > 1),
+      NAMES_OPTION,
+    );
+  });
+
+  it('has run when a synchronous method returns, if it has no result or is a listener', () => {
+    service().each((row) => void seen.push(row));
+    service().each((row) => seen.push(row));
+    service().subscribe((row) => seen.push(row));
+    assert.deepEqual(seen, [1, 2, 3, 1, 2, 3, 0]);
+  });
+
+  it('may have a result that the service awaits, also after the method has returned', async () => {
+    assert.deepEqual(await service().filterAwaiting((row) => row > 1), [2, 3]);
+    assert.deepEqual(await Promise.all(service().map(async (row) => row > 1)), [false, true, true]);
+    service().start((row) => row > 0);
+    await until(() => seen.length === 1);
+    assert.deepEqual(seen, [true]);
+  });
+
+  it('may report the progress of an async method, which does not wait for it', async () => {
+    assert.equal(await service().download((percent) => seen.push(percent)), 'done');
+    assert.equal(await service().download(() => new Promise(() => undefined)), 'done');
+    assert.deepEqual(seen, [50]);
   });
 });
 
@@ -262,7 +343,7 @@ describe('a value between an action and a service in its node', () => {
     assert.throws(() => list.sort(() => 0), NAMES_OPTION);
     await until(() => reports.splice(0).length > 0);
     list.push(new Money(), { [Symbol('own')]: 1 });
-    list.find(() => false);
+    assert.throws(() => list.find(() => false), NAMES_OPTION);
     list.find(() => assert.fail('ignored'));
     await until(() => reports.length === 4);
     assert.match(

@@ -5,6 +5,8 @@ import { Logger, Owner, extensionPoint, token } from '@coterie/contract';
 import { codeOrigin } from '@coterie/contract/host';
 import { PoolBench, restoreChildren, type Context } from './fake-children.js';
 
+const MAILER = token('Mailer');
+
 class Service {
   send(): void {}
 }
@@ -25,7 +27,7 @@ describe("an attempt in the node's thread", () => {
     };
     const attempt = codeOrigin.run({}, () => b.submit('a'));
     await turn();
-    return { b, attempt, context, escape, finish: () => (finish(), turn()) };
+    return { b, attempt, context, escape, finish: () => (finish(), turn().then(() => b.run(1))) };
   }
 
   it('completes when its function has returned, and does not time out afterwards', async () => {
@@ -33,7 +35,7 @@ describe("an attempt in the node's thread", () => {
     assert.equal(b.ended.length, 0);
     await finish();
     b.run(5000);
-    assert.deepEqual([b.ended, b.timedOut], [[['a', { kind: 'completed' }]], []]);
+    assert.deepEqual([b.ended, b.timedOut], [[['a', { kind: 'completed', hasSignal: false }]], []]);
     escape(new Error('late'));
     assert.match(b.log.lines[0]!.message, /^the action work has failed after the end of its attempt: .*late/);
   });
@@ -46,9 +48,30 @@ describe("an attempt in the node's thread", () => {
       inject: { number: token('Number') },
     });
     assert.deepEqual([context.signal.aborted, ends], [false, 0]);
-    b.pool.abort(attempt, 'enough');
+    b.pool.abort(attempt, 'enough', false);
     assert.deepEqual([context.signal.aborted, ends, b.ended], [true, 1, []]);
   });
+
+  for (const [name, key, hasSignal] of [
+    ['another service', MAILER, true],
+    ['Logger', Logger, false],
+  ] as const)
+    it(`has ${hasSignal ? 'a' : 'no'} signal if it uses ${name} that a module has kept from an earlier attempt`, async () => {
+      const inject = { service: key };
+      const Parent = { child: () => ({ get: () => new Service(), end: () => undefined }) };
+      const b = new PoolBench({ hasCode: false, ports: { Owner: Parent }, inject });
+      let kept: Service | undefined;
+      b.work = (context) => (kept ??= context['service'] as Service).send();
+      for (const id of 'ab') {
+        b.submit(id);
+        await turn();
+        b.run(1);
+      }
+      assert.deepEqual(
+        b.ended,
+        ['a', 'b'].map((id) => [id, { kind: 'completed', hasSignal }]),
+      );
+    });
 
   it('is replaced by the fake of a test', async () => {
     const fakes: string[] = [];
@@ -59,7 +82,7 @@ describe("an attempt in the node's thread", () => {
 
   for (const TestHost of [undefined, {}])
     it(`receives ${TestHost ? 'watched services in a test, unless production runs them in its process' : 'the real services'}`, async () => {
-      const inject = { mailer: token('Mailer'), hooks: extensionPoint('Hooks'), log: Logger, owner: Owner };
+      const inject = { mailer: MAILER, hooks: extensionPoint('Hooks'), log: Logger, owner: Owner };
       const service = new Service();
       const objects = (): object => ({ mailer: service, hooks: [service], log: service, owner: service });
       const { b, context } = await started({ ports: { TestHost }, inject, objects });

@@ -273,6 +273,7 @@ describe('the conformance suite', () => {
   it('names the line of a command that is not deterministic', async () => {
     const definition = defineEngine({
       name: 'dice',
+      durable: false,
       state: () => ({ sum: 0 }),
       commands: { roll: ({ state }) => (state.sum += Math.random()) },
     });

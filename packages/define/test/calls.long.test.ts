@@ -187,6 +187,7 @@ describe('an engine of defineEngine', () => {
     };
     const checked = defineEngine({
       name: 'checked',
+      durable: false,
       state: () => ({}),
       commands: { repeat: (_, text: string, times?: number) => text.repeat(times!) },
       schemas: { repeat: [trimmed, { type: 'integer', minimum: 1, default: 2 }] },
@@ -206,6 +207,7 @@ describe('an engine of defineEngine', () => {
     const tuned = defineEngine({
       name: 'tuned',
       settings: { step: 1, unit: 'm', strict: false },
+      durable: false,
       state: () => ({ sum: 0 }),
       commands: { add: ({ state, settings }) => `${(state.sum += settings.step)}${settings.unit}` },
       queries: { strict: ({ settings }) => settings.strict },
@@ -227,6 +229,7 @@ describe('an engine of defineEngine', () => {
     const loud = defineEngine({
       name: 'loud',
       inject: { log: Logger, counters: Counters },
+      durable: false,
       state: () => ({}),
       commands: {
         say: ({ log, counters }, text: string) => (log.info(text), ++counters.counter('said').value),
@@ -246,7 +249,7 @@ describe('an engine of defineEngine', () => {
     const crash = (): never => {
       throw new TypeError('x'.repeat(20_000_000));
     };
-    const loud = defineEngine({ name: 'loud', state: () => ({}), commands: { crash } });
+    const loud = defineEngine({ name: 'loud', durable: false, state: () => ({}), commands: { crash } });
     const c = await started([loud], { nodes: 1 });
     await assert.rejects(c.use(loud).crash(), { code: 'COTERIE_E_CALL_FAILED' });
     const line = c.node(1).log.find((each) => each.includes('command crash threw'))!;
@@ -256,7 +259,12 @@ describe('an engine of defineEngine', () => {
 
   it('logs a repeated bug once a second, and does not let it hide the bug of another handler', async () => {
     const crash = (_: unknown, value?: { deep: number }): number => value!.deep;
-    const buggy = defineEngine({ name: 'buggy', state: () => ({}), commands: { often: crash, once: crash } });
+    const buggy = defineEngine({
+      name: 'buggy',
+      durable: false,
+      state: () => ({}),
+      commands: { often: crash, once: crash },
+    });
     const c = await started([buggy]);
     const client = c.use(buggy);
     await Promise.allSettled([client.often(), client.often(), client.often(), client.once()]);
@@ -267,6 +275,7 @@ describe('an engine of defineEngine', () => {
   it('keeps objects shared, and the order of a Map, on a node that gets the state', async () => {
     const graph = defineEngine({
       name: 'graph',
+      durable: false,
       state: () => ({ byName: new Map<string, { hits: number }>(), all: [] as { hits: number }[] }),
       commands: {
         add: ({ state }, name: string) => void state.all.push(state.byName.set(name, { hits: 0 }).get(name)!),
@@ -285,6 +294,7 @@ describe('an engine of defineEngine', () => {
   it('continues where the state is if that cannot be serialised, and says why on the node that lacks it', async () => {
     const sloppy = defineEngine({
       name: 'sloppy',
+      durable: false,
       state: () => [] as unknown[],
       commands: { add: ({ state }) => state.push(/x/) },
     });

@@ -8,7 +8,7 @@ describe('The contexts of calls', () => {
 
   for (const [node, response, expected] of [
     ['reach a node with call hooks', CsError.OK, [contexts, query, listen]],
-    ['are not sent to an earlier release', CsError.INVALID_PARAM, [query, listen]],
+    ['are not sent to a node without them', CsError.INVALID_PARAM, [query, listen]],
   ] as const)
     it(`${node}, and the requests keep their order`, () => {
       const sent: number[] = [];

@@ -31,7 +31,10 @@ function node(versions: readonly number[]) {
     };
     const share = (hold: { root: number }) => (count(hold.root, 1), hold);
     const release = ({ root }: { root: number }): void => count(root, -1);
-    const publication = new Publication({ versions: { share, release } } as unknown as PagedStore);
+    const publication = new Publication(
+      { versions: { share, release } } as unknown as PagedStore,
+      () => 2500,
+    );
     over(publication.control, memory);
     for (const root of versions) {
       const published = { root, now: BASE_TIME + root * HOUR_MS, unsafeKeys: `r${root}\n` };

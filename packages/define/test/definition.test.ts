@@ -6,7 +6,7 @@ import { validateManifest } from '@coterie/sdk/manifest';
 import { toTypedJson } from '@coterie/sdk/portable';
 import { readState, readValue, writeState, writeValue } from '../dist/wire/values.js';
 
-const least = { name: 'least', state: () => ({}), commands: {} };
+const least = { name: 'least', durable: false, state: () => ({}), commands: {} };
 
 describe('defineEngine', () => {
   it('yields a plugin with a valid manifest, and knows its module', () => {
@@ -27,6 +27,7 @@ describe('defineEngine', () => {
     '"command" is not known': { command: {} },
     'a service number is 1024 to 65535': { service: 5 },
     '"state" must be a function': { state: {} },
+    'must say "durable: true"': { durable: undefined },
     'it must be an object': { state: () => 0 },
     'it must be a new object each time': { state: () => shared },
     'an instance of WeakMap is not plain data': { state: () => ({ weak: new WeakMap() }) },
@@ -54,6 +55,7 @@ describe('defineEngine', () => {
     const typed = defineEngine({
       name: 'typed',
       settings: { limit: 1 },
+      durable: false,
       state: () => ({ count: 0 }),
       events: { counted: event<number>() },
       commands: {
@@ -88,7 +90,9 @@ describe('defineEngine', () => {
     },
     'every client has a member "migrate"': { commands: { migrate: () => 1 } },
     'get is internal and public': { commands: { get: () => 1 }, internal: { get: () => 1 } },
+    '"durable" must be true or false': { durable: 'false' },
     'is durable, so this must be too': {
+      durable: false,
       upgrade: { from: defineEngine({ ...least, durable: true }), migrate: () => ({}) },
     },
   };

@@ -61,6 +61,6 @@ export function watching<T>(c: SimulatedCluster, results: AsyncIterable<T>): (va
 export async function problems(c: SimulatedCluster, node = 1): Promise<string> {
   await c.run(1500);
   const { database } = c.node(node).executive;
-  const kinds = ['undeclared', 'stuck', 'partly_durable', 'stranded', 'failing', 'full'];
+  const kinds = ['undeclared', 'stuck', 'duplicates', 'partly_durable', 'stranded', 'failing', 'full'];
   return kinds.flatMap((kind) => database.get(`runtime.problem.desk.${kind}`)?.value ?? []).join('\n');
 }

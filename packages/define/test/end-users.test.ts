@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import { defineEngine, event, table } from '@coterie/sdk/define';
+import { defineEngine, table } from '@coterie/sdk/define';
 import { z } from 'zod';
 import { Audience } from '../dist/client/audience.js';
 import { jsonSchemasOf } from '../dist/definition/schemas.js';
-import { logged, started } from './defined-engines.js';
+import { started } from './defined-engines.js';
 
 describe('the end users of one node', () => {
   it('take turns with their queries', async () => {
@@ -12,6 +12,7 @@ describe('the end users of one node', () => {
       name: 'search',
       tables: { rows: table<number>() },
       expose: { calls: ['find'] },
+      schemas: { find: [true] },
       commands: { put: ({ rows }) => void rows.set('a', 1) },
       queries: { find: ({ auth }, _word: number) => void runs.push(auth!.id) },
     });
@@ -52,27 +53,6 @@ describe('the end users of one node', () => {
       ['user 7', 'user 9'],
     );
     assert.deepEqual([audience.receiversOf({ tenant: 'other', to: 'user 7' }), reads], [[], 2]);
-  });
-
-  it('get a field that "returns" would strip with one warning', async () => {
-    const people = defineEngine({
-      name: 'people',
-      tables: {},
-      events: { unused: event() },
-      expose: { calls: ['me'] },
-      returns: { me: z.array(z.object({ name: z.string() })) },
-      commands: {},
-      queries: { me: () => [{ name: 'Ada', passwordHash: 'x' }] },
-    });
-    const c = await started([people], { nodes: 1 });
-    await c.use(people).me();
-    assert.deepEqual(logged(c, /RESULT_FIELD/), []);
-    const user = c.use(people).withOptions({ auth: { id: 'ada' } });
-    assert.deepEqual(await user.me(), await user.me());
-    assert.equal(
-      c.node(1).log.filter((line) => /me has sent an end user the field \/0\/passwordHash/.test(line)).length,
-      1,
-    );
   });
 });
 

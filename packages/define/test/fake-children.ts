@@ -1,12 +1,14 @@
+import assert from 'node:assert/strict';
 import childProcess from 'node:child_process';
 import { EventEmitter } from 'node:events';
 import { syncBuiltinESMExports } from 'node:module';
 import { mock } from 'node:test';
+import { setImmediate as turn } from 'node:timers/promises';
 import { ManualTime, RecordedLog } from '@coterie/test-support';
 import { ActionPool } from '../dist/ring/actions/action-pool.js';
 import type { Attempt, Outcome } from '../dist/ring/actions/attempt.js';
-import { FrameParser, frameOf } from '../dist/workers/actions/frames.js';
-import { LATEST_FD, MESSAGES_FD, type FromChild, type ToChild } from '../dist/workers/actions/protocol.js';
+import { FrameParser, FrameWriter, frameOf } from '../dist/workers/actions/frames.js';
+import { MESSAGES_FD, type FromChild, type ToChild } from '../dist/workers/actions/protocol.js';
 
 /** No process can have a number this large. */
 const FIRST_PID = 2 ** 30;
@@ -37,7 +39,7 @@ class FakeStream extends EventEmitter {
 export class FakeChild extends EventEmitter {
   /** Undefined until the child has loaded, so that the node does not try to set the priority of a process. */
   pid: number | undefined;
-  stdio: (FakeStream | null)[] | undefined = [null, null, null, ...[3, 4, 5].map(() => new FakeStream())];
+  stdio: (FakeStream | null)[] | undefined = [null, null, null, ...[3, 4].map(() => new FakeStream())];
   answers = false;
   killed: 'alone' | 'with its programs' | undefined;
   private pongs = 0;
@@ -52,7 +54,7 @@ export class FakeChild extends EventEmitter {
   }
 
   say(...messages: FromChild[]): void {
-    this.stdio![MESSAGES_FD]!.emit('data', Buffer.concat(messages.map(frameOf)));
+    this.stdio![MESSAGES_FD]!.emit('data', Buffer.concat(messages.map((value) => frameOf(value))));
   }
 
   answerPings(): void {
@@ -61,10 +63,20 @@ export class FakeChild extends EventEmitter {
     this.say({ kind: 'pong' });
   }
 
-  /** Stops answering, after reporting the attempts whose callbacks have begun. */
-  block(...attempts: number[]): void {
+  block(): void {
     this.answers = false;
-    this.stdio![LATEST_FD]!.emit('data', Buffer.from(Int32Array.from(attempts).buffer));
+  }
+
+  /** Reports that an attempt has returned. */
+  returns(attempt: number, hasSignal = false): void {
+    this.say({ kind: 'ended', attempt, hasSignal });
+  }
+
+  /** Exits, as a child does when it has been asked to stop. */
+  async exit(): Promise<void> {
+    assert.equal(this.received('stop').length, 1);
+    this.emit('exit', 0, null);
+    await turn();
   }
 
   unref(): void {}
@@ -74,6 +86,15 @@ export class FakeChild extends EventEmitter {
   }
 }
 
+function ownerWith(get: (token: symbol) => unknown): object {
+  return {
+    get,
+    child: () => ownerWith(get),
+    run: (_: string, work: () => unknown) => work(),
+    end: () => undefined,
+  };
+}
+
 /** A real pool, whose child processes are fakes. Call {@link restoreChildren} after each test. */
 export class PoolBench {
   readonly time = new ManualTime();
@@ -81,39 +102,63 @@ export class PoolBench {
   readonly children: FakeChild[] = [];
   readonly problems = new Map<string, { value: string }>();
   readonly pool: ActionPool;
-  readonly timedOut: Attempt[] = [];
+  private readonly actions = new Map<string, object>();
+  readonly timedOut: [id: string, isDoubtful: boolean][] = [];
   readonly ended: [string, Outcome][] = [];
   readonly ranInThread: string[] = [];
   roomsFreed = 0;
   isShort = true;
+  freeMib = 1000;
   /** The function of the action, for attempts that run in the thread of the node. */
   work: (context: Context) => unknown = () => new Promise(() => undefined);
   spawn = (): FakeChild => new FakeChild();
 
-  constructor({ hasCode = true, ports = {}, inject = {}, objects = (): object => ({}) } = {}) {
+  constructor({
+    hasCode = true,
+    ports = {},
+    inject = {} as Record<string, symbol>,
+    objects = (): object => ({}),
+  } = {}) {
+    // A test may create several benches, and a mock of a mock would outlast the test.
+    mock.restoreAll();
+    // The tests look at a child's messages without waiting for the end of the tick.
+    mock.method(FrameWriter.prototype, 'gather', function (this: FrameWriter<unknown>, value: unknown) {
+      this.write(value);
+    });
     const { time, problems, children } = this;
     mock.method(childProcess, 'spawn', () => children[children.push(this.spawn()) - 1]);
     mock.method(process, 'kill', (group: number) => {
       children.find(({ pid }) => pid === -group)!.killed = 'with its programs';
     });
+    mock.method(process, 'availableMemory', () => this.freeMib * 2 ** 20);
     syncBuiltinESMExports();
+    const Owner = ownerWith((token) =>
+      Reflect.get(
+        objects(),
+        Object.keys(inject).find((key) => inject[key] === token)!,
+      ),
+    );
     const run = (context: Context): unknown => (this.ranInThread.push(context.id), this.work(context));
     this.pool = new ActionPool(
       { name: 'queue' } as never,
       { spec: { inject }, actions: new Map([['work', { run }]]) } as never,
       hasCode ? ({ mains: { actions: import.meta.url } } as never) : undefined,
-      { Clock: time, Timers: time, Logger: this.log, Database: problems, ...ports } as never,
+      { Clock: time, Timers: time, Logger: this.log, Database: problems, Owner, ...ports } as never,
       {
         host: () => ({ connect: (listener: { opened(link: object): void }) => listener.opened(this.link) }),
       } as never,
       objects,
       {
+        hasSlot: () => true,
         begin: ({ id, action: { name, timeout } }) =>
           id === 'cancelled'
             ? undefined
             : { id, name, timeout, number: 1, line: '["work"]', settings: {}, isShort: this.isShort },
-        timedOut: (attempt) => void this.timedOut.push(attempt),
-        ended: (attempt, outcome) => void this.ended.push([attempt.id, (attempt.outcome = outcome)]),
+        timedOut: ({ id }, isDoubtful) => void this.timedOut.push([id, isDoubtful]),
+        ended: (attempt, outcome) => {
+          attempt.phase = 'ended';
+          this.ended.push([attempt.id, outcome]);
+        },
         roomFreed: () => void this.roomsFreed++,
       },
     );
@@ -127,8 +172,19 @@ export class PoolBench {
     return this.children.map(({ jobs }) => jobs);
   }
 
-  submit(id: string, { isIsolated = false, timeout = 2000 } = {}): Attempt {
-    const attempt = { id, isIsolated, action: { name: 'work', timeout } } as Attempt;
+  submit(
+    id: string,
+    { isIsolated = false, isOnlyChance = false, timeout = 2000, action = '' } = {},
+  ): Attempt {
+    const key = `${action} ${timeout}`;
+    if (!this.actions.has(key)) this.actions.set(key, { name: 'work', timeout });
+    const attempt = {
+      id,
+      isIsolated,
+      isOnlyChance,
+      phase: 'running',
+      action: this.actions.get(key),
+    } as Attempt;
     this.pool.submit(attempt);
     return attempt;
   }

@@ -1,24 +1,27 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { defineEngine, type ActionContext, type ActionOptions } from '@coterie/sdk/define';
+import { defineEngine, table, type ActionContext, type ActionOptions } from '@coterie/sdk/define';
 import type { ClusterOptions, FakeAction, SimulatedCluster } from '@coterie/testkit';
 import { explain } from '../dist/handlers/explain.js';
 import { restart, started } from './defined-engines.js';
 
 const TIMEOUT_MS = 2000;
-/** With this timeout, a job waits this long for an attempt that ignores its signal. */
-const GRACE_MS = 10_000;
-/** After the grace period, the first attempt may keep a slot that is needed for this long. */
+/** After its timeout, the first attempt may go on for this long. */
 const PATIENCE_MS = 60_000;
 /** More than the ring needs to pass on a change. */
 const MARGIN_MS = 1500;
 
-function queueOf(options: ActionOptions, maxAttempts?: number) {
+function queueOf(options: ActionOptions<'lost'>, maxAttempts?: number) {
   return defineEngine({
     name: 'queue',
     durable: true,
-    tables: {},
-    internal: { note: (): void => undefined },
+    tables: { notes: table<string>() },
+    internal: {
+      note: ({ notes }): void => void notes.set(`${notes.size}`, 'note'),
+      lost: ({ notes }, error: string, name: string): void =>
+        void notes.set(`${notes.size}`, `${name}: ${error}`),
+    },
+    queries: { notes: ({ notes }) => [...notes.values()] },
     actions: { work: (_, _name: string) => undefined },
     actionOptions: { work: { timeout: TIMEOUT_MS, ...options } },
     maxAttempts: maxAttempts === undefined ? {} : { work: maxAttempts },
@@ -45,7 +48,7 @@ describe('a job', function () {
   /** Starts a cluster, and waits until the first of the jobs has begun. Returns their numbers. */
   async function begin(
     work: FakeAction,
-    options: ActionOptions & { maxAttempts?: number; cluster?: Partial<ClusterOptions> } = {},
+    options: ActionOptions<'lost'> & { maxAttempts?: number; cluster?: Partial<ClusterOptions> } = {},
     names: readonly string[] = ['a'],
   ): Promise<number[]> {
     const { maxAttempts, cluster, ...actionOptions } = options;
@@ -57,72 +60,113 @@ describe('a job', function () {
   }
 
   describe('that outlasts its timeout', () => {
-    it('is not retried during the grace period, and its success counts', async () => {
+    it('is not retried while it runs, and its success counts if it has never obtained a signal', async () => {
       const gate = new EventTarget();
-      await begin(() => once(gate, 'open'));
-      await c.run(TIMEOUT_MS + GRACE_MS - MARGIN_MS);
+      await begin(({ call }) => once(gate, 'open').then(() => call('note')));
+      await c.run(TIMEOUT_MS + PATIENCE_MS - MARGIN_MS);
       gate.dispatchEvent(new Event('open'));
       await c.run(30_000);
-      assert.deepEqual([runs(), failing()], [['a 1'], 0]);
+      assert.deepEqual([runs(), failing(), await c.use(queue).notes()], [['a 1'], 0, ['note']]);
     });
 
-    it('is retried in a free slot after the grace period, and a later success ends the retries', async () => {
-      const gate = new EventTarget();
-      await begin(({ attempt }) => (attempt === 1 ? once(gate, 'open') : assert.fail('refused')));
-      await c.run(TIMEOUT_MS + GRACE_MS + 1000 + MARGIN_MS / 2);
-      assert.deepEqual([runs(), failing()], [['a 1', 'a 2'], 1]);
-      gate.dispatchEvent(new Event('open'));
-      await c.run(30_000);
-      assert.deepEqual([runs(), failing()], [['a 1', 'a 2'], 0]);
-    });
-
-    it('fails if it then awaits a call', async () => {
-      const gate = new EventTarget();
-      await begin(({ call }) => once(gate, 'open').then(() => call('note')), { maxAttempts: 1 });
-      await c.run(TIMEOUT_MS + MARGIN_MS);
-      gate.dispatchEvent(new Event('open'));
-      await c.run(MARGIN_MS);
-      assert.equal(failing(), 1);
-    });
-
-    const reactions: Record<string, (signal: AbortSignal, gate: EventTarget) => Promise<unknown>> = {
-      'listens to': (signal) => once(signal, 'abort'),
-      checks: (signal, gate) => once(gate, 'open').then(() => signal.aborted),
-    };
+    const reactions: Record<string, (context: ActionContext, opened: Promise<unknown>) => Promise<unknown>> =
+      {
+        'listens to its signal': ({ signal }) => once(signal, 'abort'),
+        'listens to a derived signal': ({ signal }) => once(AbortSignal.any([signal]), 'abort'),
+        'checks its signal only afterwards': (context, opened) => opened.then(() => context.signal.aborted),
+        'has started a watch': async ({ use }, opened) => (await use(queue).notes.watch().next(), opened),
+      };
     for (const [how, react] of Object.entries(reactions))
-      it(`is retried if it ${how} its signal and then returns, because it may have given up`, async () => {
+      it(`can store nothing, and is retried if it ${how}, because it may have given up`, async () => {
         const gate = new EventTarget();
-        await begin(({ attempt, signal }) => attempt === 1 && react(signal, gate));
+        const storing = (context: ActionContext): Promise<unknown> =>
+          context.call('note').catch(() => undefined);
+        await begin(
+          (context) =>
+            context.attempt === 1 && react(context, once(gate, 'open')).then(() => storing(context)),
+        );
         await c.run(TIMEOUT_MS + MARGIN_MS);
         gate.dispatchEvent(new Event('open'));
         await c.run(5000);
-        assert.deepEqual(runs(), ['a 1', 'a 2']);
+        assert.deepEqual([runs(), await c.use(queue).notes()], [['a 1', 'a 2'], []]);
       });
 
-    it('keeps a slot that another job needs until its time is up, and no longer', async () => {
-      await begin((_, name) => name === 'a' && hang(), { concurrency: 1, maxAttempts: 1 }, ['a', 'b']);
-      await c.run(TIMEOUT_MS + GRACE_MS + PATIENCE_MS - MARGIN_MS);
-      assert.deepEqual(runs(), ['a 1']);
+    for (const signal of [undefined, new AbortController().signal])
+      it(`can store nothing after a cancellation, even with ${signal ? 'its own' : 'an undefined'} signal for the call`, async () => {
+        const gate = new EventTarget();
+        let refusal: unknown;
+        const [timer] = await begin(async ({ use }) => {
+          const client = use(queue).withOptions({ signal } as object) as unknown as ActionContext;
+          await once(gate, 'open');
+          refusal = await client.call('note').catch(({ code }: { code: string }) => code);
+        });
+        await c.run(TIMEOUT_MS + MARGIN_MS);
+        await c.use(queue).cancel(timer!, { abort: true });
+        await c.run(MARGIN_MS);
+        gate.dispatchEvent(new Event('open'));
+        await c.run(MARGIN_MS);
+        assert.deepEqual([refusal, await c.use(queue).notes()], ['COTERIE_E_CALL_ABORTED', []]);
+      });
+
+    it('occupies only one slot, and keeps it until its time is up', async () => {
+      await begin((_, name) => name === 'a' && hang(), { concurrency: 2 });
+      await c.run(TIMEOUT_MS + PATIENCE_MS - 2 * MARGIN_MS);
+      await c.use(queue).add('b');
+      await c.run(MARGIN_MS);
+      assert.deepEqual([runs(), failing()], [['a 1', 'b 1'], 0]);
       await c.run(2 * MARGIN_MS);
-      assert.deepEqual(runs(), ['a 1', 'b 1']);
+      assert.deepEqual([runs(), failing()], [['a 1', 'b 1', 'a 2'], 1]);
     });
 
     it('gets twice as long in its next attempt, so that a slow job finishes in the end', async () => {
-      await begin(hang, { concurrency: 1 });
-      await c.run(2 * (TIMEOUT_MS + GRACE_MS) + 3 * PATIENCE_MS - MARGIN_MS);
+      await begin(hang);
+      await c.run(2 * TIMEOUT_MS + 3 * PATIENCE_MS);
       assert.deepEqual(runs(), ['a 1', 'a 2']);
       await c.run(3 * MARGIN_MS);
       assert.deepEqual(runs(), ['a 1', 'a 2', 'a 3']);
     });
+  });
 
-    it('is left alone for as long as no job needs its slot', async () => {
-      const gate = new EventTarget();
-      await begin(() => once(gate, 'open'), { concurrency: 1, maxAttempts: 1 });
-      await c.run(3 * PATIENCE_MS);
-      assert.equal(failing(), 1);
-      gate.dispatchEvent(new Event('open'));
-      await c.run(MARGIN_MS);
-      assert.deepEqual([runs(), failing()], [['a 1'], 0]);
+  it('completes only when the calls that it has not awaited have ended', async () => {
+    await begin(({ call }) => void call('note').then(() => call('note')));
+    await c.run(30_000);
+    assert.deepEqual([runs(), await c.use(queue).notes()], [['a 1'], ['note', 'note']]);
+  });
+
+  it('keeps to its concurrency when a short action with spare jobs becomes slow, and every job runs once', async () => {
+    const opener = new EventTarget();
+    const gate = once(opener, 'open');
+    const names = Array.from({ length: 150 }, (_, at) => `${at}`);
+    await begin((_, name) => Number(name) >= 100 && gate, { concurrency: 4, timeout: 60_000 }, names);
+    await c.run(10_000);
+    assert.equal(runs().length, 104);
+    opener.dispatchEvent(new Event('open'));
+    await c.run(10_000);
+    assert.deepEqual(runs().sort(), names.map((name) => `${name} 1`).sort());
+  });
+
+  describe('with onGiveUp', () => {
+    const options = { maxAttempts: 2, onGiveUp: 'lost' } as const;
+
+    it('runs that command once when it has failed for good, and again only after a retry by an operator', async () => {
+      const [timer] = await begin((_, name) => assert.equal(name, 'b', 'refused'), options, ['a', 'b']);
+      await c.run(5000);
+      await restart(c, 1);
+      assert.match((await c.use(queue).notes()).join('|'), /^a: refused[^|]*$/);
+      await c.use(queue).call('$retry', timer);
+      await c.run(5000);
+      assert.deepEqual([(await c.use(queue).notes()).length, failing()], [2, 1]);
+    });
+
+    it('may have arguments of up to 490,000 bytes', async () => {
+      const name = 'x'.repeat(490_000 - 'j["work",""]'.length);
+      await begin(() => assert.fail('refused'), options, [name]);
+      await assert.rejects(c.use(queue).add(`${name}x`), {
+        code: 'COTERIE_E_CALL_TOO_LARGE',
+        message: /onGiveUp/,
+      });
+      await c.run(10_000);
+      assert.ok((await c.use(queue).notes())[0] === `${name}: refused`);
     });
   });
 
@@ -329,6 +373,12 @@ describe('the stored error of a job', () => {
     ['an error without a message', new RangeError(), 'RangeError'],
     ['a cycle of causes', cycle, 'again'],
     ['a string', 'no', 'no'],
+    ['an error at the limit of its length', 'x'.repeat(500), 'x'.repeat(500)],
+    [
+      'a longer error with its cause',
+      new Error('x'.repeat(600), { cause: 'root' }),
+      `${'x'.repeat(349)}…${'x'.repeat(144)}: root`,
+    ],
   ];
   for (const [what, error, text] of cases) it(`describes ${what}`, () => assert.equal(explain(error), text));
 });

@@ -10,6 +10,7 @@ import { failureOf, leasesOf, setActionId, type ActionFailure } from '../dist/st
 import { PagedStore } from '../dist/storage/paged-store.js';
 import { addTimer, timerWith } from '../dist/storage/timer-queue.js';
 import { WriteSet } from '../dist/storage/write-set.js';
+import { writeValue } from '../dist/wire/values.js';
 import type { AttemptOrder } from '../dist/workers/actions/context.js';
 
 export const COMPLETED: Outcome = { kind: 'completed' };
@@ -28,10 +29,10 @@ export class JobQueue {
   readonly one: JobNode;
   readonly two: JobNode;
 
-  constructor({ maxAttempts, ...work }: ActionOptions & { maxAttempts?: number } = {}) {
+  constructor({ maxAttempts, ...work }: ActionOptions<'lost'> & { maxAttempts?: number } = {}) {
     this.time.advance(1_000_000);
     const run = (): void => undefined;
-    this.actions = actionsOf({ work: run, other: run }, { work }, assert.ok);
+    this.actions = actionsOf({ work: run, other: run }, { work }, assert.ok, { lost: run });
     if (maxAttempts !== undefined) this.maxAttempts.set('work', maxAttempts);
     this.one = new JobNode(this, 1);
     this.two = new JobNode(this, 2);
@@ -54,9 +55,9 @@ export class JobQueue {
   }
 
   /** Schedules a job, and returns its number. */
-  add(delay = 0, name = 'work'): number {
+  add(delay = 0, name = 'work', ...args: unknown[]): number {
     return this.commit(({ writes, now }) => {
-      const timer = addTimer(writes, now + delay, name, 'call');
+      const timer = addTimer(writes, now + delay, name, writeValue([name, ...args]));
       setActionId(writes, timer, `job ${timer}`);
       return timer;
     });
@@ -90,28 +91,29 @@ class RecordingPool {
   hasRoom = true;
   /** Whether submitted attempts have to wait for a process. */
   isBusy = false;
-  isProcessNeeded = false;
   isStopped = false;
+  /** Resolves when the processes have exited. */
+  exits: Promise<void> | undefined;
   readonly waiting: Attempt[] = [];
   readonly orders: (AttemptOrder | undefined)[] = [];
   readonly aborts: string[] = [];
   readonly evicted = new Set<Attempt>();
 
   submit(attempt: Attempt): void {
-    if (this.isBusy) this.waiting.push(attempt);
+    if (this.isBusy || !this.listener.hasSlot(attempt.action)) this.waiting.push(attempt);
     else this.orders.push(this.listener.begin(attempt));
   }
 
-  abort({ timer }: Attempt, reason: string): void {
-    this.aborts.push(`${timer}: ${reason}`);
+  abort({ timer }: Attempt, reason: string, isTimeout: boolean): void {
+    this.aborts.push(`${timer}${isTimeout ? ' times out' : ''}: ${reason}`);
   }
 
   evict(attempt: Attempt): void {
     this.evicted.add(attempt);
   }
 
-  needsProcessOf(): boolean {
-    return this.isProcessNeeded;
+  endProcesses(): Promise<void> | undefined {
+    return this.exits;
   }
 
   handBack(): void {
@@ -140,20 +142,18 @@ export class JobNode {
     private readonly queue: JobQueue,
     nodeId: number,
   ) {
-    const { time, store, view, maxAttempts, actions, peers } = queue;
+    const { time, store, view, peers } = queue;
     this.cluster = { nodeId, view, quorate: true };
     const Database = { get: () => this.stopTimeout && { value: this.stopTimeout } };
     const ports = { Clock: time, Timers: time, Logger: this.log, Config: this.config, Database };
     this.runner = new ActionRunner({ ...ports, Cluster: this.cluster } as never, {
       pool: (listener) => Object.assign(this.pool, { listener }) as never,
       statistics: { add: (...call: unknown[]) => this.statistics.push(call) } as never,
-      maxAttempts,
       settings: () => ({ colour: 'red' }),
       keyspace: () => store,
-      now: () => time.now(),
       report: () => void this.reports++,
     });
-    this.scheduler = new ActionScheduler(actions, this.runner, this.cluster as never, peers as never);
+    this.scheduler = new ActionScheduler(queue, this.runner, this.cluster as never, peers as never);
   }
 
   /** Returns the milliseconds until this node wants to write a record. */

@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
-import type { Attempt, Outcome } from '../dist/ring/actions/attempt.js';
+import type { Outcome } from '../dist/ring/actions/attempt.js';
 import { cancelTimer, setLeases } from '../dist/storage/action-rows.js';
 import { COMPLETED, FAILED, INTERRUPTED, JobNode, JobQueue } from './job-queue.js';
 
 const UNSTARTED: Outcome = { kind: 'unstarted' };
+const WITH_SIGNAL: Outcome = { kind: 'completed', hasSignal: true };
 const warnings = (q: JobQueue): string[] => q.one.log.lines.map(({ message }) => message);
 
 describe('an attempt that a node has leased', () => {
@@ -13,7 +14,14 @@ describe('an attempt that a node has leased', () => {
     const [, settle] = q.one.propose();
     assert.equal(q.one.pool.orders.length, 0);
     settle(true);
-    const order = { name: 'work', id: 'job 1', number: 1, line: 'call', timeout: 30_000, isShort: false };
+    const order = {
+      name: 'work',
+      id: 'job 1',
+      number: 1,
+      line: 'j["work"]',
+      timeout: 3_600_000,
+      isShort: false,
+    };
     assert.deepEqual(q.one.pool.orders, [{ ...order, settings: { colour: 'red' } }]);
   });
 
@@ -39,13 +47,23 @@ describe('an attempt that a node has leased', () => {
       assert.deepEqual([q.slots, q.failure(1), q.one.statistics], [0, undefined, []]);
     });
 
-  it('is aborted once, with the first reason, and not after its end', () => {
-    const q = new JobQueue();
+  it('is aborted by its timeout, then once for good, and not after its end', () => {
+    const q = new JobQueue({ timeout: 2000 });
     const [first, second] = [q.start(), q.start()];
     q.one.end(second, COMPLETED);
-    for (const attempt of [first, second]) q.one.pool.listener.timedOut(attempt);
-    q.one.runner.abort('its node has lost quorum');
-    assert.deepEqual(q.one.pool.aborts, ['1: it has not ended within 30000 ms']);
+    const phases = [first.phase];
+    for (const attempt of [first, second]) q.one.pool.listener.timedOut(attempt, false);
+    phases.push(first.phase);
+    for (const reason of ['its node has lost quorum', 'again']) q.one.runner.abort(reason);
+    q.one.pool.listener.timedOut(first, false);
+    phases.push(first.phase);
+    q.one.end(first, FAILED);
+    assert.deepEqual([...phases, first.phase], ['running', 'timedOut', 'revoked', 'ended']);
+    assert.deepEqual(q.one.pool.aborts, [
+      '1 times out: it has not ended within 2000 ms',
+      '1: its node has lost quorum',
+    ]);
+    assert.deepEqual(first.outcome, { kind: 'failed', error: 'it has not ended within 2000 ms' });
   });
 
   it('is aborted if another node has taken over its lease, and not otherwise', () => {
@@ -68,7 +86,9 @@ describe('an attempt that a node has leased', () => {
       const q = new JobQueue();
       for (let count = 0; count < 10; count++) q.add(60_000);
       q.start();
-      q.commit(({ writes, now }) => setLeases(writes, 'work', [[timer, 1, number, now + 40_000]]));
+      q.commit(({ writes, now }) =>
+        setLeases(writes, 'work', [{ timer, node: 1, number, expires: now + 40_000 }]),
+      );
       q.one.runner.abortUnleased();
       assert.deepEqual(q.one.pool.aborts, ['11: its node has lost the lease on its job']);
     }
@@ -92,12 +112,12 @@ describe('an attempt that a node has leased', () => {
     const waiting = q.start();
     q.one.runner.stop();
     assert.deepEqual(
-      [running.aborted, waiting.outcome, q.one.pool.isStopped],
+      [running.outcome, waiting.outcome, q.one.pool.isStopped],
       [{ kind: 'interrupted', error: 'its node has stopped' }, UNSTARTED, true],
     );
   });
 
-  it('ends with the reason of its abort, unless it completes or throws a terminal error', () => {
+  it('ends with the reason of its abort, unless it completes without a signal or throws a terminal error', () => {
     const after = (reported: Outcome): unknown => {
       const q = new JobQueue();
       const attempt = q.start();
@@ -106,11 +126,18 @@ describe('an attempt that a node has leased', () => {
       return attempt.outcome;
     };
     const terminal = { ...FAILED, terminal: true };
-    assert.deepEqual([COMPLETED, terminal, { ...FAILED, isolate: true }].map(after), [
+    assert.deepEqual([COMPLETED, WITH_SIGNAL, terminal, { ...FAILED, isolate: true }].map(after), [
       COMPLETED,
+      INTERRUPTED,
       terminal,
       { ...INTERRUPTED, isolate: true },
     ]);
+  });
+
+  it('completes its job with a signal if nothing has aborted it', () => {
+    const q = new JobQueue();
+    q.one.report(q.start(), WITH_SIGNAL);
+    assert.deepEqual([q.dueIn(1), q.slots], [undefined, 0]);
   });
 
   it('is logged and counted by its outcome, and its stored error holds no secret', () => {
@@ -178,65 +205,51 @@ describe('an attempt that has timed out', () => {
     assert.ok(condition(), 'too late');
   }
 
-  for (const [timeout, grace, failures, patience] of [
-    [2000, 10_000, 0, 60_000],
-    [2000, 10_000, 2, 240_000],
-    [20_000, 20_000, 0, 200_000],
-    [400_000, 300_000, 0, 3_600_000],
+  for (const [timeout, failures, patience] of [
+    [2000, 0, 60_000],
+    [2000, 2, 240_000],
+    [20_000, 0, 200_000],
+    [400_000, 0, 3_600_000],
   ] as const)
-    it(`has a grace of ${grace} ms, and then keeps a needed slot for ${patience} ms (timeout ${timeout}, ${failures} failures)`, () => {
-      const q = new JobQueue({ timeout, concurrency: 1 });
+    it(`is ended by force after ${patience} ms, with a timeout of ${timeout} ms and ${failures} failures`, () => {
+      const q = new JobQueue({ timeout });
       q.add();
       for (let count = 0; count < failures; count++) q.one.report(q.one.take(), FAILED);
-      const attempt = q.one.take();
-      q.one.pool.listener.timedOut(attempt);
-      q.one.reports = 0;
-      assertAfter(q, grace, () => q.one.reports);
-      q.one.step();
+      q.one.pool.listener.timedOut(q.one.take(), false);
       assertAfter(q, patience, () => q.one.pool.evicted.size);
     });
 
-  function overdue(concurrency: number): [JobQueue, Attempt] {
-    const q = new JobQueue({ timeout: 2000, concurrency, maxAttempts: 1 });
+  for (const [timeout, grace] of [
+    [2000, 10_000],
+    [20_000, 20_000],
+    [400_000, 300_000],
+  ] as const)
+    it(`is ended by force ${grace} ms after a further abort, with a timeout of ${timeout} ms`, () => {
+      const q = new JobQueue({ timeout });
+      q.one.pool.listener.timedOut(q.start(), false);
+      q.time.advance(5000);
+      q.one.runner.abort('its node has lost quorum');
+      assertAfter(q, grace, () => q.one.pool.evicted.size);
+    });
+
+  it('is not ended by force after it has ended', () => {
+    const q = new JobQueue({ timeout: 2000 });
     const attempt = q.start();
-    q.one.pool.listener.timedOut(attempt);
-    q.time.advance(10_000);
-    q.one.step();
-    assertAfter(q, 60_000, () => attempt.isExpendable);
-    return [q, attempt];
-  }
-
-  it('is ended by force only when a job is due', () => {
-    const [q] = overdue(1);
-    q.commit(({ writes }) => cancelTimer(writes, 1));
-    q.time.advance(5000);
-    q.add(3000);
-    assertAfter(q, 3000, () => q.one.pool.evicted.size);
-  });
-
-  it('is not ended by force while a slot is free, unless another attempt needs its process', () => {
-    const [q] = overdue(2);
-    q.add();
-    q.time.advance(5000);
-    q.one.pool.isProcessNeeded = true;
-    assertAfter(q, 1000, () => q.one.pool.evicted.size);
-  });
-
-  it('is logged once if it ignores its signal', () => {
-    const [q, attempt] = overdue(1);
+    q.one.pool.listener.timedOut(attempt, false);
     q.one.end(attempt, FAILED);
+    q.time.advance(3_600_000);
+    assert.equal(q.one.pool.evicted.size, 0);
+  });
+
+  it('is not charged if other attempts may have used up its time, and its next attempt runs alone', () => {
+    const q = new JobQueue({ timeout: 2000 });
+    const attempt = q.start();
+    q.one.pool.listener.timedOut(attempt, true);
+    q.one.report(attempt, FAILED);
+    assert.deepEqual([q.failure(1), q.one.take().isIsolated], [undefined, true]);
     assert.deepEqual(warnings(q), [
-      'action work 1 failed in attempt 1: it has not ended within 2000 ms, and it ignores its signal',
+      'action work 1 was interrupted in attempt 1: it has not ended within 2000 ms, but its process was busy',
     ]);
-  });
-
-  it('is not abandoned after it has ended', () => {
-    const q = new JobQueue();
-    const attempt = q.start();
-    q.one.pool.listener.timedOut(attempt);
-    q.one.end(attempt, FAILED);
-    q.time.advance(60_000);
-    assert.equal(attempt.isAbandoned, undefined);
   });
 });
 
@@ -248,7 +261,7 @@ describe('a node that stops in an orderly way', () => {
     if (drained === undefined) return 0;
     for (let ms = 10; ms < 60_000; ms += 10) {
       q.time.advance(10);
-      await Promise.resolve();
+      await new Promise(process.nextTick);
       if (isDone) return ms;
       during?.(ms);
     }
@@ -261,6 +274,19 @@ describe('a node that stops in an orderly way', () => {
     q.add();
     assert.deepEqual([await drainMs(q), q.one.step().leased], [0, []]);
   });
+
+  for (const hasAttempt of [false, true])
+    it(`waits until its processes have exited, ${hasAttempt ? 'after its last attempt' : 'even without attempts'}`, async () => {
+      const q = new JobQueue();
+      const attempt = hasAttempt ? q.start() : undefined;
+      let exit!: () => void;
+      q.one.pool.exits = new Promise((resolve) => (exit = resolve));
+      const ms = await drainMs(q, (at) => {
+        if (at === 100 && attempt !== undefined) q.one.report(attempt, COMPLETED);
+        if (at === 900) exit();
+      });
+      assert.equal(ms, 910);
+    });
 
   it('hands back waiting attempts, and waits until the outcomes of the others are committed', async () => {
     const q = new JobQueue();

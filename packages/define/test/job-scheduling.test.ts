@@ -10,10 +10,13 @@ import {
   retryAction,
   setActionId,
 } from '../dist/storage/action-rows.js';
-import { Prefix, pairsWith } from '../dist/storage/keyspace.js';
+import { encodePart } from '../dist/storage/keys.js';
+import { Prefix, pairsWith, writeLine } from '../dist/storage/keyspace.js';
 import { addTimer, timerWith } from '../dist/storage/timer-queue.js';
+import { readValue } from '../dist/wire/values.js';
 import { COMPLETED, FAILED, INTERRUPTED, JobNode, JobQueue } from './job-queue.js';
 
+const LEASES = Prefix.leases + encodePart('work');
 const timersOf = (attempts: readonly Attempt[]): number[] => attempts.map(({ timer }) => timer);
 const hasFailedForGood = (q: JobQueue, timer: number): boolean => isGivenUp(timerWith(q.store, timer)!);
 
@@ -48,7 +51,7 @@ describe('a job in the queue', () => {
     q.one.end(first, COMPLETED);
     assert.equal(q.one.wakesIn(), 0);
     const { reported, leased } = q.one.step();
-    assert.deepEqual([reported, timersOf(leased), allLeases(q.store)[0]![0]], [[first], [2], 2]);
+    assert.deepEqual([reported, timersOf(leased), allLeases(q.store)[0]!.timer], [[first], [2], 2]);
   });
 
   it('leaves no row behind once it has completed', () => {
@@ -147,23 +150,97 @@ describe('a job in the queue', () => {
   });
 });
 
+describe('a spare job', () => {
+  /** Returns a queue with 100 jobs, in which node 1 has completed `count` other jobs of `ms` milliseconds each. */
+  function afterJobs(
+    count: number,
+    ms: number,
+    options: ConstructorParameters<typeof JobQueue>[0],
+  ): JobQueue {
+    const q = new JobQueue(options);
+    for (let done = 0; done < count; done++) {
+      const attempt = q.start();
+      q.time.advance(ms);
+      q.one.report(attempt, COMPLETED);
+    }
+    for (let added = 0; added < 100; added++) q.add();
+    return q;
+  }
+
+  it('is leased for a short action, is marked as waiting, and does not start while all slots are occupied', () => {
+    const q = afterJobs(32, 0, { concurrency: 2 });
+    const { leased } = q.one.step();
+    const marks = allLeases(q.store).map(({ mark }) => mark);
+    assert.deepEqual(marks, [undefined, undefined, ...Array<string>(6).fill('waiting')]);
+    assert.deepEqual([q.one.pool.waiting, q.two.step().leased], [leased.slice(2), []]);
+    q.one.end(leased[0]!, COMPLETED);
+    assert.ok(q.one.pool.listener.hasSlot(leased[2]!.action));
+  });
+
+  it('is one of at most 48', () => {
+    assert.equal(afterJobs(32, 0, { concurrency: 20 }).one.step().leased.length, 68);
+  });
+
+  it('is not leased for an unknown or long action, or with maxAttempts: 1', () => {
+    const queues = [
+      afterJobs(31, 0, { concurrency: 1 }),
+      afterJobs(32, 100, { concurrency: 1 }),
+      afterJobs(32, 0, { concurrency: 1, maxAttempts: 1 }),
+    ];
+    for (const q of queues) {
+      q.time.advance(1000);
+      assert.equal(q.one.step().leased.length, 1);
+    }
+  });
+
+  it('is not leased while another node holds a slot', () => {
+    const q = afterJobs(32, 0, { concurrency: 3 });
+    assert.equal(q.two.step(1).leased.length, 1);
+    assert.equal(q.one.step().leased.length, 2);
+  });
+});
+
 describe('the lease on a job', () => {
-  for (const [timeout, renewedFor] of [
-    [2000, 20_000],
-    [30_000, 40_000],
-  ] as const)
-    it(`is renewed ten seconds before it expires, with a timeout of ${timeout} ms`, () => {
+  for (const timeout of [2000, 3_600_000])
+    it(`lasts 40 seconds, and is renewed ten seconds before it expires, with a timeout of ${timeout} ms`, () => {
       const q = new JobQueue({ timeout });
       q.start();
-      assert.deepEqual([q.one.wakesIn(), q.two.wakesIn()], [timeout, timeout + 10_000]);
-      q.time.advance(timeout - 1);
+      assert.deepEqual([q.one.wakesIn(), q.two.wakesIn()], [30_000, 40_000]);
+      q.time.advance(29_999);
       q.one.step();
       assert.equal(q.dueIn(1), 10_001);
       q.time.advance(1);
       assert.deepEqual(q.one.step().cancelled, []);
-      assert.equal(q.dueIn(1), renewedFor);
-      assert.deepEqual(allLeases(q.store), [[1, 1, 1, q.time.now() + renewedFor]]);
+      assert.equal(q.dueIn(1), 40_000);
+      assert.equal(q.store.get(LEASES), `[[1,1,1,${q.time.now() + 40_000},null,70000]]`);
     });
+
+  it('says that an isolated attempt is waiting, until that attempt has begun', () => {
+    const q = new JobQueue();
+    q.one.report(q.start(), { ...INTERRUPTED, isolate: true });
+    const due = q.time.now();
+    const stateOf = (): unknown => allLeases(q.store).map(({ mark, since }) => [mark, since! - due]);
+    q.one.pool.isBusy = true;
+    q.time.advance(700);
+    const attempt = q.one.take();
+    q.time.advance(30_000);
+    q.one.step();
+    assert.deepEqual([stateOf(), q.one.wakesIn()], [[['waiting', 0]], 30_000]);
+    q.time.advance(300);
+    q.one.reports = 0;
+    q.one.pool.listener.begin(attempt);
+    assert.deepEqual([q.one.reports, q.one.wakesIn()], [1, 0]);
+    q.one.step();
+    assert.deepEqual([stateOf(), q.one.wakesIn()], [[[undefined, 31_000]], 30_000]);
+  });
+
+  it('only occupies a slot until it expires, if a node of 0.1.9 has negated its number', () => {
+    const q = new JobQueue({ concurrency: 1 });
+    q.add();
+    q.store.apply([writeLine(LEASES, `[[-1,2,1,${q.time.now() + 20_000}]]`)]);
+    assert.deepEqual([q.one.wakesIn(), q.commit(({ writes }) => abortAttempt(writes, -1))], [20_000, false]);
+    assert.deepEqual([q.one.take().run, q.slots, q.failure(1)], [1, 1, undefined]);
+  });
 
   it('is renewed independently of the other leases', () => {
     const q = new JobQueue();
@@ -240,8 +317,8 @@ describe('the lease on a job', () => {
     assert.deepEqual(timersOf(q.two.step().suspects), [1]);
   });
 
-  it('is not needed for a success, but a failure without it changes nothing', () => {
-    for (const outcome of [COMPLETED, FAILED]) {
+  it('is needed for a failure, and for a success of an attempt that has a signal', () => {
+    for (const outcome of [COMPLETED, { kind: 'completed', hasSignal: true } as const, FAILED]) {
       const q = new JobQueue();
       const stale = q.start();
       q.time.advance(40_000);
@@ -281,75 +358,77 @@ describe('the lease on a job', () => {
   });
 });
 
-describe('an attempt that ignores its signal for the grace period', () => {
-  function abandoned(q: JobQueue, abort: (attempt: Attempt) => void, attempt = q.start()): Attempt {
-    abort(attempt);
-    q.time.advance(9999);
-    q.one.step();
-    q.time.advance(1);
-    assert.equal(q.one.wakesIn(), 0);
-    q.one.step();
-    return attempt;
-  }
+describe('an attempt that ignores its signal', () => {
+  it('keeps its one slot, and its job is retried only after it has ended', () => {
+    const q = new JobQueue({ timeout: 2000 });
+    const attempt = q.start();
+    q.one.pool.listener.timedOut(attempt, false);
+    for (let seconds = 0; seconds < 300; seconds++) {
+      q.time.advance(1000);
+      assert.deepEqual([q.one.step().leased, q.two.step().leased, q.slots], [[], [], 1]);
+    }
+    q.one.report(attempt, INTERRUPTED);
+    assert.deepEqual([q.failure(1)?.error, q.two.take().number], ['it has not ended within 2000 ms', 2]);
+  });
 
-  it('fails once and keeps its slot, and its late success completes the job', () => {
-    const q = new JobQueue({ timeout: 2000, maxAttempts: 1 });
-    const attempt = abandoned(q, (each) => q.one.pool.listener.timedOut(each));
-    const failure = q.failure(1);
-    assert.equal(failure?.error, 'it has not ended within 2000 ms');
-    assert.deepEqual([q.slots, q.one.wakesIn()], [1, 10_000]);
-    assert.equal(
-      q.commit(({ writes }) => abortAttempt(writes, -1) || abortAttempt(writes, 1)),
-      false,
-    );
-    q.time.advance(10_000);
-    q.one.step();
-    assert.deepEqual([q.slots, q.two.wakesIn(), q.failure(1)], [1, 20_000, failure]);
+  it('is aborted for good by a cancellation after its timeout, and does not bring its job back', () => {
+    const q = new JobQueue({ timeout: 2000 });
+    const attempt = q.start();
+    q.one.pool.listener.timedOut(attempt, false);
+    q.commit(({ writes }) => abortAttempt(writes, 1) && cancelTimer(writes, 1));
     q.one.runner.accepts = false;
-    assert.equal(q.one.wakesIn(), 10_000);
-    q.one.report(attempt, COMPLETED);
-    assert.deepEqual([q.slots, q.dueIn(1)], [0, undefined]);
-  });
-
-  it('does not disturb the retry when its lease is renewed or it fails', () => {
-    const q = new JobQueue({ timeout: 2000 });
-    const attempt = abandoned(q, (each) => q.one.pool.listener.timedOut(each));
-    q.two.take();
-    q.time.advance(q.one.wakesIn());
-    const before = [q.dueIn(1), q.failure(1)];
     q.one.step();
+    assert.equal(q.one.pool.aborts.at(-1), '1: its job was cancelled');
     q.one.report(attempt, FAILED);
-    assert.deepEqual([q.slots, q.dueIn(1), q.failure(1)], [1, ...before]);
+    assert.deepEqual([q.slots, q.dueIn(1), q.failure(1)], [0, undefined, undefined]);
   });
+});
 
-  it('is not confused with the retry on the same node after an interruption', () => {
-    const q = new JobQueue({ timeout: 2000 });
-    const attempt = abandoned(q, () => q.one.runner.abort('its node has lost quorum'));
-    assert.equal(q.slots, 2);
-    q.one.report(q.one.runner.attemptOf(1, 1)!, { ...FAILED, terminal: true });
-    q.one.step();
-    assert.deepEqual([q.failure(1)?.error, hasFailedForGood(q, 1), q.slots], ['refused', true, 1]);
-    q.one.report(attempt, FAILED);
-    assert.equal(q.slots, 0);
-  });
+describe('the command that onGiveUp names', () => {
+  const scheduled = (q: JobQueue): unknown[] =>
+    [...pairsWith(q.store, Prefix.timer + encodePart('lost'))].map(([, line]) => readValue(line));
+  const ARGS = [{ at: new Date(5) }, undefined];
 
-  it('frees only its own slot if several attempts have been abandoned', () => {
-    const q = new JobQueue({ timeout: 2000 });
-    const abort = (): void => q.one.runner.abort('its node has lost quorum');
-    const other = q.start();
-    const first = abandoned(q, abort);
-    const second = abandoned(q, abort, q.one.runner.attemptOf(2, 1));
-    const slots = [second, first, other].map((attempt) => (q.one.report(attempt, FAILED), q.slots));
-    assert.deepEqual(slots, [5, 4, 3]);
-  });
-
-  it('does not bring back a job that was cancelled', () => {
-    const q = new JobQueue({ timeout: 2000 });
-    abandoned(q, (attempt) => {
-      q.commit(({ writes }) => cancelTimer(writes, 1));
-      q.one.runner.abort(`job ${attempt.timer} is not wanted`);
+  const ends: Record<string, readonly [maxAttempts: number, end: (q: JobQueue) => void, error: string]> = {
+    'reaches maxAttempts': [2, (q) => [1, 2].forEach(() => q.one.report(q.one.take(), FAILED)), 'refused'],
+    'throws a terminal error': [
+      9,
+      (q) => q.one.report(q.one.take(), { ...FAILED, terminal: true }),
+      'refused',
+    ],
+    'is interrupted in its only attempt': [1, (q) => q.one.report(q.one.take(), INTERRUPTED), 'disturbed'],
+    'loses its node in its only attempt': [
+      1,
+      (q) => (q.one.take(), new JobNode(q, 1).step()),
+      'node 1 has not reported its result',
+    ],
+  };
+  for (const [how, [maxAttempts, end, error]] of Object.entries(ends))
+    it(`is scheduled once, with the error and the arguments, if a job ${how}`, () => {
+      const q = new JobQueue({ maxAttempts, onGiveUp: 'lost' });
+      q.add(0, 'work', ...ARGS);
+      end(q);
+      assert.deepEqual([scheduled(q), q.dueIn(2)], [[['lost', error, ...ARGS]], 0]);
+      assert.deepEqual([hasFailedForGood(q, 1), q.failure(1)?.error], [true, error]);
     });
-    assert.deepEqual([q.slots, q.dueIn(1), q.failure(1)], [1, undefined, undefined]);
+
+  it('is not scheduled for a job that is retried, or for a job of another action', () => {
+    const q = new JobQueue({ maxAttempts: 2, onGiveUp: 'lost' });
+    q.add(0, 'other');
+    q.one.report(q.one.take(), { ...FAILED, terminal: true });
+    q.one.report(q.start(), FAILED);
+    q.one.report(q.one.take(), INTERRUPTED);
+    assert.deepEqual([scheduled(q), q.failure(1)?.error], [[], 'refused']);
+  });
+
+  it('is left out, and the error says so, only if the arguments would not fit into the record twice', () => {
+    for (const excess of [0, 1]) {
+      const q = new JobQueue({ maxAttempts: 1, onGiveUp: 'lost' });
+      q.add(0, 'work', 'x'.repeat(490_000 - 'j["work",""]'.length + excess));
+      q.one.report(q.one.take(), FAILED);
+      const error = excess ? 'its arguments are too large to run lost; refused' : 'refused';
+      assert.deepEqual([scheduled(q).length, q.failure(1)?.error], [1 - excess, error]);
+    }
   });
 });
 

@@ -222,7 +222,6 @@ describe('the memory of the nodes', () => {
 
   it('stops a node before it stores more than it can open, if the writer does not know its limit', async () => {
     const c = await started([rows], { memory });
-    // As a member of an earlier release.
     const { peers } = c.node(1).engine(rows.engine)['replica' as never] as { peers: { smallest(): void } };
     peers.smallest = () => undefined;
     for (let key = 0; key < 4; key++) await c.use(rows).put(key, 900_000);

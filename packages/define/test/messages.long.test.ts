@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { ClusterMap, value } from '@coterie/sdk';
 import { defineEngine, table } from '@coterie/sdk/define';
-import { logged, started } from './defined-engines.js';
+import { started } from './defined-engines.js';
 
 function spin(): void {
   for (;;);
@@ -38,24 +38,29 @@ describe('A command that uses the cluster map', () => {
     write: ({ map }: { map: ClusterMap }) => void map.set('cluster.mode', value.string('on')),
     inspect: ({ map }: { map: ClusterMap }) => 'set' in map,
   };
-  const withTables = defineEngine({ name: 'modes', inject, tables: {}, commands });
-  const withState = defineEngine({ name: 'modes', inject, state: () => ({}), commands });
+  const queries = { writeInQuery: commands.write };
+  const withTables = defineEngine({ name: 'modes', inject, tables: {}, commands, queries });
+  const withState = defineEngine({
+    name: 'modes',
+    inject,
+    durable: false,
+    state: () => ({}),
+    commands,
+    queries,
+  });
 
   for (const [kind, engine] of [
     ['tables', withTables],
     ['a state', withState],
   ] as const)
-    it(`gets one warning for a write and none for a read, and both work, with ${kind}`, async () => {
-      const c = await started([engine], { nodes: 1 });
+    it(`may read it, and fails without a change if it writes to it, with ${kind}`, async () => {
+      const c = await started([engine], { nodes: 2 });
       const client = c.use(engine as typeof withTables);
       assert.deepEqual([await client.read(), await client.inspect()], [undefined, true]);
-      assert.deepEqual(logged(c, /SIDE_EFFECT/), []);
-      await client.write();
-      await client.write();
+      const refusal = { code: 'COTERIE_E_CALL_FAILED', message: /cannot call map\.set, .* to an action/ };
+      await assert.rejects(client.write(), refusal);
+      await assert.rejects(client.writeInQuery(), refusal);
       await c.run(1000);
-      assert.equal(await client.read(), 'on');
-      const warnings = c.node(1).log.filter((line) => line.includes('COTERIE_W_SIDE_EFFECT'));
-      assert.equal(warnings.length, 1);
-      assert.match(warnings[0]!, /has called map\.set at .*write/);
+      assert.equal(await client.read(), undefined);
     });
 });

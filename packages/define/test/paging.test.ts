@@ -14,6 +14,7 @@ const KEYS: Readonly<Record<string, fc.Arbitrary<RowKey>>> = {
   dates: date,
   pairs: fc.tuple(fc.constantFrom('a', 'b'), part),
   'tuples of any length': path,
+  'tuples of texts': fc.array(fc.constantFrom('a', 'b'), { maxLength: 3 }),
   'mixed keys': fc.oneof(part, path),
 };
 const row = fc.record({ owner: fc.constantFrom('a', 'ab', 'b'), at: fc.integer({ min: 0, max: 2 }) });
@@ -33,24 +34,54 @@ function compare(key: unknown, bound: unknown, partly = false): number {
   return partly ? Math.min(0, key.length - bound.length) : key.length - bound.length;
 }
 
+/** Whether the first parts in which a key and a bound differ have the same type. */
+function isComparable(key: unknown, bound: unknown): boolean {
+  if (!Array.isArray(key) || !Array.isArray(bound)) return rank(key) === rank(bound);
+  const at = key.findIndex((part, place) => place < bound.length && compare(part, bound[place]) !== 0);
+  return at < 0 || rank(key[at]) === rank(bound[at]);
+}
+
+/** Whether a part of the bound has a type that none of the keys with the same leading parts has. */
+function hasWrongType(keys: readonly unknown[], bound: unknown): boolean {
+  const pathOf = (key: unknown): unknown[] => (Array.isArray(key) ? [[], ...key] : [key]);
+  return pathOf(bound).some((part, at, parts) => {
+    const others = keys
+      .map(pathOf)
+      .filter((path) => path.length > at && compare(path.slice(0, at), parts.slice(0, at)) === 0);
+    return others.length > 0 && others.every((path) => rank(path[at]) !== rank(part));
+  });
+}
+
 function isWithin(key: unknown, { gt, gte, lt, lte, prefix }: KeyBounds<unknown>, isGtKey = false): boolean {
   const begins = typeof prefix === 'string' && typeof key === 'string' && key.startsWith(prefix);
   return (
+    [gt, gte, lt, lte].every((bound) => bound === null || isComparable(key, bound)) &&
     (gt === null || compare(key, gt, !isGtKey) > 0) &&
     (gte === null || compare(key, gte) >= 0) &&
     (lt === null || compare(key, lt) < 0) &&
     (lte === null || compare(key, lte, true) <= 0) &&
-    (prefix === null || begins || compare(key, prefix, true) === 0)
+    (prefix === undefined || begins || compare(key, prefix, true) === 0)
   );
 }
 
-function boundsOf<K>(bound: fc.Arbitrary<K>): fc.Arbitrary<Record<keyof KeyBounds<K>, K | null>> {
+/** A range fails if a bound lies outside a prefix that is a tuple. */
+function agreesWithPrefix({ prefix, ...bounds }: KeyBounds<unknown>): boolean {
+  const agrees = (bound: unknown): boolean =>
+    compare(bound, prefix, true) === 0 || compare(prefix, bound, true) === 0;
+  return !Array.isArray(prefix) || Object.values(bounds).every((bound) => bound === null || agrees(bound));
+}
+
+function boundsOf<K>(bound: fc.Arbitrary<K>): fc.Arbitrary<KeyBounds<K>> {
   const each = fc.oneof({ arbitrary: fc.constant(null), weight: 3 }, bound);
-  return fc.record({ gt: each, gte: each, lt: each, lte: each, prefix: each });
+  return fc
+    .record({ gt: each, gte: each, lt: each, lte: each, prefix: each })
+    .map(({ prefix, ...bounds }) => (prefix === null ? bounds : { ...bounds, prefix }) as KeyBounds<K>)
+    .filter(agreesWithPrefix);
 }
 
 for (const [kind, key] of Object.entries(KEYS))
   describe(`the pages of a table with ${kind}`, () => {
+    const isOneType = !['pairs', 'tuples of any length', 'mixed keys'].includes(kind);
     const scenario = fc.record({
       rows: fc.array(fc.tuple(key, row), { maxLength: 25, size: 'max' }),
       // One for each gap between two pages. Without a row it deletes.
@@ -103,7 +134,16 @@ for (const [kind, key] of Object.entries(KEYS))
           const { limit, reverse } = given;
           const has = (key: unknown): boolean => given.rows.some(([other]) => compare(other, key) === 0);
           // A bound must not change its meaning between two pages.
-          const writes = given.writes.filter(([key]) => bounds.gt === null || compare(key, bounds.gt) !== 0);
+          const writes = given.writes.filter(
+            ([key]) => isOneType && (bounds.gt === null || compare(key, bounds.gt) !== 0),
+          );
+          const keys = given.rows.map(([key]) => key);
+          if (Object.values(bounds).some((bound) => bound !== null && hasWrongType(keys, bound))) {
+            const run = database();
+            run((rows) => given.rows.forEach(([key, row]) => rows.set(key, row)));
+            assert.throws(() => run((rows) => rows.page({ ...bounds, reverse })), /where the keys have/);
+            return assert.throws(() => run((rows) => rows.count(bounds)), /where the keys have/);
+          }
           check(
             { ...given, writes },
             (rows, after) => rows.page({ ...bounds, limit, reverse, after: after as string }),
@@ -114,7 +154,7 @@ for (const [kind, key] of Object.entries(KEYS))
             },
           );
         }),
-        { numRuns: 60 },
+        { numRuns: 200 },
       ));
 
     it('have each row of an index once, although many have equal values', () => {
@@ -142,25 +182,98 @@ for (const [kind, key] of Object.entries(KEYS))
       );
     });
 
-    it('have each row once with the last key as a bound, which is null at first', () =>
-      fc.assert(
-        fc.property(scenario, (given) => {
-          const { limit, reverse } = given;
-          // A tuple that is no key any more stands for all that begin with it.
-          const isPrefix = (key: RowKey): boolean =>
-            given.rows.some(([other]) => compare(other, key) > 0 && compare(other, key, true) === 0);
-          check(
-            { ...given, writes: given.writes.filter(([key, row]) => row !== null || !isPrefix(key)) },
-            (rows, after) => {
-              const items = [...rows.entries({ [reverse ? 'lt' : 'gt']: after, limit, reverse })];
-              return { items, next: items.at(-1)?.[0] ?? null };
-            },
-            (all) => all,
-          );
-        }),
-        { numRuns: 60 },
-      ));
+    // A bound selects only the keys of its own type.
+    if (isOneType)
+      it('have each row once with the last key as a bound, which is null at first', () =>
+        fc.assert(
+          fc.property(scenario, (given) => {
+            const { limit, reverse } = given;
+            // A tuple that is no key any more stands for all that begin with it.
+            const isPrefix = (key: RowKey): boolean =>
+              given.rows.some(([other]) => compare(other, key) > 0 && compare(other, key, true) === 0);
+            check(
+              { ...given, writes: given.writes.filter(([key, row]) => row !== null || !isPrefix(key)) },
+              (rows, after) => {
+                const items = [...rows.entries({ [reverse ? 'lt' : 'gt']: after, limit, reverse })];
+                return { items, next: items.at(-1)?.[0] ?? null };
+              },
+              (all) => all,
+            );
+          }),
+          { numRuns: 60 },
+        ));
   });
+
+describe('the prefix of a range', () => {
+  const METHODS: Readonly<Record<string, (rows: Rows, range: object) => number>> = {
+    keys: (rows, range) => [...rows.keys(range)].length,
+    values: (rows, range) => [...rows.values(range)].length,
+    entries: (rows, range) => [...rows.entries(range)].length,
+    page: (rows, range) => rows.page(range).items.length,
+    count: (rows, range) => rows.count(range),
+    'range of an index': (rows, range) => [...rows.by('owner', 'at').range(range)].length,
+    'page of an index': (rows, range) => rows.by('owner', 'at').page(range).items.length,
+    'count of an index': (rows, range) => rows.by('owner', 'at').count(range),
+  };
+  const withTenants = (test: (rows: Rows) => void): void =>
+    database()((rows) => {
+      for (const owner of ['acme', 'zeta']) rows.set([owner, 1], { owner, at: 1 });
+      test(rows);
+    });
+
+  for (const [name, count] of Object.entries(METHODS)) {
+    it(`is refused by ${name} if it is null or undefined, or contains such an element`, () => {
+      for (const missing of [undefined, null]) {
+        const refusal = { name: 'TypeError', message: new RegExp(`is ${missing}: .* omit "prefix"`) };
+        database()((rows) => assert.throws(() => count(rows, { prefix: missing }), refusal));
+        withTenants((rows) => {
+          assert.throws(() => count(rows, { prefix: missing }), refusal);
+          for (const prefix of [[missing], ['acme', missing]])
+            assert.throws(() => count(rows, { prefix }), /a key is a string/);
+        });
+      }
+    });
+
+    it(`may be omitted for ${name}, whose other bounds may be null or undefined`, () =>
+      withTenants((rows) => {
+        for (const missing of [undefined, null]) {
+          const bounds = { gt: missing, gte: missing, lt: missing, lte: missing };
+          const range = name.startsWith('page') ? { ...bounds, after: missing } : bounds;
+          assert.deepEqual([count(rows, range), count(rows, { ...range, prefix: ['acme'] })], [2, 1]);
+        }
+      }));
+  }
+
+  it('is refused by clear, which would delete the rows of all tenants', () =>
+    withTenants((rows) => {
+      const clear: (...args: unknown[]) => void = rows.clear.bind(rows);
+      for (const range of [{ prefix: ['acme'] }, 'acme', undefined])
+        assert.throws(() => clear(range), { name: 'TypeError', message: /takes no arguments/ });
+      assert.equal(rows.size, 2);
+      clear();
+      assert.equal(rows.size, 0);
+    }));
+
+  it('may be an empty string, 0 or false', () =>
+    database()((rows) => {
+      for (const key of ['a', 0, false]) rows.set(key, { owner: 'acme', at: 1 });
+      assert.deepEqual(
+        ['', 0, false].map((prefix) => [...rows.keys({ prefix })]),
+        [['a'], [0], [false]],
+      );
+    }));
+
+  it('cannot be bypassed with a lookup of a missing key or value', () =>
+    withTenants((rows) => {
+      const index = rows.by('owner', 'at');
+      for (const missing of [undefined, null, [undefined, 1], [null, 1]] as never[]) {
+        for (const method of ['get', 'has', 'delete'] as const)
+          assert.throws(() => rows[method](missing), TypeError);
+        assert.throws(() => index.get(missing), TypeError);
+        assert.throws(() => [...index.all(missing)], TypeError);
+      }
+    }));
+});
 
 describe('a cursor', () => {
   it('is refused by another listing, and cannot leave the range of its own', () => {
@@ -199,7 +312,7 @@ describe('an index lookup in a command', () => {
       first.owner = 'a';
       second.at.setTime(7);
       assert.deepEqual([found('a'), found('b')], [[2, 1], []]);
-      assert.equal(rows.by('owner', 'at').get(['a', new Date(7) as never]), second);
+      assert.deepEqual(rows.by('owner', 'at').get(['a', new Date(7) as never]), second);
       rows.delete(1);
       first.owner = 'c';
       assert.deepEqual(found('c'), []);

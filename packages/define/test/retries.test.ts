@@ -4,6 +4,7 @@ import { cluster } from '@coterie/testkit';
 
 const counter = defineEngine({
   name: 'counter',
+  durable: false,
   tables: { sums: table<number>() },
   commands: { add: ({ sums }) => void sums.set('all', (sums.get('all') ?? 0) + 1) },
   queries: { sum: ({ sums }) => sums.get('all') },

@@ -53,7 +53,12 @@ describe('a definition with a state', function () {
   });
 
   it('refuses a field that the schema of the version in force would drop', async () => {
-    const rest = { name: 'notes', state: () => ({}), commands: { add: (_: unknown, note: object) => note } };
+    const rest = {
+      name: 'notes',
+      durable: false,
+      state: () => ({}),
+      commands: { add: (_: unknown, note: object) => note },
+    };
     const v1 = defineEngine({ ...rest, schemas: { add: [schemaOf(() => ({}))] } });
     const v2 = defineEngine({ ...rest, upgrade: { from: v1, migrate: (state) => state } });
     const { c, install } = await deployed(v1);
@@ -88,6 +93,7 @@ describe('a definition with a state', function () {
     let snapshots = 0;
     const large = defineEngine({
       name: 'large',
+      durable: false,
       state: () => ({
         text: 'x'.repeat(1_100_000),
         count: 0,

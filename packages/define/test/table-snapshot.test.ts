@@ -3,6 +3,7 @@ import { Prng } from '@coterie/testkit/simulation';
 import { StoreSnapshot } from '../dist/storage/store-snapshot.js';
 import { rowsOf } from '../dist/client/admin/table-snapshot.js';
 import { PagedStore } from '../dist/storage/paged-store.js';
+import { StoredText } from '../dist/storage/memory/stored-text.js';
 import { database, type Row } from './one-table.js';
 
 describe('a snapshot of a table', () => {
@@ -31,6 +32,44 @@ describe('a snapshot of a table', () => {
     assert.notDeepEqual(
       run((rows) => [...rows]),
       expected,
+    );
+  });
+});
+
+describe('the copy of a store for a backup', () => {
+  it('has the pairs of its moment and no trace of others, and leaves the store as it is', () => {
+    const store = new PagedStore();
+    const run = database(store);
+    const random = new Prng(2);
+    const write = (owner: string): void =>
+      run((rows) => {
+        for (let n = 0; n < 20; n++) {
+          const note = 'é😀'.repeat(random.below(400) === 0 ? 5000 : random.below(40));
+          rows.set(`${random.below(9)}-${owner}-${random.below(200)}`, { owner, at: n, note } as Row);
+        }
+      });
+    const textsOf = (entries: ReturnType<PagedStore['compacted']>): string[] =>
+      Array.from(entries, ([key, entry]) => `${key} ${entry.toString()}`);
+    for (let n = 0; n < 200; n++) write(n % 2 === 0 ? 'erased' : 'kept');
+    run((rows) =>
+      [...rows.by('owner', 'at').range({ prefix: ['erased'] })].forEach(([key]) => rows.delete(key)),
+    );
+    write('kept');
+    const [pairs, own] = [[...store.scan('')], textsOf(store.keyed())];
+    assert.match(own.join(), /erased/);
+    assert.doesNotMatch(textsOf(store.compacted()).join(), /erased/);
+    assert.deepEqual(textsOf(store.keyed()), own);
+
+    const unread = store.compacted();
+    for (let n = 0; n < 300; n++) write('later');
+    const copy = new PagedStore();
+    for (const [, entry] of unread) copy.load(new StoredText(entry.toString()));
+    assert.deepEqual([...copy.scan('')], pairs);
+    for (const [key, value] of pairs) assert.equal(copy.get(key), value);
+    database(copy)((rows) => rows.set('', { owner: 'first', at: 0 }));
+    assert.equal(
+      database(copy)((rows) => rows.count({ lt: '0' })),
+      1,
     );
   });
 });

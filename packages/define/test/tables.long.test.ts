@@ -13,7 +13,7 @@ const tables = {
   counts: table<number>(),
   any: table<unknown>(),
   seats: table<string, [string, number]>(),
-  users: table<User>({ unique: ['email'], indexes: ['age', ['city', 'age']] }),
+  users: table<User>({ unique: ['email'], indexes: ['age', ['city', 'age', { nulls: 'omit' }]] }),
 };
 const events = { said: event<string>() };
 type Script<T = unknown> = (

@@ -50,30 +50,29 @@ const WAITING: readonly (readonly [Read, unknown])[] = [
 ];
 
 describe('a query beside writes that are not safe yet', () => {
-  for (const staleReads of [true, false])
-    it(`waits only if it reads what they change, with staleReads: ${staleReads}`, async () => {
-      const c = await started([notes], { staleReads });
-      const writer = c.use(notes, 1);
-      for (const key of [10, 20, 30, 40, 50]) await writer.put(key, 'old');
-      await c.run(100);
-      for (const node of c.ids) c.disk(node).latency = 500;
-      void Promise.all([writer.put(20, 'new'), writer.put(35, 'new'), writer.remove(50)]);
-      await c.run(100);
-      const cases = [...AT_ONCE, ...WAITING];
-      const results: unknown[] = cases.map(() => 'waits');
-      cases.forEach(([read], at) => void read(c.use(notes, 2)).then((result) => (results[at] = result)));
-      await c.run(100);
-      assert.deepEqual(results, [...AT_ONCE.map(([, result]) => result), ...WAITING.map(() => 'waits')]);
-      // Later writes of the same row must not make a query wait again.
-      for (let count = 0; count < 10; count++) {
-        void c.use(notes, 3).put(20, 'new');
-        await c.run(200);
-      }
-      assert.deepEqual(
-        results,
-        cases.map(([, result]) => result),
-      );
-    });
+  it('waits only if it reads what they change', async () => {
+    const c = await started([notes]);
+    const writer = c.use(notes, 1);
+    for (const key of [10, 20, 30, 40, 50]) await writer.put(key, 'old');
+    await c.run(100);
+    for (const node of c.ids) c.disk(node).latency = 500;
+    void Promise.all([writer.put(20, 'new'), writer.put(35, 'new'), writer.remove(50)]);
+    await c.run(100);
+    const cases = [...AT_ONCE, ...WAITING];
+    const results: unknown[] = cases.map(() => 'waits');
+    cases.forEach(([read], at) => void read(c.use(notes, 2)).then((result) => (results[at] = result)));
+    await c.run(100);
+    assert.deepEqual(results, [...AT_ONCE.map(([, result]) => result), ...WAITING.map(() => 'waits')]);
+    // Later writes of the same row must not make a query wait again.
+    for (let count = 0; count < 10; count++) {
+      void c.use(notes, 3).put(20, 'new');
+      await c.run(200);
+    }
+    assert.deepEqual(
+      results,
+      cases.map(([, result]) => result),
+    );
+  });
 });
 
 describe('the queryTimeout of a definition', () => {

@@ -9,6 +9,7 @@ const files = defineEngine({
   name: 'files',
   tables: { rows: table<string>() },
   expose: { calls: ['read'] },
+  schemas: { read: [true] },
   commands: {},
   queries: { read: (_, chars: number) => '.'.repeat(chars) },
 });

@@ -11,6 +11,7 @@ const desk = defineEngine({
   tables: {},
   inject: { log: Logger },
   expose: { auth: identity<{ id: string; tenant: string }>(), calls: ['answer', 'tenant', 'complain'] },
+  schemas: { answer: true, complain: [true] },
   returns: { count: z.number(), day: { type: 'string', format: 'date-time' } },
   commands: {
     answer: (_, size: number, _fields?: object) => '.'.repeat(size),

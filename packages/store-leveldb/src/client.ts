@@ -1,60 +1,16 @@
-import { existsSync } from 'node:fs';
-import { CsError, empty, raw } from '@coterie/sdk';
-import {
-  Connections,
-  checkDaemonOptions,
-  isAnswer,
-  isBusy,
-  type Connection,
-  type DaemonOptions,
-} from '@coterie/sdk/client';
-import { checkArgument } from '@coterie/sdk/portable';
-import { writeBackup } from './backup-file.js';
-import { EMPTY_BACKUP } from './backup-format.js';
-import { backupFailure } from './backup-failure.js';
-import { SERVICE, StoreRequest } from './wire.js';
+import type { DaemonOptions } from '@coterie/sdk/client';
+import { omissionNotice, takeBackup } from './take-backup.js';
 
 export { backupEntries } from './backup-entries.js';
 
 /**
  * Writes the durable state of all engines to a new file, while the cluster works. Returns its size in bytes. `coterie
- * restore` reads it.
+ * restore` reads it. A process warning with the code COTERIE_W_BACKUP_OMITS names the engines that are not durable.
  * @throws CoterieError COTERIE_E_BACKUP, and COTERIE_E_CLIENT_* as `connect` of the SDK
  */
 export async function backup(file: string, options: DaemonOptions = {}): Promise<number> {
-  const { signal, ...daemon } = checkDaemonOptions(options);
-  if (!Buffer.isBuffer(file)) checkArgument('file', file, 'string');
-  const mustBeNew = (): void => {
-    if (existsSync(file)) throw backupFailure(`${file} exists already`);
-  };
-  mustBeNew();
-  const connections = new Connections(daemon);
-  try {
-    const connection = await connections.connect(
-      { service: SERVICE, requests: StoreRequest, plugin: '@coterie/store-leveldb' },
-      signal,
-    );
-    await connection.call(StoreRequest.backup, empty, undefined, empty).catch(async (error: unknown) => {
-      if (!isAnswer(error, CsError.FAILED_OPERATION)) throw error;
-      const engines = await connection.call(StoreRequest.omissions, empty, undefined, raw);
-      throw backupFailure(`it would lack the state of ${Buffer.from(engines).toString() || 'an engine'}`);
-    });
-    return await writeBackup(file, download(connection, signal), mustBeNew);
-  } catch (error) {
-    if (isBusy(error)) throw backupFailure('this node has no quorum, or not the latest state yet');
-    if (error instanceof Error && 'syscall' in error) throw backupFailure(error.message);
-    throw error;
-  } finally {
-    await connections.close();
-  }
-}
-
-async function* download(connection: Connection, signal?: AbortSignal): AsyncGenerator<Uint8Array, void> {
-  let size = 0;
-  for (let page; (page = await connection.call(StoreRequest.next, empty, undefined, raw)).length > 0;) {
-    signal?.throwIfAborted();
-    yield page;
-    size += page.length;
-  }
-  if (size === EMPTY_BACKUP) throw backupFailure('the cluster has no durable state');
+  const { bytes, omitted } = await takeBackup(file, options);
+  if (omitted.length > 0)
+    process.emitWarning(`${omissionNotice(omitted)}.`, { code: 'COTERIE_W_BACKUP_OMITS' });
+  return bytes;
 }

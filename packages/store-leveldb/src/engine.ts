@@ -15,7 +15,7 @@ import {
 import { pagesOf } from './backup-file.js';
 import { backupParts } from './backup-format.js';
 import { reason } from './level-errors.js';
-import { omissions } from './omissions.js';
+import { enginesInMemory, omissions } from './omissions.js';
 import type { LevelStores } from './stores.js';
 import { SERVICE, StoreRequest } from './wire.js';
 
@@ -54,7 +54,12 @@ export class StoreEngine implements Engine {
 
   @Request(StoreRequest.omissions, empty)
   omissions(_: undefined, client: Client): void {
-    client.respond(StoreRequest.omissions, CsError.OK, raw, Buffer.from(this.omitted()));
+    const text = client.state === undefined ? this.omitted() : this.inMemory().join(' ');
+    client.respond(StoreRequest.omissions, CsError.OK, raw, Buffer.from(text));
+  }
+
+  private inMemory(): string[] {
+    return enginesInMemory(this.database, [...this.stores.sources.keys()]);
   }
 
   private omitted(): string {

@@ -12,6 +12,12 @@ export const errors = declareErrors({
     remedy:
       'Stop the node, move its state folder aside, and specify a file that "coterie backup" has written.',
   },
+  COTERIE_W_BACKUP_OMITS: {
+    meaning:
+      'The backup was written, but it lacks the data of the named engines, because the node keeps that data only in memory.',
+    remedy:
+      'Take the backup on a node that has a folder. If the engine says "durable: false" or is listed in system.memory_engines, remove that choice first.',
+  },
 });
 
 type Codes = typeof errors;

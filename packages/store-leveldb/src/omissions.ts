@@ -1,6 +1,9 @@
 import type { Database } from '@coterie/sdk';
 
 const PROBLEM = 'runtime.state.problem.';
+const SERVICE = /^runtime\.services\.([^.]+)\.service_id$/;
+/** Smaller numbers belong to the services that come with every node, such as the locks. */
+const FIRST_FREE_SERVICE = 1024;
 
 /**
  * Why a backup from this node would lack the state of an engine, or have a wrong one.
@@ -27,4 +30,21 @@ export function omissions(
     if (kind === 'missing' || (durable.has(name) && kind !== 'unwritable')) reasons.set(name, text(key));
   }
   return [...reasons].map(([name, why]) => `${name} (${why})`);
+}
+
+/**
+ * The installed engines that a successful backup omits, because this node does not store their data.
+ * @param opened the engines that have opened a store
+ */
+export function enginesInMemory(
+  database: Pick<Database, 'get' | 'keys'>,
+  opened: readonly string[],
+): string[] {
+  return [...database.keys('runtime.services.')]
+    .flatMap((key) => {
+      const name = SERVICE.exec(key)?.[1];
+      return name !== undefined && Number(database.get(key)?.value) >= FIRST_FREE_SERVICE ? name : [];
+    })
+    .filter((name) => !opened.includes(name))
+    .sort();
 }

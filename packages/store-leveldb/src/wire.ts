@@ -6,8 +6,8 @@ export const StoreRequest = {
   /** The next bytes of the backup. None: that was all. BAD_HANDLE: no backup has begun. */
   next: 1,
   /**
-   * The engines that a backup would lack, with the reasons, in UTF-8. Only for a client that `backup` has refused with
-   * FAILED_OPERATION.
+   * The engines that a backup lacks, in UTF-8. After `backup` has refused with FAILED_OPERATION, the text also gives the
+   * reasons. After `backup` has succeeded, it lists the engines that are not durable, separated by spaces.
    */
   omissions: 2,
 } as const;

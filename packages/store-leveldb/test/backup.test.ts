@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { CsError, type Client, type StoreRecord } from '@coterie/sdk';
@@ -85,6 +86,22 @@ describe('a backup', () => {
   it('is refused if the node may lack the latest state, or if there is no state', async () => {
     await isRefused({ rows: () => undefined }, /has no quorum, or not the latest state/);
     await isRefused({ rows: () => [] }, /has no durable state/);
+  });
+
+  it('names the installed engines that are not durable, also if nothing else is left', async () => {
+    const numbers = { rows: 2000, web: 10385, cart: 1024, locks: 1023 };
+    const keys = Object.fromEntries(
+      Object.entries(numbers).map(([name, number]) => [`runtime.services.${name}.service_id`, `${number}`]),
+    );
+    await isRefused(
+      { keys, rows: () => [] },
+      /has no durable state\. .* not durable on this node: cart, web$/,
+    );
+    const warned = once(process, 'warning');
+    assert.deepEqual(await take({ keys }), WHOLE);
+    const [{ code, message }] = (await warned) as [NodeJS.ErrnoException];
+    assert.equal(code, 'COTERIE_W_BACKUP_OMITS');
+    assert.match(message, /not durable on this node: cart, web\.$/);
   });
 
   it('names the cause if its file cannot be written', async () => {

@@ -76,7 +76,11 @@ describe('the commands for backups', () => {
     }
 
     it('writes the file, and reports its absolute path and its size', async () => {
-      assert.deepEqual(await backup([relative('.', file), '--json']), { file, bytes: WHOLE.length });
+      assert.deepEqual(await backup([relative('.', file), '--json']), {
+        file,
+        bytes: WHOLE.length,
+        omitted: [],
+      });
       assert.deepEqual(readFileSync(file), WHOLE);
       assert.deepEqual([lines, output], [[`Wrote a backup of ${WHOLE.length} bytes to ${file}.`], []]);
     });
@@ -85,7 +89,7 @@ describe('the commands for backups', () => {
 
     it('writes only the backup to the standard output for "-", after it has deleted its temporary copy', async () => {
       const stdout = standardOutput();
-      assert.deepEqual(await backup(['-'], stdout), { file: '-', bytes: WHOLE.length });
+      assert.deepEqual(await backup(['-'], stdout), { file: '-', bytes: WHOLE.length, omitted: [] });
       assert.deepEqual([Buffer.concat(output), lines, copies], [WHOLE, [], []]);
       assert.equal(stdout.writableEnded, false);
     });

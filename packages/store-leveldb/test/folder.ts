@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { FileStorage } from '@coterie/core';
+import { FileStorage } from '@coterie/platform';
 import type { DurableStore, StoreContents } from '@coterie/sdk';
 import { backupParts } from '../dist/backup-format.js';
 import { LevelStore } from '../dist/level-store.js';

@@ -45,14 +45,7 @@ export * from './campaign/exhaustive.js';
 export { runSchedule, runScript, type Outcome, type RunOptions } from './campaign/schedule.js';
 export { watchCutOff } from './campaign/watch-cut-off.js';
 export type { Run } from './campaign/run.js';
-export {
-  describeScript,
-  type Script,
-  type Setting,
-  type Step,
-  type Talk,
-  type Traffic,
-} from './campaign/script.js';
+export { describeScript, type Script, type Setting, type Step, type Traffic } from './campaign/script.js';
 export { parseScheduleName, scheduleName } from './campaign/schedule-name.js';
 export { describeFault, type Fault } from './campaign/fault.js';
 export { Coverage, impossible, ringEvents, ringStates } from './trace/coverage.js';

@@ -23,6 +23,7 @@ const tally = defineEngine({
   name: 'tally',
   tables: { sums: table<number>() },
   expose: { calls: ['add'] },
+  schemas: { add: true },
   commands: {
     add({ sums }, amount: number) {
       if (amount < 0) throw new RangeError('negative');

@@ -16,7 +16,6 @@ import { cluster, engineConformance, type SimulatedCluster } from '@coterie/test
 const SERVICE = 2001;
 const HANDOVER_TIMEOUT_MS = 20_000;
 
-/** Uses only what the first release had. */
 @ServiceEngine({ name: 'appender', service: SERVICE })
 class Appender {
   items: readonly number[] = [];

@@ -1,13 +1,23 @@
 import assert from 'node:assert/strict';
 import {
+  Clock,
+  Cluster,
+  Config,
+  Counters,
   definePlugin,
   extend,
   extensionPoint,
   inject,
+  Links,
   Locks,
+  Logger,
+  Observations,
+  Outbox,
   provide,
   ServiceEngine,
+  Timers,
   token,
+  type Token,
 } from '@coterie/sdk';
 import { defineEngine, table } from '@coterie/sdk/define';
 import { cluster, type SimulatedPlugin } from '@coterie/testkit';
@@ -138,6 +148,55 @@ describe('The services of plugins', () => {
     assert.throws(
       refusal(user, service('owner', provide(Url, { useValue: '', scope: 'plugin' }))),
       /\(user\) injects test\/Url as "address", which owner provides only for itself/,
+    );
+  });
+
+  it("are refused if the node's own object for their token would hide them", () => {
+    const rows = defineEngine({ name: 'rows', tables: { rows: table<number>() }, commands: {} });
+    const tokens = { Logger, Config, Counters, Timers, Links, Observations, Cluster, Outbox };
+    for (const [name, given] of Object.entries<Token<unknown>>(tokens))
+      assert.throws(refusal(service('mine', provide(given, { useValue: {} })), rows), {
+        code: 'COTERIE_E_PLUGIN_UNUSED_PROVIDER',
+        message: new RegExp(`^plugin mine \\(mine\\) provides ${name}, but the node `),
+      });
+    const provides = [provide(Logger, { useValue: {} as Logger, scope: 'plugin' })];
+    assert.throws(refusal({ name: 'rows', plugin: definePlugin({ engines: [rows.engine], provides }) }), {
+      code: 'COTERIE_E_PLUGIN_UNUSED_PROVIDER',
+    });
+  });
+
+  it('are refused if one plugin provides a token twice', () => {
+    for (const scope of ['daemon', 'plugin'] as const)
+      assert.throws(
+        refusal(service('mine', ...['a', 'b'].map((useValue) => provide(Url, { useValue, scope })))),
+        {
+          code: 'COTERIE_E_PLUGIN_UNUSED_PROVIDER',
+          message: /provides test\/Url twice/,
+        },
+      );
+  });
+
+  it("replace the node's own objects where nothing hides them", async () => {
+    const [log, clock] = [{} as Logger, { now: () => 7 } as Clock];
+    let received: { log: Logger; clock: Clock; url: string } | undefined;
+    const mine = service(
+      'mine',
+      provide(Logger, { useValue: log, scope: 'plugin' }),
+      provide(Clock, { useValue: clock, scope: 'plugin' }),
+      provide(Url, { useValue: 'shared' }),
+      provide(Url, { useValue: 'private', scope: 'plugin' }),
+      provide(token('test/User'), {
+        inject: { log: Logger, clock: Clock, url: Url },
+        useFactory: (all) => (received = all),
+      }),
+    );
+    await started({
+      nodes: 1,
+      plugins: [mine, defineEngine({ name: 'rows', tables: { rows: table<number>() }, commands: {} })],
+    });
+    assert.deepEqual(
+      [received?.log === log, received?.clock === clock, received?.url],
+      [true, true, 'private'],
     );
   });
 

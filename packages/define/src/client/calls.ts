@@ -2,7 +2,7 @@ import { attempt, CoterieError, type TraceContext } from '@coterie/contract';
 import { withEffect } from '@coterie/contract/client';
 import type { Identity } from '../definition/identity.js';
 import { inProgramRealm } from '../wire/prototype.js';
-import { readValue } from '../wire/values.js';
+import { parseValue, readValue } from '../wire/values.js';
 import { decodeAnswer, encodeContext, type Failure } from '../wire/index.js';
 
 /** The options that a client's `withOptions` method accepts. */
@@ -39,8 +39,8 @@ export interface CallOptions<U = Identity> {
    */
   readonly idempotencyExpires?: number | undefined;
   /**
-   * If true, a query sees the effects of every command whose result any client has received. This requires sending a
-   * message through the ring. Default: false.
+   * If true, a query waits for a message through the ring, instead of relying on its node's lease. It then sees every
+   * command that has been answered even if the node's monotonic clock has stopped or jumped. Default: false.
    */
   readonly linearizable?: boolean | undefined;
   /**
@@ -55,10 +55,10 @@ export interface CallOptions<U = Identity> {
    */
   readonly independent?: boolean | undefined;
   /**
-   * If true, a query on tables does not wait for writes that are in flight. The query may miss a command that another
-   * node has just answered, but it never sees older data than an earlier query on this node. The option has no effect
-   * together with `linearizable`.
-   * @internal Used by the HTTP gateway, which has already passed a barrier for the query.
+   * If true, a query accepts old data. It waits neither for writes that are in flight, nor for a node whose lease has
+   * ended, for example after a pause. The query may therefore miss commands that other nodes have answered. It still
+   * waits while its node knows that it has no quorum. The option has no effect together with `linearizable`. Default:
+   * false.
    */
   readonly stale?: boolean | undefined;
   /**
@@ -137,7 +137,9 @@ export class Calls {
     if (call === undefined) return;
     try {
       const answer = decodeAnswer(line);
-      if (answer.kind === 'value') return call.resolve(readValue(answer.value));
+      // The node has checked the answer before writing it.
+      if (answer.kind === 'value')
+        return call.resolve(answer.value === '' ? undefined : parseValue(answer.value));
       const { failure } = answer;
       reject(call, errorOf(failure), failure.kind !== 'INVALID' && failure.rolledBack !== true);
     } catch (cause) {

@@ -1,6 +1,12 @@
 import { CoterieError } from '@coterie/contract';
 import { withEffect } from '@coterie/contract/client';
-import { argumentOutOfRange, checkArgument, checkOptions, invalidArgument } from '@coterie/contract/portable';
+import {
+  argumentOutOfRange,
+  checkArgument,
+  checkOptions,
+  invalidArgument,
+  refuseUnknownOptions,
+} from '@coterie/contract/portable';
 import type { Receiver } from './audience.js';
 import { Caller } from './caller.js';
 import type { CallOptions, ClientOptions } from './calls.js';
@@ -15,19 +21,15 @@ import { readValue } from '../wire/values.js';
 export type { CallOptions };
 
 const DEFAULT_TIMEOUT_MS = 30_000;
-const CALL_OPTIONS = [
-  'auth',
-  'timeout',
-  'signal',
-  'idempotencyKey',
-  'idempotencyExpires',
-  'linearizable',
-  'inline',
-  'independent',
-  'stale',
-  'trace',
-  'operator',
-];
+const USE_OPTIONS = ['timeout', 'failWhenBlocked', 'callSites'];
+const CALL_OPTIONS = {
+  signal: 'signal',
+  linearizable: 'flag',
+  inline: 'flag',
+  independent: 'flag',
+  stale: 'flag',
+} as const;
+const OTHER_CALL_OPTIONS = ['auth', 'timeout', 'idempotencyKey', 'idempotencyExpires', 'trace', 'operator'];
 
 /** The options of `use`, which apply to all calls of the client. */
 export interface UseOptions {
@@ -95,6 +97,7 @@ export type EngineClient<D extends EngineDescription = EngineDescription> =
 /**
  * Creates a client as `use` does, but takes the connections and the clock from `host`. The testkit creates its clients
  * with this function.
+ * @throws TypeError if an option is unknown
  * @throws RangeError if `timeout` is not positive
  */
 export function clientOn<D extends EngineDescription>(
@@ -102,8 +105,11 @@ export function clientOn<D extends EngineDescription>(
   host: ClientHost,
   useOptions: UseOptions = {},
 ): EngineClient<D> {
-  const { timeout = DEFAULT_TIMEOUT_MS, failWhenBlocked = false, callSites = true } = withTimeout(useOptions);
-  if (!(timeout > 0)) throw argumentOutOfRange(`${engine.name}: a timeout of ${timeout} ms`);
+  refuseUnknownOptions(useOptions, USE_OPTIONS, 'Pass the options of calls, such as auth, to withOptions');
+  const { failWhenBlocked = false, callSites = true } = useOptions;
+  checkArgument('failWhenBlocked', failWhenBlocked, 'flag');
+  checkArgument('callSites', callSites, 'flag');
+  const timeout = timeoutOf(engine.name, useOptions) ?? DEFAULT_TIMEOUT_MS;
   const subscriptions = new Subscriptions();
   const caller = new Caller(engine, host, subscriptions, timeout, failWhenBlocked, callSites);
   subscriptions.changed = () => caller.subscribe();
@@ -151,8 +157,7 @@ export function clientOn<D extends EngineDescription>(
   const clientWith = (options: ClientOptions): object => {
     // This comes first, because a definition with `state` may have a command of this name.
     const client: Record<string, object> = {
-      withOptions: (more: CallOptions) =>
-        clientWith({ ...options, ...checked(engine.name, withTimeout(more)) }),
+      withOptions: (more: CallOptions) => clientWith({ ...options, ...checked(engine.name, more) }),
     };
     for (const name of names) client[name] = methodOf(name, options);
     return Object.assign(client, baseWith(options));
@@ -160,19 +165,17 @@ export function clientOn<D extends EngineDescription>(
   return clientWith({}) as EngineClient<D>;
 }
 
-/** Checks the options, and converts a numeric string. A timeout of NaN is left to the check of the range. */
-function withTimeout<T extends Pick<CallOptions, 'timeout'>>(options: T): T {
-  return checkOptions(options, Number.isNaN(options?.timeout) ? {} : { timeout: 'number' });
+/** Converts a numeric string. A timeout of NaN is left to the check of the range. */
+function timeoutOf(engine: string, { timeout }: Pick<CallOptions, 'timeout'>): number | undefined {
+  if (timeout === undefined || timeout === null) return undefined;
+  const milliseconds = Number.isNaN(timeout) ? timeout : checkArgument('timeout', timeout, 'number');
+  if (!(milliseconds > 0)) throw argumentOutOfRange(`${engine}: a timeout of ${timeout} ms`);
+  return milliseconds;
 }
 
-/** A misspelt option would silently lose its guarantee. */
-function checked(engine: string, options: CallOptions): ClientOptions {
-  const unknown = Object.keys(options).find((key) => !CALL_OPTIONS.includes(key));
-  if (unknown !== undefined)
-    throw invalidArgument(`${engine}: "${unknown}" is not one of ${CALL_OPTIONS.join(', ')}`);
-  if (!((options.timeout ?? 1) > 0))
-    throw argumentOutOfRange(`${engine}: a timeout of ${options.timeout} ms`);
-  checkOptions(options, { stale: 'flag', independent: 'flag' });
+function checked(engine: string, given: CallOptions): ClientOptions {
+  checkOptions(given, CALL_OPTIONS, false, OTHER_CALL_OPTIONS);
+  const options = 'timeout' in given ? { ...given, timeout: timeoutOf(engine, given) } : given;
   if (options.operator !== undefined && !isOperatorName(options.operator))
     throw invalidArgument(`${engine}: an operator has 1 to 100 printable ASCII characters, and no blanks`);
   // `auth: undefined` is refused: a missing user must not become a program with all rights.

@@ -1,6 +1,15 @@
 import type { Timer, Timers } from '@coterie/contract';
 import type { Fence } from '../wire/index.js';
 
+// A client has at most 32 queries in flight, so that their answers fit into its queue. Only 24 of them may be waiting
+// on the node. If a further query would have to wait, the node defers it.
+//
+// The client parks a deferred query, and sends a fence. The fence is a single request that waits on the node on behalf
+// of all deferred queries. When the fence is answered, the client sends the parked queries again as `stale` queries,
+// which do not wait.
+//
+// The client also parks queries that are waiting for an index or for a trial.
+
 const RETRY_DELAY_MS = 50;
 
 /** The numbers of the queries that wait in their client, where they take no place in its window. */

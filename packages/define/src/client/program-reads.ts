@@ -6,6 +6,7 @@ import { handlerLimitMs, type Version } from '../definition/version.js';
 import { RequestId, Share, type QueryOutcome } from '../wire/index.js';
 import { Reader } from '../workers/queries/control.js';
 import { NO_VALUE, queryName, type Evaluation, type Job } from '../handlers/query-job.js';
+import { QueryTallies, hasFailed } from '../handlers/call-tally.js';
 import { QueryRunner } from '../handlers/query-runner.js';
 import type { SharedLimits } from '../workers/queries/feed-protocol.js';
 import { queryPools, type Pools } from '../workers/queries/query-pool.js';
@@ -44,6 +45,7 @@ export class ProgramReads implements LocalReads {
   private isClosed = false;
   /** The queries that have asked for an injected object. */
   private readonly bound = new Set<string>();
+  private readonly tallies = new QueryTallies((report) => this.attached?.subscription.report(report));
 
   constructor(
     private readonly version: Version,
@@ -53,7 +55,10 @@ export class ProgramReads implements LocalReads {
   ) {}
 
   resultOf(line: string): unknown {
-    return this.inline((runner) => runner.resultOf(line), NO_VALUE);
+    const began = performance.now();
+    const value = this.inline((runner) => runner.resultOf(line), NO_VALUE);
+    if (value !== NO_VALUE) this.tallies.add(line, false, performance.now() - began);
+    return value;
   }
 
   run(line: string, isInline: boolean, done: (outcome: QueryOutcome | undefined) => void): void {
@@ -74,7 +79,12 @@ export class ProgramReads implements LocalReads {
         done(outcome?.kind === 'unavailable' ? undefined : outcome);
       },
     };
-    if (isInline) return job.done(this.inline((runner) => runner.evaluate(line, 'plain'), TO_THE_NODE));
+    if (isInline) {
+      const began = performance.now();
+      const evaluation = this.inline((runner) => runner.evaluate(line, 'plain'), TO_THE_NODE);
+      this.tallies.add(line, hasFailed(evaluation), performance.now() - began);
+      return job.done(evaluation);
+    }
     const isLong = version.queryTimeouts.has(name);
     const lane = attached.lanes?.[isLong ? 1 : 0];
     if (lane === undefined || lane.failure !== undefined || isDebuggerAttached()) return done(undefined);

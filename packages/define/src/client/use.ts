@@ -33,6 +33,7 @@ import { JsonResponse, RequestId } from '../wire/index.js';
  * listening to events or watching a query.
  * @param daemon the address of a daemon, or a member. Default: the local daemon. A plugin passes its `Owner` instead,
  * and can then call the engine on its own node until that owner ends.
+ * @throws TypeError if an option is unknown. Pass the options of calls, such as `auth`, to the client's `withOptions`.
  * @throws RangeError if `options.timeout` is not positive
  */
 export function use<D extends EngineDescription>(

@@ -1,16 +1,12 @@
-import { encodePart } from '../storage/keys.js';
 import { Prefix, type Keyspace } from '../storage/keyspace.js';
 import type { WriteSet } from '../storage/write-set.js';
 import { storedIn, type IndexSchema, type TableSchema } from './table-schema.js';
 
-/**
- * The key of the revision up to which the derived indexes are maintained. Records of an earlier release do
- * not update it.
- */
+/** The key of the revision up to which the derived indexes are maintained. Releases before 0.1.3 did not update it. */
 const MAINTAINED_KEY = `${Prefix.catalog}r`;
 /**
- * The stored shape of a table that is being cleared. An earlier release would take its rows for valid, and refuses this
- * shape.
+ * The stored shape of a table that is being cleared. No code has this shape, so a release that does not know of clearing
+ * refuses the table instead of taking its rows for valid.
  */
 const CLEARING_SHAPE = 1_000_000;
 
@@ -21,6 +17,12 @@ export interface Backfill {
   /** Why the pass is stuck, and when it is retried. */
   error?: string;
   retryAt?: number;
+  /**
+   * A unique index must refuse duplicates also while its build is stuck at `cursor`. So the build first continues from
+   * this key, skips the faulty rows, and then sets `isEnforced`.
+   */
+  ahead?: string;
+  isEnforced?: boolean;
 }
 
 /**
@@ -33,8 +35,9 @@ export interface CatalogIndex extends IndexSchema {
 }
 
 /**
- * An index on fields that a migration changes. It is computed through `up`, until no row has an earlier shape than
- * `since`.
+ * An index that only the code which declares it can compute. An index on fields that a migration changes is computed
+ * through `up`, until no row has an earlier shape than `since`. An index with paths or null entries stays derived,
+ * because 0.1.9 would compute other entries.
  */
 export interface DerivedIndex extends CatalogIndex {
   readonly since: number;
@@ -84,14 +87,12 @@ export interface Catalog {
   nextIndexId: number;
   /** The ids of indexes whose entries have yet to be deleted. */
   readonly dropped: number[];
-  /** Whether some member supports neither derived indexes nor clearing. */
-  hasEarlierRelease?: true | undefined;
   check?: MigrationCheck;
 }
 
 type StoredTable = CatalogTable & { shapeAfterClearing?: number };
 
-/** Reads the catalog. Omits the derived indexes if an earlier release has written without maintaining them. */
+/** Reads the catalog. Omits the derived indexes if the stored rows were written without maintaining them. */
 export function readCatalog(keyspace: Keyspace): Catalog {
   const catalog = parseCatalog(keyspace.get(Prefix.catalog));
   if (isOutdated(catalog, keyspace)) for (const table of catalog.tables) dropDerived(catalog, table);
@@ -145,7 +146,7 @@ export function dropDerived({ dropped }: Catalog, table: CatalogTable, only?: nu
 
 /** The schema of a table for which there is no code: its rows stay in the shapes in which they are stored. */
 export function schemaOf({ name, shape, indexes }: CatalogTable): TableSchema {
-  const declared = indexes.map((index) => ({ ...index, since: 0, derivation: '' }));
+  const declared = indexes.map((index) => ({ ...index, since: 0, derivation: '', nulls: 'omit' as const }));
   return { name, storedAs: name, shape, migrations: [], indexes: declared };
 }
 
@@ -183,21 +184,7 @@ export function indexPrefix(id: number): string {
   return `${Prefix.index}${id}/`;
 }
 
-/**
- * Encodes a row's indexed values. Returns undefined if the row is not in the index.
- * @throws TypeError for a field that cannot be a key
- */
-export function indexValues({ fields }: IndexSchema, row: unknown): string | undefined {
-  if (typeof row !== 'object' || row === null) return undefined;
-  let values = '';
-  for (const field of fields) {
-    const value: unknown = Object.hasOwn(row, field) ? Reflect.get(row, field) : undefined;
-    if (value === undefined || value === null) return undefined;
-    try {
-      values += encodePart(value);
-    } catch (cause) {
-      throw new TypeError(`the indexed field ${field}: ${(cause as Error).message}`, { cause });
-    }
-  }
-  return values;
+/** The mark of a duplicate is this prefix and the values: see `handlers/duplicates.ts`. */
+export function duplicatesPrefix(id: number): string {
+  return `${Prefix.index}${id}!`;
 }

@@ -1,3 +1,5 @@
+import { isUint8Array } from 'node:util/types';
+
 type Path = readonly string[];
 type Fields = Record<string, unknown>;
 
@@ -37,7 +39,7 @@ function spyOnMissing(input: unknown, output: unknown, path: Path, unread: Set<P
     return new Set(
       spyOnMissing([...input], output instanceof Set ? [...output] : undefined, path, unread) as unknown[],
     );
-  if (input instanceof Date || input instanceof Uint8Array || typeof output !== 'object' || output === null)
+  if (input instanceof Date || isUint8Array(input) || typeof output !== 'object' || output === null)
     return input;
   if (Array.isArray(input))
     return input.map((item, at) => spyOnMissing(item, (output as Fields)[at], [...path, `${at}`], unread));

@@ -1,5 +1,5 @@
 import { createRequire } from 'node:module';
-import type { Ajv, ValidateFunction } from 'ajv';
+import type { Ajv, Options, ValidateFunction } from 'ajv';
 
 /** The module of ajv for each dialect. */
 const DIALECTS = { latest: 'ajv/dist/2020.js', draft2019: 'ajv/dist/2019.js', draft7: 'ajv' } as const;
@@ -18,14 +18,45 @@ const NON_ASCII = /[\u{a0}-\u{10ffff}]/gu;
 const compilers = new Map<Dialect, Ajv>();
 
 /** Compiles an author's JSON Schema in the dialect that it names. @throws Error for an invalid one */
-export function compileSchema({ $schema, ...schema }: { readonly $schema?: unknown }): ValidateFunction {
-  if ($schema !== undefined) return compileAs(dialectOf(String($schema)), schema);
+export function compileSchema(given: object): ValidateFunction {
+  return inDialect(given, (dialect, schema) => {
+    const ajv = compilers.get(dialect) ?? createCompiler(dialect);
+    compilers.set(dialect, ajv);
+    return withExtensions(ajv, schema).compile(schema);
+  });
+}
+
+export interface SubschemaFinder {
+  /** Returns the validator of the subschema with this URI. */
+  readonly find: (uri: string) => ValidateFunction | undefined;
+  readonly resolve: (base: string, reference: string) => string;
+}
+
+/** Gives access to the parts of a schema that {@link compileSchema} has accepted. */
+export function subschemaFinder(root: { readonly $id: string }): SubschemaFinder {
+  let own: Ajv | undefined;
+  // Different schemas may use the same `$id`, so each needs its own instance. Most schemas never ask for it.
+  const ajv = (): Ajv =>
+    (own ??= inDialect(root, (dialect, schema) => {
+      const created = withExtensions(createCompiler(dialect, { validateSchema: false }), schema);
+      created.addSchema(schema).getSchema(root.$id);
+      return created;
+    }));
+  return {
+    find: (uri) => ajv().getSchema(uri),
+    resolve: (base, reference) => (base === '' ? reference : ajv().opts.uriResolver.resolve(base, reference)),
+  };
+}
+
+function inDialect<T>(given: object, compile: (dialect: Dialect, schema: object) => T): T {
+  const { $schema, ...schema } = given as { readonly $schema?: unknown };
+  if ($schema !== undefined) return compile(dialectOf(String($schema)), schema);
   try {
-    return compileAs('latest', schema);
+    return compile('latest', schema);
   } catch (error) {
     // Generators such as TypeBox write the tuples of draft 7 without naming it.
     if (!JSON.stringify(schema).includes('"items":[')) throw error;
-    return compileAs('draft7', schema);
+    return compile('draft7', schema);
   }
 }
 
@@ -36,19 +67,17 @@ function dialectOf(uri: string): Dialect {
   throw new TypeError(`the schema's dialect ${uri} is none of draft 6, 7, 2019-09 and 2020-12`);
 }
 
-function compileAs(dialect: Dialect, schema: object): ValidateFunction {
-  const ajv = compilers.get(dialect) ?? createCompiler(dialect);
-  compilers.set(dialect, ajv);
+function withExtensions(ajv: Ajv, schema: object): Ajv {
   for (const [, keyword] of JSON.stringify(schema).matchAll(/"(x-[\w$:-]+)":/g))
     if (ajv.RULES.keywords[keyword!] !== true) ajv.addKeyword(keyword!);
-  return ajv.compile(schema);
+  return ajv;
 }
 
 /** Loading ajv takes long, so only engines with JSON Schemas pay for it. */
-function createCompiler(dialect: Dialect): Ajv {
+function createCompiler(dialect: Dialect, options: Options = {}): Ajv {
   const require = createRequire(import.meta.url);
   const { default: Compiler } = require(DIALECTS[dialect]) as { default: typeof Ajv };
-  const ajv = new Compiler({ strictTypes: false, strictTuples: false, addUsedSchema: false });
+  const ajv = new Compiler({ strictTypes: false, strictTuples: false, addUsedSchema: false, ...options });
   (require('ajv-formats') as (ajv: Ajv) => void)(ajv);
   // ajv-formats lacks the international formats, which allow any letter where the others allow one of ASCII.
   for (const [name, ascii] of Object.entries({

@@ -1,7 +1,9 @@
 import { attempt } from '@coterie/contract';
 import type { ArgumentSchema, EngineDescription } from './spec.js';
+import { declaredFields } from './declared-fields.js';
 import { droppedField } from './dropped-fields.js';
 import { compileSchema } from './json-schemas.js';
+import { schemaGraph } from './schema-graph.js';
 import { toPlainJson } from '../wire/plain-json.js';
 
 /**
@@ -52,13 +54,18 @@ const AS_HTTP_SENDS = {
 /** @param lossless whether to refuse an argument from which its schema would drop a field */
 export type ArgumentCheck = (args: unknown[], lossless: boolean) => unknown[];
 
-export type ResultCheck = (result: unknown, isForUser: boolean) => string | undefined;
+/**
+ * Validates a result, and returns what the caller receives. An end user receives only what the schema declares.
+ * @throws TypeError if the result is invalid
+ */
+export type ResultCheck = (result: unknown, isForUser: boolean) => unknown;
 
 /**
  * Compiles a schema for each argument into a function that returns the arguments, or throws.
  * @throws Error for an invalid schema
  */
-export function argumentCheck(schemas: readonly ArgumentSchema[]): ArgumentCheck {
+export function argumentCheck(schemas: readonly ArgumentSchema[] | true): ArgumentCheck {
+  if (schemas === true) return (args) => args;
   const checks = schemas.map(checkOf);
   return (args, lossless) => {
     if (args.length > checks.length)
@@ -77,25 +84,28 @@ export function argumentCheck(schemas: readonly ArgumentSchema[]): ArgumentCheck
 }
 
 /**
- * A JSON Schema validates the result as HTTP would send it, and a Standard Schema the value itself. Neither changes the
- * result.
- * @returns a function that throws for an invalid result. With `isForUser`, it returns the path of a field that the
- * schema would strip, once.
+ * A JSON Schema validates the result as HTTP would send it, and a Standard Schema the value itself.
+ * @param isExposed whether end users can make the call
+ * @throws Error for an invalid schema
  */
-export function resultCheck(schema: ArgumentSchema): ResultCheck {
+export function resultCheck(schema: ArgumentSchema, isExposed: boolean): ResultCheck {
   const check = checkOf(schema);
-  const isJson = schema !== true && !('~standard' in schema);
-  let hasFound = false;
-  return (result, isForUser) => {
+  const fit = (value: unknown): unknown => {
     try {
-      const parsed = check(isJson ? JSON.parse(toPlainJson(result)) : result);
-      if (isJson || !isForUser || hasFound) return undefined;
-      const stripped = droppedField(result, parsed, check);
-      hasFound = stripped !== undefined;
-      return stripped;
+      return check(value);
     } catch (cause) {
       throw new TypeError(`the result does not fit "returns": ${(cause as Error).message}`, { cause });
     }
+  };
+  if (schema === true || '~standard' in schema)
+    return (result, isForUser) => {
+      const output = fit(result);
+      return isForUser ? output : result;
+    };
+  const graph = isExposed ? [schemaGraph(schema)] : [];
+  return (result, isForUser) => {
+    const json = fit(JSON.parse(toPlainJson(result)));
+    return isForUser ? declaredFields(result, json, graph) : result;
   };
 }
 
@@ -103,14 +113,14 @@ type Declared<T> = Readonly<Record<string, T | undefined>> | undefined;
 
 /** Converts the `schemas` and `returns` of a definition to the JSON Schemas of its description. */
 export function jsonSchemasOf(spec: {
-  readonly schemas?: Declared<readonly ArgumentSchema[]>;
+  readonly schemas?: Declared<readonly ArgumentSchema[] | true>;
   readonly returns?: Declared<ArgumentSchema>;
 }): Pick<EngineDescription, 'argumentSchemas' | 'requiredArguments' | 'resultSchemas'> {
-  const required = Object.entries(spec.schemas ?? {}).map(([name, list]) => [
-    name,
-    list!.findLastIndex((one) => !isOptional(one)) + 1,
-  ]);
-  const args = Object.entries(spec.schemas ?? {}).map(([name, list]) => [name, list!.map(jsonSchemaOf)]);
+  const lists = Object.entries(spec.schemas ?? {}).flatMap(([name, list]) =>
+    list === true ? [] : [[name, list!] as const],
+  );
+  const required = lists.map(([name, list]) => [name, list.findLastIndex((one) => !isOptional(one)) + 1]);
+  const args = lists.map(([name, list]) => [name, list.map(jsonSchemaOf)]);
   const results = Object.entries(spec.returns ?? {}).map(([name, one]) => [name, resultSchemaOf(one!)]);
   return {
     ...(args.length > 0 && {
@@ -122,7 +132,7 @@ export function jsonSchemasOf(spec: {
 }
 
 /** Returns the empty schema, which accepts anything, if the schema's library cannot convert it. */
-function jsonSchemaOf(schema: ArgumentSchema): object {
+export function jsonSchemaOf(schema: ArgumentSchema): object {
   if (schema === true) return {};
   if (!('~standard' in schema)) return schema;
   const { jsonSchema } = schema['~standard'] as StandardJson;
@@ -146,7 +156,7 @@ function resultSchemaOf(schema: ArgumentSchema): object {
   return { anyOf: [rest, { type: 'null' }], ...($defs !== undefined && { $defs }) };
 }
 
-function checkOf(schema: ArgumentSchema): Check {
+export function checkOf(schema: ArgumentSchema): Check {
   if (schema === true) return (value) => value;
   return '~standard' in schema ? standardCheck(schema['~standard'] as Standard) : jsonCheck(schema);
 }

@@ -123,8 +123,11 @@ export interface EngineSpec<S, N extends string, C, Q, E, T, I, Old> {
    * that client's node has left the ring.
    */
   readonly gone?: NoInfer<(context: CommandContext<S, N, E, Widened<T>> & Injected<I>) => void>;
-  /** Maps the name of a command or query to a list that contains one schema for each argument. */
-  readonly schemas?: NoInfer<{ readonly [K in N | keyof Q]?: readonly ArgumentSchema[] }>;
+  /**
+   * Maps the name of a command or query to a list that contains one schema for each argument, or to `true`, which
+   * accepts any arguments.
+   */
+  readonly schemas?: NoInfer<{ readonly [K in N | keyof Q]?: readonly ArgumentSchema[] | true }>;
   /** The settings that the engine's section in corosync.conf may contain, with their default values. */
   readonly settings?: T;
   /**
@@ -138,10 +141,10 @@ export interface EngineSpec<S, N extends string, C, Q, E, T, I, Old> {
    */
   readonly inject?: I;
   /**
-   * If true, the data is stored on disk and survives a shutdown of all nodes. Default: false. See
-   * docs/reference/durable.md.
+   * If true, the state is stored on disk and survives a shutdown of all nodes. There is no default, because the stored
+   * state depends on the code of the commands. See docs/reference/sdk-state.md.
    */
-  readonly durable?: boolean;
+  readonly durable: boolean;
   /** The version of this definition, from 1 to 255. Default: 1, or the version of `upgrade.from` plus 1. */
   readonly version?: number;
   /**
@@ -252,8 +255,9 @@ export interface ActionContext<P = Record<never, never>, T = unknown, Names exte
    */
   readonly attempt: number;
   /**
-   * Aborts when the attempt ends, times out or is cancelled with the option `abort`. It also aborts when the node that
-   * runs the attempt stops or loses quorum.
+   * Aborts when the action returns, times out or is cancelled with the option `abort`. It also aborts when the node that
+   * runs the attempt stops or loses quorum. If an action has read this property, and returns after an abort, its job
+   * is retried.
    */
   readonly signal: AbortSignal;
   readonly settings: T;
@@ -320,8 +324,14 @@ export interface TablesSpec<
   Any = Anything,
 > extends Pick<
   EngineSpec<never, never, never, Q, E, T, I, never>,
-  'name' | 'service' | 'events' | 'settings' | 'secrets' | 'inject' | 'durable' | 'version' | 'onFailure'
+  'name' | 'service' | 'events' | 'settings' | 'secrets' | 'inject' | 'version' | 'onFailure'
 > {
+  /**
+   * Whether the tables are stored on disk, so that they survive a shutdown of all nodes. By default, every node that has
+   * a folder stores them. With `false`, they are kept only in memory. With `true`, a node without a folder refuses
+   * writes. See docs/reference/durable.md.
+   */
+  readonly durable?: boolean;
   /** The tables, each of which becomes a property of the context: `{ accounts: table<Account>() }`. */
   readonly tables: B;
   /**
@@ -340,8 +350,8 @@ export interface TablesSpec<
   readonly actions?: A &
     Readonly<Record<M, unknown>> &
     Handlers<NoInfer<ActionContext<P, Widened<T>, N | Commands | Queries | keyof Migratable> & Injected<I>>>;
-  /** Maps the name of an action to its timeout, concurrency limit and retry delays. */
-  readonly actionOptions?: NoInfer<{ readonly [K in M]?: ActionOptions }>;
+  /** Maps the name of an action to its timeout, concurrency limit, retry delays and `onGiveUp`. */
+  readonly actionOptions?: NoInfer<{ readonly [K in M]?: ActionOptions<N> }>;
   /**
    * Cron schedules for commands and actions that take no arguments, for example `{ report: '0 3 * * *' }`. Times are in
    * UTC unless the schedule specifies a time zone, as in `CRON_TZ=Europe/Oslo 0 3 * * *`.
@@ -373,7 +383,7 @@ export interface TablesSpec<
   readonly expose?: ExposeSpec<U, Commands | Queries, E>;
   /**
    * Maps the name of a command or query to a schema for its result. The schema appears in the OpenAPI document, and a
-   * call fails if its result does not match the schema.
+   * call fails if its result does not match the schema. End users receive only the fields that the schema declares.
    */
   readonly returns?: NoInfer<{ readonly [K in keyof C | keyof Q]?: ArgumentSchema }>;
   /**
@@ -384,10 +394,11 @@ export interface TablesSpec<
     (context: TransactionContext<B, P & A & Record<N | M, unknown>, E, Widened<T>, U> & Injected<I>) => void
   >;
   /**
-   * Maps the name of a command or query to a list that contains one schema for each argument. A call is refused if a
-   * schema would drop a field from its argument.
+   * Maps the name of a command or query to a list that contains one schema for each argument, or to `true`, which
+   * accepts any arguments. A call is refused if a schema would drop a field from its argument. An end user can pass no
+   * arguments to a call that has no entry.
    */
-  readonly schemas?: NoInfer<{ readonly [K in keyof C | keyof Q]?: readonly ArgumentSchema[] }>;
+  readonly schemas?: NoInfer<{ readonly [K in keyof C | keyof Q]?: readonly ArgumentSchema[] | true }>;
   /**
    * The maximum total size of all rows, indexes and timers in serialised form, in bytes. A command that would exceed
    * this limit fails with `COTERIE_E_CALL_FULL`. Idempotency keys have a separate limit. Default: 256 MiB.
@@ -455,9 +466,14 @@ export interface EngineDescription {
 declare const typed: unique symbol;
 
 /** The result of `defineEngine`. It is both a plugin and the description from which `use` creates a typed client. */
-export interface EngineDefinition<S = unknown, Calls = unknown, E = unknown, U = unknown>
+export interface EngineDefinition<S = unknown, Calls = unknown, E = unknown, U = unknown, Actions = unknown>
   extends Plugin, EngineDescription {
-  readonly [typed]?: { readonly calls: Calls; readonly events: E; readonly auth: U };
+  readonly [typed]?: {
+    readonly calls: Calls;
+    readonly events: E;
+    readonly auth: U;
+    readonly actions: Actions;
+  };
   /**
    * The engine's class. Pass it in the `engines` option of `definePlugin`, or use it to inspect the state in a test:
    * `node.engine(limiter.engine).state`.
@@ -467,6 +483,7 @@ export interface EngineDefinition<S = unknown, Calls = unknown, E = unknown, U =
   readonly plugin: Plugin;
   /** The range of versions that this definition can run. */
   readonly wire: { readonly min: number; readonly max: number };
+  /** False if the definition says `durable: false`. */
   readonly durable: boolean;
   /** The JSON Schema of the engine's section in corosync.conf. Absent if the engine has no settings. */
   readonly schema?: { readonly type: 'object'; readonly properties: Readonly<Record<string, object>> };
@@ -492,6 +509,14 @@ export type CallsOf<H> = {
   readonly [K in keyof H]: H[K] extends (context: never, ...args: infer A) => infer R
     ? (...args: A) => Promise<R extends { by: (...fields: never) => unknown } ? void : R>
     : never;
+} & {};
+
+/**
+ * The handlers `H` with another context and without their results. As in {@link CallsOf}, the intersection makes the
+ * compiler write the resolved type into a declaration file.
+ */
+export type WithContext<H, Context> = {
+  readonly [K in keyof H]: (context: Context, ...args: ArgumentsOf<H[K]>) => unknown;
 } & {};
 
 /** Adds `watch` to the client method of each query in `Q`. */

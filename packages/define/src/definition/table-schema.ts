@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
-import type { EngineTableOptions, IndexFields, RowMigration, TableTypes } from './table.js';
+import { rowCheck, type RowCheck } from './row-check.js';
+import type { EngineTableOptions, IndexOptions, RowMigration, TableTypes } from './table.js';
 
 const NAME = /^[a-zA-Z]\w{0,39}$/;
 const NAME_RULE = 'a name is a letter, then up to 39 letters, digits and _';
@@ -10,6 +11,9 @@ export interface IndexSchema {
   readonly unique: boolean;
   /** Equal for equal indexes, in any version of the code. */
   readonly signature: string;
+  /** These two are known only to the code that declares the index, and are not in the catalog. */
+  readonly nulls?: IndexOptions['nulls'] | undefined;
+  readonly hasPaths?: boolean;
 }
 
 export interface DeclaredIndex extends IndexSchema {
@@ -28,6 +32,8 @@ export interface TableSchema {
   readonly shape: number;
   readonly migrations: readonly RowMigration[];
   readonly indexes: readonly DeclaredIndex[];
+  /** Throws if a row does not fit the table's schema. */
+  readonly check?: RowCheck | undefined;
 }
 
 type AnyRow = Record<string, unknown>;
@@ -48,15 +54,12 @@ export function schemasOf(
         `table ${name}: "${key}" is not one of the lists indexes, unique and migrations, or storedAs`,
       );
     const { indexes = [], unique = [], migrations = [] } = lists;
+    const demandHere = (holds: boolean, otherwise: string): void =>
+      demand(holds, `table ${name}: ${otherwise}`);
     const all = [
-      ...indexes.map((fields) => indexOf(fields, false)),
-      ...unique.map((fields) => indexOf(fields, true)),
+      ...indexes.map((fields) => indexOf(fields, false, demandHere)),
+      ...unique.map((fields) => indexOf(fields, true, demandHere)),
     ];
-    for (const { fields } of all)
-      demand(
-        fields.length > 0 && fields.every((field) => typeof field === 'string'),
-        `table ${name}: an index is the name of a field, or a list of names`,
-      );
     demand(
       new Set(all.map(({ fields }) => JSON.stringify(fields))).size === all.length,
       `table ${name} has two indexes on the same fields`,
@@ -69,7 +72,18 @@ export function schemasOf(
       demand(Array.isArray(migration.keeps ?? []), `table ${name}: "keeps" is a list of fields`);
     }
     const declared = all.map((index) => declare(index, migrations));
-    return { name, storedAs, shape: migrations.length, migrations, indexes: declared };
+    let check: TableSchema['check'];
+    try {
+      check =
+        type.schema &&
+        rowCheck(
+          type.schema,
+          all.flatMap(({ fields }) => fields),
+        );
+    } catch (error) {
+      demandHere(false, `its schema is invalid: ${(error as Error).message}`);
+    }
+    return { name, storedAs, shape: migrations.length, migrations, indexes: declared, check };
   });
   for (const schema of schemas) {
     const first = storedIn(schemas, schema.storedAs)!;
@@ -85,14 +99,46 @@ export function storedIn(schemas: readonly TableSchema[], storedAs: string): Tab
   return schemas.find((schema) => schema.storedAs === storedAs);
 }
 
-function indexOf(given: IndexFields<AnyRow>, unique: boolean): IndexSchema {
-  const fields = [given].flat();
-  return { fields, unique, signature: JSON.stringify([unique, ...fields]) };
+/** Whether the entries of an index follow from the stored rows, so that every node computes them. */
+export function isStored(index: DeclaredIndex, oldestShape: number): boolean {
+  return index.since <= oldestShape && index.nulls !== 'first' && index.hasPaths !== true;
+}
+
+function indexOf(
+  given: unknown,
+  unique: boolean,
+  demand: (holds: boolean, otherwise: string) => void,
+): IndexSchema {
+  const list = [given].flat();
+  const options = (
+    list.length > 1 && typeof list.at(-1) === 'object' ? list.pop() : {}
+  ) as Partial<IndexOptions>;
+  const { nulls, ...unknown } = { ...options };
+  const fields = list as string[];
+  demand(
+    fields.length > 0 && fields.every((field) => typeof field === 'string') && !Array.isArray(options),
+    'an index is the name of a field, or a list of names',
+  );
+  demand(
+    Object.keys(unknown).length === 0 && [undefined, 'first', 'omit'].includes(nulls),
+    "the options of an index are { nulls: 'first' } or { nulls: 'omit' }",
+  );
+  demand(
+    nulls !== 'first' || fields.length > 1,
+    `the index on ${fields[0]} cannot have { nulls: 'first' }, because an index always omits the rows that lack its first field`,
+  );
+  const hasPaths = fields.some((field) => field.includes('.'));
+  // Other entries need another signature. With `nulls: 'omit'`, an index keeps the entries that it has.
+  const kind = nulls === 'first' || hasPaths ? [{ listsNulls: nulls === 'first' }] : [];
+  return { fields, unique, nulls, hasPaths, signature: JSON.stringify([unique, ...fields, ...kind]) };
 }
 
 function declare(index: IndexSchema, migrations: readonly RowMigration[]): DeclaredIndex {
   const since =
-    1 + migrations.findLastIndex(({ keeps = [] }) => index.fields.some((field) => !keeps.includes(field)));
+    1 +
+    migrations.findLastIndex(({ keeps = [] }) =>
+      index.fields.some((field) => !keeps.some((kept) => `${field}.`.startsWith(`${kept}.`))),
+    );
   // A corrected `up` must not use the entries of the faulty one.
   const sources = migrations.slice(0, since).map(({ up }) => String(up));
   const digest = createHash('sha256').update(JSON.stringify([index.signature, sources]));

@@ -9,14 +9,17 @@ export type RowKey = KeyPart | readonly KeyPart[];
 /** A bound of a range: either a whole key, or the leading elements of a tuple key. */
 export type KeyBound<K> = K extends readonly unknown[] ? Readonly<Partial<K>> : K;
 
-/** The bounds of a range of keys. A bound that is null or undefined is ignored. */
+/** The bounds of a range of keys. `gt`, `gte`, `lt` and `lte` are ignored if they are null or undefined. */
 export interface KeyBounds<K> {
   readonly gt?: KeyBound<K> | null | undefined;
   readonly gte?: KeyBound<K> | null | undefined;
   readonly lt?: KeyBound<K> | null | undefined;
   readonly lte?: KeyBound<K> | null | undefined;
-  /** Selects the string keys that begin with this text, or the tuple keys that begin with these elements. */
-  readonly prefix?: KeyBound<K> | null | undefined;
+  /**
+   * Selects the string keys that begin with this text, or the tuple keys that begin with these elements. If the option
+   * is present but null or undefined, the method throws a `TypeError`.
+   */
+  readonly prefix?: KeyBound<K>;
 }
 
 /** A range of keys to iterate over. By default, the range covers all keys in ascending order. */
@@ -40,11 +43,68 @@ export interface TablePage<K, Row> {
   readonly next: string | null;
 }
 
+/** The options of a compound index. They follow the names of its fields. */
+export interface IndexOptions {
+  /**
+   * What to do with a row in which a field after the first is null or undefined. `'first'` lists the row before those
+   * that have a value, and `'omit'` leaves it out. Without this option, such a row cannot be written.
+   */
+  readonly nulls: 'first' | 'omit';
+}
+
+/** The names of a row's fields, and the paths to nested fields, such as `profile.email`, up to four levels deep. */
+type FieldPath<Row, Above extends unknown[] = []> = Row extends KeyPart | Iterable<unknown>
+  ? never
+  : Above['length'] extends 4
+    ? never
+    : Row extends object
+      ? { [F in keyof Row & string]: F | `${F}.${FieldPath<Row[F], [...Above, F]>}` }[keyof Row & string]
+      : never;
+type FieldName<Row> = 0 extends 1 & Row ? string : (keyof Row & string) | (FieldPath<Row> & string);
+
+/** The type of the field with this name or path. */
+type FieldType<Row, F> = 0 extends 1 & Row
+  ? Row
+  : Row extends unknown
+    ? F extends keyof Row
+      ? Row[F]
+      : F extends `${infer First extends keyof Row & string}.${infer Rest}`
+        ? FieldType<Row[First], Rest>
+        : undefined
+    : never;
+
+/** For each field of an index, its name if the index can hold it, and otherwise a text that the compiler's error shows. */
+type CheckedFields<Row, F extends readonly unknown[], AllowsNull> = {
+  [At in keyof F]: unknown extends FieldType<Row, F[At]>
+    ? F[At]
+    : NonNullable<FieldType<Row, F[At]>> extends KeyPart
+      ? [AllowsNull | Extract<At, '0'>] extends [never]
+        ? [Extract<FieldType<Row, F[At]>, null | undefined>] extends [never]
+          ? F[At]
+          : "this field can be null, so add { nulls: 'first' } or { nulls: 'omit' } to the index"
+        : F[At]
+      : 'an indexed field must be a string, a number, a boolean or a Date';
+};
+
+/** The fields that an index can hold. Those after the first may be null only if `Allowed` includes null. */
+type KeyField<Row, Allowed> = {
+  [F in FieldName<Row>]: unknown extends FieldType<Row, F>
+    ? F
+    : FieldType<Row, F> extends KeyPart | Allowed
+      ? F
+      : never;
+}[FieldName<Row>];
+type OptionalKeyField<Row> = KeyField<Row, null | undefined>;
+
 /**
- * The name of the indexed field, or several names for a compound index. A row is left out of the index if any of these
- * fields is null or undefined.
+ * The name of the indexed field, or several names for a compound index. A row is left out of the index if the first
+ * field is null or undefined. If a later field can be null, the list must end with {@link IndexOptions}.
  */
-export type IndexFields<Row> = (keyof Row & string) | readonly (keyof Row & string)[];
+export type IndexFields<Row> =
+  | OptionalKeyField<Row>
+  | readonly [OptionalKeyField<Row>, ...KeyField<Row, never>[]]
+  | readonly KeyField<Row, never>[]
+  | readonly [OptionalKeyField<Row>, ...OptionalKeyField<Row>[], IndexOptions];
 
 /** The type that represents an index whose fields the compiler does not know. */
 type AnyIndex = string[];
@@ -101,10 +161,12 @@ export interface ReadonlyEngineTable<Row, K = string, Indexes = AnyIndex> extend
    * Returns the index on the given fields.
    * @throws TypeError if the table does not declare that index
    */
-  by<F extends keyof Row & string & SingleFields<Indexes>>(field: F): TableIndex<Row, K, NonNullable<Row[F]>>;
-  by<F extends (keyof Row & string)[] & Indexes>(
+  by<F extends FieldName<Row> & SingleFields<Indexes>>(
+    field: F,
+  ): TableIndex<Row, K, NonNullable<FieldType<Row, F>>>;
+  by<F extends FieldName<Row>[] & Indexes>(
     ...fields: F
-  ): TableIndex<Row, K, { [At in keyof F]: NonNullable<Row[F[At] & keyof Row]> }>;
+  ): TableIndex<Row, K, { [At in keyof F]: NonNullable<FieldType<Row, F[At]>> }>;
 }
 
 /**
@@ -116,7 +178,7 @@ export interface EngineTable<Row, K = string, Indexes = AnyIndex> extends Readon
   K,
   Indexes
 > {
-  /** Adds a row, or replaces the row that has this key. Returns the table. */
+  /** Adds a row, or replaces the row that has this key, and returns the table. A later `get` returns a copy of `row`. */
   set(key: K, row: Row): this;
   /** Deletes the row with this key. Returns false if there was no such row. */
   delete(key: K): boolean;
@@ -167,6 +229,7 @@ declare const holds: unique symbol;
 export interface TableType<Row, K, Indexes = AnyIndex> {
   readonly [holds]?: readonly [K, Row, Indexes];
   readonly options: object;
+  readonly schema?: object | true | undefined;
 }
 
 /**
@@ -175,15 +238,58 @@ export interface TableType<Row, K, Indexes = AnyIndex> {
  */
 export interface TableBuilder<Row, K, Indexes = AnyIndex> extends TableType<Row, K, Indexes> {
   /** Adds an index on one field, or a compound index on several fields. */
-  index<F extends [keyof Row & string, ...(keyof Row & string)[]]>(
-    ...fields: F
-  ): TableBuilder<Row, K, Indexes | F>;
+  readonly index: IndexAdder<Row, K, Indexes>;
   /** Adds a unique index. When a command returns, no two rows may have the same value in this index. */
-  unique<F extends [keyof Row & string, ...(keyof Row & string)[]]>(
-    ...fields: F
+  readonly unique: IndexAdder<Row, K, Indexes>;
+}
+
+interface IndexAdder<Row, K, Indexes> {
+  <F extends [FieldName<Row>, ...FieldName<Row>[]]>(
+    ...fields: [...F, IndexOptions] & [...CheckedFields<Row, F, true>, IndexOptions]
+  ): TableBuilder<Row, K, Indexes | F>;
+  <F extends [FieldName<Row>, ...FieldName<Row>[]]>(
+    ...fields: F extends CheckedFields<Row, F, never> ? F : CheckedFields<Row, F, never>
   ): TableBuilder<Row, K, Indexes | F>;
 }
 
+/** A Standard Schema, or a JSON Schema, from which TypeBox also provides a type. */
+type RowSchema<Row> =
+  | { readonly '~standard': { readonly types?: { readonly output: Row } | undefined } }
+  | ({ readonly static?: Row; readonly '~standard'?: never } & {
+      [Keyword in (typeof SCHEMA_KEYWORDS)[number]]: Readonly<Record<Keyword, unknown>> &
+        Readonly<Record<string, unknown>>;
+    }[(typeof SCHEMA_KEYWORDS)[number]]);
+
+/** An argument of `table` with one of these keys is a schema, and not the options. */
+const SCHEMA_KEYWORDS = [
+  'type',
+  'properties',
+  '$ref',
+  '$schema',
+  'anyOf',
+  'oneOf',
+  'allOf',
+  'enum',
+  'const',
+] as const;
+
+type WithoutIndexes = { readonly indexes?: never; readonly unique?: never };
+
+/**
+ * Declares a table whose rows must fit a schema, which also provides their type. The schema checks each row that a
+ * command changes, and never transforms it. For keys other than strings, specify both types: `table<Order, number>(Order)`.
+ */
+// oxlint-disable-next-line typescript/no-explicit-any
+export function table<Row = any, K extends RowKey = string>(
+  schema: RowSchema<Row> | true,
+  options?: NoInfer<EngineTableOptions<Row>> & WithoutIndexes,
+): TableBuilder<NoInfer<Row>, NoInfer<K>, never>;
+/** Declares a table with a schema, whose indexes are listed in `options`. */
+// oxlint-disable-next-line typescript/no-explicit-any
+export function table<Row = any, K extends RowKey = string>(
+  schema: RowSchema<Row> | true,
+  options: NoInfer<EngineTableOptions<Row>>,
+): TableBuilder<NoInfer<Row>, NoInfer<K>>;
 /**
  * Declares a table. Use it in the `tables` of a definition, for example `{ users: table<User>().unique('email') }`.
  * Keys are strings by default.
@@ -191,7 +297,7 @@ export interface TableBuilder<Row, K, Indexes = AnyIndex> extends TableType<Row,
 // Rows default to `any`, as in JavaScript, where they have no declared type.
 // oxlint-disable-next-line typescript/no-explicit-any
 export function table<Row = any, K extends RowKey = string>(
-  options?: NoInfer<EngineTableOptions<Row>> & { readonly indexes?: never; readonly unique?: never },
+  options?: NoInfer<EngineTableOptions<Row>> & WithoutIndexes,
 ): TableBuilder<NoInfer<Row>, NoInfer<K>, never>;
 /**
  * Declares a table whose indexes are listed in `options`. TypeScript cannot infer the indexes when you specify `Row`
@@ -201,12 +307,23 @@ export function table<Row = any, K extends RowKey = string>(
 export function table<Row = any, K extends RowKey = string>(
   options?: NoInfer<EngineTableOptions<Row>>,
 ): TableBuilder<NoInfer<Row>, NoInfer<K>>;
-export function table(options: EngineTableOptions<Record<string, unknown>> = {}): object {
+export function table(first: object | true = {}, second?: object): object {
+  const hasSchema =
+    second !== undefined ||
+    first === true ||
+    ['~standard', ...SCHEMA_KEYWORDS].some((key) => key in Object(first));
+  return hasSchema ? builderOf(second ?? {}, first) : builderOf(first, undefined);
+}
+
+function builderOf(
+  options: Partial<Record<'indexes' | 'unique', unknown[]>>,
+  schema: object | true | undefined,
+): object {
   const adding =
     (list: 'indexes' | 'unique') =>
-    (...fields: string[]): object =>
-      table<Record<string, unknown>>({ ...options, [list]: [...(options[list] ?? []), fields] });
-  return { options, index: adding('indexes'), unique: adding('unique') };
+    (...fields: unknown[]): object =>
+      builderOf({ ...options, [list]: [...(options[list] ?? []), fields] }, schema);
+  return { options, schema, index: adding('indexes'), unique: adding('unique') };
 }
 
 export type TableTypes = Readonly<Record<string, TableType<unknown, unknown>>>;

@@ -9,12 +9,13 @@ import { DROP_ACTION, MIGRATE, RETRY_ACTION } from '../wire/index.js';
 import { argumentCheck, type ArgumentCheck, resultCheck, type ResultCheck } from './schemas.js';
 
 /** An `EngineSpec` or a `TablesSpec` without its types. */
-export interface Spec extends Omit<Untyped, 'gone'> {
+export interface Spec extends Omit<Untyped, 'gone' | 'durable'> {
+  readonly durable?: boolean | undefined;
   readonly gone?: (context: object) => unknown;
   readonly tables?: TableTypes;
   readonly internal?: Handlers<object>;
   readonly actions?: Readonly<Record<string, ActionFunction>>;
-  readonly actionOptions?: Readonly<Record<string, ActionOptions>>;
+  readonly actionOptions?: Readonly<Record<string, ActionOptions<string>>>;
   readonly cron?: Readonly<Record<string, string>>;
   readonly maxAttempts?: Readonly<Record<string, number>>;
   readonly maxBytes?: number;
@@ -36,7 +37,6 @@ type Untyped = EngineSpec<
 export interface Handler {
   readonly run: Handlers<object>[string];
   readonly check: ArgumentCheck | undefined;
-  /** @throws TypeError for a result that its schema refuses */
   readonly checkResult: ResultCheck | undefined;
   /** Whether the command is internal: only timers, actions and administrators run it. */
   readonly internal: boolean;
@@ -112,13 +112,19 @@ export function versionOf(
     if (!holds) throw invalidArgument(`defineEngine ${String(name)}: ${otherwise}`);
   };
   const isSynchronous = (run: unknown): boolean => typeof run === 'function' && !(Symbol.toStringTag in run);
-  const handlers = (all: Handlers<object>): Map<string, Handler> =>
+  const handlers = (all: Handlers<object>, exposed?: Exposure): Map<string, Handler> =>
     new Map(
       Object.entries(all).map(([key, run]) => {
         demand(isSynchronous(run), `${key} must be a synchronous function`);
         demand(!OF_CLIENTS.includes(key), `every client has a member "${key}": choose another name`);
         const check = Object.hasOwn(schemas, key) ? argumentCheck(schemas[key]!) : undefined;
-        const checkResult = Object.hasOwn(returns, key) ? resultCheck(returns[key]!) : undefined;
+        const isExposed = exposed?.calls.includes(key) === true;
+        // `length` counts neither a rest parameter nor one with a default, so `resolve` checks each call too.
+        demand(
+          !isExposed || check !== undefined || run.length <= 1,
+          `${key} is exposed to end users and takes arguments, so it needs a schema for each of them, as in schemas: { ${key}: [{ type: 'string' }] }. To accept any arguments, write schemas: { ${key}: true }`,
+        );
+        const checkResult = Object.hasOwn(returns, key) ? resultCheck(returns[key]!, isExposed) : undefined;
         return [key, { run: run.bind(all), check, checkResult, internal: all === internal }];
       }),
     );
@@ -145,6 +151,11 @@ export function versionOf(
     spec.tables !== undefined || isSynchronous(spec.state),
     '"state" must be a function that returns the first state',
   );
+  demand(spec.durable === undefined || typeof spec.durable === 'boolean', '"durable" must be true or false');
+  demand(
+    spec.tables !== undefined || spec.durable !== undefined,
+    'an engine with "state" must say "durable: true" to store its state on disk, or "durable: false" to lose it when all nodes stop',
+  );
   demand(typeof commands === 'object' && commands !== null, '"commands" must be an object with functions');
   demand(spec.gone === undefined || isSynchronous(spec.gone), '"gone" must be a synchronous function');
   const offered = { ...commands, ...queries };
@@ -152,7 +163,10 @@ export function versionOf(
     demand(!Object.hasOwn(commands, key), `${key} is a command and a query`);
   for (const [key, list] of Object.entries(schemas)) {
     demand(Object.hasOwn(offered, key), `"schemas" names ${key}, which it lacks`);
-    demand(Array.isArray(list), `the schemas of ${key} must be a list, with one for each argument`);
+    demand(
+      list === true || Array.isArray(list),
+      `the schemas of ${key} must be a list, with one for each argument, or true`,
+    );
   }
   for (const key of Object.keys(returns))
     demand(Object.hasOwn(offered, key), `"returns" names ${key}, which it lacks`);
@@ -198,7 +212,7 @@ export function versionOf(
       '"upgrade.from" must have "state": tables change by their "migrations"',
     );
     demand(
-      tables === undefined || spec.durable === true || earlier?.spec.durable !== true,
+      tables === undefined || spec.durable !== false || earlier?.spec.durable !== true,
       '"upgrade.from" is durable, so this must be too',
     );
     demand(earlier?.spec.name === name, '"upgrade.from" must be the definition of an engine with this name');
@@ -228,19 +242,21 @@ export function versionOf(
     demand(Object.hasOwn(queries, key), `"queryTimeout" names ${key}, which is no query`);
     demand(isWithin(limitMs, 10, MAX_QUERY_TIMEOUT_MS), `"queryTimeout" of ${key} is 10 to 600,000 ms`);
   }
+  const exposed =
+    spec.expose && exposureOf(spec.expose, { calls: offered, events: spec.events ?? {} }, demand);
   return {
     number,
     spec,
     earlier,
     source: { name, version: number, modules },
     tables,
-    commands: new Map([...handlers(commands), ...handlers(internal)]),
-    queries: handlers(queries),
-    actions: actionsOf(actions, spec.actionOptions ?? {}, demand),
+    commands: new Map([...handlers(commands, exposed), ...handlers(internal)]),
+    queries: handlers(queries, exposed),
+    actions: actionsOf(actions, spec.actionOptions ?? {}, demand, internal),
     cron: new Map(cron),
     maxAttempts,
     queryTimeouts,
-    exposed: spec.expose && exposureOf(spec.expose, { calls: offered, events: spec.events ?? {} }, demand),
+    exposed,
   };
 }
 

@@ -1,3 +1,4 @@
+import { unmarkDuplicate } from './duplicates.js';
 import { firstWith, type Keyspace } from '../storage/keyspace.js';
 import type { WriteSet } from '../storage/write-set.js';
 import { indexPrefix, type DerivedIndex } from '../definition/catalog.js';
@@ -38,7 +39,10 @@ export function setEntry(
   const old = firstWith(writes, ofRow)?.[0].slice(ofRow.length);
   writes.set(pendingPrefix(index) + key, undefined);
   if (old === values) return false;
-  if (old !== undefined) for (const each of [entries + old + key, ofRow + old]) writes.set(each, undefined);
+  if (old !== undefined) {
+    for (const each of [entries + old + key, ofRow + old]) writes.set(each, undefined);
+    unmarkDuplicate(writes, index, old);
+  }
   if (values !== undefined) for (const each of [entries + values + key, ofRow + values]) writes.set(each, '');
   return true;
 }

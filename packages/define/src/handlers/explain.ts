@@ -3,13 +3,17 @@ import { attempt } from '@coterie/contract';
 import { describe } from './invocation.js';
 
 const MAX_ERROR_CHARS = 500;
+const KEPT_END_CHARS = 150;
 const MAX_STACK_CHARS = 2000;
 /** Causes may form a cycle. */
 const MAX_CAUSES = 5;
 
 /** Returns the message of an error with the messages of its causes, because that of `fetch` says nothing alone. */
 export function explain(error: unknown): string {
-  return (attempt(() => withCauses(error, MAX_CAUSES)) ?? describe(error).message).slice(0, MAX_ERROR_CHARS);
+  const text = attempt(() => withCauses(error, MAX_CAUSES)) ?? describe(error).message;
+  if (text.length <= MAX_ERROR_CHARS) return text;
+  // The causes stand at the end.
+  return `${text.slice(0, MAX_ERROR_CHARS - KEPT_END_CHARS - 1)}…${text.slice(-KEPT_END_CHARS)}`;
 }
 
 /** Returns the lines of an error's stack that name functions, each after a line break. */

@@ -1,3 +1,6 @@
+import { fieldOf } from '../definition/index-values.js';
+import type { IndexSchema } from '../definition/table-schema.js';
+
 /** Stands for the fields of a row whose stored state is not known. */
 const UNKNOWN = Symbol('unknown');
 
@@ -17,10 +20,10 @@ export class FieldWatch<Row extends { readonly value: unknown }> {
   private readonly columns: unknown[][];
 
   constructor(
-    private readonly fields: readonly string[],
+    private readonly index: IndexSchema,
     rows: Iterable<Row>,
   ) {
-    this.columns = fields.map(() => []);
+    this.columns = index.fields.map(() => []);
     for (const row of rows) this.add(row, false);
   }
 
@@ -37,8 +40,8 @@ export class FieldWatch<Row extends { readonly value: unknown }> {
   note(row: Row): void {
     const at = this.places.get(row);
     if (at === undefined) return;
-    this.fields.forEach((field, number) => {
-      const value = this.objects[at]![field];
+    this.index.fields.forEach((field, number) => {
+      const value = this.read(this.objects[at]!, field);
       this.columns[number]![at] = value instanceof Date ? [value.getTime()] : value;
     });
   }
@@ -46,10 +49,10 @@ export class FieldWatch<Row extends { readonly value: unknown }> {
   /** @param store has to store the row */
   forEachChanged(store: (row: Row) => unknown): void {
     const { objects, rows } = this;
-    this.fields.forEach((field, number) => {
+    this.index.fields.forEach((field, number) => {
       const column = this.columns[number]!;
       for (let at = 0; at < objects.length; at++) {
-        const value = objects[at]![field];
+        const value = this.read(objects[at]!, field);
         const known = column[at];
         if (
           value === known ||
@@ -60,5 +63,9 @@ export class FieldWatch<Row extends { readonly value: unknown }> {
         this.note(rows[at]!);
       }
     });
+  }
+
+  private read(row: Record<string, unknown>, field: string): unknown {
+    return this.index.hasPaths === true ? fieldOf(this.index, row, field) : row[field];
   }
 }

@@ -3,7 +3,7 @@ import { indexPrefix, type CatalogIndex } from '../definition/catalog.js';
 import { countIn, intervalOf, optionsOf, pageOf, scan, type Order } from './key-range.js';
 import type { OpenTable } from './open-table.js';
 import { TemporaryError } from './rows.js';
-import type { DeclaredIndex, TableSchema } from '../definition/table-schema.js';
+import { isStored, type DeclaredIndex, type TableSchema } from '../definition/table-schema.js';
 import type { KeyRange, PageRange, TableIndex } from '../definition/table.js';
 import type { Transaction } from './transaction.js';
 
@@ -20,13 +20,28 @@ export function indexView(
   const rowOf = (key: string): [unknown, unknown] => [decodeKey(key), table().get(key)];
   const open = (): Order | undefined => orderOf(running(), table(), declared);
 
-  function* range(given?: KeyRange<unknown>): Entries {
-    const options = optionsOf(given, 'range');
+  function checked<R extends KeyRange<unknown>>(
+    given: R | undefined,
+    kind: Parameters<typeof optionsOf>[1],
+  ): Partial<R> {
+    const options = optionsOf(given, kind);
+    // A text would also match the tenant "acme2" for "acme".
+    if (fields.length > 1 && options.prefix !== undefined && !Array.isArray(options.prefix))
+      throw new TypeError(
+        `the index of ${schema.name} has several fields, so its prefix must be an array: { prefix: [${fields[0]}] }`,
+      );
+    return options;
+  }
+
+  /** @param isExact whether the range is the lookup of one value, which may have any type */
+  function* range(given: KeyRange<unknown> | undefined, isExact: boolean): Entries {
+    const options = checked(given, 'range');
     const order = open();
     if (order === undefined) return;
+    const interval = intervalOf(order, options);
     // A row that the loop moves ahead in the index must not come again (the Halloween problem).
     const seen = new Set<string>();
-    for (const [entry] of scan(order, intervalOf(order, options))) {
+    for (const [entry] of scan(order, isExact ? { ...interval, types: [] } : interval)) {
       if (!(seen.size < (options.limit ?? Infinity))) return;
       const key = keyOf(entry, declared);
       if (seen.has(key)) continue;
@@ -39,19 +54,19 @@ export function indexView(
     // A missing or partial bound would match other rows.
     if (value === undefined || value === null || [value].flat().length !== fields.length)
       throw new TypeError(`the index of ${schema.name} needs a value for ${fields.join(', ')}`);
-    return range({ gte: value, lte: value });
+    return range({ gte: value, lte: value }, true);
   }
 
   return {
     all,
-    range,
+    range: (given) => range(given, false),
     get: (value) => (all(value).next().value as [unknown, unknown] | undefined)?.[1],
     page(given) {
-      const { keys, next } = indexKeys(running(), table(), declared, optionsOf(given, 'page'));
+      const { keys, next } = indexKeys(running(), table(), declared, checked(given, 'page'));
       return { items: keys.map(rowOf), next };
     },
     count(given) {
-      const options = optionsOf(given, 'bounds');
+      const options = checked(given, 'bounds');
       const order = open();
       return order === undefined ? 0 : countIn(order, intervalOf(order, options));
     },
@@ -79,7 +94,7 @@ function keyOf(entry: string, { fields }: DeclaredIndex): string {
 function orderOf(transaction: Transaction, table: OpenTable, declared: DeclaredIndex): Order | undefined {
   const index = completeIndex(transaction, table, declared);
   if (index === undefined) return undefined;
-  table.refresh(index);
+  table.refresh(index, declared);
   return {
     space: indexPrefix(index.id),
     // The name omits the fields, so that a cursor survives their renaming.
@@ -99,8 +114,7 @@ function completeIndex(
   declared: DeclaredIndex,
 ): CatalogIndex | undefined {
   const { schema, catalog } = table;
-  const isStored = declared.since <= catalog.oldestShape;
-  const stored = isStored
+  const stored = isStored(declared, catalog.oldestShape)
     ? catalog.indexes.find(({ signature }) => signature === declared.signature)
     : undefined;
   if (stored !== undefined && stored.backfill === undefined) return stored;
@@ -115,8 +129,6 @@ function completeIndex(
   }
   // The size is read last, because a live query that reads it runs again for each new row.
   if (table.size === 0) return undefined;
-  if (!isStored && transaction.catalog.hasEarlierRelease === true)
-    error = 'a migration changes its fields, and a node runs an earlier release of Coterie';
   if (error === undefined) return transaction.waitFor(schema, declared);
   throw new TemporaryError(
     `the index of ${schema.name} on ${declared.fields.join(', ')} is incomplete: ${error}`,

@@ -4,6 +4,7 @@ import { abortAttempt, cancelTimer, setActionId } from '../storage/action-rows.j
 import { InvalidCallError, LimitError } from '../wire/limit-error.js';
 import type { WriteSet } from '../storage/write-set.js';
 import { addTimer } from '../storage/timer-queue.js';
+import { MAX_GIVE_UP_BYTES } from '../definition/action.js';
 import { isIdentity, type Identity } from '../definition/identity.js';
 import { readValue, writeValue } from '../wire/values.js';
 import type { Handler, Version } from '../definition/version.js';
@@ -47,18 +48,22 @@ export interface Invocation {
 /** `lossless` also refuses an argument of which its schema would drop a field. */
 export type Validation = 'none' | 'schema' | 'lossless';
 
-/** Finds the handler and the arguments of a call. Returns the failure answer instead if the call is invalid. */
+/**
+ * Finds the handler and the arguments of a call. Returns the failure answer instead if the call is invalid.
+ * @param parsed the value of the line, if the caller has read it already
+ */
 export function resolve(
   line: string,
   version: Version,
   kind: 'command' | 'query' | 'timer' | 'command of an action',
   validation: Validation,
+  parsed?: unknown,
 ): Invocation | string {
   let name: string, args: unknown[];
   const auth = authOf(line);
   if (auth === undefined && hasIdentity(line)) return invalid('the identity cannot be read');
   try {
-    [name, ...args] = readValue(withoutIdentity(line)) as [string, ...unknown[]];
+    [name, ...args] = (parsed ?? readValue(withoutIdentity(line))) as [string, ...unknown[]];
   } catch {
     return invalid('the call cannot be read, or is beyond the limits');
   }
@@ -74,6 +79,8 @@ export function resolve(
           : `the code of this node has no such ${kind === 'query' ? kind : 'command'}`,
       );
     if (handler.internal && kind === 'command') throw new TypeError('the command is internal');
+    if (auth !== undefined && handler.check === undefined && args.length > 0)
+      throw new TypeError('end users cannot pass arguments, because "schemas" has no entry for this call');
     if (validation !== 'none' && handler.check !== undefined)
       args = handler.check(args, validation === 'lossless');
     return { name, handler, args, auth };
@@ -169,7 +176,13 @@ export function schedule(
   const [name] = call;
   if (!commands.has(name) && !actions.has(name))
     throw new TypeError(`after: there is no command or action ${String(name)}`);
-  const timer = addTimer(writes, due, name, writeValue(call));
+  const line = writeValue(call);
+  if (actions.get(name)?.onGiveUp !== undefined && Buffer.byteLength(line) > MAX_GIVE_UP_BYTES)
+    throw new LimitError(
+      'TOO_LARGE',
+      `after: with "onGiveUp", the arguments of ${name} may take at most ${MAX_GIVE_UP_BYTES} bytes`,
+    );
+  const timer = addTimer(writes, due, name, line);
   if (actions.has(name)) setActionId(writes, timer, environment.randomId());
   return timer;
 }

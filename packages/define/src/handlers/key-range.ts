@@ -1,5 +1,6 @@
 import { InvalidCallError } from '../wire/limit-error.js';
-import { prefixEnd, successor, type Pair } from '../storage/keyspace.js';
+import { prefixEnd, successor, type Cursor, type Pair } from '../storage/keyspace.js';
+import { boundTypes, refuseAbsentTypes, type BoundType } from './bound-types.js';
 import type { OpenTable } from './open-table.js';
 import type { KeyRange, PageRange } from '../definition/table.js';
 
@@ -27,11 +28,13 @@ export interface Interval {
   readonly from: string;
   readonly to: string;
   readonly reverse: boolean;
+  /** The types of the bounds' parts. The interval omits the keys that cannot be compared with a bound. */
+  readonly types: readonly BoundType[];
 }
 
 /**
  * Validates the options of a range. Null counts as undefined, which JSON lacks.
- * @throws TypeError for an unknown option
+ * @throws TypeError for an unknown option, or for a prefix without a value
  */
 export function optionsOf<R extends object>(
   range: R | null | undefined,
@@ -41,33 +44,47 @@ export function optionsOf<R extends object>(
   const known = OPTIONS[kind];
   if (typeof range !== 'object' || Object.keys(range).some((key) => !known.includes(key)))
     throw new TypeError(`a range is an object with ${known.join(', ')}`);
+  // A prefix often selects a tenant, so a user who lacks that claim must not receive the rows of all tenants.
+  if ('prefix' in range && !isGiven(range.prefix))
+    throw new TypeError(
+      `the prefix of a range is ${String(range.prefix)}: pass a value, or omit "prefix" to select all rows`,
+    );
+  if (kind === 'range' && Number.isNaN(Number((range as KeyRange<unknown>).limit ?? 0)))
+    throw new TypeError('the limit of a range is not a number');
   return range;
 }
 
 export function intervalOf(order: Order, { gt, gte, lt, lte, prefix, reverse }: KeyRange<unknown>): Interval {
   const { space } = order;
-  let from = space;
-  if (isGiven(prefix)) from += order.encode(prefix).slice(0, typeof prefix === 'string' ? -1 : undefined);
+  const types: BoundType[] = [];
+  const leading = Array.isArray(prefix) ? order.encode(prefix) : '';
+  const encode = (bound: unknown, side: BoundType['side']): string => {
+    const encoded = order.encode(bound);
+    // A bound that forgets the tenant would select all rows of the prefix, or none.
+    if (!encoded.startsWith(leading) && !leading.startsWith(encoded))
+      throw new TypeError('a bound of a range must begin with the parts of its prefix');
+    types.push(...boundTypes(space, encoded, side));
+    return space + encoded;
+  };
+  let from = isGiven(prefix)
+    ? encode(prefix, 'prefix').slice(0, typeof prefix === 'string' ? -1 : undefined)
+    : space;
   let to = prefixEnd(from);
-  if (isGiven(gte)) from = max(from, space + order.encode(gte));
+  if (isGiven(gte)) from = max(from, encode(gte, 'lower'));
   if (isGiven(gt)) {
-    const bound = space + order.encode(gt);
+    const bound = encode(gt, 'lower');
     // Longer tuples follow the key of a row, while the first parts of a tuple stand for all that have them.
     const isKey = Array.isArray(gt) && order.table.writes.get(bound) !== undefined;
     from = max(from, isKey ? successor(bound) : prefixEnd(bound));
   }
-  if (isGiven(lt)) to = min(to, space + order.encode(lt));
-  if (isGiven(lte)) to = min(to, prefixEnd(space + order.encode(lte)));
-  return { from, to, reverse: Boolean(reverse) };
+  if (isGiven(lt)) to = min(to, encode(lt, 'upper'));
+  if (isGiven(lte)) to = min(to, prefixEnd(encode(lte, 'upper')));
+  return { from, to, reverse: Boolean(reverse), types };
 }
 
 /** Yields the pairs of an interval, with `order.space` removed from the keys. A command may write during the scan. */
-export function* scan(
-  order: Order,
-  { from, to, reverse }: Interval,
-  limit = Infinity,
-): Generator<Pair, void> {
-  const cursor = order.table.cursor(from, to, reverse);
+export function* scan(order: Order, interval: Interval, limit = Infinity): Generator<Pair, void> {
+  const cursor = cursorOver(order, interval);
   for (let count = 0; count < limit; count++) {
     const pair = cursor.next();
     if (pair === undefined) return;
@@ -75,10 +92,39 @@ export function* scan(
   }
 }
 
-export function countIn({ table }: Order, { from, to }: Interval): number {
+export function countIn(order: Order, interval: Interval): number {
   let count = 0;
-  for (const cursor = table.cursor(from, to, false); cursor.next() !== undefined;) count++;
+  for (const cursor = cursorOver(order, interval); cursor.next() !== undefined;) count++;
   return count;
+}
+
+/** The cursor's first step throws a `TypeError` if a bound has the wrong type. */
+function cursorOver({ table }: Order, { from, to, reverse, types }: Interval): Cursor {
+  if (types.length === 0) return table.cursor(from, to, reverse);
+  let pieces: (readonly [from: string, to: string])[] = [[from, to]];
+  for (const { otherTypes } of types)
+    if (otherTypes !== undefined)
+      pieces = pieces
+        .flatMap(([start, end]) => [
+          [start, min(end, otherTypes[0])] as const,
+          [max(start, otherTypes[1]), end] as const,
+        ])
+        .filter(([start, end]) => start < end);
+  const nextPiece = (): Cursor | undefined => {
+    const piece = reverse ? pieces.pop() : pieces.shift();
+    return piece && table.cursor(...piece, reverse);
+  };
+  let cursor = nextPiece();
+  let isFirst = true;
+  return {
+    next() {
+      let pair: Pair | undefined;
+      while (cursor !== undefined && (pair = cursor.next()) === undefined) cursor = nextPiece();
+      if (isFirst) refuseAbsentTypes(table, types, pair?.[0]);
+      isFirst = false;
+      return pair;
+    },
+  };
 }
 
 /** A cursor is the last key of its page, so no write can make it invalid. @throws InvalidCallError */
@@ -86,15 +132,16 @@ export function pageOf(order: Order, range: PageRange<unknown>): { pairs: Pair[]
   const limit = range.limit ?? DEFAULT_PAGE_ROWS;
   if (!Number.isInteger(limit) || limit < 1)
     throw new InvalidCallError('the limit of a page is a whole number from 1');
-  let { from, to } = intervalOf(order, range);
-  const reverse = Boolean(range.reverse);
+  const interval = intervalOf(order, range);
+  const { reverse } = interval;
+  let { from, to } = interval;
   const listing = `${order.name} ${reverse}`;
   if (isGiven(range.after) && range.after !== '') {
     const last = order.space + positionOf(range.after, listing);
     if (reverse) to = min(to, last);
     else from = max(from, successor(last));
   }
-  const pairs = [...scan(order, { from, to, reverse }, limit + 1)];
+  const pairs = [...scan(order, { ...interval, from, to }, limit + 1)];
   if (pairs.length <= limit) return { pairs, next: null };
   pairs.pop();
   return { pairs, next: cursorOf(pairs.at(-1)![0], listing) };

@@ -53,8 +53,9 @@ export interface Lane {
   run(jobs: readonly Job[]): void;
 }
 
-/** What a query sends to its node's log. */
+/** What queries send to their node's log and counters. */
 export type Report =
+  | { readonly kind: 'ran'; readonly tallies: ReadonlyMap<string, readonly { value: number }[]> }
   | { readonly kind: 'threw'; readonly where: string; readonly error: unknown; readonly answered: boolean }
   | { readonly kind: 'log'; readonly level: 'error' | 'warn' | 'info'; readonly message: string };
 

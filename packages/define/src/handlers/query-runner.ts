@@ -9,7 +9,8 @@ import { hasDerived, readCatalog, type Catalog } from '../definition/catalog.js'
 import { Runtime } from './runtime.js';
 import { Transaction } from './transaction.js';
 import { errorForCaller, isConcealedBug } from './user-errors.js';
-import { checkValue } from '../wire/values.js';
+import { success } from '../wire/index.js';
+import { checkValue, writeQuickly } from '../wire/values.js';
 import type { Version } from '../definition/version.js';
 import {
   MUST_WAIT,
@@ -79,7 +80,8 @@ export class QueryRunner {
     try {
       before?.();
       const invocation = resolve(line, runtime.version, 'query', 'lossless');
-      answer = typeof invocation === 'string' ? invocation : runtime.answer(invocation);
+      answer =
+        typeof invocation === 'string' ? invocation : success(writeQuickly(runtime.result(invocation)));
     } catch (error) {
       if (transaction.blocked === undefined && !this.needsNode && guard?.hasRefused !== true)
         runtime.environment.threw(`query ${queryName(line)}`, error, !isConcealedBug(line, error));

@@ -36,8 +36,13 @@ export function refusing<T>(work: () => T, at?: number): T {
   try {
     return work();
   } catch (cause) {
-    throw Object.assign(new InvalidCallError(describe(cause).message, { cause }), at !== undefined && { at });
+    const error = new InvalidCallError(describe(cause).message, { cause });
+    throw Object.assign(error, at !== undefined && { at }, isConflict(cause) && { unique: cause.unique });
   }
+}
+
+function isConflict(error: unknown): error is { readonly unique: unknown } {
+  return error instanceof Error && 'unique' in error;
 }
 
 /**
@@ -48,13 +53,19 @@ export function load(
   transaction: Transaction,
   declared: readonly TableSchema[],
   { table: name, rows, replace }: Load,
-  written?: (at: number, row: unknown, schema: TableSchema) => void,
+  written?: (at: number, row: unknown, old: string | undefined, schema: TableSchema) => void,
 ): LoadCounts {
   const schema = schemaNamed(declared, transaction.catalog, name);
   if (!declared.includes(schema))
     throw new InvalidCallError(`the code of this node does not declare ${name}`);
   const table = transaction.open(schema);
   const counts: LoadCounts = { added: 0, replaced: 0, unchanged: 0, kept: 0 };
+  const write = (key: string, stored: string | undefined, row: unknown): void => {
+    table.replace(key, stored, row);
+    table.checkClaims();
+  };
+  /** The rows whose unique values a later row may give up. They are deleted meanwhile, so their old values are free. */
+  const postponed = new Map<string, readonly [row: unknown, at: number]>();
   rows.forEach(([givenKey, given, shape = schema.shape], at) =>
     refusing(() => {
       if (!Number.isInteger(shape) || shape < 0 || shape > schema.shape)
@@ -68,12 +79,19 @@ export function load(
         counts.unchanged++;
       else if (stored !== undefined && !replace) counts.kept++;
       else {
-        table.replace(key, stored, row);
-        table.checkClaims();
+        postponed.delete(key);
+        try {
+          write(key, stored, row);
+        } catch (error) {
+          if (!replace || !isConflict(error)) throw error;
+          table.delete(key);
+          postponed.set(key, [row, at]);
+        }
         counts[stored === undefined ? 'added' : 'replaced']++;
-        written?.(at, row, schema);
+        written?.(at, row, stored, schema);
       }
     }, at),
   );
+  for (const [key, [row, at]] of postponed) refusing(() => write(key, undefined, row), at);
   return counts;
 }

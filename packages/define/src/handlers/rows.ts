@@ -2,8 +2,10 @@ import { isDeepStrictEqual } from 'node:util';
 import { describe } from './invocation.js';
 import { isOutOfRoom } from '../wire/limit-error.js';
 import { decodeKey } from '../storage/keys.js';
-import { prototypeOf } from '../wire/prototype.js';
-import { parseValue, writeValue } from '../wire/values.js';
+import { inProgramRealm, prototypeOf } from '../wire/prototype.js';
+import { copyOf, parseValue, writeUnshared } from '../wire/values.js';
+import { valueAt } from '../definition/index-values.js';
+import type { RowMigration } from '../definition/table.js';
 import type { TableSchema } from '../definition/table-schema.js';
 
 /* A stored row is the number of its shape, unless that is 0, and its value. */
@@ -31,10 +33,17 @@ export function shapeOf(stored: string): number {
   return stored[0]! >= '1' && stored[0]! <= '9' ? parseInt(stored, 10) : 0;
 }
 
-/** The row in the shape in which it is stored. */
-export function storedRow(stored: string): unknown {
+/**
+ * The row in the shape in which it is stored. 0.1.9 stored shared objects as such, and they become copies here.
+ * @param onCopied called if {@link encodeRow} may therefore return another text than `stored`
+ */
+export function storedRow(stored: string, onCopied?: () => void): unknown {
   const shape = shapeOf(stored);
-  return parseValue(shape === 0 ? stored : stored.slice(`${shape}`.length));
+  let isShared = false;
+  const row = parseValue(shape === 0 ? stored : stored.slice(`${shape}`.length), () => (isShared = true));
+  if (!isShared) return row;
+  onCopied?.();
+  return inProgramRealm(copyOf(row));
 }
 
 /** The row in a later shape, by default that of this code. @throws what a migration throws */
@@ -42,16 +51,48 @@ export function decodeRow(schema: TableSchema, stored: string, shape = schema.sh
   return upgradeRow(schema, storedRow(stored), shapeOf(stored), shape);
 }
 
-/** @throws what a migration throws */
-export function upgradeRow(schema: TableSchema, row: unknown, from: number, to = schema.shape): unknown {
+/** The migrations that have given the same result twice in this thread. */
+const repeatable = new WeakSet<RowMigration>();
+/** Bounds the wait for the next millisecond, because a test may have stopped the clock. */
+const MAX_CLOCK_READS = 100_000;
+
+/**
+ * @param isTrial whether to run each migration twice, as its first use always does
+ * @throws what a migration throws, or TypeError if it would destroy the row or is not pure
+ */
+export function upgradeRow(
+  schema: TableSchema,
+  row: unknown,
+  from: number,
+  to = schema.shape,
+  isTrial = false,
+): unknown {
   for (let at = from; at < to; at++) {
-    const { up, keeps = [] } = schema.migrations[at]!;
-    const kept = (): unknown[] => keeps.map((field) => (row as Record<string, unknown> | null)?.[field]);
+    const migration = schema.migrations[at]!;
+    const { up, keeps = [] } = migration;
+    const fault = (what: string): TypeError => new TypeError(`migration ${at + 1} of ${schema.name} ${what}`);
+    const isFirst = !repeatable.has(migration);
+    const copy = isFirst || isTrial ? inProgramRealm(copyOf(row)) : undefined;
+    const wasNull = row === null;
+    const kept = (): unknown[] => keeps.map((field) => copyOf(valueAt(row, field)));
     const before = kept();
-    row = up(row as never);
-    if (row === undefined) throw new TypeError(`migration ${at + 1} of ${schema.name} returns no row`);
+    try {
+      row = up(row as never);
+    } catch (cause) {
+      throw new Error(`${describe(cause).message} (in migration ${at + 1} of ${schema.name})`, { cause });
+    }
+    if (row === undefined) throw fault('returns no row');
+    if (row === null && !wasNull)
+      throw fault('returns null, which would destroy the row: delete rows in a command');
     if (keeps.length > 0 && !isDeepStrictEqual(before, kept()))
-      throw new TypeError(`migration ${at + 1} of ${schema.name} changes a field that it "keeps"`);
+      throw fault('changes a field that it "keeps"');
+    if (copy === undefined) continue;
+    // An `up` that reads the clock gives the same result within one millisecond.
+    if (isFirst)
+      for (let reads = 0, start = Date.now(); reads < MAX_CLOCK_READS && Date.now() === start;) reads++;
+    if (!isDeepStrictEqual(row, up(copy as never)))
+      throw fault('returns different results for the same row: "up" must not use random values or the time');
+    repeatable.add(migration);
   }
   return row;
 }
@@ -59,7 +100,7 @@ export function upgradeRow(schema: TableSchema, row: unknown, from: number, to =
 /** @throws Error unless the row is plain data within the limits */
 export function encodeRow(row: unknown, shape: number): string {
   if (row === undefined) throw new TypeError('a row cannot be undefined');
-  return shape === 0 ? writeValue(row) : shape + writeValue(row);
+  return shape === 0 ? writeUnshared(row) : shape + writeUnshared(row);
 }
 
 /**

@@ -92,11 +92,7 @@ export class Runtime {
     const value = invoke(invocation, this.context);
     // An arrow function that ends with `set` returns the table.
     const result = value instanceof TableView ? undefined : value;
-    const stripped = invocation.handler.checkResult?.(result, invocation.auth !== undefined);
-    if (stripped !== undefined)
-      this.environment.warn?.(
-        `COTERIE_W_RESULT_FIELD: ${invocation.name} has sent an end user the field ${stripped}, which its schema in "returns" lacks. Return only what users may see, and make the schema strict`,
-      );
-    return result;
+    const { checkResult } = invocation.handler;
+    return checkResult === undefined ? result : checkResult(result, invocation.auth !== undefined);
   }
 }

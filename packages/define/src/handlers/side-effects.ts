@@ -1,5 +1,6 @@
-import { ClusterMap, Locks, ProcessGroups } from '@coterie/contract';
+import { ClusterMap, CoterieError, Locks, ProcessGroups } from '@coterie/contract';
 import type { Version } from '../definition/version.js';
+import '../errors.js';
 import type { HandlerEnvironment } from './invocation.js';
 
 /** The methods of the built-in services that change something outside a transaction. */
@@ -10,23 +11,25 @@ const EFFECTS = new Map<unknown, readonly PropertyKey[]>([
 ]);
 
 /**
- * The injected objects as commands and queries get them. A method with a side effect still works, but its first call
- * logs a warning: the effect is not rolled back with the command, and is repeated whenever the command runs again.
+ * The injected objects as commands and queries get them. A method with a side effect throws, because the effect would
+ * not be rolled back with the command, and would be repeated whenever the command runs again.
+ * @param admitsEffect is asked for each such call, and returns true if the call has to take its course nevertheless
  */
-export function injectedForHandlers(version: Version, environment: HandlerEnvironment): object {
+export function injectedForHandlers(
+  version: Version,
+  environment: HandlerEnvironment,
+  admitsEffect?: () => boolean,
+): object {
   const descriptors = Object.getOwnPropertyDescriptors(environment.injected(version));
   for (const [key, token] of Object.entries(version.spec.inject ?? {})) {
     const service: unknown = descriptors[key]?.value;
-    const unreported = new Set(EFFECTS.get(token));
-    if (unreported.size === 0 || !(service instanceof Object)) continue;
+    const effects = EFFECTS.get(token);
+    if (effects === undefined || !(service instanceof Object)) continue;
     const get = (_: object, name: string): unknown => {
       const member: unknown = Reflect.get(service, name);
       if (typeof member !== 'function') return member;
       return (...args: unknown[]): unknown => {
-        if (unreported.delete(name))
-          environment.warn?.(
-            `COTERIE_W_SIDE_EFFECT: a command or query has called ${key}.${name} ${new Error().stack?.split('\n')[2]?.trim()}. This side effect is not rolled back, and may be repeated. Move the call to an action`,
-          );
+        if (effects.includes(name) && admitsEffect?.() !== true) throw sideEffect(`${key}.${name}`);
         return member.apply(service, args);
       };
     };
@@ -34,4 +37,11 @@ export function injectedForHandlers(version: Version, environment: HandlerEnviro
     descriptors[key] = { value: new Proxy(Object.create(service) as object, { get }), enumerable: true };
   }
   return Object.defineProperties({}, descriptors);
+}
+
+function sideEffect(method: string): CoterieError {
+  return new CoterieError(
+    'COTERIE_E_SIDE_EFFECT',
+    `a command or query cannot call ${method}, because that side effect could not be rolled back. Move the call to an action, and start the action with after(0, 'NAME')`,
+  );
 }

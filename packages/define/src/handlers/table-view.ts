@@ -1,5 +1,5 @@
 import { decodeKey, encodeKey } from '../storage/keys.js';
-import { prefixEnd, type Pair } from '../storage/keyspace.js';
+import type { Pair } from '../storage/keyspace.js';
 import { indexView } from './index-view.js';
 import { countIn, intervalOf, optionsOf, pageOf, scan, type Order } from './key-range.js';
 import type { OpenTable } from './open-table.js';
@@ -41,8 +41,12 @@ export class TableView {
     return this.#writable.delete(encodeKey(key));
   }
 
-  clear(): void {
-    this.#writable.clear(this.#running().catalog.hasEarlierRelease !== true);
+  clear(...args: readonly unknown[]): void {
+    if (args.length > 0)
+      throw new TypeError(
+        'clear deletes all rows, and takes no arguments. To delete a range, write: for (const key of table.keys(range)) table.delete(key)',
+      );
+    this.#writable.clear();
   }
 
   *keys(range?: Range): IterableIterator<unknown> {
@@ -67,8 +71,7 @@ export class TableView {
   count(bounds?: KeyBounds<unknown>): number {
     const order = this.#order;
     const interval = intervalOf(order, optionsOf(bounds, 'bounds'));
-    const isWhole = interval.from === order.space && interval.to === prefixEnd(order.space);
-    return isWhole ? this.size : countIn(order, interval);
+    return interval.types.length === 0 ? this.size : countIn(order, interval);
   }
 
   [Symbol.iterator](): Entries {

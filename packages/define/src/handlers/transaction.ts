@@ -5,6 +5,7 @@ import { WriteSet } from '../storage/write-set.js';
 import type { Identity } from '../definition/identity.js';
 import { MAX_VALUE_BYTES } from '../wire/values.js';
 import { alterCatalog, indexPrefix, named, type Catalog } from '../definition/catalog.js';
+import { refuseSharedChanges } from './held-rows.js';
 import { OpenTable } from './open-table.js';
 import { TemporaryError } from './rows.js';
 import type { IndexSchema, TableSchema } from '../definition/table-schema.js';
@@ -71,6 +72,7 @@ export class Transaction implements Effects {
       if (index !== undefined) this.waitFor(table.schema, index);
       if (table.isCleared) this.stage(table);
     }
+    refuseSharedChanges(this.tables);
   }
 
   /** Stages the current rows of a cleared table, and leaves the rest to `ring/tables/clearing.ts`. */

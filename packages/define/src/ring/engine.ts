@@ -1,5 +1,6 @@
 import {
   type Client,
+  type ConfigurationFault,
   CsError,
   Delivery,
   empty,
@@ -18,6 +19,7 @@ import { MAX_SKEW_MS } from './clock/majority.js';
 import { reportOf } from './clock/report.js';
 import type { ClockReport } from '../wire/reports.js';
 import type { EngineDescription } from '../definition/spec.js';
+import { missingStoreOf } from './durability.js';
 import { ErrorLog } from './error-log.js';
 import type { Applied, Form } from './form.js';
 import { forbidden, unusable } from '../handlers/invocation.js';
@@ -152,6 +154,7 @@ export class DefinedEngine implements Engine {
     this.queries = new Queries({
       run: (queries) => this.gate.run(queries),
       sendBarrier: () => sender.trySend({ kind: 'tick', isBarrier: true }),
+      lease: sender.lease,
       refusals: ports.Refusals,
     });
     this.watches = new Watches(ports, {
@@ -183,6 +186,10 @@ export class DefinedEngine implements Engine {
   /** This node's copy, for tests. */
   get state(): object {
     return this.form.contents;
+  }
+
+  check(): readonly ConfigurationFault[] {
+    return missingStoreOf(this.versions.at(-1)!.spec, this.ports);
   }
 
   onView({ left }: ViewChange): void {
@@ -485,7 +492,6 @@ export class DefinedEngine implements Engine {
   }
 }
 
-/** An executive of an earlier release does not report which clients are read-only. */
 function mayAsk(client: Client, line: string): boolean {
   return !hasIdentity(line) || client.readOnly === false;
 }

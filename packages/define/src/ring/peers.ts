@@ -11,15 +11,13 @@ import type { EngineClock } from './clock/engine-clock.js';
 import type { Capacity } from '../storage/quota.js';
 import { speakersOf, votersOf } from './ports.js';
 import type { Version } from '../definition/version.js';
+import type { MemoryReason } from '../wire/members.js';
 import { Hello, MessageId, type CodeSummary } from '../wire/index.js';
 
 /** Once the engines hold this multiple of an absent node's capacity, that node could not rejoin anyway. */
 const HOPELESS_FACTOR = 1.25;
 
-/**
- * Learns during each synchronisation which code the members run, and what their clocks show. Members with an
- * SDK from before tables announce nothing.
- */
+/** Learns during each synchronisation which code the members run, and what their clocks show. */
 export class Peers {
   readonly delivery: SyncDelivery = syncDelivery(MessageId.hello, Hello, ({ ring, code, clock }, from) => {
     if (this.ring === undefined || !sameRing(ring, this.ring)) return;
@@ -43,6 +41,7 @@ export class Peers {
     { number, spec, tables, commands, actions }: Version,
     private readonly clock: EngineClock,
     capacity: number | undefined,
+    memoryReason: MemoryReason | undefined,
   ) {
     this.own = {
       version: number,
@@ -57,7 +56,9 @@ export class Peers {
         derivations: indexes.map(({ derivation }) => derivation),
       })),
       cron: spec.cron ?? {},
-      durable: spec.durable === true,
+      durable: memoryReason === undefined,
+      memoryReason,
+      refusesEffects: true,
     };
   }
 
@@ -66,24 +67,26 @@ export class Peers {
     return `${this.ring?.representative}.${this.ring?.sequence}`;
   }
 
-  /**
-   * Whether a member has tables, and an SDK that knows no derived indexes, no clearing, and no schedules but
-   * its own.
-   */
-  get hasEarlierRelease(): boolean {
-    return this.codes.some(({ tables, cron }) => tables !== undefined && cron === undefined);
-  }
-
-  /** Whether all members that run the engine have announced their code, which an SDK from before tables does not. */
-  get allAnnounced(): boolean {
-    return speakersOf(this.cluster).every((node) => this.summaryByNode.has(node));
+  /** Whether a side effect in a command throws on every member. All members agree on this throughout a ring. */
+  get allRefuseEffects(): boolean {
+    return this.codes.every(({ refusesEffects }) => refusesEffects === true);
   }
 
   /** Whether every member is known to lack a command or an action of this name. */
   noneRuns(name: string): boolean {
     return (
-      this.allAnnounced && this.codes.every(({ names }) => Array.isArray(names) && !names.includes(name))
+      speakersOf(this.cluster).every((node) => this.summaryByNode.has(node)) &&
+      this.codes.every(({ names }) => Array.isArray(names) && !names.includes(name))
     );
+  }
+
+  /** The voters of the current ring whose code passes the test. */
+  votersWith(test: (code: CodeSummary) => boolean): NodeId[] {
+    const voters = votersOf(this.cluster);
+    return [...this.summaryByNode]
+      .filter(([node, code]) => (voters.length === 0 || voters.includes(node)) && test(code))
+      .map(([node]) => node)
+      .sort((a, b) => a - b);
   }
 
   /** The voters that are absent or do not run the engine, and the members whose code fails the test. */

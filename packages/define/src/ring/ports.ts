@@ -5,6 +5,7 @@ import {
   Config,
   Counters,
   Database,
+  DurableStores,
   Logger,
   type NodeId,
   Outbox,
@@ -14,7 +15,6 @@ import {
   Sessions,
   Stability,
   Timers,
-  token,
 } from '@coterie/contract';
 import {
   type Audit,
@@ -26,15 +26,11 @@ import {
   PerProcessServices,
   Terminator,
   TestHost,
-  type TokenOutbox,
 } from '@coterie/contract/host';
 import { TimeLimits, type TimeLimit } from '../handlers/time-limit/port.js';
 import { ActionFakes } from '../definition/action.js';
 import type { Injected } from '../definition/spec.js';
 import { RealTimeLimit } from '../handlers/time-limit/time-limit.js';
-
-/** @deprecated Has no effect. The testkit of 0.1.3 imports it. */
-export const StaleReads = token<true>('StaleReads');
 
 /** What every defined engine injects. */
 export const PORTS = {
@@ -50,15 +46,16 @@ export const PORTS = {
   Counters,
   ClientRouter,
   Database,
+  Owner,
 };
 export const OPTIONAL_PORTS = {
   ActionFakes,
   CallMonitor,
+  DurableStores,
   EngineSettings,
   ImportableEngines,
   LoadedModules,
   NodeMemory,
-  Owner,
   PerProcessServices,
   Refusals,
   Terminator,
@@ -71,7 +68,7 @@ export function timeLimitOf(ports: Ports, limitMs: number): TimeLimit {
   return ports.TimeLimits?.(limitMs) ?? new RealTimeLimit(limitMs, ports.Terminator);
 }
 
-/** The members that run the engine, or all members if the executive does not report that. */
+/** The members that run the engine, or all members if there is no quorum provider. */
 export function speakersOf({ agreement, view }: Cluster): readonly NodeId[] {
   return agreement?.custody?.speakers ?? view.members;
 }
@@ -83,15 +80,4 @@ export function votersOf({ agreement, nodes = [] }: Cluster): readonly NodeId[] 
 
 export function auditOf(ports: Ports): Audit | undefined {
   return ports.Cluster.agreement?.audit;
-}
-
-/**
- * Returns a function that schedules `listener` for the next token visit, or on a timer if the executive
- * cannot do that.
- */
-export function tokenTrigger(ports: Ports, listener: () => void): () => void {
-  const outbox: TokenOutbox = ports.Outbox;
-  if (outbox.atToken !== undefined) return () => outbox.atToken!(listener);
-  const timer = ports.Timers.timer(listener);
-  return () => void (timer.running || timer.start(0));
 }

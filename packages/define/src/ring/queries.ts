@@ -12,7 +12,7 @@ export interface Query {
   readonly line: string;
   readonly linearizable: boolean;
   readonly watcher: Watcher | undefined;
-  /** A `stale` query waits for no unsafe write. A `fence` waits for all, and has no handler. */
+  /** A `stale` query needs no lease, and waits for no unsafe write. A `fence` waits for all, and has no handler. */
   readonly mode?: 'stale' | 'fence' | undefined;
   /** If set, it is called in place of {@link answer} when the query would have to wait. */
   readonly defer?: (() => void) | undefined;
@@ -34,6 +34,8 @@ export interface QuerySource {
   run(queries: readonly Query[]): void;
   /** Returns false if this node cannot send now. */
   sendBarrier(): boolean;
+  /** The milliseconds for which no command can be acknowledged without this node. */
+  lease(): number;
   readonly refusals: Refusals | undefined;
 }
 
@@ -44,7 +46,8 @@ export function refuseQueries(queries: readonly Query[]): void {
 
 /**
  * The queries of this node's clients. A linearizable one first waits for a barrier through the ring, sent after it has
- * arrived: by then this node has every command that was answered before (Raft's read index).
+ * arrived: by then this node has every command that was answered before (Raft's read index). Any other query does
+ * the same if the node's lease has ended, because the other nodes may have continued without it.
  */
 export class Queries {
   private ready: Query[] = [];
@@ -56,7 +59,8 @@ export class Queries {
   constructor(private readonly source: QuerySource) {}
 
   /** @param batched whether the query may wait for other queries of this turn of the event loop */
-  add({ line, linearizable, watcher, mode, defer, answer }: Query, batched: boolean): void {
+  add({ line, linearizable: isRequested, watcher, mode, defer, answer }: Query, batched: boolean): void {
+    const linearizable = isRequested || (mode !== 'stale' && this.source.lease() <= 0);
     if (linearizable && defer !== undefined) return defer();
     const chars = line.length + QUERY_OVERHEAD_CHARS;
     if (this.chars + chars > MAX_QUEUED_CHARS) {

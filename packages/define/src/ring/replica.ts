@@ -1,5 +1,6 @@
 import { replicateEntries, type StateSynchroniser, type SyncDelivery } from '@coterie/contract';
 import type { EngineClock } from './clock/engine-clock.js';
+import { memoryReasonOf } from './durability.js';
 import { unusable, type HandlerEnvironment } from '../handlers/invocation.js';
 import { capacityOf, heldBytesOf } from '../storage/memory-model.js';
 import { MemoryShare } from './limits/memory-share.js';
@@ -40,9 +41,11 @@ export class Replica {
     private readonly loaded: () => void,
   ) {
     this.latest = versions.at(-1)!;
-    const { name, durable = false, maxBytes = DEFAULT_MAX_BYTES } = this.latest.spec;
+    const { name, maxBytes = DEFAULT_MAX_BYTES } = this.latest.spec;
+    const memoryReason = memoryReasonOf(this.latest.spec, ports);
+    const durable = memoryReason === undefined;
     const memory = this.latest.tables && ports.NodeMemory;
-    this.peers = new Peers(ports.Cluster, this.latest, clock, memory && capacityOf(memory));
+    this.peers = new Peers(ports.Cluster, this.latest, clock, memory && capacityOf(memory), memoryReason);
     this.share = new MemoryShare(name, maxBytes, memory, () => this.tables.store);
     const heldBytes = (): number => (memory === undefined ? 0 : heldBytesOf(memory));
     this.limits = {
@@ -55,15 +58,15 @@ export class Replica {
       durable,
       ports,
       environment,
+      () => this.peers.allRefuseEffects,
     );
     const replication = replicateEntries<Entry>(
       Entry,
       {
         entries: () =>
-          this.tables.started
-            ? [TABLES_MARKER, ...this.tables.store.entries()]
-            : this.state.entries(this.peers.allAnnounced),
-        keyed: () => (this.tables.started ? this.keyedTables() : this.state.keyed()),
+          this.tables.started ? [TABLES_MARKER, ...this.tables.store.entries()] : this.state.entries(),
+        keyed: () => (this.tables.started ? marked(this.tables.store.keyed()) : this.state.keyed()),
+        compacted: () => (this.tables.started ? marked(this.tables.store.compacted()) : undefined),
         clear: () => {
           if (this.hasRing) this.share.beginTransfer();
           this.complete = false;
@@ -123,11 +126,6 @@ export class Replica {
     this.state.clear();
   }
 
-  private *keyedTables(): Generator<readonly [string, Entry], void> {
-    yield ['', TABLES_MARKER];
-    yield* this.tables.store.keyed();
-  }
-
   private *load(entry: Entry): Generator<undefined, void> {
     if (entry instanceof StoredText) this.loadTables(entry);
     else if (entry[0] === EntryKind.unusable) {
@@ -173,4 +171,9 @@ export class Replica {
       abort: () => inner.abort(),
     };
   }
+}
+
+function* marked(entries: Iterable<readonly [string, Entry]>): Generator<readonly [string, Entry], void> {
+  yield ['', TABLES_MARKER];
+  yield* entries;
 }

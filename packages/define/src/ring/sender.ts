@@ -1,7 +1,8 @@
 import { type Client, CsError, type RingId, sameRing } from '@coterie/contract';
 import type { EngineClock } from './clock/engine-clock.js';
 import type { Form } from './form.js';
-import { tokenTrigger, type Ports } from './ports.js';
+import type { TokenOutbox } from '@coterie/contract/host';
+import type { Ports } from './ports.js';
 import type { Replica } from './replica.js';
 import { MessageId, Step, stepOf, type StepBody } from '../wire/index.js';
 
@@ -21,7 +22,8 @@ export class Sender {
     private readonly replica: () => Replica,
     private readonly form: () => Form,
   ) {
-    this.requestToken = tokenTrigger(ports, () => form().atToken());
+    const atToken = (): void => form().atToken();
+    this.requestToken = () => (ports.Outbox as TokenOutbox).atToken(atToken);
   }
 
   /** The reason why this node cannot send a step now, or undefined if it can. */
@@ -39,6 +41,9 @@ export class Sender {
     const { Cluster } = this.ports;
     return this.replica().complete && !Cluster.synchronising && Cluster.quorate;
   };
+
+  /** The milliseconds for which no command can be acknowledged without this node. */
+  readonly lease = (): number => this.ports.Cluster.lease ?? Infinity;
 
   /** The agreed time. */
   readonly now = (): number => this.clock.now();

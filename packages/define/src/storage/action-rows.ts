@@ -10,21 +10,35 @@ import { deleteTimer, putTimer, timerWith } from './timer-queue.js';
  * row has the error.
  */
 
-/**
- * `timer` is negative once the job no longer waits for the attempt. Such a lease only occupies a slot, also for earlier
- * releases, which find no timer with that number. Its `attempt` also counts the interrupted attempts, because the retry
- * after an interruption would otherwise have the same number. The mark `cancelled` asks the node to abort the attempt,
- * and `stopping` says that the node has begun an orderly stop.
- */
-export type Lease = readonly [
+/** A node's claim on one attempt of a job. It occupies one of the action's slots. */
+export interface Lease {
+  /** Negative in some leases of release 0.1.9. Such a lease belongs to no job, and only occupies a slot. */
+  readonly timer: number;
+  readonly node: NodeId;
+  /** The number of the attempt. */
+  readonly number: number;
+  readonly expires: number;
+  /**
+   * - `waiting`: the attempt has not begun, because it needs a process of its own or a free slot.
+   * - `cancelled`: a command has asked the node to abort the attempt.
+   * - `stopping`: the node has begun an orderly stop.
+   */
+  readonly mark?: 'waiting' | 'cancelled' | 'stopping' | undefined;
+  /** When the attempt began, or when its job was due if it is waiting. Undefined if release 0.1.9 wrote the lease. */
+  readonly since?: number | undefined;
+}
+
+/** `since` is stored as its distance from `expires`, which stays right when release 0.1.9 shifts the engine's time. */
+type StoredLease = readonly [
   timer: number,
   node: NodeId,
-  attempt: number,
+  number: number,
   expires: number,
-  mark?: 'cancelled' | 'stopping',
+  mark?: Lease['mark'] | null,
+  span?: number | null,
 ];
 
-/** What is known about the attempts of a job apart from its failures. Earlier releases ignore this row. */
+/** What is known about the attempts of a job apart from its failures. */
 export interface Interruptions {
   /** The number of attempts that do not count against `maxAttempts`. */
   readonly count: number;
@@ -62,16 +76,39 @@ export function setActionId(writes: WriteSet, timer: number, id: string): string
   return id;
 }
 
+export function parseLeases(text = '[]'): Lease[] {
+  return (JSON.parse(text) as StoredLease[]).map(([timer, node, number, expires, mark, span]) => ({
+    timer,
+    node,
+    number,
+    expires,
+    mark: mark ?? undefined,
+    since: typeof span === 'number' ? expires - span : undefined,
+  }));
+}
+
+export function formatLeases(leases: readonly Lease[]): string | undefined {
+  const stored = leases.map(({ timer, node, number, expires, mark, since }): StoredLease => [
+    timer,
+    node,
+    number,
+    expires,
+    mark,
+    since === undefined ? null : Math.round(expires - since),
+  ]);
+  return leases.length === 0 ? undefined : JSON.stringify(stored);
+}
+
 export function leasesOf(keyspace: Keyspace, action: string): Lease[] {
-  return JSON.parse(keyspace.get(Prefix.leases + encodePart(action)) ?? '[]') as Lease[];
+  return parseLeases(keyspace.get(Prefix.leases + encodePart(action)));
 }
 
 export function allLeases(keyspace: Keyspace): Lease[] {
-  return [...pairsWith(keyspace, Prefix.leases)].flatMap(([, text]) => JSON.parse(text) as Lease[]);
+  return [...pairsWith(keyspace, Prefix.leases)].flatMap(([, text]) => parseLeases(text));
 }
 
 export function setLeases(writes: WriteSet, action: string, leases: readonly Lease[]): void {
-  writes.put(Prefix.leases + encodePart(action), leases.length === 0 ? undefined : JSON.stringify(leases));
+  writes.put(Prefix.leases + encodePart(action), formatLeases(leases));
 }
 
 export function failureOf(keyspace: Keyspace, timer: number): ActionFailure | undefined {
@@ -99,11 +136,10 @@ export function setInterruptions(writes: WriteSet, timer: number, row: Interrupt
 /** Asks the node that runs an attempt of this job to abort it. Returns false if no attempt is running. */
 export function abortAttempt(writes: WriteSet, timer: number): boolean {
   for (const [key, text] of pairsWith(writes, Prefix.leases)) {
-    const leases = JSON.parse(text) as Lease[];
-    const at = leases.findIndex(([leased]) => leased > 0 && leased === timer);
+    const leases = parseLeases(text);
+    const at = leases.findIndex((lease) => timer > 0 && lease.timer === timer);
     if (at < 0) continue;
-    const [, node, attempt, expires] = leases[at]!;
-    writes.put(key, JSON.stringify(leases.with(at, [timer, node, attempt, expires, 'cancelled'])));
+    writes.put(key, formatLeases(leases.with(at, { ...leases[at]!, mark: 'cancelled' })));
     return true;
   }
   return false;
@@ -128,7 +164,7 @@ export function moveTimer(writes: WriteSet, id: number, due: number): void {
 export function retryAction(writes: WriteSet, timer: number, now: number): boolean {
   const failure = failureOf(writes, timer);
   if (failure === undefined || timerWith(writes, timer) === undefined) return false;
-  if (leasesOf(writes, failure.action).some(([leased]) => leased === timer)) return true;
+  if (leasesOf(writes, failure.action).some((lease) => lease.timer === timer)) return true;
   const { node: _, ...onAnyNode } = failure;
   setFailure(writes, timer, onAnyNode);
   moveTimer(writes, timer, now);

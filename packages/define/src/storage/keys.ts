@@ -7,7 +7,7 @@ import { types } from 'node:util';
 import { inProgramRealm } from '../wire/prototype.js';
 
 const END = '\x01';
-const TUPLE = '[';
+export const TUPLE = '[';
 const MAX_STRING_LENGTH = 1024;
 const MAX_PARTS = 8;
 const UNSAFE = /[\0-\x0b\ud7ff-\uffff]/g;

@@ -5,6 +5,8 @@ export interface Keyspace {
   get(key: string): string | undefined;
   /** The first pair from `from` up to but not including `to`, or the last one. */
   seek(from: string, to: string, reverse?: boolean): Pair | undefined;
+  /** Like {@link seek}, for a read on which the result of a query does not depend. */
+  peek?(from: string, to: string): Pair | undefined;
   /** Iterates over all pairs within these bounds. Only an immutable keyspace has this method. */
   cursor?(from: string, to: string, reverse?: boolean): Cursor;
 }
@@ -45,6 +47,10 @@ export abstract class ObservedKeyspace implements Keyspace {
   cursor(from: string, to: string, reverse = false): Cursor {
     const inner = this.base.cursor?.(from, to, reverse) ?? seekingCursor(this.base, from, to, reverse);
     return this.observe(inner, from, to, reverse);
+  }
+
+  peek(from: string, to: string): Pair | undefined {
+    return this.base.seek(from, to);
   }
 
   protected abstract observe(inner: Cursor, from: string, to: string, reverse: boolean): Cursor;

@@ -7,6 +7,8 @@ import { StoredText, type Block } from './memory/stored-text.js';
 import type { Versions } from './memory/versions.js';
 
 const KIND = String.fromCharCode(EntryKind.page);
+/** Members must make the same pages of the same writes, so this number belongs to the format. */
+export const PAGE_CHARS = 4096;
 
 /**
  * A range of keys, as the ring's thread keeps it: an immutable text with a sorted line for each key, and the writes
@@ -47,7 +49,7 @@ export class Page {
   }
 
   static of(versions: Versions, low: string, lsn: number, lines: string): Page {
-    const text = `${KIND}${lsn} ${low}\n${lines}`;
+    const text = pageText(low, lsn, lines);
     return new Page(versions, new StoredText(text), text);
   }
 
@@ -68,6 +70,33 @@ export class Page {
     StoredText.retire(this.versions, this.block!);
     this.delta?.retire();
     this.block = this.delta = undefined;
+  }
+}
+
+export function pageText(low: string, lsn: number, lines: string): string {
+  return `${KIND}${lsn} ${low}\n${lines}`;
+}
+
+export function pageKey(low: string): string {
+  return `p${low}`;
+}
+
+export function firstKeyOf(lines: string): string {
+  return lines.slice(0, lines.indexOf('\t'));
+}
+
+/** Divides sorted lines among pages, of which the first begins at `low`. */
+export function cutIntoPages(low: string, lines: string): (readonly [low: string, lines: string])[] {
+  const pages: (readonly [string, string])[] = [];
+  for (let from = 0; ;) {
+    let to =
+      lines.length - from <= 1.5 * PAGE_CHARS ? lines.length : lines.lastIndexOf('\n', from + PAGE_CHARS) + 1;
+    // A long line has a page of its own.
+    if (to === from) to = lines.indexOf('\n', from) + 1;
+    const part = lines.slice(from, to);
+    pages.push([from === 0 ? low : firstKeyOf(part), part]);
+    if (to === lines.length) return pages;
+    from = to;
   }
 }
 

@@ -1,10 +1,11 @@
+import { compact } from './compaction.js';
 import { contentOffset } from './memory/arena.js';
 import { Directory } from './memory/directory.js';
 import { EntryKind } from './entry.js';
 import { Inheritance } from './inheritance.js';
 import { firstWith, lowerBound, prefixEnd, type Keyspace, type Pair } from './keyspace.js';
 import { PageReader } from './memory/page-reader.js';
-import { Page } from './page.js';
+import { PAGE_CHARS, Page, cutIntoPages, pageKey } from './page.js';
 import { SearchKey } from './memory/search-key.js';
 import { Snapshot } from './snapshot.js';
 import { StoredText, type Block } from './memory/stored-text.js';
@@ -12,7 +13,6 @@ import { Tally, accountOf, lineBytes } from './tally.js';
 import { Versions, type Hold } from './memory/versions.js';
 
 // Members must make the same entries of the same writes, so these numbers belong to the format.
-const PAGE_CHARS = 4096;
 const MAX_DELTA_KEYS = 48;
 /** Each entry of the log counts somewhat more than its text. */
 const LOG_ENTRY_OVERHEAD_CHARS = 512;
@@ -157,8 +157,13 @@ export class PagedStore implements Keyspace {
   }
 
   *keyed(): Generator<readonly [key: string, entry: StoredText], void> {
-    for (const page of this.pages) yield [pageKey(page), page.entry.lend()];
+    for (const page of this.pages) yield [pageKey(page.low), page.entry.lend()];
     for (const [lsn, { entry }] of this.log) yield [logKey(lsn), entry.lend()];
+  }
+
+  /** Like {@link keyed}, but the entries contain nothing that was deleted or overwritten. */
+  compacted(): Iterable<readonly [key: string, entry: StoredText]> {
+    return compact(this.pages, this.log.values(), this.lsn);
   }
 
   /** Takes the next of another store's {@link entries}. @throws TypeError if that is malformed, or out of place */
@@ -267,25 +272,13 @@ export class PagedStore implements Keyspace {
       before !== undefined &&
       (lines === '' || (lines.length < PAGE_CHARS / 4 && before.chars < PAGE_CHARS))
     ) {
-      this.changed?.(pageKey(page), undefined);
+      this.changed?.(pageKey(page.low), undefined);
       this.replace(at - 1, 2, this.split(before.low, this.merged(before) + lines));
     } else this.replace(at, 1, this.split(page.low, lines));
   }
 
   private split(low: string, lines: string): Page[] {
-    const pages: Page[] = [];
-    for (let from = 0; ;) {
-      let to =
-        lines.length - from <= 1.5 * PAGE_CHARS
-          ? lines.length
-          : lines.lastIndexOf('\n', from + PAGE_CHARS) + 1;
-      // A long line has a page of its own.
-      if (to === from) to = lines.indexOf('\n', from) + 1;
-      pages.push(Page.of(this.versions, low, this.lsn, lines.slice(from, to)));
-      if (to === lines.length) return pages;
-      from = to;
-      low = lines.slice(from, lines.indexOf('\t', from));
-    }
+    return cutIntoPages(low, lines).map(([first, part]) => Page.of(this.versions, first, this.lsn, part));
   }
 
   /** The new pages begin with the same key as the old ones. */
@@ -305,7 +298,7 @@ export class PagedStore implements Keyspace {
       this.directory.remove(at + 1);
     }
     if (pages.length > kept) this.insert(at + kept, pages.slice(kept));
-    for (const page of pages) this.changed?.(pageKey(page), page.entry.lend());
+    for (const page of pages) this.changed?.(pageKey(page.low), page.entry.lend());
   }
 
   private insert(at: number, pages: readonly Page[]): void {
@@ -326,10 +319,6 @@ export class PagedStore implements Keyspace {
 /** A longer log amortises the rewrite of a page over more writes. Only in a large store is its memory worth saving. */
 function maxLogChars(pageChars: number): number {
   return Math.max(256 * 1024, Math.min(2 * pageChars, 8 * 1024 * 1024), pageChars / 4);
-}
-
-function pageKey({ low }: Page): string {
-  return `p${low}`;
 }
 
 function logKey(lsn: number): string {

@@ -7,6 +7,9 @@ import type { WriteSet } from './write-set.js';
  * command has a queue of its own, so that a node can leave those that its code lacks to other nodes.
  */
 
+/** The due time of work that is no longer retried. */
+export const NEVER = Number.MAX_VALUE;
+
 export interface AgreedTimer {
   readonly id: number;
   readonly due: number;

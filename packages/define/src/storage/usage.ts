@@ -13,7 +13,7 @@ export interface Usage {
 }
 
 /**
- * The stored total includes keys and failures, because earlier releases maintain it so. Each node counts the
+ * The stored total includes keys and failures, because stored totals always have. Each node counts the
  * bookkeeping for itself, so the result is right whichever release has written it.
  */
 export function usageOf(store: PagedStore): Usage {

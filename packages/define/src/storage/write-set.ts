@@ -75,6 +75,10 @@ export class WriteSet implements Keyspace {
     }
   }
 
+  peek(from: string, to: string): Pair | undefined {
+    return this.writes.size === 0 && this.base.peek ? this.base.peek(from, to) : this.seek(from, to);
+  }
+
   /** Returns a cursor that misses later writes, or undefined if it would be no faster than seeking. */
   baseCursor(from: string, to: string, reverse: boolean): Cursor | undefined {
     return this.writes.size === 0 ? this.base.cursor?.(from, to, reverse) : undefined;

@@ -1,6 +1,5 @@
 /*
  * A call for an end user is this character, the serialised identity, a tab, and the line that it would be otherwise.
- * Earlier releases cannot read such a line, so they refuse the call.
  */
 const IDENTIFIED = '%';
 

@@ -3,7 +3,6 @@ import { named, withText } from './layout.js';
 
 /* The messages between members, other than steps. */
 
-/** An SDK from before tables knows only steps, up to the kind `ended`. */
 export const MessageId = { step: 0, hello: 1, results: 2, wall: 3, suspectHandler: 4 } as const;
 
 /** The last millisecond that a `Date` can have. */
@@ -13,20 +12,26 @@ export function isTime(value: unknown): value is number {
   return Number.isInteger(value) && (value as number) >= 0 && (value as number) <= LATEST_TIME;
 }
 
+/** Why a node keeps an engine's data only in memory. */
+export type MemoryReason = 'definition' | 'noFolder' | 'setting';
+
 /** What other nodes have to know of a node's code. */
 export interface CodeSummary {
   readonly version: number;
   readonly gone: boolean;
-  /** The names of the commands and actions. Absent for an engine with `state`, and from an earlier release. */
+  /** The names of the commands and actions. Absent for an engine with `state`. */
   readonly names?: readonly string[] | undefined;
-  /** The bytes up to which the node's engines may grow. Absent from an earlier release, or if there is no limit. */
+  /** The bytes up to which the node's engines may grow. Absent if there is no limit. */
   readonly capacity?: number | undefined;
   /** Absent for an engine with `state`. */
   readonly tables?: readonly TableSummary[] | undefined;
-  /** The expressions of the cron jobs. Absent from an earlier release. */
-  readonly cron?: Readonly<Record<string, string>>;
-  /** Absent from an earlier release. */
-  readonly durable?: boolean;
+  /** The expressions of the cron jobs. */
+  readonly cron: Readonly<Record<string, string>>;
+  readonly durable: boolean;
+  /** Absent if the node stores the data. Nodes of 0.1.9 never send it. */
+  readonly memoryReason?: MemoryReason | undefined;
+  /** Whether a side effect in a command throws on the node. Absent in 0.1.9, where it takes its course. */
+  readonly refusesEffects?: boolean;
 }
 
 export interface TableSummary {
@@ -35,9 +40,9 @@ export interface TableSummary {
   readonly shape: number;
   /** The signatures of the indexes. */
   readonly indexes: readonly string[];
-  /** The `since` and `derivation` of each `DeclaredIndex`. Absent from an earlier release. */
-  readonly since?: readonly number[];
-  readonly derivations?: readonly string[];
+  /** The `since` and `derivation` of each `DeclaredIndex`. */
+  readonly since: readonly number[];
+  readonly derivations: readonly string[];
 }
 
 export interface ClockSummary {
@@ -50,7 +55,7 @@ export interface ClockSummary {
 export interface Hello {
   readonly ring: RingId;
   readonly code: CodeSummary;
-  /** Undefined if the node runs an earlier release. */
+  /** Undefined if the received clock is invalid. */
   readonly clock: ClockSummary | undefined;
 }
 export const Hello = named(

@@ -1,3 +1,5 @@
+import { isUint8Array } from 'node:util/types';
+
 /* Values as programs in other languages write and read them. */
 
 const TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
@@ -55,7 +57,7 @@ export function toPlainJson(value: unknown): string {
 function replace(this: Record<string, unknown>, key: string, value: unknown): unknown {
   // A Buffer has been through its toJSON already.
   const original = this[key];
-  if (original instanceof Uint8Array) return Buffer.from(original).toString('base64');
+  if (isUint8Array(original)) return Buffer.from(original).toString('base64');
   if (value instanceof Map || value instanceof Set) return [...(value as Iterable<unknown>)];
   return typeof value === 'bigint' ? `${value}` : value;
 }

@@ -1,5 +1,7 @@
 const BUILT_INS = [Object, Array, Map, Set, Date, Uint8Array];
 const LOCAL = new Map<string, unknown>(BUILT_INS.map((type) => [String(type), type.prototype]));
+/** Under jsdom, the global Uint8Array is of another realm than the one that the functions of Node.js return. */
+const NODE_BYTES = Reflect.getPrototypeOf(Buffer.prototype);
 
 /**
  * Like `Object.getPrototypeOf`, but gives this realm's prototype for plain data of another. Jest runs tests in a
@@ -7,6 +9,7 @@ const LOCAL = new Map<string, unknown>(BUILT_INS.map((type) => [String(type), ty
  */
 export function prototypeOf(value: object): unknown {
   const prototype = Reflect.getPrototypeOf(value);
+  if (prototype === NODE_BYTES) return Uint8Array.prototype;
   if (prototype === Object.prototype || prototype === null || prototype instanceof Object) return prototype;
   const type = (prototype as object).constructor;
   // The source text of a built-in class is the same in all realms, and no program can write it.

@@ -1,3 +1,4 @@
+import type { Where } from './conditions.js';
 import { readValue, writeValue } from './values.js';
 import { inSlots, slots } from './layout.js';
 
@@ -35,7 +36,7 @@ export type Inspection =
   | {
       readonly kind: 'find';
       readonly table: string;
-      readonly where: Readonly<Record<string, unknown>>;
+      readonly where: Where;
       readonly after: string | undefined;
       readonly limit: number | undefined;
     }

@@ -30,7 +30,7 @@ export interface ActionBacklog {
 /** All failing work, or that with one name. */
 export interface WorkSelection {
   readonly name?: string | undefined;
-  /** Whether to drop the waiting and running work with this name too. Nodes of 0.1.8 and earlier refuse it. */
+  /** Whether to drop the waiting and running work with this name too. */
   readonly pending?: boolean;
   /** The `next` of the previous slice. */
   readonly from?: number | undefined;

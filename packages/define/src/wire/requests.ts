@@ -61,7 +61,7 @@ export interface QueryRequest {
   readonly linearizable: boolean;
   /**
    * What the node does instead of waiting for a barrier or an unsafe write: it answers with `Deferred`, or reads the last
-   * safe version. An engine with a `state`, and any up to 0.1.4, waits all the same.
+   * safe version. An engine with a `state` waits all the same.
    */
   readonly onUnsafe?: (typeof ON_UNSAFE)[number];
 }

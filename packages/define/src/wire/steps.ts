@@ -26,7 +26,7 @@ export type ImportPart =
 export type StepBody =
   /** Carries only the time. Linearizable queries wait for a barrier. */
   | { readonly kind: 'tick'; readonly isBarrier: boolean }
-  /** `calls` has the lines of the client. `validated` has a `CheckedCommand` in each line. */
+  /** `validated` has a `CheckedCommand` in each line. `calls` has the client's lines, and occurs in stored journals. */
   | ({ readonly kind: 'calls' | 'validated' } & CallBatch)
   | ({ readonly kind: 'attach' } & Attach)
   /** `ended` occurs only in journals: the executive notifies all members when a session ends. */
@@ -37,7 +37,7 @@ export type StepBody =
   /** Asks for a turn to commit. */
   | { readonly kind: 'claim'; readonly readRevision: number }
   | ({ readonly kind: 'import' } & ImportPart)
-  /** Moves the time and all deadlines. This and the next two are only sent if all members know them. */
+  /** Moves the time and all deadlines. */
   | { readonly kind: 'shift'; readonly byMs: number }
   /** The sender's later steps are in the shifted time. */
   | { readonly kind: 'shifted' }

@@ -1,6 +1,8 @@
 import { types } from 'node:util';
 import { notPlainData } from '@coterie/contract/portable';
 import { parse, stringify } from 'devalue';
+import { RARE, parseFlat, writeFlat, type Reuse } from './flat.js';
+import { isContainer, readLeaf, writeLeaf } from './leaf.js';
 import { LimitError } from './limit-error.js';
 import { inProgramRealm, prototypeOf } from './prototype.js';
 
@@ -8,24 +10,6 @@ import { inProgramRealm, prototypeOf } from './prototype.js';
 export const MAX_VALUE_BYTES = 1_000_000;
 /** Far below any stack's limit, which differs between nodes and so must not decide what a command gets. */
 const MAX_DEPTH = 100;
-
-/** devalue would send the whole pool behind a Buffer, and parse a hostile date in the time zone of each node. */
-export function writeLeaf(value: unknown, whole?: unknown): string | undefined {
-  if (typeof value !== 'object' || value === null || isContainer(value)) return undefined;
-  const prototype = prototypeOf(value);
-  // Fake timers replace `Date` with a subclass, whose instances name the real class as their constructor.
-  if (types.isDate(value) && (prototype === Date.prototype || value.constructor.name === 'Date'))
-    return `D${value.getTime()}`;
-  if (prototype === Buffer.prototype) return `B${(value as Buffer).toString('base64')}`;
-  if (prototype === Uint8Array.prototype) return `U${Buffer.from(value as Uint8Array).toString('base64')}`;
-  throw new TypeError(notPlainData(value, whole));
-}
-
-export function readLeaf(leaf: string): unknown {
-  if (leaf[0] === 'D') return new Date(Number(leaf.slice(1)));
-  const bytes = Buffer.from(leaf.slice(1), 'base64');
-  return leaf[0] === 'B' ? bytes : new Uint8Array(bytes);
-}
 
 /** Plain data, as one line of text. Objects that it shares stay shared. @throws Error unless it is plain data */
 export function writeState(state: unknown): string {
@@ -51,10 +35,26 @@ const PLAIN = 'j';
 
 /** Arguments, an answer or an event, as one line of text. @throws Error unless it is plain data within the limits */
 export function writeValue(value: unknown): string {
-  if (value === undefined) return '';
-  const text = checkValue(value) ? PLAIN + JSON.stringify(value) : writeState(value);
-  if (text.length > MAX_VALUE_BYTES / 3 && Buffer.byteLength(text) > MAX_VALUE_BYTES) throw tooLarge();
-  return text;
+  return value === undefined ? '' : write(value, 'all');
+}
+
+/** Like {@link writeValue}, but an object that the value contains twice is written twice, as JSON always does. */
+export function writeUnshared(value: unknown): string {
+  return write(value, 'primitives');
+}
+
+/** Like {@link writeValue}, but faster, for a text that nobody stores or digests. Shared objects may become copies. */
+export function writeQuickly(value: unknown): string {
+  return value === undefined ? '' : write(value, 'none');
+}
+
+function write(value: unknown, reuse: Reuse): string {
+  const text = checkValue(value)
+    ? PLAIN + JSON.stringify(value)
+    : (writeFlat(value, reuse) ?? writeState(reuse === 'all' ? value : copyOf(value)));
+  if (text.length <= MAX_VALUE_BYTES / 3 || Buffer.byteLength(text) <= MAX_VALUE_BYTES) return text;
+  if (reuse === 'none') return write(value, 'all');
+  throw tooLarge();
 }
 
 /**
@@ -68,9 +68,30 @@ export function readValue(text: string): unknown {
   return value;
 }
 
-/** Parses trusted text, which {@link writeValue} has written. */
-export function parseValue(text: string): unknown {
-  return text[0] === PLAIN ? inProgramRealm(JSON.parse(text.slice(1))) : readState(text, 2 * MAX_VALUE_BYTES);
+/**
+ * Parses trusted text, which {@link writeValue} has written.
+ * @param onShared called if the value may contain an object twice
+ */
+export function parseValue(text: string, onShared?: () => void): unknown {
+  const value: unknown = text[0] === PLAIN ? JSON.parse(text.slice(1)) : parseFlat(text, onShared);
+  if (value !== RARE) return inProgramRealm(value);
+  onShared?.();
+  return readState(text, 2 * MAX_VALUE_BYTES);
+}
+
+/** Copies plain data. Unlike `structuredClone`, it copies a shared object at each place, and keeps the class Buffer. */
+export function copyOf(value: unknown): unknown {
+  if (typeof value !== 'object' || value === null) return value;
+  if (Array.isArray(value)) return Array.prototype.map.call(value, copyOf);
+  if (!isContainer(value)) return readLeaf(writeLeaf(value)!);
+  if (types.isMap(value)) return new Map(copyOf([...value]) as [unknown, unknown][]);
+  if (types.isSet(value)) return new Set(copyOf([...value]) as unknown[]);
+  const copy = Object.assign(prototypeOf(value) === null ? Object.create(null) : {}, value) as Record<
+    string,
+    unknown
+  >;
+  for (const key of Object.keys(copy)) copy[key] = copyOf(copy[key]);
+  return copy;
 }
 
 interface Walk {
@@ -109,6 +130,7 @@ function visitParts(value: object, depth: number, walk: Walk): void {
     return;
   }
   walk.isJson &&= prototype === Object.prototype;
+  if (prototype === Date.prototype) return;
   if (prototype === Object.prototype || prototype === null) {
     for (const key of Object.keys(value)) {
       // A handler that copies such a key would change a prototype, and a state with it cannot be serialised.
@@ -117,17 +139,9 @@ function visitParts(value: object, depth: number, walk: Walk): void {
       visit((value as Record<string, unknown>)[key], depth, walk);
     }
   } else if (isContainer(value)) for (const part of value as Iterable<unknown>) visit(part, depth, walk);
-  else if (value instanceof Uint8Array || prototype === Uint8Array.prototype)
-    walk.left -= (value as Uint8Array).length;
+  else if (types.isUint8Array(value)) walk.left -= value.length;
   else if (!types.isDate(value)) throw new TypeError(notPlainData(value, walk.whole));
   if (walk.left < 0) throw tooLarge();
-}
-
-const containers = new Set<unknown>([Object.prototype, Array.prototype, Map.prototype, Set.prototype, null]);
-
-/** Subclasses do not count: another member would get the base class. */
-function isContainer(value: object): boolean {
-  return containers.has(prototypeOf(value));
 }
 
 function tooLarge(): RangeError {

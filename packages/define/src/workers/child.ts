@@ -33,7 +33,7 @@ export function spawnChild(
   stdio: readonly IOType[],
   flags: readonly string[] = [],
 ): ChildProcess {
-  const { execArgv, env } = inheritedByProcess();
+  const { execArgv, env } = inheritedByProcess(role);
   const main = mains[role];
   const args = [...execArgv, ...flags, '--eval', BOOTSTRAP, fileURLToPath(main)];
   const child = spawn(process.execPath, args, {
@@ -65,16 +65,10 @@ export function killGroup({ pid }: { readonly pid?: number | undefined }): void 
 /**
  * Kills this child's group when its node has ended. A thread checks that, because the author's code may be in an
  * endless loop.
- * @param watched a word of shared memory, which the thread writes to the descriptor whenever it has changed
  */
-export function endWithParent(watched?: { readonly word: Int32Array; readonly fd: number }): void {
-  const code = `const { word, fd } = require('node:worker_threads').workerData ?? {};
-    let written = 0;
-    setInterval(() => {
+export function endWithParent(): void {
+  const code = `setInterval(() => {
       if (process.ppid !== ${process.ppid}) process.kill(-process.pid, 'SIGKILL');
-      if (word === undefined || word[0] === written) return;
-      try { require('node:fs').writeSync(fd, Int32Array.of((written = word[0]))); } catch {}
     }, ${ORPHAN_CHECK_MS});`;
-  const options = { eval: true, execArgv: [], env: {}, workerData: watched };
-  attempt(() => new Worker(code, options).on('error', () => undefined).unref());
+  attempt(() => new Worker(code, { eval: true, execArgv: [], env: {} }).on('error', () => undefined).unref());
 }

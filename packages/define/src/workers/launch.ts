@@ -1,6 +1,10 @@
 import type { LoadedModules } from '@coterie/contract/host';
 import type { EngineSource } from '../definition/version.js';
 
+// The host records the source of each module that it loads, after all loaders have transformed it, and the module to
+// which each specifier was resolved. A new thread or process loads the SDK and the engine from that record. A native
+// addon is preserved by keeping its file descriptor open.
+
 /** An engine's code, as its node has loaded it. */
 export interface LoadedCode {
   readonly source: EngineSource;

@@ -3,14 +3,24 @@ import { createRequire } from 'node:module';
 import { join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { attempt } from '@coterie/contract';
+import type { LoadedCode } from './launch.js';
 
 /**
- * The flags that a child inherits. Loaders and permissions must apply to the engine's module there too, but a second
- * inspector would find its port taken. What `--env-file` has read is in the environment.
+ * The flags that would harm a process of actions, which inherits all others. They select another program, take a port
+ * or a file name that the node has taken, or let one job's stray error end all jobs. What `--env-file` has read is in
+ * the environment.
  */
-const VALUE_FLAG = /^(-r|-C|--(require|import|conditions|(experimental-)?loader|allow-fs-(read|write)))(=|$)/;
-const PLAIN_FLAG =
-  /^--(experimental-|permission$|allow-|enable-source-maps|preserve-symlinks|use-(system|openssl)-ca|dns-result-order=)/;
+const HARMFUL_FLAG =
+  /^(-(e|p|pe|i|c)$|--(eval|print|interactive|check|input-type|entry-url|run|hot|title|debug-port|env-file.*|inspect.*|watch.*|(experimental-)?test.*|build-snapshot.*|snapshot-blob|(cpu|heap)-prof-name|report-filename|trace-event.*|abort-on-uncaught-exception)$)/;
+/** The flags that threads and trial processes inherit, so that they load the engine's module as the node has. */
+const LOADING_FLAG =
+  /^(-r$|-C$|--(require$|import$|conditions$|loader$|experimental-|permission$|allow-|enable-source-maps|preserve-symlinks|use-(system|openssl)-ca|dns-result-order))/;
+/** With these variables, a library in the child would report to the service manager in the name of the node. */
+const WITHOUT_SERVICE_MANAGER = {
+  NOTIFY_SOCKET: undefined,
+  WATCHDOG_USEC: undefined,
+  WATCHDOG_PID: undefined,
+};
 /** The flags that a thread refuses. It shares their effect with its process. */
 const PROCESS_FLAG = /^--(use-|experimental-wasm-)/;
 const PRELOAD = /(?<=^|\s)(-r|--require|--import|--(?:experimental-)?loader)([= ])([^\s"]+)/g;
@@ -18,44 +28,44 @@ const PRELOAD = /(?<=^|\s)(-r|--require|--import|--(?:experimental-)?loader)([= 
 /** The folder from which the node's own preloads were resolved. */
 const START = attempt(() => process.cwd());
 
+type Role = keyof LoadedCode['mains'];
+
 interface Inherited {
   readonly execArgv: string[];
   readonly env: NodeJS.ProcessEnv;
 }
 
-export function inheritedByProcess(): Inherited {
+export function inheritedByProcess(role: Role): Inherited {
   const options = process.env['NODE_OPTIONS']
     ?.replaceAll(/--inspect\S*/g, '')
     .replaceAll(PRELOAD, (all, flag: string, space: string, specifier: string) => {
       const found = anchored(flag, specifier);
       return found === specifier ? all : flag + space + JSON.stringify(found);
     });
-  const execArgv = inheritedFlags().map((flag, at, all) => {
+  const execArgv = inheritedFlags(role).map((flag, at, all) => {
     const [, name, value] = /^(--[a-z-]+)=(.*)$/s.exec(flag) ?? [];
     return name === undefined ? anchored(all[at - 1], flag) : `${name}=${anchored(name, value!)}`;
   });
-  return { execArgv, env: { ...process.env, NODE_OPTIONS: options } };
+  return { execArgv, env: { ...process.env, ...WITHOUT_SERVICE_MANAGER, NODE_OPTIONS: options } };
 }
 
 /** Returns a thread's flags and environment. It inherits them by itself, unless it would refuse one or miss a preload. */
 export function inheritedByThread(): Partial<Inherited> {
   if (process.execArgv.some((flag) => flag.startsWith('--input-type'))) return { execArgv: [] };
-  const { execArgv, env } = inheritedByProcess();
+  const { execArgv, env } = inheritedByProcess('queries');
   const options = process.env['NODE_OPTIONS']?.replaceAll(/--inspect\S*/g, '');
-  if (execArgv.join() === inheritedFlags().join() && env['NODE_OPTIONS'] === options) return {};
+  if (execArgv.join() === inheritedFlags('queries').join() && env['NODE_OPTIONS'] === options) return {};
   return { execArgv: execArgv.filter((flag) => !PROCESS_FLAG.test(flag)), env };
 }
 
-/** Returns the flags that limit this process's heap. `NODE_OPTIONS` reaches a child process in any case. */
-export function heapFlags(): string[] {
-  return process.execArgv.filter((flag) => /^--max[-_]old[-_]space[-_]size([-_]percentage)?=/.test(flag));
-}
-
-function inheritedFlags(): string[] {
-  const takesNext = (flag = ''): boolean => VALUE_FLAG.exec(flag)?.at(-1) === '';
-  return process.execArgv.filter(
-    (flag, at, all) => VALUE_FLAG.test(flag) || PLAIN_FLAG.test(flag) || takesNext(all[at - 1]),
-  );
+function inheritedFlags(role: Role): string[] {
+  let isInherited = false;
+  return process.execArgv.filter((word) => {
+    // Any other word is the value of the flag before it.
+    if (!word.startsWith('-')) return isInherited;
+    const name = word.replace(/=.*/s, '').replaceAll('_', '-');
+    return (isInherited = role === 'actions' ? !HARMFUL_FLAG.test(name) : LOADING_FLAG.test(name));
+  });
 }
 
 /** Anchors a preload in the initial folder. Node.js would use the current one, which the program may have changed. */

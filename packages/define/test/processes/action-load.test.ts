@@ -12,9 +12,11 @@ describe('a process for actions that cannot load its engine', function () {
   ] as const)
     it(`tells its node the reason, and is ended (${source})`, async () => {
       const code = loadedCode({ name: 'queue', version: 1, modules: [`data:text/javascript,${source}`] });
+      const ofProcess = { run: (_: string, work: () => void) => work(), end: () => undefined };
+      const injection = { owner: { child: () => ofProcess } };
       let child!: ActionProcess;
       const reason = await new Promise<string>((unusable) => {
-        const owner = { timers: new ManualTime(), injection: {}, unusable, changed: () => undefined };
+        const owner = { timers: new ManualTime(), injection, unusable, changed: () => undefined };
         child = new ActionProcess(owner as never, code);
       });
       assert.match(reason, expected);

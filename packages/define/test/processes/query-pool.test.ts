@@ -44,7 +44,9 @@ class Engine {
       code: loadedCode({ name, version: 1, modules: [this.url] }),
       timers: { timer: (expire) => systemTimers.timer(() => guarded(expire)) },
       hold: () => (this.holds++, { ...view, release: () => this.holds-- }),
-      report: (report) => this.errors.push(String(report.kind === 'log' ? report.message : report.error)),
+      report: (report) =>
+        report.kind === 'ran' ||
+        this.errors.push(String(report.kind === 'log' ? report.message : report.error)),
       loadEnded: (jobs) => jobs.forEach((job) => job.done({ outcome: undefined })),
     };
     this.lane = new ThreadLane(owner, pool);

@@ -175,7 +175,7 @@ describe('a shift of the time of an engine with tables', function () {
     },
     cron: { minutely: '* * * * *' },
     actions: { hang: () => undefined },
-    actionOptions: { hang: { timeout: 40 * SECOND } },
+    actionOptions: { hang: { timeout: 8 * SECOND } },
     commands: {
       remind({ after }, count: number, milliseconds: number) {
         for (let n = 0; n < count; n++) after(milliseconds, 'fire');
@@ -254,8 +254,8 @@ describe('a shift of the time of an engine with tables', function () {
       await c.use(jobs).act();
       const began = c.now;
       await shift(direction);
-      // The attempt ignores its signal, so the job waits for its timeout and for a grace period of the same length.
-      await c.run(began + 79 * SECOND - c.now);
+      // The attempt ignores its signal, so the job waits for its timeout and then for ten times as long.
+      await c.run(began + 87 * SECOND - c.now);
       assert.equal(c.actions.runs.length, 1);
       await c.run(4 * SECOND);
       assert.equal(c.actions.runs.length, 2);
@@ -270,9 +270,9 @@ describe('a shift of the time of an engine with tables', function () {
       defineEngine({
         name: 'users',
         durable: true,
-        tables: { users: table<{ email: string }>({ unique }) },
+        tables: { users: table<{ email: unknown }>({ unique }) },
         commands: {
-          add: ({ users }, name: string) => void users.set(name, { email: 'same' }),
+          add: ({ users }, name: string) => void users.set(name, { email: name === 'b' ? ['no key'] : name }),
           remove: ({ users }, name: string) => users.delete(name),
         },
       });

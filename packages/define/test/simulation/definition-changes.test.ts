@@ -80,10 +80,9 @@ const LINES: Readonly<Record<string, () => Promise<void>>> = {
     await install(loose, [3]);
     await c.use(first, 1).put(2, 'ada');
     await install(first, [1]);
-    assert.match(await problems(c), /is stuck: the rows 1 and 2/);
-    await assert.rejects(c.use(first, 1).find('ada'), /the rows 1 and 2/);
+    assert.match(await problems(c), /older duplicates \(1\), such as the rows 1 and 2/);
+    assert.deepEqual(await c.use(first, 1).find('ada'), [1, 2]);
     await c.use(first, 1).remove(2);
-    await c.run(6000);
     assert.deepEqual([await c.use(first, 1).find('ada'), await problems(c)], [[1], '']);
   },
 
@@ -259,18 +258,18 @@ const LINES: Readonly<Record<string, () => Promise<void>>> = {
     assert.deepEqual(logged(c, /has a logger/), [2]);
   },
 
-  async 'Adding `durable`'() {
+  async 'Removing `durable: false`'() {
     const { c, install } = await withRow(withMore({ durable: false }));
     for (const id of c.ids) {
       await install(first, [id]);
       for (const node of c.ids) await c.use(first, node).put(10 * id + node, `${id} ${node}`);
-      assert.equal(/Only some members run the engine desk with "durable"/.test(await problems(c)), id < 3);
+      assert.equal(/desk keeps its data only in memory on node/.test(await problems(c)), id < 3);
     }
     await stopFor(c, 1000);
     assert.equal(await c.use(first).size(), 10);
   },
 
-  async 'Removing `durable`'() {
+  async 'Adding `durable: false`'() {
     const { c, install } = await withRow();
     await install(withMore({ durable: false }), [3]);
     assert.deepEqual(logged(c, /desk is suspended: desk_3.store in the state folder would be ignored/), [3]);
@@ -307,7 +306,9 @@ describe('a change of a definition', function () {
       ({ message }: Error) => {
         const keys = message.split('known are ')[1]!.split(', ');
         assert.deepEqual(
-          keys.filter((key) => !lines.join().includes(key === 'tables' ? 'a table' : `\`${key}\``)),
+          keys.filter(
+            (key) => !new RegExp(key === 'tables' ? 'a table' : `\`${key}[\`:]`).test(lines.join()),
+          ),
           [],
         );
         return keys.length > 15;
@@ -349,7 +350,7 @@ describe('the conformance suite', function () {
     'a field that is renamed without a migration': [/have mail in place of email/, deskOf('email')],
     'another name': [/"name" has changed/, withMore({ name: 'other' })],
     'another service': [/"service" has changed/, withMore({ service: 4321 })],
-    'an engine that is no longer durable': [/"durable" was removed/, withMore({ durable: false })],
+    'an engine that is no longer durable': [/"durable" has become false/, withMore({ durable: false })],
     'a migration that was removed': [
       /has had migration 1/,
       deskOf('email'),

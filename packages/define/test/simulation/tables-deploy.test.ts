@@ -90,12 +90,8 @@ describe('a deployment of an engine with tables', function () {
     await c.use(plain).put(6, { name: 'five' });
 
     await install(indexed, [3]);
-    await assert.rejects(
-      c.use(indexed, 3).find('name', 'five'),
-      /incomplete: the rows 5 and 6 of items have the same name/,
-    );
+    assert.deepEqual(await c.use(indexed, 3).find('name', 'five'), [5, 6]);
     await c.use(indexed, 3).put(6, { name: 'six' });
-    await c.run(6000);
     assert.deepEqual(await c.use(indexed, 3).find('name', 'five'), [5]);
   });
 
@@ -121,7 +117,7 @@ describe('a deployment of an engine with tables', function () {
     const next = shopOf({ migrations: [toCents], indexes: ['name', 'cents'] });
     const { c, install } = await deployed(plain);
     const client = c.use(next, 1);
-    await client.fill(3000);
+    await client.fill(9000);
     await install(next, [1, 2]);
     assert.deepEqual(
       [await client.get(2), await client.find('name', 'item 2')],
@@ -140,15 +136,15 @@ describe('a deployment of an engine with tables', function () {
     await c.settled();
 
     assert.equal(await client.migrate(), 'running');
-    assert.ok('euros' in c.node(1).engine(next.engine).state.items.get(2999)!);
+    assert.ok('euros' in c.node(1).engine(next.engine).state.items.get(8999)!);
     for (const id of c.ids) c.restart(id);
-    await client.raise(2999, 'cents');
+    await client.raise(8999, 'cents');
     await migrated(c, client);
     assert.deepEqual(
-      [await client.find('cents', 500), await client.find('cents', 299_901)],
-      [[2, 5], [2999]],
+      [await client.find('cents', 500), await client.find('cents', 899_901)],
+      [[2, 5], [8999]],
     );
-    assert.equal([...(await agreed(c, next)).items.values()].filter((row) => 'cents' in row).length, 3000);
+    assert.equal([...(await agreed(c, next)).items.values()].filter((row) => 'cents' in row).length, 9000);
 
     await install(plain, [3]);
     assert.deepEqual(logged(c, /has had migration 1, which the code of this node lacks/), [3]);
@@ -156,24 +152,24 @@ describe('a deployment of an engine with tables', function () {
   });
 
   it('names the row at which a migration throws, and continues with corrected code', async () => {
-    const up = (row: Row) => (assert.notEqual(row['euros'], 2950, 'too dear'), toCents.up(row));
+    const up = (row: Row) => (assert.notEqual(row['euros'], 8950, 'too dear'), toCents.up(row));
     const { c, code, install } = await deployed(plain);
     const client = c.use(plain);
-    await client.fill(3000);
+    await client.fill(9000);
     await install(shopOf({ migrations: [{ ...toCents, up }] }));
-    await assert.rejects(client.migrate(), /has not begun: items: row 2950: too dear/);
+    await assert.rejects(client.migrate(), /has not begun: items: row 8950: too dear/);
     await install(shopOf({ migrations: [toCents] }));
     // Past the point of no return, only other code can still fail.
     assert.equal(await client.migrate(), 'running');
     for (const id of c.ids) code.set(id, shopOf({ migrations: [{ ...toCents, up }] }));
     for (const id of c.ids) c.restart(id);
-    await assert.rejects(migrated(c, client), /the migration of items is stuck: row 2950: too dear/);
-    await client.raise(2999, 'cents');
+    await assert.rejects(migrated(c, client), /the migration of items is stuck: row 8950: too dear/);
+    await client.raise(8999, 'cents');
     await install(shopOf({ migrations: [toCents] }));
     await c.run(6000);
     assert.deepEqual(
-      [await client.migrate(), await client.get(2950)],
-      ['done', { name: 'item 2950', cents: 295_000 }],
+      [await client.migrate(), await client.get(8950)],
+      ['done', { name: 'item 8950', cents: 895_000 }],
     );
   });
 

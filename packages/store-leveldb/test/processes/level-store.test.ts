@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { cpSync, existsSync, readFileSync, readdirSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { FileStorage } from '@coterie/core';
+import { FileStorage } from '@coterie/platform';
 import { describeWith, root, until } from '@coterie/test-support';
 import { LevelStore } from '../../dist/level-store.js';
 import { commit, life, storeIn, temporaryFolders } from '../folder.js';

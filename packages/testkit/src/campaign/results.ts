@@ -1,5 +1,6 @@
 import { arch, cpus, platform } from 'node:os';
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { isDeepStrictEqual } from 'node:util';
 import { CoterieError } from '@coterie/sdk';
 import type { SocketTransportName } from '../simulation/socket-transports.js';
 import { ringEvents, ringStates } from '../trace/coverage.js';
@@ -151,7 +152,7 @@ export class Results {
       system: `${platform()} ${arch()}`,
       node: process.version,
     };
-    const known = this.machines.some((each) => JSON.stringify(each) === JSON.stringify(machine));
+    const known = this.machines.some((each) => isDeepStrictEqual(each, machine));
     if (!known) this.machines.push(machine);
   }
 

@@ -117,7 +117,7 @@ const schedule = {
   ring: flag,
   steps: { type: 'array', items: record({ at: time, fault }) },
 };
-/** Schedules of earlier versions have neither of these. */
+/** Older files of schedules lack `windows` and `safe`. */
 const script = record(schedule, { windows: { type: 'object', additionalProperties: integer }, safe: share });
 
 const ranges = { type: 'array', items: { type: 'array', items: integer, minItems: 2, maxItems: 2 } };

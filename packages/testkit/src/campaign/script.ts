@@ -38,9 +38,6 @@ export interface Traffic {
   readonly share: number;
 }
 
-/** @deprecated The former name of {@link Traffic}. */
-export type Talk = Traffic;
-
 /** A fault, and the virtual time in milliseconds at which it is injected. */
 export interface Step {
   readonly at: number;

@@ -6,8 +6,6 @@ import type { Checker, Kind, Report } from './checker.js';
 export interface Circumstances {
   /** Returns whether all packets from the node `from` to the node `to` are lost. */
   cut(from: NodeId, to: NodeId): boolean;
-  /** @deprecated The checker does not call this method. */
-  isDown?(from: NodeId, to: NodeId): boolean;
   /** Returns whether the node's process has been paused or stalled at any time since `at`. */
   pausedSince(node: NodeId, at: number): boolean;
   /**

@@ -13,7 +13,7 @@ import {
   type PluginPackage,
   type PluginProblem,
 } from '@coterie/core';
-import { parseJson } from '@coterie/core/internal';
+import { decodeText } from '@coterie/sdk/host';
 import { simulated, type SimulatedPlugin } from '../simulation/plugins.js';
 
 /** Engines that every simulated cluster has: a plugin may require them, and may not take what is theirs. */
@@ -45,7 +45,9 @@ export async function packageUnderTest(
   { plugins: others = [], replaces }: PluginContext = {},
 ): Promise<PackageUnderTest> {
   const directory = realpathSync(typeof folder === 'string' ? folder : fileURLToPath(folder));
-  const { name, coterie } = parseJson(readFileSync(join(directory, 'package.json'), 'utf8')) as PackageJson;
+  const { name, coterie } = JSON.parse(
+    decodeText(readFileSync(join(directory, 'package.json'))),
+  ) as PackageJson;
   const own = { packageName: name, directory, manifest: withoutRequirementsOn(others, coterie) };
   const choices = { replace: replaces === undefined ? {} : { [replaces]: name }, providers: {} };
   const plan = planPlugins(installedWith(own), sdkOf(directory), packageFiles, choices);

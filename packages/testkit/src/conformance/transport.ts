@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { parseJson } from '@coterie/core/internal';
 import { attempt, type Member } from '@coterie/sdk';
+import { decodeText } from '@coterie/sdk/host';
 import { validateManifest, type TransportCapabilities } from '@coterie/sdk/manifest';
 import type { Demand } from './demand.js';
 import { packageUnderTest } from './package-under-test.js';
@@ -68,7 +68,7 @@ export function transportConformance(subject: TransportSubject): readonly Demand
 function declaredBy({ folder, name }: TransportSubject): TransportCapabilities {
   const file = join(typeof folder === 'string' ? folder : fileURLToPath(folder), 'package.json');
   const checked = validateManifest(
-    attempt(() => (parseJson(readFileSync(file, 'utf8')) as { coterie?: unknown }).coterie),
+    attempt(() => (JSON.parse(decodeText(readFileSync(file))) as { coterie?: unknown }).coterie),
   );
   return ('manifest' in checked ? checked.manifest.transportCapabilities?.[name] : undefined) ?? {};
 }

@@ -20,7 +20,7 @@ export function assertCompatible(earlier: EngineDefinition, next: EngineDefiniti
     );
   assert.ok(
     next.durable || !earlier.durable,
-    '"durable" was removed, so a node with stored data suspends the engine',
+    '"durable" has become false, so a node with stored data suspends the engine',
   );
   assert.ok(
     next.wire.min <= earlier.wire.max,

@@ -1,5 +1,5 @@
 import type { ActionFakes } from '@coterie/define/internal';
-import type { ActionContext } from '@coterie/sdk/define';
+import type { ActionContext, EngineDefinition } from '@coterie/sdk/define';
 
 /**
  * A function that runs instead of an action. It receives the same context and arguments as the action, and may throw.
@@ -30,9 +30,15 @@ export class SimulatedActions {
 
   constructor(private readonly now: () => number) {}
 
-  /** Sets the fakes for an engine's actions, keyed by action name. This replaces all earlier fakes for that engine. */
-  fake({ name }: { readonly name: string }, fakes: Readonly<Record<string, FakeAction>>): void {
-    this.fakes.set(name, fakes);
+  /**
+   * Sets the fakes for an engine's actions, keyed by action name. This replaces all earlier fakes for that engine. Each
+   * fake has the types of the real action's context and arguments.
+   */
+  fake<Actions>(
+    { name }: EngineDefinition<unknown, unknown, unknown, unknown, Actions> | { readonly name: string },
+    fakes: NoInfer<unknown extends Actions ? Readonly<Record<string, FakeAction>> : Partial<Actions>>,
+  ): void {
+    this.fakes.set(name, fakes as Readonly<Record<string, FakeAction>>);
   }
 
   /** @internal */

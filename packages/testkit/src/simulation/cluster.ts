@@ -57,8 +57,6 @@ export interface ClusterOptions {
   readonly memory?: (
     node: NodeId,
   ) => { readonly heapBytes: number; readonly processBytes: number } | undefined;
-  /** @deprecated This option has no effect. Queries behave as they do on real nodes. */
-  readonly staleReads?: boolean;
   /** The value of the nodes' monotonic clocks when the simulation starts, in milliseconds. Default 0. */
   readonly uptime?: number;
   /**

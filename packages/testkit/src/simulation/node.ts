@@ -1,11 +1,6 @@
-import {
-  Executive,
-  RecentLines,
-  StoredRingId,
-  type Configuration,
-  type Ending,
-  type RingObserver,
-} from '@coterie/core';
+import { Executive, type Ending, type RingObserver } from '@coterie/core';
+import { RecentLines, StoredRingId } from '@coterie/platform';
+import type { Configuration } from '@coterie/config';
 import { ActionFakes, TimeLimits } from '@coterie/define/internal';
 import { HistoryPages, HistoryStore, recording } from '@coterie/engine-history/internal';
 import { hashPacket } from '@coterie/observe';

@@ -1,6 +1,7 @@
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
-import type { LoadedPlugin, SectionSchema } from '@coterie/core';
+import type { LoadedPlugin } from '@coterie/core';
+import type { SectionSchema } from '@coterie/config';
 import { plugin as confdb } from '@coterie/engine-confdb';
 import { plugin as cpg } from '@coterie/engine-cpg';
 import { plugin as locks } from '@coterie/engine-locks';

@@ -1,4 +1,4 @@
-import type { SectionSchema } from '@coterie/core';
+import type { SectionSchema } from '@coterie/config';
 
 /** A setting that corosync.conf may have. */
 export interface KnownSetting {

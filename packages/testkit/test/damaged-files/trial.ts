@@ -1,17 +1,14 @@
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import { Executive, loadPlugins, readPlugins, type LoadedPlugin } from '@coterie/core';
 import {
-  Executive,
   formatProblem,
   loadConfiguration,
-  loadPlugins,
-  readPlugins,
-  StoredRingId,
   type Configuration,
   type Loaded,
-  type LoadedPlugin,
   type SectionSchema,
-} from '@coterie/core';
+} from '@coterie/config';
+import { StoredRingId } from '@coterie/platform';
 import { coreSchemas, rehearse, textOf } from '@coterie/core/internal';
 import type { Logger } from '@coterie/sdk';
 import { Prng, SimulatedPrograms } from '@coterie/testkit';

@@ -150,22 +150,24 @@ describe('The cluster map', () => {
     same(c, { right: '1', more: '1' });
   });
 
-  for (const [what, config] of Object.entries({
-    two_node: lenient,
-    'no provider': { quorum: { provider: [] } },
-  }))
-    it(`of the only part that has changed it wins with ${what}`, async () => {
-      for (const writer of [1, 2]) {
-        const c = await started(2, config);
-        assert.equal(await set(c, 1, 'before'), CsError.OK);
-        c.partition([1], [2]);
-        await c.settled();
-        assert.equal(await set(c, writer, 'apart'), CsError.OK);
-        c.heal();
-        await c.settled();
-        same(c, { before: '1', apart: '1' });
-      }
-    });
+  it('cannot be changed without a quorum provider, unless the nodelist has a single node', async () => {
+    const config = { quorum: { provider: [] } };
+    assert.equal(await set(await started(2, config), 1, 'key'), CsError.NOT_SUPPORTED);
+    assert.equal(await set(await started(1, config), 1, 'key'), CsError.OK);
+  });
+
+  it('of the only part that has changed it wins with two_node', async () => {
+    for (const writer of [1, 2]) {
+      const c = await started(2, lenient);
+      assert.equal(await set(c, 1, 'before'), CsError.OK);
+      c.partition([1], [2]);
+      await c.settled();
+      assert.equal(await set(c, writer, 'apart'), CsError.OK);
+      c.heal();
+      await c.settled();
+      same(c, { before: '1', apart: '1' });
+    }
+  });
 
   it('never is that of a node that has just started', async () => {
     const c = await started(2, lenient);

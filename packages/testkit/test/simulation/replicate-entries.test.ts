@@ -150,7 +150,7 @@ describe('the strategy replicateEntries', () => {
     assert.ok(large < 150, `${large} large packets`);
   });
 
-  it('takes the state of the quorate side, and that of the larger one without a provider', async () => {
+  it('takes the state of the quorate side', async () => {
     const quorate = { quorum: { auto_tie_breaker: 1, auto_tie_breaker_node: 'highest' } };
     const c = await started({ nodes: 4, config: quorate });
     c.partition([1, 2], [3, 4]);

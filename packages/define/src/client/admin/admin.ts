@@ -1,10 +1,18 @@
 import type { Connection, DaemonOptions } from '@coterie/contract/client';
-import { checkArgument, wrongArgument } from '@coterie/contract/portable';
+import {
+  argumentOutOfRange,
+  checkArgument,
+  checkOptions,
+  refuseUnknownOptions,
+  wrongArgument,
+} from '@coterie/contract/portable';
 import type { ClientBase } from '../client.js';
 import { addressOf } from '../../definition/identify.js';
 import type { InspectedPage, PageRequest } from './inspector.js';
 import { connectTo, use } from '../use.js';
 import { REPAIR, type Inspection, type Load, type LoadedRow, type Repair } from '../../wire/index.js';
+import { valueAt } from '../../definition/index-values.js';
+import { orderedTypeOf, type Condition, type Where } from '../../wire/conditions.js';
 import { ask } from './ask.js';
 import { rowOf, rowsOf } from './table-snapshot.js';
 import type {
@@ -16,6 +24,9 @@ import type {
 } from '../../wire/repair-types.js';
 
 const WAIT_MS = 30_000;
+const MAX_PAGE_ROWS = 1000;
+/** A page of large rows has fewer. */
+const MAX_PAGE_CHARS = 4 * 1024 * 1024;
 /** A drop waits until all rows are deleted. */
 const DROP_TIMEOUT_MS = 600_000;
 
@@ -64,15 +75,22 @@ export class EngineAdmin implements AsyncDisposable {
   }
 
   /**
-   * Returns one page of the rows that match `where`. The fields of `where` must be the leading fields of an index. Rows
-   * are migrated as in {@link get}.
+   * Returns one page of the rows that match `where`. The node scans the table unless an index fits. Rows are migrated as
+   * in {@link get}. A missing field equals null.
+   * @throws RangeError if `<` or `>` finds nothing because no row has a value of that type in the field
    */
-  async find(
-    table: string,
-    where: Readonly<Record<string, unknown>>,
-    { after, limit = 50 }: PageRequest = {},
-  ): Promise<InspectedPage<TableRow>> {
-    return this.found({ kind: 'find', table, where: checkArgument('where', where, 'object'), after, limit });
+  async find(table: string, where: Where, page: PageRequest = {}): Promise<InspectedPage<TableRow>> {
+    refuseUnknownOptions(page, ['after', 'limit']);
+    const { after, limit = 50 } = page;
+    if (!Array.isArray(where)) checkArgument('where', where, 'object');
+    const found = await this.search(table, where, after, Math.min(limit, MAX_PAGE_ROWS));
+    if (found.items.length === 0 && !after && Array.isArray(where))
+      for (const [field, operator, value] of where as Condition[])
+        if (/[<>]/.test(operator)) await this.checkType(table, field, value);
+    // The rest of the table may have no further match.
+    const hasMore =
+      found.next !== undefined && (await this.search(table, where, found.next, 1)).items.length > 0;
+    return hasMore ? found : { items: found.items };
   }
 
   /**
@@ -90,8 +108,14 @@ export class EngineAdmin implements AsyncDisposable {
    * @param row the new row, in the shape that the node's code uses
    * @returns false if there is no such row and `create` is not set
    */
-  async set(table: string, key: unknown, row: unknown, { create = false } = {}): Promise<boolean> {
-    return this.repair({ kind: 'set', table, key, row, create: checkArgument('create', create, 'flag') });
+  async set(
+    table: string,
+    key: unknown,
+    row: unknown,
+    options: { readonly create?: boolean | undefined } = {},
+  ): Promise<boolean> {
+    const { create = false } = checkOptions(options, { create: 'flag' });
+    return this.repair({ kind: 'set', table, key, row, create });
   }
 
   /** Deletes a row. Returns false if there is no such row. */
@@ -105,16 +129,24 @@ export class EngineAdmin implements AsyncDisposable {
   }
 
   /**
-   * Adds rows in one transaction. Existing rows are kept unless `replace` is set. If a row is invalid, the error's `at`
-   * property contains the index of that row.
+   * Adds rows in one transaction. Existing rows are kept unless `replace` is set, in which case they may also exchange
+   * unique values. If a row is invalid, the error's `at` property contains the index of that row.
    */
-  async load(table: string, rows: readonly TableRow[], { replace = false } = {}): Promise<LoadCounts> {
-    return this.repair({ kind: 'load', ...loadOf(table, rows, replace) });
+  async load(
+    table: string,
+    rows: readonly TableRow[],
+    options: { readonly replace?: boolean | undefined } = {},
+  ): Promise<LoadCounts> {
+    return this.repair({ kind: 'load', ...loadOf(table, rows, options) });
   }
 
   /** Reports what {@link load} would do, without changing anything. */
-  async tryLoad(table: string, rows: readonly TableRow[], { replace = false } = {}): Promise<LoadTrial> {
-    return (await this.ask<LoadTrial>({ kind: 'try', ...loadOf(table, rows, replace) })).value;
+  async tryLoad(
+    table: string,
+    rows: readonly TableRow[],
+    options: { readonly replace?: boolean | undefined } = {},
+  ): Promise<LoadTrial> {
+    return (await this.ask<LoadTrial>({ kind: 'try', ...loadOf(table, rows, options) })).value;
   }
 
   /** Deletes a table and all its rows. The table must no longer be declared on any node. */
@@ -135,14 +167,44 @@ export class EngineAdmin implements AsyncDisposable {
     return ask<T>(this.connection, inspection, WAIT_MS);
   }
 
-  private async found(inspection: Inspection): Promise<InspectedPage<TableRow>> {
+  private async search(
+    table: string,
+    where: Where,
+    after: string | undefined,
+    limit: number,
+  ): Promise<InspectedPage<TableRow>> {
+    const items: TableRow[] = [];
+    for (let chars = 0; ;) {
+      const slice = await this.found({ kind: 'find', table, where, after, limit: limit - items.length });
+      items.push(...slice.items);
+      if ((after = slice.next) === undefined) return { items };
+      if (items.length >= limit || (chars += slice.chars) > MAX_PAGE_CHARS) return { items, next: after };
+    }
+  }
+
+  private async checkType(table: string, field: string, value: unknown): Promise<void> {
+    const first = async (...condition: Condition): Promise<TableRow | undefined> =>
+      (await this.search(table, [condition], undefined, 1)).items[0];
+    const sample = await first(field, '!=', null);
+    if (sample === undefined) {
+      if (await first(field, '=', null))
+        throw argumentOutOfRange(`no row of ${table} has a value in ${field}`);
+      return;
+    }
+    const [usual = 'object', given] = [valueAt(sample.row, field), value].map(orderedTypeOf);
+    if (usual === given || (await first(field, '<', value)) || (await first(field, '>=', value))) return;
+    const hint = usual === 'Date' ? '. In a command, write {"$":"Date","v":"2030-01-31T12:00Z"}' : '';
+    throw argumentOutOfRange(`no row of ${table} has a ${given} in ${field}, whose type is ${usual}${hint}`);
+  }
+
+  private async found(inspection: Inspection): Promise<InspectedPage<TableRow> & { chars: number }> {
     const { value, lines } = await this.ask<Found>(inspection);
     const items = (lines === '' ? [] : lines.split('\n')).map((line): TableRow => {
       const tab = line.indexOf('\t');
       const { key, row, shape } = rowOf(line.slice(0, tab), line.slice(tab + 1));
       return shape === value.shape ? { key, row } : { key, row, shape };
     });
-    return typeof value.next === 'string' ? { items, next: value.next } : { items };
+    return { items, chars: lines.length, ...(typeof value.next === 'string' && { next: value.next }) };
   }
 
   private async *read(part: 'log' | 'pages'): AsyncGenerator<string, void> {
@@ -150,10 +212,15 @@ export class EngineAdmin implements AsyncDisposable {
   }
 }
 
-function loadOf(table: string, rows: readonly TableRow[], replace: boolean): Load {
+function loadOf(
+  table: string,
+  rows: readonly TableRow[],
+  options: { readonly replace?: boolean | undefined },
+): Load {
+  const { replace = false } = checkOptions(options, { replace: 'flag' });
   if (!Array.isArray(rows)) throw wrongArgument('rows', 'an array', rows);
   // An undefined shape would take the whole call off the fast encoding.
   const listOf = ({ key, row, shape }: TableRow): LoadedRow =>
     shape === undefined ? [key, row] : [key, row, shape];
-  return { table, rows: rows.map(listOf), replace: checkArgument('replace', replace, 'flag') };
+  return { table, rows: rows.map(listOf), replace };
 }

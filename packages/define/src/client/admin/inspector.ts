@@ -1,18 +1,18 @@
 import { CsError, empty, f64 } from '@coterie/contract';
 import { type Connection, type DaemonOptions, unless } from '@coterie/contract/client';
 import { argumentOutOfRange, checkArgument, checkOptions } from '@coterie/contract/portable';
-import type { ActionFailure } from '../../storage/action-rows.js';
+import { parseLeases, type ActionFailure, type Lease } from '../../storage/action-rows.js';
 import type { ClockReport } from '../../wire/reports.js';
 import { addressOf } from '../../definition/identify.js';
 import type { Sizes } from '../../storage/quota.js';
 import { ask } from './ask.js';
 import type { EngineSchema } from '../../wire/repair-types.js';
-import { decodeKey } from '../../storage/keys.js';
+import { decodeKey, encodePart } from '../../storage/keys.js';
 import { Prefix, type Pair } from '../../storage/keyspace.js';
 import { named, parseCatalog, validRowPrefix } from '../../definition/catalog.js';
 import { storedRow } from '../../handlers/rows.js';
 import { MAX_SCAN_PAIRS } from '../../storage/scan.js';
-import { timerOf } from '../../storage/timer-queue.js';
+import { NEVER, timerOf } from '../../storage/timer-queue.js';
 import { connectTo, use } from '../use.js';
 import { readValue } from '../../wire/values.js';
 import {
@@ -25,16 +25,15 @@ import {
 } from '../../wire/index.js';
 import type { ActionBacklog, WorkSelection, WorkSlice } from '../../wire/reports.js';
 
+const PAGE_OPTIONS = { after: 'string', limit: 'number' } as const;
+
 /** The sizes of an engine's data on one node. */
 export interface EngineOverview {
   readonly tables: readonly { readonly name: string; readonly rows: number }[];
   /** The number of bytes that count towards `maxBytes`. */
   readonly bytes: number;
-  /**
-   * The effective size limit: `maxBytes`, or less if the smallest node does not have enough memory. A node that runs an
-   * earlier release reports neither this property nor `bookkeeping`.
-   */
-  readonly limitBytes?: number;
+  /** The effective size limit: `maxBytes`, or less if the smallest node does not have enough memory. */
+  readonly limitBytes: number;
   /**
    * The size of the engine's internal records, in bytes:
    * - `keys`: the idempotency keys and their stored results
@@ -42,14 +41,11 @@ export interface EngineOverview {
    * - `failures`: the errors of failed timers, cron jobs and actions
    * - `callers`: the data that the engine keeps for its clients
    */
-  readonly bookkeeping?: Readonly<Record<'keys' | 'keyLimit' | 'failures' | 'callers', number>>;
+  readonly bookkeeping: Readonly<Record<'keys' | 'keyLimit' | 'failures' | 'callers', number>>;
   /** The number of timers, cron jobs and actions whose last attempt has failed. */
   readonly failingActions: number;
-  /**
-   * For each action, the jobs that were due when the node last counted them. Absent if the node runs an earlier
-   * release.
-   */
-  readonly backlog?: readonly ActionBacklog[];
+  /** For each action, the jobs that were due when the node last counted them. */
+  readonly backlog: readonly ActionBacklog[];
 }
 
 export interface PageRequest {
@@ -77,6 +73,13 @@ export interface InspectedTimer {
    * no longer retried, it is an invalid Date.
    */
   readonly due: Date;
+  /** Whether the work waits for its time, a slot or a process, is running, or has failed for good. */
+  readonly state: 'waiting' | 'running' | 'givenUp';
+  /**
+   * For how long the attempt has been running, in milliseconds. Absent during a change of the ring, and if the node that
+   * runs the attempt has release 0.1.9.
+   */
+  readonly runningMs?: number;
 }
 
 /** A timer, a cron job or an action whose last attempt has failed. */
@@ -118,12 +121,13 @@ export class EngineInspector implements AsyncDisposable {
     const count = async (key: string): Promise<number> => Number((await this.get(key)) ?? 0);
     const { tables } = parseCatalog(await this.get(Prefix.catalog));
     const declared = await this.tables();
+    const sizes = await this.connection.call(RequestId.sizes, empty, undefined, JsonResponse);
     const nameOf = (name: string): string => declared.find(({ storedAs }) => storedAs === name)?.name ?? name;
     return {
       tables: await Promise.all(
         tables.map(async ({ name }) => ({ name: nameOf(name), rows: await count(Prefix.rowCount + name) })),
       ),
-      ...((await this.sizes()) ?? { bytes: await count(Prefix.usedBytes) }),
+      ...(sizes as Sizes & Pick<EngineOverview, 'backlog'>),
       failingActions: await count(Prefix.failureCount),
     };
   }
@@ -134,7 +138,7 @@ export class EngineInspector implements AsyncDisposable {
    */
   async rows(table: string, page: PageRequest = {}): Promise<InspectedPage<{ key: unknown; row: unknown }>> {
     checkArgument('table', table, 'string');
-    page = checkOptions(page, {}, arguments.length > 2);
+    page = checkOptions(page, PAGE_OPTIONS, arguments.length > 2);
     const storedAs = (await this.tables()).findLast(({ name }) => name === table)?.storedAs ?? table;
     const { tables } = parseCatalog(await this.get(Prefix.catalog));
     const prefix = validRowPrefix(named(tables, storedAs) ?? { name: storedAs });
@@ -144,7 +148,7 @@ export class EngineInspector implements AsyncDisposable {
     }));
   }
 
-  /** Returns the fields of each index of a table. A node that runs an earlier release returns an empty list. */
+  /** Returns the fields of each index of a table. */
   async indexes(table: string): Promise<readonly (readonly string[])[]> {
     checkArgument('table', table, 'string');
     return (await this.tables()).findLast(({ name }) => name === table)?.indexes ?? [];
@@ -152,18 +156,20 @@ export class EngineInspector implements AsyncDisposable {
 
   /** Returns a page of the scheduled commands and actions, ordered by name and then by due time. */
   timers(page: PageRequest = {}): Promise<InspectedPage<InspectedTimer>> {
-    return this.page(Prefix.timer, page, inspected);
+    return this.page(Prefix.timer, page, this.timerReader());
   }
 
   /** Returns a page of the timers, cron jobs and actions whose last attempt has failed, the oldest first. */
   failingActions(page: PageRequest = {}): Promise<InspectedPage<FailingAction>> {
+    const inspected = this.timerReader();
     return this.page(Prefix.failure, page, async ([key, text]) => {
       const timer = decodeKey(key.slice(1)) as number;
       const { action: name, attempts, since, error } = JSON.parse(text) as ActionFailure;
-      const place = await this.get(Prefix.timerId + timer);
-      const line = place && (await this.get(place));
-      // The next attempt may begin between the two reads.
-      const scheduled = line ? inspected([place!, line]) : { timer, name, args: [], due: new Date() };
+      const pair = await this.timerPair(timer);
+      // The work may have ended since the page was read.
+      const scheduled = pair
+        ? await inspected(pair)
+        : { timer, name, args: [], due: new Date(), state: 'waiting' as const };
       return { ...scheduled, attempts, since: new Date(since), error };
     });
   }
@@ -194,7 +200,8 @@ export class EngineInspector implements AsyncDisposable {
    * node is deleted only if you give its name. If you give a name and set `pending`, waiting and running work is
    * deleted too. Returns the number of timers that were deleted. See {@link drop}.
    */
-  dropAll(name?: string, { pending = false }: { readonly pending?: boolean } = {}): Promise<number> {
+  async dropAll(name?: string, options: { readonly pending?: boolean } = {}): Promise<number> {
+    const { pending = false } = checkOptions(options, { pending: 'flag' }, arguments.length > 2);
     return this.inSlices(DROP_ACTION, { name, ...(pending && { pending }) });
   }
 
@@ -233,16 +240,36 @@ export class EngineInspector implements AsyncDisposable {
     return total;
   }
 
-  /** Returns undefined if the node runs an earlier release. */
-  private async sizes(): Promise<Sizes | undefined> {
-    const sizes = this.connection.call(RequestId.sizes, empty, undefined, JsonResponse) as Promise<Sizes>;
-    return unless(undefined, [CsError.INVALID_PARAM], sizes);
+  private async tables(): Promise<EngineSchema['tables']> {
+    return (await ask<EngineSchema>(this.connection, { kind: 'schema' })).value.tables;
   }
 
-  /** Returns no tables on a node of an earlier release, where each table is stored under its name. */
-  private async tables(): Promise<EngineSchema['tables']> {
-    const tables = ask<EngineSchema>(this.connection, { kind: 'schema' }).then(({ value }) => value.tables);
-    return unless([], [CsError.INVALID_PARAM], tables);
+  private async timerPair(timer: number, mayRetry = true): Promise<Pair | undefined> {
+    const place = await this.get(Prefix.timerId + timer);
+    const line = place && (await this.get(place));
+    if (line) return [place!, line];
+    // The timer moves if an attempt begins or ends between the two reads.
+    return mayRetry ? this.timerPair(timer, false) : undefined;
+  }
+
+  /** Returns a function that describes the timers of one page. It reads the leases of each action only once. */
+  private timerReader(): (pair: Pair) => Promise<InspectedTimer> {
+    const leases = new Map<string, Lease[]>();
+    let now: number | undefined;
+    return async (pair) => {
+      const { id: timer, command: name, due, line } = timerOf(pair);
+      const work = { timer, name, args: (readValue(line) as unknown[]).slice(1), due: new Date(due) };
+      if (!leases.has(name)) leases.set(name, parseLeases(await this.get(Prefix.leases + encodePart(name))));
+      const lease = leases.get(name)!.find((each) => each.timer === timer);
+      if (due === NEVER) return { ...work, state: 'givenUp' };
+      if (lease === undefined) return { ...work, state: 'waiting' };
+      const { mark, since } = lease;
+      if (mark === 'waiting') return { ...work, due: new Date(since!), state: 'waiting' };
+      // The node does not report its time during a change of the ring.
+      now ??= (await unless(undefined, [CsError.TRY_AGAIN], this.clock()))?.now;
+      if (since === undefined || now === undefined) return { ...work, state: 'running' };
+      return { ...work, state: 'running', runningMs: Math.max(0, Math.round(now - since)) };
+    };
   }
 
   private scan(prefix: string, after: string, limit: number): Promise<ScanPage> {
@@ -259,7 +286,7 @@ export class EngineInspector implements AsyncDisposable {
     request: PageRequest,
     read: (pair: Pair) => T | Promise<T>,
   ): Promise<InspectedPage<T>> {
-    const { after = '', limit } = checkOptions(request, { after: 'string', limit: 'number' });
+    const { after = '', limit } = checkOptions(request, PAGE_OPTIONS);
     const last = Buffer.from(after, 'base64url').toString();
     if (after !== '' && !last.startsWith(prefix))
       throw argumentOutOfRange('the cursor is not from this listing');
@@ -269,9 +296,4 @@ export class EngineInspector implements AsyncDisposable {
     const next = hasMore ? pairs.at(-1)?.[0] : undefined;
     return next === undefined ? { items } : { items, next: Buffer.from(next).toString('base64url') };
   }
-}
-
-function inspected(pair: Pair): InspectedTimer {
-  const { id, command, due, line } = timerOf(pair);
-  return { timer: id, name: command, args: (readValue(line) as unknown[]).slice(1), due: new Date(due) };
 }

@@ -1,4 +1,10 @@
-/** A stopped loop may have printed gigabytes, and the ring waits while they are written. */
+import { isUint8Array } from 'node:util/types';
+
+/** A loop can print gigabytes before its time limit stops it. */
+const MAX_HELD_CHARS = 8 * 2 ** 20;
+/** Each held write also takes memory of its own, which counts as this many characters. */
+const CHARS_OF_WRITE = 64;
+/** The ring waits while the output of a stopped loop is written. */
 const MAX_CHARS_AFTER_STOP = 16 * 1024;
 
 type Write = Parameters<NodeJS.WriteStream['write']>;
@@ -15,12 +21,18 @@ export function holdingOutput(run: () => boolean): boolean {
   // oxlint-disable-next-line typescript/unbound-method -- They are only saved and restored.
   const [writeOut, writeError] = [stdout.write, stderr.write];
   let held: [NodeJS.WriteStream, Write][] | undefined = [];
+  let heldChars = 0;
   // A handler may keep the replacement, so it has to work afterwards too.
   const holder = (stream: NodeJS.WriteStream, write: typeof writeOut) =>
     ((...args: Write) => {
+      const [chunk] = args;
       // The stream throws for any other argument, and the handler has to get that error.
-      const isValid = typeof args[0] === 'string' || args[0] instanceof Uint8Array;
-      return held && isValid ? held.push([stream, args]) > 0 : write.apply(stream, args);
+      const isValid = typeof chunk === 'string' || isUint8Array(chunk);
+      if (!held || !isValid) return write.apply(stream, args);
+      if ((heldChars += chunk.length + CHARS_OF_WRITE) > MAX_HELD_CHARS) return true;
+      // Without a copy, a short slice would keep the whole of a large string or buffer in memory.
+      args[0] = typeof chunk === 'string' ? Buffer.from(chunk).toString() : Buffer.from(chunk);
+      return held.push([stream, args]) > 0;
     }) as typeof write;
   stdout.write = holder(stdout, writeOut);
   stderr.write = holder(stderr, writeError);
@@ -34,11 +46,11 @@ export function holdingOutput(run: () => boolean): boolean {
     stderr.write = writeError;
     let room = finished ? Infinity : MAX_CHARS_AFTER_STOP;
     for (const [stream, args] of writes) {
-      if ((room -= args[0].length + 1) < 0) {
-        stderr.write('coterie: further output of a handler that was stopped by its time limit is dropped\n');
-        break;
-      }
+      if ((room -= args[0].length + 1) < 0) break;
       stream.write(...args);
     }
+    const cause = finished ? 'has printed over 8 MiB' : 'was stopped by its time limit';
+    if (room < 0 || heldChars > MAX_HELD_CHARS)
+      stderr.write(`coterie: further output of a handler that ${cause} is dropped\n`);
   }
 }

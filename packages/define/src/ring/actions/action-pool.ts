@@ -3,6 +3,7 @@ import type { LoadedCode } from '../../workers/launch.js';
 import type { EngineDescription } from '../../definition/spec.js';
 import type { Ports } from '../ports.js';
 import { isDebuggerAttached } from '../../handlers/time-limit/debugger.js';
+import type { Action } from '../../definition/action.js';
 import type { Version } from '../../definition/version.js';
 import { describe } from '../../handlers/invocation.js';
 import { LoadRetry } from '../../workers/load-retry.js';
@@ -14,6 +15,11 @@ import { ThreadAttempts } from './thread-attempts.js';
 
 /** A further process starts only while the others compute or block, or for an attempt that must not share one. */
 const MAX_PROCESSES = 4;
+/** One process remains for the attempts that can share it, and one of the isolating ones for the other actions. */
+const MAX_ISOLATING = 3;
+const MAX_ISOLATING_PER_ACTION = 2;
+/** A further process needs about this much memory, with the modules of an ordinary program. */
+const PROCESS_BYTES = 120 * 2 ** 20;
 const TICK_MS = 500;
 /** After this many ticks behind other attempts, an attempt needs a further process or another node. */
 const PATIENCE_TICKS = 2;
@@ -22,6 +28,7 @@ const LOSS_CODE = 'COTERIE_W_SERVICE_VALUE';
 const MAX_LOSSES = 100;
 
 export interface PoolListener extends Pick<ProcessOwner, 'timedOut' | 'ended'> {
+  hasSlot(action: Action): boolean;
   /** Called when a process is about to start the attempt. Returns undefined if the attempt is no longer wanted. */
   begin(attempt: Attempt): AttemptOrder | undefined;
   /** Called when {@link ActionPool.hasRoom} has become true again. */
@@ -46,6 +53,8 @@ export class ActionPool {
   private readonly waiting = new Map<Attempt, number>();
   private readonly executions = new WeakMap<Attempt, Execution>();
   private isStopped = false;
+  /** Whether there was enough memory for a further process at the last check, which reads files. */
+  private hasMemory = true;
 
   /** @param code undefined if the host lets no other process import the engine */
   constructor(
@@ -58,8 +67,9 @@ export class ActionPool {
     private readonly listener: PoolListener,
   ) {
     this.complaints = new Complaints(ports.Logger, ports.Clock);
-    const { Owner: owner, PerProcessServices: services } = ports;
-    const perProcess = new Set(owner && services?.usedBy(owner).map(({ token }) => token));
+    const owner = ports.Owner;
+    const services = ports.PerProcessServices;
+    const perProcess = new Set(services?.usedBy(owner).map(({ token }) => token));
     this.owner = {
       ...listener,
       engine,
@@ -75,7 +85,7 @@ export class ActionPool {
       hostOf: (service) => loopback.host(service),
       strayError: (error, action) => this.strayError(error, action),
       loaded: () => this.loadEnded(undefined),
-      unusable: (reason) => void (this.isStopped || this.loadEnded(reason)),
+      unusable: (reason) => this.loadEnded(reason),
       changed: () => this.dispatch(),
     };
     this.thread = new ThreadAttempts(this.owner, version, ports);
@@ -88,20 +98,14 @@ export class ActionPool {
     this.dispatch();
   }
 
-  abort(attempt: Attempt, reason: string): void {
+  abort(attempt: Attempt, reason: string, isTimeout: boolean): void {
     this.handBack([attempt]);
-    this.executions.get(attempt)?.abort(reason);
+    this.executions.get(attempt)?.abort(reason, isTimeout);
   }
 
-  /** Ends an attempt that ignores its signal. Its process takes no further attempts, and ends after the other ones. */
+  /** Ends an attempt that ignores its signal, together with its process. */
   evict(attempt: Attempt): void {
-    attempt.isExpendable = true;
     this.executions.get(attempt)?.evict();
-  }
-
-  /** Whether the attempt occupies a whole process while another attempt waits for one. */
-  needsProcessOf({ isIsolated }: Attempt): boolean {
-    return isIsolated && [...this.waiting.keys()].some((other) => other.isIsolated);
   }
 
   /** Gives up attempts that have not begun, so that any node can take their jobs. */
@@ -110,10 +114,16 @@ export class ActionPool {
       if (this.waiting.delete(attempt)) this.listener.ended(attempt, { kind: 'unstarted' });
   }
 
-  stop(): void {
+  /** Resolves when all processes have exited. Returns undefined if there are none. */
+  endProcesses(): Promise<void> | undefined {
     this.isStopped = true;
     this.retry.stop();
-    for (const process of this.processes) void process.stop('its node has stopped');
+    const ends = this.processes.map((process) => process.stop('its node has stopped'));
+    return ends.length === 0 ? undefined : Promise.all(ends).then(() => undefined);
+  }
+
+  stop(): void {
+    void this.endProcesses();
     this.thread.close();
     reportProblem(this.ports.Database, this.engine.name, 'actions', undefined);
   }
@@ -123,35 +133,44 @@ export class ActionPool {
   }
 
   private get canSpawn(): boolean {
-    return this.retry.failure === undefined && this.processes.length < MAX_PROCESSES;
+    const { length } = this.processes;
+    return this.retry.failure === undefined && length < MAX_PROCESSES && (length === 0 || this.hasMemory);
+  }
+
+  /** Whether a shared process has to become empty, because an isolated attempt can get no other one. */
+  private get mustEmpty(): boolean {
+    if (this.hasMemory || this.processes.some(({ isolated }) => isolated !== undefined)) return false;
+    return [...this.waiting.keys()].some(({ isIsolated }) => isIsolated);
   }
 
   private dispatch(): void {
     if (this.isStopped) return;
     this.processes = this.processes.filter(({ hasEnded }) => !hasEnded);
     for (const [attempt, ticks] of this.waiting) {
-      const place = this.placeFor(attempt, ticks);
+      const place = this.listener.hasSlot(attempt.action) ? this.placeFor(attempt, ticks) : undefined;
       if (place === undefined) continue;
       this.waiting.delete(attempt);
       const order = this.listener.begin(attempt);
       if (order !== undefined) this.executions.set(attempt, place.start(attempt, order));
     }
-    if (this.waiting.size > 0 && !this.ticker.running) this.ticker.start(TICK_MS);
+    // The memory may become free without any other change.
+    if ((this.waiting.size > 0 || !this.hasMemory) && !this.ticker.running) this.ticker.start(TICK_MS);
     const hadRoom = this.hasRoom;
     const { processes } = this;
-    this.hasRoom =
-      this.canSpawn || processes.length === 0 || processes.some(({ isOpen, isReady }) => isOpen || !isReady);
+    const takesMore = !this.mustEmpty && processes.some(({ isOpen, isReady }) => isOpen || !isReady);
+    this.hasRoom = this.canSpawn || processes.length === 0 || takesMore;
     if (this.hasRoom && !hadRoom) this.listener.roomFreed();
   }
 
   /** Returns undefined if the attempt has to wait. Starts a further process if that would end the wait. */
-  private placeFor({ isIsolated }: Attempt, ticks: number): ActionProcess | ThreadAttempts | undefined {
+  private placeFor(
+    { isIsolated, action }: Attempt,
+    ticks: number,
+  ): ActionProcess | ThreadAttempts | undefined {
     const { processes } = this;
     // A debugger would not see the breakpoints of another process.
     if (this.code === undefined || isDebuggerAttached()) return this.thread;
-    // One process always remains for the attempts that can share it.
-    if (isIsolated && processes.filter(({ isIsolating }) => isIsolating).length >= MAX_PROCESSES - 1)
-      return undefined;
+    if (isIsolated ? !this.mayIsolate(action) : processes.length > 0 && this.mustEmpty) return undefined;
     const open = processes.filter(({ isOpen, isEmpty }) => isOpen && (isEmpty || !isIsolated));
     const free = open.find(({ isStarting }) => !isStarting);
     if (free !== undefined) return free;
@@ -161,7 +180,19 @@ export class ActionPool {
       : this.thread;
   }
 
+  private mayIsolate(action: Action): boolean {
+    const all = this.processes.flatMap(({ isolated }) => isolated?.action ?? []);
+    return (
+      all.length < MAX_ISOLATING && all.filter((each) => each === action).length < MAX_ISOLATING_PER_ACTION
+    );
+  }
+
+  private checkMemory(): boolean {
+    return (this.hasMemory = process.availableMemory() >= PROCESS_BYTES);
+  }
+
   private tick(): void {
+    this.checkMemory();
     if (this.isLoading) return this.dispatch();
     for (const [attempt, ticks] of this.waiting) this.waiting.set(attempt, ticks + 1);
     this.dispatch();
@@ -174,6 +205,7 @@ export class ActionPool {
   }
 
   private spawn(): void {
+    if (this.processes.length > 0 && !this.checkMemory()) return;
     try {
       this.processes.push(new ActionProcess(this.owner, this.code!));
     } catch (error) {

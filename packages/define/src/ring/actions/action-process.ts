@@ -5,22 +5,26 @@ import type { EngineDescription } from '../../definition/spec.js';
 import type { ClientHost } from '../../client/host.js';
 import { killGroup, spawnChild } from '../../workers/child.js';
 import type { LoadedCode } from '../../workers/launch.js';
-import { heapFlags } from '../../workers/node-flags.js';
 import { explain } from '../../handlers/explain.js';
 import { type AttemptFailure, failureOf } from '../../workers/actions/attempt.js';
 import type { AttemptOrder } from '../../workers/actions/context.js';
-import { FrameParser, MAX_FRAME_BYTES, frameOf } from '../../workers/actions/frames.js';
+import { FrameParser, FrameWriter, MAX_FRAME_BYTES, frameOf } from '../../workers/actions/frames.js';
 import { NodeLinks } from '../../workers/actions/links.js';
 import {
-  LATEST_FD,
   MESSAGES_FD,
   OPERATIONS_FD,
   type AttemptOperation,
   type FromChild,
   type ToChild,
 } from '../../workers/actions/protocol.js';
-import { graceOf, outcomeOf, timeoutOf, type Attempt, type Execution, type Outcome } from './attempt.js';
+import { graceOf, outcomeOf, type Attempt, type Execution, type Outcome } from './attempt.js';
 import { type BridgePorts, ServiceBridge } from './service-bridge.js';
+
+// An attempt that blocks the event loop cannot receive its signal, and holds up the other attempts in its process. The
+// node kills a blocked process once every attempt in it has been held up for its timeout and its grace period. If
+// several attempts share the process, that wait is at most 60 seconds, except for jobs with `maxAttempts: 1`. Before
+// the node ends the process of an attempt that ignores its signal, it waits for such jobs too, and sends new attempts
+// to other processes.
 
 const PING_INTERVAL_MS = 500;
 /** After more than this many missed pings, the process counts as busy: it computes or blocks. */
@@ -30,9 +34,11 @@ const BUSY_PINGS = 2;
  * outlived its attempt.
  */
 const STUCK_PINGS = 10;
+/** For this long, a blocked process may hold up several attempts. */
+const SHARED_BLOCK_MS = 60_000;
 const LOAD_PINGS = 30_000 / PING_INTERVAL_MS;
 const IDLE_PINGS = (5 * 60_000) / PING_INTERVAL_MS;
-/** For the `stop` of all services of a process. */
+/** For the `stop` of all services of a process, and its listeners for `exit`. */
 const STOP_TIMEOUT_MS = 2000;
 
 export interface ProcessOwner extends BridgePorts {
@@ -42,7 +48,8 @@ export interface ProcessOwner extends BridgePorts {
   loaded(): void;
   /** Called if the process cannot load the code of this node. */
   unusable(reason: string): void;
-  timedOut(attempt: Attempt): void;
+  /** @param isDoubtful whether other attempts in the process may have used up the time */
+  timedOut(attempt: Attempt, isDoubtful: boolean): void;
   ended(attempt: Attempt, outcome: Outcome): void;
   /** Called when the process may be able to take an attempt that it could not take before. */
   changed(): void;
@@ -57,35 +64,37 @@ export class ActionProcess {
   private readonly running = new Map<number, Attempt>();
   private readonly services: ServiceBridge;
   private readonly links: NodeLinks;
+  private readonly writer = new FrameWriter<ToChild>((frame) => this.write(frame));
   private readonly pinger: Timer;
   private lastAttempt = 0;
   /** The attempt that has not yet returned to the event loop since its start. */
   private starting: number | undefined;
-  /** The attempt whose callback has begun last, or 0 if that callback belongs to none. */
-  private latest = 0;
-  /** For how long each attempt has blocked the process since its last answer to a ping. */
-  private readonly blockedMs = new Map<number, number>();
-  private isRetiring = false;
+  /** For how long the process has neither answered a ping nor ended an attempt. */
+  private blockedMs = 0;
+  /** The attempts that the node wants to end by force. */
+  private readonly evicted = new Set<Attempt>();
   private hasAborted = false;
   private unansweredPings = 0;
   private idlePings = 0;
-  private stopping: Promise<void> | undefined;
-  private stopped: (() => void) | undefined;
+  /** Set once the node has asked the child to exit. */
+  private stopping: { readonly reason: string; readonly keepsPrograms: boolean } | undefined;
+  private notifyEnd!: () => void;
+  private readonly ending = new Promise<void>((resolve) => (this.notifyEnd = resolve));
 
   /** @throws Error if the system refuses a process at once */
   constructor(
     private readonly owner: ProcessOwner,
     code: LoadedCode,
   ) {
-    this.child = spawnChild('actions', code, ['inherit', 'inherit', 'pipe', 'pipe', 'pipe'], heapFlags());
+    this.child = spawnChild('actions', code, ['inherit', 'inherit', 'pipe', 'pipe']);
     this.services = new ServiceBridge(
       owner,
-      (message) => this.send(message),
+      (message) => this.writer.write(message),
       () => this.stop('its node is stopping'),
     );
     this.links = new NodeLinks(
       (service) => owner.hostOf(service),
-      (event) => this.send(event),
+      (event) => this.writer.write(event),
     );
     this.pinger = owner.timers.timer(() => this.ping());
     this.child.on('error', ({ message }) => this.end(`its process cannot start: ${message}`));
@@ -98,23 +107,20 @@ export class ActionProcess {
     this.read<AttemptOperation>(OPERATIONS_FD, (operation) =>
       this.services.perform(operation, (outcome) => this.stream(OPERATIONS_FD)!.write(frameOf(outcome))),
     );
-    this.listen(
-      LATEST_FD,
-      (words) => (this.latest = words.length < 4 ? 0 : words.readInt32LE(words.length - 4)),
-    );
-    this.send({ kind: 'begin', engine: owner.engine, dependent: this.services.packDependent() });
+    this.writer.write({ kind: 'begin', engine: owner.engine, dependent: this.services.packDependent() });
     this.ping();
   }
 
   /** Whether the process responds, and may run further attempts. */
   get isOpen(): boolean {
-    const isClosing = this.hasEnded || this.isRetiring || this.stopping !== undefined;
-    return this.isReady && !isClosing && !this.isIsolating && this.unansweredPings <= BUSY_PINGS;
+    const isClosing = this.hasEnded || this.evicted.size > 0 || this.stopping !== undefined;
+    return this.isReady && !isClosing && this.isolated === undefined && this.unansweredPings <= BUSY_PINGS;
   }
 
-  /** Whether the process runs an attempt that must not share it. Such an attempt is the only one. */
-  get isIsolating(): boolean {
-    return this.running.size === 1 && this.running.get(this.lastAttempt)?.isIsolated === true;
+  /** The attempt that must not share this process, if it runs one. Such an attempt is the only one. */
+  get isolated(): Attempt | undefined {
+    const attempt = this.running.get(this.lastAttempt);
+    return attempt?.isIsolated ? attempt : undefined;
   }
 
   get isStarting(): boolean {
@@ -131,50 +137,61 @@ export class ActionProcess {
     this.idlePings = 0;
     if (!order.isShort) this.starting = number;
     try {
-      this.send({ kind: 'start', attempt: number, order, ...this.services.begin(number) });
+      this.writer.gather({ kind: 'start', attempt: number, order, ...this.services.begin(number) });
     } catch (error) {
       // The pool expects no outcome during the start.
-      queueMicrotask(() => this.finish(number, failureOf(error)));
+      queueMicrotask(() => this.finish(number, failureOf(error), false));
     }
     return {
-      abort: (reason) => {
+      abort: (reason, isTimeout) => {
+        const scope = this.services.scopeOf(number);
         this.hasAborted = true;
-        this.send({ kind: 'abort', attempt: number, reason });
-        this.services.end(number, undefined);
+        this.writer.write({
+          kind: 'abort',
+          attempt: number,
+          reason,
+          isTimeout: isTimeout && !scope?.hasUsedKeptView,
+        });
+        scope?.end();
       },
       evict: () => {
-        this.isRetiring = true;
+        this.evicted.add(attempt);
         this.retire();
       },
     };
   }
 
   /**
-   * Lets the services of the process stop, and ends it.
+   * Lets the process stop its services and exit, or kills it if it does not respond. Its attempts are interrupted.
    * @param keepsPrograms whether the programs that its actions have started may live on
    */
-  async stop(reason: string, keepsPrograms = false): Promise<void> {
-    if (this.isReady && !this.hasEnded && this.services.hasPerProcess)
-      await (this.stopping ??= new Promise((resolve) => {
-        // The timers of an engine end with it.
-        const timer = setTimeout(resolve, STOP_TIMEOUT_MS);
-        this.stopped = () => resolve(clearTimeout(timer));
-        this.send({ kind: 'stop' });
-      }));
-    this.end(reason, () => ({ kind: 'interrupted', error: reason }), keepsPrograms);
+  stop(reason: string, keepsPrograms = false): Promise<void> {
+    if (this.hasEnded || this.stopping !== undefined) return this.ending;
+    this.stopping = { reason, keepsPrograms };
+    if (!this.isReady || this.unansweredPings > BUSY_PINGS) return (this.end(reason), this.ending);
+    this.writer.write({ kind: 'stop' });
+    // The timers of an engine end with it.
+    const timer = setTimeout(() => this.end(reason), STOP_TIMEOUT_MS);
+    return this.ending.then(() => clearTimeout(timer));
   }
 
-  /** Ends a retiring process as soon as that harms no attempt that is worth waiting for. */
+  /** Ends the process for an evicted attempt, as soon as that makes no other job fail for good. */
   private retire(): void {
-    if (this.isRetiring && [...this.running.values()].every(({ isExpendable }) => isExpendable))
-      void this.stop('its process was ended');
+    const { evicted, running } = this;
+    if (evicted.size > 0 && [...running.values()].every((each) => evicted.has(each) || !each.isOnlyChance))
+      void this.stop('its process was ended, because a job there has ignored its signal');
   }
 
-  private finish(number: number, failure: AttemptFailure | undefined): void {
+  private finish(number: number, failure: AttemptFailure | undefined, hasSignal: boolean): void {
     const attempt = this.running.get(number);
-    if (attempt === undefined) return;
+    hasSignal ||= this.services.scopeOf(number)?.hasUsedKeptView === true;
+    // A process that is stopping has aborted its attempts, so the end of the process interrupts these too.
+    if (attempt === undefined || (this.stopping !== undefined && (hasSignal || failure !== undefined)))
+      return;
     this.running.delete(number);
-    this.owner.ended(attempt, outcomeOf(this.services.end(number, failure)));
+    this.evicted.delete(attempt);
+    this.blockedMs = 0;
+    this.owner.ended(attempt, outcomeOf(this.services.end(number, failure), hasSignal));
     this.started(number);
   }
 
@@ -183,25 +200,32 @@ export class ActionProcess {
     this.owner.changed();
   }
 
-  /** @param blame returns the outcome of each attempt. By default, an attempt has failed only if it ran alone. */
-  private end(error: string, blame?: (attempt: Attempt) => Outcome, keepsPrograms = false): void {
+  private end(cause: string): void {
     if (this.hasEnded) return;
     this.hasEnded = true;
-    if (keepsPrograms) this.child.kill('SIGKILL');
+    const { stopping } = this;
+    const error = stopping?.reason ?? cause;
+    if (stopping?.keepsPrograms) this.child.kill('SIGKILL');
     else killGroup(this.child);
     for (const stream of this.child.stdio ?? []) stream?.destroy();
     this.pinger.stop();
     this.links.close();
     this.services.close();
-    this.stopped?.();
-    if (!this.isReady) this.owner.unusable(error);
+    this.notifyEnd();
+    if (!this.isReady && stopping === undefined) this.owner.unusable(error);
     const attempts = [...this.running.values()];
     this.running.clear();
     const doubt = `${error}; another job in that process may be the cause`;
     const crash: Outcome =
       attempts.length > 1 ? { kind: 'interrupted', error: doubt } : { kind: 'failed', error };
-    for (const attempt of attempts)
-      this.owner.ended(attempt, blame?.(attempt) ?? { ...crash, isolate: true });
+    for (const attempt of attempts) {
+      // After an eviction, the others run alone too, or a series of hanging jobs would never let a long one finish.
+      const isolate = (this.evicted.size > 0 && attempt.phase !== 'revoked') || undefined;
+      this.owner.ended(
+        attempt,
+        stopping ? { kind: 'interrupted', error, isolate } : { ...crash, isolate: true },
+      );
+    }
     this.owner.changed();
   }
 
@@ -211,14 +235,12 @@ export class ActionProcess {
   }
 
   /** Ignores the errors of the stream, because the exit of the child says more. */
-  private listen(fd: number, take: (chunk: Buffer) => void): void {
-    const stream = this.stream(fd)?.unref();
-    stream?.on('error', () => undefined).on('data', take);
-  }
-
   private read<T>(fd: number, take: (value: T) => void): void {
     const frames = new FrameParser<T>();
-    this.listen(fd, (chunk) => {
+    const stream = this.stream(fd)
+      ?.unref()
+      .on('error', () => undefined);
+    stream?.on('data', (chunk: Buffer) => {
       try {
         for (const value of frames.take(chunk)) if (!this.hasEnded) take(value);
       } catch (error) {
@@ -230,20 +252,18 @@ export class ActionProcess {
   private receive(message: FromChild): void {
     switch (message.kind) {
       case 'pong':
-        this.unansweredPings = 0;
-        this.blockedMs.clear();
+        this.unansweredPings = this.blockedMs = 0;
         if (!this.isReady) this.owner.loaded();
         this.isReady = true;
         return this.owner.changed();
       case 'started':
         return this.started(message.attempt);
       case 'timedOut':
-        if (this.running.has(message.attempt)) this.owner.timedOut(this.running.get(message.attempt)!);
+        if (this.running.has(message.attempt))
+          this.owner.timedOut(this.running.get(message.attempt)!, message.isDoubtful);
         return;
       case 'ended':
-        return this.finish(message.attempt, message.failure);
-      case 'stopped':
-        return this.stopped?.();
+        return this.finish(message.attempt, message.failure, message.hasSignal);
       case 'strayError':
         return this.owner.strayError(message.error, message.action);
       case 'unusable':
@@ -253,16 +273,16 @@ export class ActionProcess {
     }
   }
 
-  private send(message: ToChild): void {
+  private write(frame: Buffer): void {
     const stream = this.stream(MESSAGES_FD);
     if (this.hasEnded || stream === undefined) return;
-    stream.write(frameOf(message));
+    stream.write(frame);
     if (stream.writableLength > MAX_FRAME_BYTES) this.end('its process does not read');
   }
 
   private ping(): void {
     this.pinger.start(PING_INTERVAL_MS);
-    if (this.unansweredPings++ === 0) this.send({ kind: 'ping' });
+    if (this.unansweredPings++ === 0) this.writer.write({ kind: 'ping' });
     else this.blocked();
     this.retire();
     if (this.running.size > 0) return;
@@ -272,19 +292,16 @@ export class ActionProcess {
     else if (++this.idlePings > IDLE_PINGS) void this.stop('it is not needed', !this.hasAborted);
   }
 
-  /** Kills the process once a single attempt has blocked it for its timeout and its grace period. No signal reaches it. */
+  /** Kills a process that no signal reaches, once none of its attempts is worth a longer wait. */
   private blocked(): void {
-    const { latest, running } = this;
-    const blockedMs = (this.blockedMs.get(latest) ?? 0) + PING_INTERVAL_MS;
-    this.blockedMs.set(latest, blockedMs);
-    const culprit = running.get(latest);
-    const suspects = culprit === undefined ? [...running.values()] : [culprit];
-    if (suspects.length === 0 || suspects.some(({ action }) => blockedMs <= action.timeout + graceOf(action)))
-      return;
-    if (culprit === undefined) return this.end('its process does not answer');
-    const error = `the action ${culprit.action.name} has blocked its process`;
-    this.end(error, (attempt) =>
-      attempt === culprit ? { ...timeoutOf(culprit.action), isolate: true } : { kind: 'interrupted', error },
-    );
+    const attempts = [...this.running.values()];
+    const limitOf = ({ action, isOnlyChance }: Attempt): number =>
+      Math.min(
+        action.timeout + graceOf(action),
+        attempts.length > 1 && !isOnlyChance ? SHARED_BLOCK_MS : Infinity,
+      );
+    this.blockedMs += PING_INTERVAL_MS;
+    if (attempts.length > 0 && attempts.every((each) => this.blockedMs > limitOf(each)))
+      this.end('its process was blocked for too long');
   }
 }

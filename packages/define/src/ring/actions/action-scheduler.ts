@@ -16,14 +16,19 @@ import {
   setLeases,
   type Lease,
 } from '../../storage/action-rows.js';
+import type { Version } from '../../definition/version.js';
 import type { ActionRunner } from './action-runner.js';
 import type { Attempt } from './attempt.js';
 
+const LEASE_MS = 40_000;
 /** A node renews a lease this long before it expires, so that the renewal can reach the other members. */
 const LEASE_MARGIN_MS = 10_000;
 /** For each member, a node waits this long before it takes more than its share. It exceeds the stagger of `Alarm`. */
 const SHARE_WAIT_MS = 150;
 const ROOM_POLL_MS = 1000;
+/** The limits of the spare leases of one action. See {@link ActionScheduler.maxLeases}. */
+const SPARES_PER_SLOT = 3;
+const MAX_SPARES = 48;
 
 /** What a batch does with actions. This node acts on it only when the record is committed. */
 export interface ActionPlan {
@@ -42,14 +47,14 @@ export function emptyPlan(): ActionPlan {
 
 /**
  * Takes and renews leases on the jobs that are due, records their outcomes, and takes over from nodes that are gone.
- * Each lease occupies one of the `concurrency` slots of its action. The scheduler writes only to its batch.
+ * For the other nodes, each lease occupies one of the `concurrency` slots. The scheduler writes only to its batch.
  */
 export class ActionScheduler {
   /** For each action with a free slot, the time since which this node has seen one. */
   private readonly vacancies = new Map<Action, number>();
 
   constructor(
-    private readonly actions: ReadonlyMap<string, Action>,
+    private readonly version: Pick<Version, 'actions' | 'maxAttempts'>,
     private readonly runner: ActionRunner,
     private readonly cluster: Cluster,
     private readonly peers: Peers,
@@ -57,7 +62,7 @@ export class ActionScheduler {
 
   due(keyspace: Keyspace, now: number): number {
     let due = this.runner.finished.size > 0 ? 0 : Infinity;
-    for (const action of this.actions.values()) {
+    for (const action of this.version.actions.values()) {
       const leases = leasesOf(keyspace, action.name);
       for (const lease of leases) due = Math.min(due, this.nextChangeOf(lease));
       if (leases.length >= action.concurrency) this.vacancies.delete(action);
@@ -69,7 +74,7 @@ export class ActionScheduler {
 
   run(batch: Batch): ActionPlan {
     const plan = emptyPlan();
-    for (const action of this.actions.values()) {
+    for (const action of this.version.actions.values()) {
       const before = leasesOf(batch.writes, action.name);
       const leases = this.report(batch, action, before, plan).flatMap((lease) =>
         this.nextChangeOf(lease) <= batch.now && batch.hasRoom ? this.change(batch, lease, plan) : [lease],
@@ -90,7 +95,8 @@ export class ActionScheduler {
   ): (AgreedTimer & { readonly startsAt: number }) | undefined {
     const { runner } = this;
     const { nodeId } = this.cluster;
-    const timer = leases.length < action.concurrency && runner.accepts && firstTimerOf(keyspace, action.name);
+    const timer =
+      leases.length < this.maxLeases(action, leases) && runner.accepts && firstTimerOf(keyspace, action.name);
     if (!timer) return undefined;
     // Under a backlog the first job changes all the time, and the alarm of an idle node must not restart each time.
     const due = Math.max(dueOn(nodeId, keyspace, timer), Math.min(now, this.vacancies.get(action) ?? now));
@@ -98,38 +104,56 @@ export class ActionScheduler {
     const isWorthSharing = runner.isLoadedBy(action) || interruptionsOf(keyspace, timer.id).isolated;
     if (!isWorthSharing) return { ...timer, startsAt: due };
     const nodes = this.peers.codes.filter(({ names }) => names?.includes?.(action.name) ?? true).length;
-    const hasShare = leases.filter(([, node]) => node === nodeId).length >= action.concurrency / nodes;
+    const hasShare = leases.filter(({ node }) => node === nodeId).length >= action.concurrency / nodes;
     return { ...timer, startsAt: hasShare ? due + nodes * SHARE_WAIT_MS : due };
   }
 
-  private attemptOf([timer, node, number]: Lease): Attempt | undefined {
+  /**
+   * A record takes longer than a short job. So a node that holds all slots of such an action leases spare jobs, and its
+   * runner starts one whenever a slot becomes free. A lost node would cost a spare job with `maxAttempts: 1` its only attempt.
+   */
+  private maxLeases(action: Action, leases: readonly Lease[]): number {
+    const { name, concurrency } = action;
+    const mayHaveSpares =
+      this.runner.isShort(action) &&
+      this.version.maxAttempts.get(name) !== 1 &&
+      leases.every(({ node }) => node === this.cluster.nodeId);
+    return concurrency + (mayHaveSpares ? Math.min(MAX_SPARES, SPARES_PER_SLOT * concurrency) : 0);
+  }
+
+  private attemptOf({ timer, node, number }: Lease): Attempt | undefined {
     return node === this.cluster.nodeId ? this.runner.attemptOf(timer, number) : undefined;
   }
 
   /** Returns when this node has to renew, change or end a lease. */
   private nextChangeOf(lease: Lease): number {
-    const [timer, node, , expires, mark] = lease;
+    const { node, expires, mark } = lease;
     const { nodeId, view } = this.cluster;
     if (node !== nodeId) return view.members.includes(node) ? expires : 0;
     const attempt = this.attemptOf(lease);
-    if (attempt === undefined || (attempt.isAbandoned && timer > 0)) return 0;
-    if (mark === undefined && timer > 0 && !this.runner.accepts) return 0;
-    return mark === 'cancelled' && attempt.aborted === undefined ? 0 : expires - LEASE_MARGIN_MS;
+    if (attempt === undefined || mark !== this.markOf(lease, attempt)) return 0;
+    const mustAbort = mark === 'cancelled' && attempt.phase !== 'revoked' && attempt.phase !== 'ended';
+    return mustAbort ? 0 : expires - LEASE_MARGIN_MS;
+  }
+
+  /** Returns the mark that a lease of this node should have. */
+  private markOf({ mark }: Lease, { phase }: Attempt): Lease['mark'] {
+    if (mark === 'cancelled') return mark;
+    if (!this.runner.accepts) return 'stopping';
+    return phase === 'waiting' ? mark : undefined;
   }
 
   /** Makes the change that {@link nextChangeOf} has announced. Returns the new lease, or none if it has ended. */
   private change(batch: Batch, lease: Lease, { cancelled }: ActionPlan): Lease[] {
-    const [timer, node, number, , mark = this.runner.accepts ? undefined : 'stopping'] = lease;
+    const { writes, now } = batch;
     const attempt = this.attemptOf(lease);
     if (attempt === undefined) return (recordLoss(batch, lease), []);
-    const expires = batch.now + Math.max(attempt.action.timeout, LEASE_MARGIN_MS) + LEASE_MARGIN_MS;
-    if (attempt.isAbandoned) {
-      if (timer > 0) recordUnfinished(batch, node, attempt, attempt.aborted!);
-      return [[-attempt.timer, node, attempt.run, expires]];
-    }
-    if (timerWith(batch.writes, timer) !== undefined) moveTimer(batch.writes, timer, expires);
+    const mark = this.markOf(lease, attempt);
+    const expires = now + LEASE_MS;
+    if (timerWith(writes, lease.timer) !== undefined) moveTimer(writes, lease.timer, expires);
     if (mark === 'cancelled') cancelled.push(attempt);
-    return [mark === undefined ? [timer, node, number, expires] : [timer, node, number, expires, mark]];
+    const since = lease.mark === 'waiting' && mark !== 'waiting' ? now : lease.since;
+    return [{ ...lease, expires, mark, since }];
   }
 
   /** Records the outcomes of finished attempts. Returns the leases that remain. */
@@ -139,14 +163,15 @@ export class ActionScheduler {
       if (attempt.action !== action || !batch.hasRoom) continue;
       const { timer, id, due } = attempt;
       const outcome = attempt.outcome!;
-      const lease = leases.find((each) => Math.abs(each[0]) === timer && this.attemptOf(each) === attempt);
+      const lease = leases.find((each) => each.timer === timer && this.attemptOf(each) === attempt);
       leases = leases.filter((each) => each !== lease);
       reported.push(attempt);
       if (actionId(writes, timer) !== id) continue;
-      // A success counts even if the attempt was abandoned, or another node has taken over.
-      if (outcome.kind === 'completed') cancelTimer(writes, timer);
-      else if (lease?.[0] !== timer) continue;
-      else if ('error' in outcome) recordUnfinished(batch, lease[1], attempt, outcome);
+      // A success counts even if another node has taken over, unless the attempt may have noticed that and given up.
+      if (outcome.kind === 'completed' && (lease !== undefined || !outcome.hasSignal))
+        cancelTimer(writes, timer);
+      else if (lease === undefined) continue;
+      else if ('error' in outcome) recordUnfinished(batch, lease.node, attempt, outcome);
       else if (timerWith(writes, timer) !== undefined) moveTimer(writes, timer, Math.min(due, now));
     }
     return leases;
@@ -155,19 +180,35 @@ export class ActionScheduler {
   /** Adds new leases to the list. */
   private lease(batch: Batch, action: Action, leases: Lease[], { leased, suspects }: ActionPlan): void {
     const { writes, now } = batch;
+    const isOnlyChance = this.version.maxAttempts.get(action.name) === 1;
     while (batch.hasRoom) {
       const next = this.next(writes, action, leases, now);
-      if (next === undefined || next.startsAt > now || leases.some(([other]) => other === next.id)) return;
+      if (next === undefined || next.startsAt > now || leases.some(({ timer }) => timer === next.id)) return;
       const { id: timer, due, line } = next;
       // Another version of the code may have set the timer for a command of this name, which has no id.
       const id = actionId(writes, timer) ?? setActionId(writes, timer, batch.runtime.environment.randomId());
       const failure = failureOf(writes, timer);
-      const { count, isolated = false, lost } = interruptionsOf(writes, timer);
+      const { count, isolated: isIsolated = false, lost } = interruptionsOf(writes, timer);
       const number = (failure?.attempts ?? 0) + 1;
-      const expires = now + action.timeout + LEASE_MARGIN_MS;
+      const expires = now + LEASE_MS;
       moveTimer(writes, timer, expires);
-      leases.push([timer, this.cluster.nodeId, number, expires]);
-      leased.push({ action, timer, id, line, due, number, run: number + count, isIsolated: isolated });
+      const mayWait = isIsolated || leases.length >= action.concurrency;
+      const state = mayWait ? ({ mark: 'waiting', since: due } as const) : { since: now };
+      leases.push({ timer, node: this.cluster.nodeId, number, expires, ...state });
+      const run = number + count;
+      leased.push({
+        action,
+        timer,
+        id,
+        line,
+        due,
+        number,
+        run,
+        isIsolated,
+        isOnlyChance,
+        mayWait,
+        phase: 'waiting',
+      });
       if (failure?.lost === true || lost) suspects.push(leased.at(-1)!);
     }
   }

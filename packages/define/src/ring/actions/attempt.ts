@@ -13,7 +13,21 @@ export interface Unfinished extends AttemptFailure {
   readonly isolate?: boolean | undefined;
 }
 
-export type Outcome = { readonly kind: 'completed' | 'unstarted' } | Unfinished;
+/** A function that `hasSignal` may have returned because of an abort, and then it has not completed its job. */
+export type Outcome =
+  | { readonly kind: 'completed'; readonly hasSignal?: boolean }
+  | { readonly kind: 'unstarted' }
+  | Unfinished;
+
+/**
+ * The runner moves an attempt through these phases, and may skip any of them:
+ * - `waiting`: it has a lease, but no process or slot yet.
+ * - `running`: its function has been called.
+ * - `timedOut`: its signal has aborted. Its calls still work if it cannot notice that.
+ * - `revoked`: a cancellation, a stop or a lost lease has aborted its signal and ended its calls.
+ * - `ended`: it has its final outcome.
+ */
+export type Phase = 'waiting' | 'running' | 'timedOut' | 'revoked' | 'ended';
 
 /** One run of a job, from the record that leases it to the record that reports its outcome. */
 export interface Attempt {
@@ -30,31 +44,27 @@ export interface Attempt {
   readonly run: number;
   /** Whether the attempt needs a process of its own. */
   readonly isIsolated: boolean;
-  /** The outcome that applies if the attempt does not complete, once its signal has aborted. */
-  aborted?: Unfinished;
-  /** Whether the attempt has ignored its signal for the grace period. Its job no longer waits for it. */
-  isAbandoned?: boolean;
-  /** Whether the attempt may be killed with its process. */
-  isExpendable?: boolean;
+  /** Whether the action has `maxAttempts: 1`, so that an interruption would end the job for good. */
+  readonly isOnlyChance: boolean;
+  /** Whether the attempt may wait for a process or a slot for long. Its lease then says whether it is waiting. */
+  readonly mayWait: boolean;
+  phase: Phase;
+  /** The reason of the first abort, until the attempt has ended and this becomes its final outcome. */
   outcome?: Outcome;
 }
 
 /** The pool's hold on an attempt that has begun. */
 export interface Execution {
-  abort(reason: string): void;
-  /** Ends an expendable attempt by force, as soon as that harms no other attempt. */
+  abort(reason: string, isTimeout: boolean): void;
+  /** Ends the attempt by force. */
   evict(): void;
 }
 
-export function outcomeOf(failure: AttemptFailure | undefined): Outcome {
-  return failure === undefined ? { kind: 'completed' } : { ...failure, kind: 'failed' };
+export function outcomeOf(failure: AttemptFailure | undefined, hasSignal: boolean): Outcome {
+  return failure === undefined ? { kind: 'completed', hasSignal } : { ...failure, kind: 'failed' };
 }
 
-/** Returns the milliseconds for which a job waits for an attempt after the attempt's timeout. */
+/** Returns the milliseconds that an attempt has for responding to its signal. */
 export function graceOf({ timeout }: Action): number {
   return Math.min(MAX_GRACE_MS, Math.max(MIN_GRACE_MS, timeout));
-}
-
-export function timeoutOf({ timeout }: Action): Unfinished {
-  return { kind: 'failed', error: `it has not ended within ${timeout} ms` };
 }

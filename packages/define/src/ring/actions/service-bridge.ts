@@ -23,7 +23,7 @@ export interface BridgePorts {
 /** The node's side of the services that one process of actions uses. */
 export class ServiceBridge {
   private readonly objects: RemoteObjects;
-  private readonly owners: ProcessOwners | undefined;
+  private readonly owners: ProcessOwners;
   private readonly attempts = new Map<number | undefined, { readonly scope: AttemptScope; loss?: string }>();
   /** The attempt whose operation is being performed. */
   private performer: number | undefined;
@@ -33,8 +33,7 @@ export class ServiceBridge {
     send: (message: ObjectMessage) => void,
     stopProcess: () => Promise<void>,
   ) {
-    const { owner } = ports.injection;
-    this.owners = owner && new ProcessOwners(owner, ports.services, stopProcess);
+    this.owners = new ProcessOwners(ports.injection.owner, ports.services, stopProcess);
     this.objects = new RemoteObjects({
       send,
       user: () => this.userOf(this.performer),
@@ -42,13 +41,8 @@ export class ServiceBridge {
     });
   }
 
-  /** Whether the process has services to stop. */
-  get hasPerProcess(): boolean {
-    return (this.owners?.engine.providers.size ?? 0) > 0;
-  }
-
   packDependent(): Packed {
-    return this.objects.pack(this.owners?.engine);
+    return this.objects.pack(this.owners.engine);
   }
 
   /** @throws what `forOwner` of a service throws */
@@ -60,13 +54,16 @@ export class ServiceBridge {
     const injected = new Map<string, Packed | Packed[]>();
     let owner: Owner | undefined;
     for (const [key, token] of Object.entries(injection.tokens)) {
-      if (scope.owner !== undefined && (token === Owner || injection.isPerProcess(token)))
-        owner = scope.owner;
+      if (token === Owner || injection.isPerProcess(token)) owner = scope.owner;
       else if (describeToken(token).isExtensionPoint)
         injected.set(key, (scope.get(key) as unknown[]).map(share));
       else injected.set(key, share(scope.get(key)));
     }
     return { owner: share(owner), injected };
+  }
+
+  scopeOf(attempt: number): AttemptScope | undefined {
+    return this.attempts.get(attempt)?.scope;
   }
 
   /** Releases what an attempt has acquired. Returns its failure, with the loss that may have caused it. */
@@ -91,18 +88,18 @@ export class ServiceBridge {
     if (message.kind === 'loss') return this.userOf(message.attempt).warn(message.loss);
     if (message.kind !== 'uncaught') return this.asAction(() => this.objects.receive(message));
     const error = Object.assign(new Error(message.message), { name: message.name, stack: message.stack });
-    this.ports.services?.passOn(this.ports.injection.owner!, 'an action', error);
+    this.ports.services?.passOn(this.ports.injection.owner, 'an action', error);
   }
 
   close(): void {
     this.asAction(() => this.objects.close());
     for (const { scope } of this.attempts.values()) scope.end();
-    this.owners?.end('the process of its actions has ended');
+    this.owners.end('the process of its actions has ended');
   }
 
   /** The stray errors of a child owner suspend no engine. */
   private asAction<T>(work: () => T): T {
-    return this.owners === undefined ? work() : this.owners.engine.inNode.owner.run('an action', work);
+    return this.owners.engine.inNode.owner.run('an action', work);
   }
 
   private userOf(attempt: number | undefined): ServiceUser {

@@ -2,7 +2,7 @@ import { Logger, Owner } from '@coterie/contract';
 import { describeToken } from '@coterie/contract/host';
 import type { Version } from '../../definition/version.js';
 import { explain } from '../../handlers/explain.js';
-import { runHere, type Ended } from '../../workers/actions/attempt.js';
+import { LocalAttempt, type AttemptFailure } from '../../workers/actions/attempt.js';
 import { ActionContexts, type AttemptOrder } from '../../workers/actions/context.js';
 import type { Ports } from '../ports.js';
 import type { ProcessOwner } from './action-process.js';
@@ -20,7 +20,9 @@ export class ThreadAttempts {
     private readonly version: Version,
     private readonly ports: Ports,
   ) {
-    this.contexts = new ActionContexts(owner.engine, (service) => owner.hostOf(service));
+    this.contexts = new ActionContexts(owner.engine, owner.injection.tokens, (service) =>
+      owner.hostOf(service),
+    );
     this.check = ports.TestHost && new BoundaryCheck((message) => owner.warn(message));
   }
 
@@ -29,28 +31,33 @@ export class ThreadAttempts {
     const run =
       ports.ActionFakes?.(owner.engine.name, order.name) ?? this.version.actions.get(order.name)!.run;
     const scope = new AttemptScope(owner.injection);
-    const complete: typeof run = (context: object, ...args) => {
-      const injected = this.injected(scope);
-      return scope.run(() => run({ ...injected, ...context } as never, ...args));
-    };
-    const timeout = ports.Timers.timer(() => owner.timedOut(attempt));
+    const timeout = ports.Timers.timer(() => owner.timedOut(attempt, false));
     timeout.start(order.timeout);
-    const finish: Ended = (failure) => {
+    const ended = (failure: AttemptFailure | undefined, hasSignal: boolean): void => {
       timeout.stop();
       scope.end();
       // An attempt that was evicted can still end later.
-      if (attempt.outcome === undefined) owner.ended(attempt, outcomeOf(failure));
+      if (attempt.phase === 'ended') return;
+      owner.ended(attempt, outcomeOf(failure, hasSignal || scope.hasUsedKeptView));
+      owner.changed();
     };
-    const abort = runHere(this.contexts, complete, order, finish, (error) =>
-      owner.strayError(explain(error), order.name),
-    );
+    const soon = (step: () => void): void => ports.Timers.timer(step).start(0);
+    const late = (error: unknown): void => owner.strayError(explain(error), order.name);
+    const local = new LocalAttempt({ ended, late, soon, nextTurn: soon });
+    local.start(() => {
+      const injected = this.injected(scope);
+      return scope.run(() => this.contexts.run(run, order, local, (key) => injected[key]));
+    });
     return {
-      abort(reason) {
-        abort(reason);
+      abort(reason, isTimeout) {
+        local.abort(reason, isTimeout && !scope.hasUsedKeptView);
         scope.end();
       },
-      // Nothing can stop code in this thread, so the attempt only loses its slot.
-      evict: () => finish({ error: 'it ignores its signal' }),
+      // Nothing can stop code in this thread, so the attempt only loses its calls and its slot.
+      evict() {
+        local.abort('it has lost its slot', false);
+        ended({ error: 'it ignores its signal' }, false);
+      },
     };
   }
 
@@ -58,7 +65,7 @@ export class ThreadAttempts {
     this.contexts.close();
   }
 
-  private injected(scope: AttemptScope): object {
+  private injected(scope: AttemptScope): Record<string, unknown> {
     const { check } = this;
     const { injection } = this.owner;
     const objectOf = (key: string, token: symbol): unknown => {

@@ -1,6 +1,6 @@
 import type { NodeId, Timer } from '@coterie/contract';
 import { AgreedClock } from '@coterie/contract/host';
-import { speakersOf, type Ports } from '../ports.js';
+import type { Ports } from '../ports.js';
 import { LATEST_TIME, type ClockSummary } from '../../wire/index.js';
 import { MAX_SKEW_MS, nearestIn } from './majority.js';
 import { SkewGauges } from './skew-gauges.js';
@@ -17,8 +17,6 @@ const DEAD_BAND_MS = 100;
  */
 const MAX_SLEW_AHEAD_MS = 2000;
 const MAX_SLEW_BACK_MS = 60_000;
-/** A member of an earlier release reports its time only in a step, which it sends when it is synchronised. */
-const EARLIER_RELEASE_TIMEOUT_MS = 2000;
 
 /** What the clock needs of its engine. */
 export interface ClockOwner {
@@ -40,12 +38,9 @@ export class EngineClock {
   readonly walls: WallClocks;
   private readonly clock: AgreedClock;
   private readonly gauges: SkewGauges;
-  /** The members that have reported their clocks in this ring's synchronisation. */
-  private readonly followers = new Set<NodeId>();
   /** The running clocks of those members. Undefined once this node has the ring's state. */
   private offers: { readonly stateTime: number; readonly offset: number }[] | undefined;
   private readonly checkTimer: Timer;
-  private readonly earlierRelease: Timer;
   private ringBegan = 0;
   private polledAt = 0;
 
@@ -57,7 +52,6 @@ export class EngineClock {
     this.clock = new AgreedClock(ports.Clock, () => this.startTime());
     this.gauges = new SkewGauges(ports);
     this.checkTimer = ports.Timers.timer(() => this.check());
-    this.earlierRelease = ports.Timers.timer(() => owner.adjusted());
   }
 
   now(): number {
@@ -69,7 +63,7 @@ export class EngineClock {
     const { clock, walls } = this;
     if (clock.running) return true;
     if (walls.hasStepped) this.refresh();
-    return this.offers === undefined && !walls.isPolling && !this.earlierRelease.running;
+    return this.offers === undefined && !walls.isPolling;
   }
 
   /**
@@ -77,23 +71,15 @@ export class EngineClock {
    * record that.
    */
   get startsProvisionally(): boolean {
-    if (this.clock.running || this.owner.machine().isTimeProvisional) return false;
-    return this.outdated.length === 0 && !this.isConfirmed;
-  }
-
-  /** The members that run the engine with an earlier release, which supports neither polls nor shifts. */
-  get outdated(): NodeId[] {
-    return speakersOf(this.ports.Cluster).filter((node) => !this.followers.has(node));
+    return !this.clock.running && !this.owner.machine().isTimeProvisional && !this.isConfirmed;
   }
 
   /** Called when a synchronisation begins. */
   reset(): void {
     this.walls.reset();
-    this.followers.clear();
     this.offers = [];
     this.ringBegan = this.ports.Clock.now();
     this.checkTimer.stop();
-    this.earlierRelease.stop();
   }
 
   /** What this node announces to the members in a synchronisation. */
@@ -104,7 +90,6 @@ export class EngineClock {
   }
 
   heard(node: NodeId, { wall, running }: ClockSummary): void {
-    this.followers.add(node);
     this.walls.note(node, wall);
     if (running !== undefined)
       this.offers?.push({ stateTime: running.stateTime, offset: running.time - this.ports.Clock.now() });
@@ -124,8 +109,6 @@ export class EngineClock {
     // The clock of a member with another state may have missed a shift.
     for (const { stateTime, offset } of offers)
       if (started && stateTime === now) clock.advanceTo(this.ports.Clock.now() + offset);
-    if (started && !clock.running && this.outdated.length > 0)
-      this.earlierRelease.start(EARLIER_RELEASE_TIMEOUT_MS);
     this.polledAt = this.ports.Clock.now();
     this.checkTimer.start(0);
   }
@@ -134,7 +117,7 @@ export class EngineClock {
   advanceTo(time: number): void {
     const { clock } = this;
     // The step may have waited for this node's state, but not for longer than the ring has lasted.
-    if (!clock.running && this.owner.machine().started && this.outdated.length === 0)
+    if (!clock.running && this.owner.machine().started)
       clock.advanceTo(Math.min(this.now(), time + this.ports.Clock.now() - this.ringBegan));
     clock.advanceTo(time);
   }
@@ -185,10 +168,7 @@ export class EngineClock {
   }
 
   private refresh(): void {
-    const { walls, ports } = this;
-    if (this.offers !== undefined) return;
-    if (this.outdated.length === 0) walls.beginPoll();
-    else walls.note(ports.Cluster.nodeId, walls.read());
+    if (this.offers === undefined) this.walls.beginPoll();
   }
 
   private polled(): void {
@@ -211,7 +191,7 @@ export class EngineClock {
     const majorityTime = nearestIn(range, time);
     const lagMs = majorityTime - time;
     // Slewing and shifting correct all other differences.
-    const lasts = -lagMs > MAX_SLEW_BACK_MS || (lagMs > MAX_SLEW_BACK_MS && this.outdated.length > 0);
+    const lasts = -lagMs > MAX_SLEW_BACK_MS;
     // A minority cannot tell a wrong clock from the downtime of the engine.
     this.gauges.show(range.latest < Infinity ? times : new Map(), majorityTime, lasts ? -lagMs : 0);
   }

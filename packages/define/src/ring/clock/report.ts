@@ -4,11 +4,10 @@ import { agreedWall } from './majority.js';
 
 /** @param refusal the engine's reason to refuse a reset, if any */
 export function reportOf(clock: EngineClock, refusal: string | undefined): ClockReport {
-  const { outdated, walls } = clock;
+  const { walls } = clock;
   const now = clock.now();
   const clocks = Array.from(walls.times, ([node, wall]) => ({ node, wall: Math.floor(wall) }));
   const target = agreedWall(clocks.map(({ wall }) => wall));
-  if (outdated.length > 0) refusal ??= `these nodes run an earlier release: ${outdated.join(', ')}`;
   return {
     now,
     clocks: clocks.sort((a, b) => a.node - b.node),

@@ -13,6 +13,26 @@ import type { SuspectHandlers } from './suspect-handlers.js';
 import { TrialProcess } from './trial-process.js';
 import type { TrialJob } from '../../workers/trials/protocol.js';
 
+// This work needs a trial:
+// - A request with the header `coterie-suspect`. The `remote` client sets this header if it lost a node while that node
+//   was handling the request.
+// - The first 256 timers that are due when a node leaves, or when this node starts. The lost node may have been running
+//   them.
+// - The commands that actions call, while this node repeats an attempt of a lost node. The lost node reported no
+//   result, so it may have died of a command that its attempt called. Until the new attempt has reported its result,
+//   this applies to all of the engine's actions on this node.
+// - For one hour, every call to a handler that has failed a trial. The caller might repeat the fatal call. The nodes
+//   tell each other the names of these handlers.
+//
+// Work fails its trial if the child process crashes. It also fails if it keeps computing and cannot be stopped within
+// 20 times its time limit. That period is at least 5 s and at most one minute.
+//
+// The child process can also be killed by a signal from outside, or time out without computing, for example because it
+// was paused. The work may be innocent in these cases, so it fails only if this happens in three consecutive trials.
+//
+// The child process may use as much heap as the node has free, but at most 512 MiB. It ends after 5 s without work. In
+// a trial, a handler receives a `Logger` that discards its output, and no other injected port.
+
 /** A client retries a call within this time after it has reported the call as a suspect, or after the call's trial. */
 const MEMORY_MS = 10_000;
 const MAX_REMEMBERED = 10_000;

@@ -8,8 +8,11 @@ import type { FeedNote } from '../../workers/queries/feed-protocol.js';
 import type { Report } from '../../handlers/query-job.js';
 import type { ReadSource, Threads } from './node-reads.js';
 
-const RENEWAL_MS = 1000;
-const LEASE_MS = 2500;
+/** A program reads for at most this long after the node has hung, even if the node's own lease is longer. */
+const MAX_LEASE_MS = 2500;
+/** The programs' lease is renewed after this share of its time, so that it never ends on a healthy node. */
+const RENEWAL_SHARE = 0.4;
+const MIN_RENEWAL_MS = 20;
 
 export interface FeedSource extends ReadSource {
   readonly version: Version;
@@ -17,6 +20,8 @@ export interface FeedSource extends ReadSource {
   readonly threads: Threads | undefined;
   /** Whether programs may read the tables directly. Otherwise every query has to come to the node. */
   isOpen(): boolean;
+  /** The milliseconds for which no command can be acknowledged without this node. */
+  lease(): number;
   report(report: Report): void;
 }
 
@@ -28,11 +33,14 @@ export class Publication {
   /** The version in each slot. */
   private readonly holds = new Map<number, Hold>();
 
-  constructor(readonly store: PagedStore) {}
+  constructor(
+    readonly store: PagedStore,
+    private readonly lease: () => number,
+  ) {}
 
   /** @param hold undefined for an empty store */
   set(published: Published, hold: Hold | undefined): void {
-    const slot = this.control.publish(published, LEASE_MS);
+    const slot = this.control.publish(published, this.lease);
     this.release(slot);
     if (hold !== undefined) this.holds.set(slot, this.store.versions.share(hold));
     this.releaseUnread();
@@ -78,7 +86,7 @@ export class Feed {
       this.ending = this.ending.filter((publication) => !publication.end());
       source.threads?.node.updateBudget();
       this.update();
-      if (this.programs.size + this.ending.length > 0) this.renewal.start(RENEWAL_MS);
+      if (this.programs.size + this.ending.length > 0) this.scheduleRenewal();
     });
   }
 
@@ -90,7 +98,7 @@ export class Feed {
     this.programs.set(client, { channel, publication: undefined });
     this.source.threads?.node.updateBudget();
     this.update();
-    this.renewal.start(RENEWAL_MS);
+    this.scheduleRenewal();
   }
 
   drop(client: Client): void {
@@ -119,13 +127,19 @@ export class Feed {
     }
   }
 
+  private readonly lease = (): number => Math.min(this.source.lease(), MAX_LEASE_MS);
+
+  private scheduleRenewal(): void {
+    this.renewal.start(Math.max(MIN_RENEWAL_MS, Math.floor(RENEWAL_SHARE * this.lease())));
+  }
+
   /** Sends the program the memory that it lacks. */
   private announce(program: Program, store: PagedStore): Publication {
     const { arena } = store.versions;
     const tell = (note: FeedNote): void => program.channel.postMessage(note);
     if (program.publication?.store !== store) {
       this.retire(program);
-      const { control } = (program.publication = new Publication(store));
+      const { control } = (program.publication = new Publication(store, this.lease));
       const { version, threads } = this.source;
       const pools = threads && { code: threads.code, limits: threads.node.limits };
       tell({ kind: 'store', layout: LAYOUT, control: control.memory, source: version.source, pools });

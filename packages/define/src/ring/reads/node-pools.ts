@@ -19,7 +19,7 @@ export class NodePools {
     this.pools = queryPools({ processBytes, budget: () => this.updateBudget() });
   }
 
-  /** @param memory undefined if the host is of a release without that port */
+  /** @param memory undefined if the host does not provide that port */
   static of(memory: NodeMemory | undefined): NodePools {
     if (this.ofThread === undefined || (memory !== undefined && memory !== this.ofThread.memory))
       this.ofThread = new NodePools(memory ?? systemMemory());

@@ -1,4 +1,5 @@
 import { attempt, reportProblem } from '@coterie/contract';
+import { CallStatistics } from '../call-statistics.js';
 import { sharedSettings } from '../node-settings.js';
 import type { LoadedCode } from '../../workers/launch.js';
 import { resolve, type HandlerEnvironment } from '../../handlers/invocation.js';
@@ -24,6 +25,13 @@ import type { NodePools } from './node-pools.js';
 import { RingLane } from './ring-lane.js';
 import type { SafeVersion } from './safe-version.js';
 
+// A node that was paused still believes that it has quorum when it resumes. A query therefore runs locally only while
+// `Cluster.lease` is above 0, and otherwise waits for a barrier. This is the lease on membership that also protects
+// locks (`totem/src/ring/failure/lease.ts`). A visit of the token proves that every member has had the token since its
+// previous visit here, and no member evicts a node until the token and consensus timeouts have passed since then. Only
+// the tokens of an installed ring count, because a node in recovery still has its old state. An idle ring also passes
+// the token on, so no query has to renew the lease.
+
 export interface ReadSource {
   readonly safe: SafeVersion;
   /** False if another part of the cluster may have a later state. */
@@ -48,6 +56,7 @@ export class NodeReads {
   private readonly ringLanes = new Map<number, RingLane>();
   /** The queries that have asked for an injected object. */
   private readonly bound = new Set<string>();
+  private readonly statistics: CallStatistics;
 
   constructor(
     private readonly version: Version,
@@ -57,6 +66,7 @@ export class NodeReads {
     private readonly trials: Trials,
     threads: Threads | undefined,
   ) {
+    this.statistics = new CallStatistics(version, ports, 'query');
     if (threads === undefined) return;
     const owner: LaneOwner = {
       code: threads.code,
@@ -88,7 +98,8 @@ export class NodeReads {
   }
 
   readonly report = (report: Report): void => {
-    if (report.kind === 'log') this.ports.Logger[report.level](report.message);
+    if (report.kind === 'ran') this.statistics.merge(report.tallies);
+    else if (report.kind === 'log') this.ports.Logger[report.level](report.message);
     else this.environment.threw(report.where, report.error, report.answered);
   };
 
@@ -100,9 +111,9 @@ export class NodeReads {
   /** The node is not ready until a thread has imported the engine, or its queries have moved to the ring's thread. */
   private warmUp(lane: ThreadLane): void {
     // The definition may inject the engine's own owner, and give that a reason too.
-    const owner = this.ports.Owner?.child();
-    owner?.setUnready('its query thread is starting');
-    lane.preload(() => void owner?.end('its queries are loaded'));
+    const owner = this.ports.Owner.child();
+    owner.setUnready('its query thread is starting');
+    lane.preload(() => void owner.end('its queries are loaded'));
   }
 
   private readonly hold = (): HeldView | undefined => {
@@ -189,7 +200,10 @@ export class NodeReads {
     // Only a simulated ring can wait for a long query.
     const ringLimitMs = ports.TimeLimits === undefined ? Math.min(limitMs, handlerLimitMs(version)) : limitMs;
     if (!ringLanes.has(ringLimitMs))
-      ringLanes.set(ringLimitMs, new RingLane(version, this.environment, ports, ringLimitMs, this.hold));
+      ringLanes.set(
+        ringLimitMs,
+        new RingLane(version, this.environment, ports, ringLimitMs, this.hold, this.statistics),
+      );
     return ringLanes.get(ringLimitMs)!;
   }
 

@@ -6,15 +6,19 @@ import type { Version } from '../../definition/version.js';
 import {
   SLICE_MS,
   UNAVAILABLE,
+  queryName,
   type Evaluation,
   type HeldView,
   type Job,
   type Lane,
 } from '../../handlers/query-job.js';
+import { hasFailed } from '../../handlers/call-tally.js';
+import type { CallStatistics } from '../call-statistics.js';
 import { FairQueue } from '../../handlers/fair-queue.js';
 import { QueryRunner } from '../../handlers/query-runner.js';
 
 type Numbered = readonly [job: Job, number: number];
+type Result = readonly [Numbered, Evaluation, began: number, ended: number];
 type Thrown = Parameters<HandlerEnvironment['threw']>;
 
 /**
@@ -39,6 +43,7 @@ export class RingLane implements Lane {
     private readonly ports: Ports,
     limitMs: number,
     private readonly hold: () => HeldView | undefined,
+    private readonly statistics: CallStatistics,
   ) {
     const threw = (...error: Thrown): void => void (this.thrown?.push(error) ?? environment.threw(...error));
     this.runner = new QueryRunner(version, { ...environment, threw });
@@ -66,24 +71,28 @@ export class RingLane implements Lane {
     for (const [numbered, evaluation] of results) queue.remove(numbered, evaluation);
     if (!queue.isEmpty) this.pause.start(1);
     for (const error of thrown) this.environment.threw(...error);
-    for (const [[job], evaluation] of results) {
+    for (const [[job], evaluation, began, ended] of results) {
+      const failed = hasFailed(evaluation);
+      if (failed !== undefined) this.statistics.add(queryName(job.line), failed, began, ended);
       job.began?.();
       job.done(evaluation);
     }
   }
 
-  private evaluate(view: HeldView, thrown: Thrown[]): (readonly [Numbered, Evaluation])[] {
+  private evaluate(view: HeldView, thrown: Thrown[]): Result[] {
     const { runner, timeLimit } = this;
     const { Clock } = this.ports;
-    const results: (readonly [Numbered, Evaluation])[] = [];
+    const results: Result[] = [];
     runner.open(view);
     runner.runtime.limited(() => {
       results.length = thrown.length = 0;
-      const until = Clock.now() + SLICE_MS;
+      let now = Clock.now();
+      const until = now + SLICE_MS;
       for (const numbered of this.queue) {
         const [{ line, mode }, number] = numbered;
-        results.push([numbered, runner.evaluate(line, mode, () => timeLimit.begin(`query ${number}`))]);
-        if (Clock.now() >= until) return;
+        const evaluation = runner.evaluate(line, mode, () => timeLimit.begin(`query ${number}`));
+        results.push([numbered, evaluation, now, (now = Clock.now())]);
+        if (now >= until) return;
       }
     }, timeLimit);
     return results;

@@ -5,8 +5,9 @@ import { InvalidCallError } from '../../wire/limit-error.js';
 import type { Replica } from '../replica.js';
 import { encodeKey } from '../../storage/keys.js';
 import { writeLine } from '../../storage/keyspace.js';
-import { allSchemas, indexValues, named, rowCountOf, validRowPrefix } from '../../definition/catalog.js';
-import { indexKeys } from '../../handlers/index-view.js';
+import { allSchemas, named, rowCountOf, validRowPrefix } from '../../definition/catalog.js';
+import { indexValues, mustBeUnique } from '../../definition/index-values.js';
+import { search } from './search.js';
 import type { OpenTable } from '../../handlers/open-table.js';
 import { decodeRow, encodeRow, shapeOf } from '../../handlers/rows.js';
 import type { Runtime } from '../../handlers/runtime.js';
@@ -24,8 +25,6 @@ import type { EngineSchema, LoadTrial } from '../../wire/repair-types.js';
 
 /** Each snapshot keeps the table's old pages in memory. */
 const MAX_SNAPSHOTS = 4;
-const MAX_FOUND_ROWS = 1000;
-const MAX_FOUND_BYTES = 256 * 1024;
 
 type Result = readonly [value: unknown, lines?: string];
 
@@ -124,40 +123,24 @@ export class Inspections {
           refusing(() => encodeKey(inspection.key)),
         ),
       ];
-    const { where, after, limit = MAX_FOUND_ROWS } = inspection;
-    const names = Object.keys(where);
-    const index = schema.indexes.find(({ fields }) =>
-      names.every((name) => fields.slice(0, names.length).includes(name)),
-    );
-    if (index === undefined || names.length === 0) {
-      const all = schema.indexes.map(({ fields }) => `(${fields.join(', ')})`).join(', ') || 'none';
-      throw new InvalidCallError(
-        `no index of ${schema.name} begins with ${names.join(' and ')}: it has ${all}`,
-      );
-    }
-    const prefix = index.fields.slice(0, names.length).map((field) => where[field]);
-    for (let rows = Math.min(limit, MAX_FOUND_ROWS); ; rows >>= 1) {
-      const { keys, next } = refusing(() =>
-        indexKeys(transaction, table, index, { prefix, after, limit: rows }),
-      );
-      const bytes = keys.reduce((sum, key) => sum + Buffer.byteLength(key + table.stored(key)!), 0);
-      if (bytes <= MAX_FOUND_BYTES || rows === 1)
-        return [{ shape: schema.shape, next }, keys.map((key) => lineOf(table, key)).join('\n')];
-    }
+    const { keys, next } = search(transaction, table, inspection);
+    return [{ shape: schema.shape, next }, keys.map((key) => lineOf(table, key)).join('\n')];
   }
 
   private tryLoad(request: Load, client: Client, transaction: Transaction): LoadTrial {
     if (!isAdministrator(client)) throw new InvalidCallError(NO_ADMINISTRATOR);
     const uniqueValues = request.rows.map((): [string, string][] => []);
-    const counts = load(transaction, this.runtime.schemas, request, (at, row, { indexes }) => {
-      for (const index of indexes) {
+    const releasing = new Set<number>();
+    const counts = load(transaction, this.runtime.schemas, request, (at, row, old, schema) => {
+      for (const index of schema.indexes.filter(({ unique }) => unique)) {
         const values = indexValues(index, row);
-        if (index.unique && values !== undefined)
-          uniqueValues[at]!.push([index.fields.join(' and '), values]);
+        if (mustBeUnique(index, values)) uniqueValues[at]!.push([index.fields.join(' and '), values]);
+        const before = old && attempt(() => indexValues(index, decodeRow(schema, old)));
+        if (before !== undefined && before !== values) releasing.add(at);
       }
     });
     transaction.close();
-    return { ...counts, growthBytes: transaction.writes.growth, uniqueValues };
+    return { ...counts, growthBytes: transaction.writes.growth, uniqueValues, releasing: [...releasing] };
   }
 }
 

@@ -105,12 +105,10 @@ export class Repairs {
       throw new InvalidCallError(
         `a table is dropped only if no node declares it, and these do or are absent: ${lacking.join(', ')}`,
       );
-    if (transaction.catalog.hasEarlierRelease === true)
-      throw new InvalidCallError('no table is dropped while a node runs an earlier release of Coterie');
     const open = transaction.open(schemaOf(named(transaction.catalog.tables, storedAs)!));
     const { size } = open;
     if (size > 0) {
-      open.clear(true);
+      open.clear();
       return { answer: succeeded(false), note: { what: `has deleted all ${size} rows of ${storedAs}` } };
     }
     transaction.writes.put(Prefix.rowCount + storedAs, undefined);

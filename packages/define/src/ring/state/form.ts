@@ -55,7 +55,6 @@ export class StateForm implements Form {
   submit(batch: CallBatch, client: Client): void {
     const { machine, importer, sender } = this;
     const { firstCall: first, oldestPending } = batch;
-    if (!this.replica.peers.allAnnounced) return sender.send({ kind: 'calls', ...batch }, client);
     const lines = callsIn(batch.lines);
     if (importer?.running === true) return refuse(client, first, lines.length, IMPORTING);
     // Which schemas count is not known until the migration has run.

@@ -101,9 +101,9 @@ export class Journal {
   }
 
   /** The entries for another member. Returns undefined if no snapshot can be taken. */
-  transferable(withSteps: boolean): Buffer[] | undefined {
-    if (!this.isLarge || !withSteps) this.compact();
-    if (this.parts.length === 0 || (this.hasSteps && !withSteps)) return undefined;
+  transferable(): Buffer[] | undefined {
+    if (!this.isLarge) this.compact();
+    if (this.parts.length === 0) return undefined;
     const entries = this.keyed().map(([, entry]) => entry);
     if (!this.durable && !this.isLarge) this.clear();
     return entries;

@@ -88,15 +88,20 @@ export class Machine {
   private prng: PrngState = [0x243f6a88, 0x13198a2e, 0x299f31d0, 1];
   /** The version whose migration has thrown. It is not tried again, because nodes with corrected code would diverge. */
   private failedVersion = 0;
+  private ofQueries: { readonly version: Version; readonly injected: object } | undefined;
   private context!: QueryContext<object>;
   /** Undefined while no command runs. */
   private caller: string | undefined;
   private events: Emitted[] = [];
 
-  /** @param versions in rising order */
+  /**
+   * @param versions in rising order
+   * @param admitsEffect returns whether a side effect in a command takes its course, instead of throwing
+   */
   constructor(
     private readonly versions: readonly Version[],
     private readonly environment: HandlerEnvironment,
+    private readonly admitsEffect: () => boolean,
   ) {}
 
   get started(): boolean {
@@ -203,9 +208,15 @@ export class Machine {
       now,
       settings:
         this.version === undefined ? { ...version.spec.settings, ...settings } : this.context.settings,
-      ...this.environment.injected(code),
+      ...this.injectedForQueries(code),
     };
     return this.answer(resolve(line, code, 'query', 'schema'), 'query', context);
+  }
+
+  private injectedForQueries(version: Version): object {
+    if (this.ofQueries?.version !== version)
+      this.ofQueries = { version, injected: injectedForHandlers(version, this.environment) };
+    return this.ofQueries.injected;
   }
 
   private perform(step: Step): readonly string[] | undefined {
@@ -355,7 +366,7 @@ export class Machine {
     };
     const now = (): number => this.now;
     this.context = Object.freeze({
-      ...injectedForHandlers(version, this.environment),
+      ...injectedForHandlers(version, this.environment, this.admitsEffect),
       state,
       settings: Object.freeze({ ...version.spec.settings, ...this.settings }),
       get now() {

@@ -1,6 +1,6 @@
 import { types } from 'node:util';
 import { inProgramRealm } from '../../wire/prototype.js';
-import { readLeaf, writeLeaf } from '../../wire/values.js';
+import { readLeaf, writeLeaf } from '../../wire/leaf.js';
 
 /*
  * A state in devalue's format: a JSON array of its values, which refer to each other by position. devalue itself

@@ -19,6 +19,8 @@ export class StateReplica {
   private readonly journal: Journal;
   private readonly environment: HandlerEnvironment;
   private replaying = false;
+  /** Whether a command of the current step has been refused a side effect. */
+  private hasRefusedEffect = false;
   /** Why the state cannot be serialised. */
   private defect: string | undefined;
   private readonly checkTimer: Timer;
@@ -31,12 +33,13 @@ export class StateReplica {
     private readonly durable: boolean,
     private readonly ports: Ports,
     environment: HandlerEnvironment,
+    private readonly allRefuseEffects: () => boolean,
   ) {
     this.environment = {
       ...environment,
       threw: (...error) => this.replaying || environment.threw(...error),
     };
-    this.machine = new Machine(versions, this.environment);
+    this.machine = new Machine(versions, this.environment, () => this.admitsEffect());
     this.journal = new Journal(() => this.snapshot(), durable);
     this.checkTimer = ports.Timers.timer(() => this.checkSlice());
   }
@@ -54,25 +57,24 @@ export class StateReplica {
   apply(step: Step): Outcome {
     const { machine, journal } = this;
     const before = machine.version;
+    this.hasRefusedEffect = false;
     const outcome = machine.apply(step);
     const migrated = before !== undefined && machine.version !== before;
     if (migrated) this.ports.Logger.info(`has migrated its state to version ${machine.version!.number}`);
     journal.add(step, machine.digest);
-    // An earlier release cannot replay a shift.
-    if (journal.hasSteps && (migrated || step.kind === 'snapshot' || step.kind === 'shift'))
-      journal.truncate();
+    // The stored journal never contains a shift or a refused side effect.
+    const endsJournal =
+      migrated || this.hasRefusedEffect || step.kind === 'snapshot' || step.kind === 'shift';
+    if (journal.hasSteps && endsJournal) journal.truncate();
     this.unchecked ||= machine.digest !== 0;
     this.scheduleCheck();
     return outcome;
   }
 
-  /**
-   * A state that cannot be transferred stops the node that lacks it, and not those that have it.
-   * @param withSteps whether the other members can read this SDK's journal
-   */
-  entries(withSteps: boolean): Buffer[] {
+  /** A state that cannot be transferred stops the node that lacks it, and not those that have it. */
+  entries(): Buffer[] {
     if (!this.machine.started) return [];
-    return this.journal.transferable(withSteps) ?? [textEntry(EntryKind.unusable, this.defect!)];
+    return this.journal.transferable() ?? [textEntry(EntryKind.unusable, this.defect!)];
   }
 
   keyed(): (readonly [string, Buffer])[] {
@@ -80,7 +82,7 @@ export class StateReplica {
   }
 
   clear(): void {
-    this.machine = new Machine(this.versions, this.environment);
+    this.machine = new Machine(this.versions, this.environment, () => this.admitsEffect());
     this.journal.clear();
     this.check = undefined;
   }
@@ -90,6 +92,16 @@ export class StateReplica {
     if (entry[0] === EntryKind.snapshot) yield* this.machine.restore(entry.toString('utf8', 1));
     else yield* this.replay(entry);
     this.journal.inherit(entry);
+  }
+
+  /**
+   * Every member runs every command, and a command that threw on only some of them would make their states diverge. So
+   * a side effect takes its course next to a member of 0.1.9, and in a journal, which was then written next to one.
+   */
+  private admitsEffect(): boolean {
+    if (this.replaying || !this.allRefuseEffects()) return true;
+    this.hasRefusedEffect = true;
+    return false;
   }
 
   private *replay(entry: Buffer): Generator<undefined, void> {

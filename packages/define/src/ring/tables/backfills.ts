@@ -1,9 +1,9 @@
+import { attempt } from '@coterie/contract';
 import { describe } from '../../handlers/invocation.js';
 import { prefixEnd, successor } from '../../storage/keyspace.js';
 import type { WriteSet } from '../../storage/write-set.js';
 import type { Batch } from './batch.js';
 import {
-  indexValues,
   named,
   type Backfill,
   type Catalog,
@@ -12,8 +12,8 @@ import {
   type DerivedIndex,
 } from '../../definition/catalog.js';
 import { firstPending, pendingPrefix } from '../../handlers/derived-entries.js';
-import { OpenTable } from '../../handlers/open-table.js';
-import { decodeRow, encodeRow, inRow, shapeOf, storedRow } from '../../handlers/rows.js';
+import { StoredTable } from '../../handlers/stored-table.js';
+import { decodeRow, encodeRow, inRow, shapeOf } from '../../handlers/rows.js';
 import { storedIn, type TableSchema } from '../../definition/table-schema.js';
 
 /** One transaction of a pass over a table ends after this many rows, characters read, or bytes written. */
@@ -63,21 +63,26 @@ export function titleOf({ schema, index }: Task): string {
 
 /** Runs the next slice of a task. */
 export function advance(batch: Batch, task: Task): void {
-  const { cursor, retryAt } = task.backfill;
+  const { cursor, retryAt, ahead, isEnforced } = task.backfill;
+  const enforced = isEnforced === true && { isEnforced };
   const place = task.isCatchUp === true ? firstPending(batch.writes, task.index as DerivedIndex) : cursor;
-  const result = batch.transact(`${titleOf(task)} ${place} ${retryAt}`, '', ({ writes }) =>
+  const result = batch.transact(`${titleOf(task)} ${place} ${ahead} ${retryAt}`, '', ({ writes }) =>
     slice(writes, task),
   );
   batch.alter(({ tables }) => {
     const table = named(tables, task.table.name)!;
     const subject =
       [...table.indexes, ...(table.derived ?? [])].find(({ id }) => id === task.index?.id) ?? table;
-    if (typeof result !== 'string') {
+    if (typeof result === 'string' && ahead !== undefined)
+      subject.backfill = result === '' ? { cursor, isEnforced: true } : { cursor, ahead: result };
+    else if (typeof result !== 'string' && task.index?.unique === true && !enforced && ahead === undefined)
+      subject.backfill = { cursor, ahead: cursor };
+    else if (typeof result !== 'string') {
       const error = describe(result.error).message.slice(0, MAX_ERROR_CHARS);
-      subject.backfill = { cursor, error, retryAt: batch.now + RETRY_MS };
+      subject.backfill = { cursor, error, retryAt: batch.now + RETRY_MS, ...enforced };
       if (error !== task.backfill.error) batch.errors.push([titleOf(task), result.error, false]);
     } else if (task.isCatchUp === true) (subject as DerivedIndex).hasPending = result !== '';
-    else if (result !== '') subject.backfill = { cursor: result };
+    else if (result !== '') subject.backfill = { cursor: result, ...enforced };
     else {
       delete subject.backfill;
       if (subject === table) table.oldestShape = table.shape;
@@ -111,20 +116,29 @@ export function visitSlice(
 }
 
 function slice(writes: WriteSet, { schema, table, index, backfill, isCatchUp }: Task): string {
-  const open = new OpenTable(schema, table, writes, false);
+  const open = new StoredTable(schema, table, writes);
   const derived = open.derived.find(({ id }) => id === index?.id);
   const prefix = isCatchUp === true ? pendingPrefix(derived!) : open.prefix;
-  const cursor = visitSlice(writes, prefix, backfill.cursor, (key, stored) =>
+  const visit = (key: string, stored: string): void =>
     inRow(key, () => {
-      if (derived !== undefined) open.derive(derived, key);
-      else if (index !== undefined)
-        open.reindex(index, key, undefined, indexValues(index, storedRow(stored)));
+      if (derived !== undefined) open.derive(derived, key, isCatchUp !== true);
+      else if (index !== undefined) open.build(index, key, stored);
       else if (shapeOf(stored) < table.shape) {
-        open.write(key, stored, encodeRow(decodeRow(schema, stored, table.shape), table.shape));
+        const row = decodeRow(schema, stored, table.shape);
+        open.write(
+          key,
+          stored,
+          encodeRow(row, table.shape),
+          undefined,
+          table.shape === schema.shape ? row : undefined,
+        );
         open.claimDerived(key, table.shape);
       }
-    }),
-  );
+    });
+  const cursor =
+    backfill.ahead === undefined
+      ? visitSlice(writes, prefix, backfill.cursor, visit)
+      : visitSlice(writes, open.prefix, backfill.ahead, (key, stored) => attempt(() => visit(key, stored)));
   open.close();
   return cursor;
 }

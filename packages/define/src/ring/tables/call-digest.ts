@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { isUint8Array } from 'node:util/types';
 import { attempt } from '@coterie/contract';
 import { readValue, writeValue } from '../../wire/values.js';
 
@@ -21,7 +22,7 @@ function sorted(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(sorted);
   if (value instanceof Map) return new Map(sorted([...value]) as [unknown, unknown][]);
   if (value instanceof Set) return new Set(sorted([...value]) as unknown[]);
-  if (value instanceof Date || value instanceof Uint8Array) return value;
+  if (value instanceof Date || isUint8Array(value)) return value;
   const keys = Object.keys(value).sort();
   return Object.fromEntries(keys.map((key) => [key, sorted(Reflect.get(value, key))]));
 }

@@ -11,7 +11,7 @@ import {
   type CatalogTable,
 } from '../../definition/catalog.js';
 import { presenceKey } from '../../handlers/derived-entries.js';
-import type { DeclaredIndex, TableSchema } from '../../definition/table-schema.js';
+import { isStored, type DeclaredIndex, type TableSchema } from '../../definition/table-schema.js';
 
 /** Changes a copy of the catalog. */
 export type CatalogChange = (catalog: Catalog, writes: WriteSet) => void;
@@ -22,18 +22,12 @@ export function nextChange(
   schemas: readonly TableSchema[],
   peers: Peers,
 ): CatalogChange | undefined {
-  const { hasEarlierRelease } = peers;
-  if (hasEarlierRelease !== (catalog.hasEarlierRelease === true))
-    return (copy) => {
-      copy.hasEarlierRelease = hasEarlierRelease || undefined;
-      for (const table of copy.tables) dropDerived(copy, table);
-    };
   for (const schema of schemas) {
     const table = named(catalog.tables, schema.storedAs);
     if (table === undefined) return addTable(schema, peers);
     if (table.clearing !== undefined) continue;
     let change = dropUnused(schema, table, peers);
-    for (const index of schema.indexes) change ??= addIndex(catalog, table, index);
+    for (const index of schema.indexes) change ??= addIndex(table, index);
     if (change !== undefined) return change;
   }
   return undefined;
@@ -54,7 +48,7 @@ function dropUnused(schema: TableSchema, table: CatalogTable, peers: Peers): Cat
     ({ signature }) =>
       !schema.indexes.some((own) => own.signature === signature && own.since <= oldestShape) &&
       noneUses(({ indexes, since }) =>
-        indexes.some((each, at) => each === signature && (since?.[at] ?? 0) <= oldestShape),
+        indexes.some((each, at) => each === signature && since[at]! <= oldestShape),
       ),
   );
   if (index !== undefined)
@@ -66,34 +60,31 @@ function dropUnused(schema: TableSchema, table: CatalogTable, peers: Peers): Cat
     ({ signature, since, derivation }) =>
       (since <= oldestShape && table.indexes.some((other) => other.signature === signature)) ||
       (!schema.indexes.some((own) => own.derivation === derivation) &&
-        noneUses(({ derivations }) => derivations?.includes(derivation) === true)),
+        noneUses(({ derivations }) => derivations.includes(derivation))),
   );
   return derived && ((copy) => dropDerived(copy, named(copy.tables, name)!, derived.id));
 }
 
-function addIndex(
-  { hasEarlierRelease }: Catalog,
-  table: CatalogTable,
-  { fields, unique, signature, since, derivation }: DeclaredIndex,
-): CatalogChange | undefined {
+function addIndex(table: CatalogTable, declared: DeclaredIndex): CatalogChange | undefined {
+  const { fields, unique, signature, since, derivation } = declared;
   const { name } = table;
-  const isStored = since <= table.oldestShape;
-  if (isStored && table.indexes.some((index) => index.signature === signature)) return undefined;
+  const isOrdinary = isStored(declared, table.oldestShape);
+  if (isOrdinary && table.indexes.some((index) => index.signature === signature)) return undefined;
   const entered = (catalog: Catalog, writes: WriteSet): CatalogIndex => ({
     ...{ fields, unique, signature, id: catalog.nextIndexId++ },
     ...(firstWith(writes, rowPrefix(name)) !== undefined && { backfill: { cursor: '' } }),
   });
   const derived = table.derived?.find((index) => index.derivation === derivation);
   if (derived === undefined) {
-    if (isStored) return (copy, writes) => void named(copy.tables, name)!.indexes.push(entered(copy, writes));
-    if (hasEarlierRelease === true) return undefined;
+    if (isOrdinary)
+      return (copy, writes) => void named(copy.tables, name)!.indexes.push(entered(copy, writes));
     return (copy, writes) => {
       const index = { ...entered(copy, writes), since, derivation, auxiliaryId: copy.nextIndexId++ };
       (named(copy.tables, name)!.derived ??= []).push(index);
       writes.set(presenceKey(index), '');
     };
   }
-  if (!isStored || derived.backfill !== undefined || derived.hasPending === true) return undefined;
+  if (!isOrdinary || derived.backfill !== undefined || derived.hasPending === true) return undefined;
   // The migration has ended, so the entries are those of the stored rows.
   return ({ tables, dropped }) => {
     const copy = named(tables, name)!;

@@ -1,7 +1,7 @@
 import { firstWith, prefixEnd, successor } from '../../storage/keyspace.js';
 import type { Batch } from './batch.js';
 import { indexPrefix, named, schemaOf, type CatalogTable } from '../../definition/catalog.js';
-import { OpenTable } from '../../handlers/open-table.js';
+import { StoredTable } from '../../handlers/stored-table.js';
 
 /*
  * A table may have more rows than one record can delete. The transaction that clears it only marks it in the catalog,
@@ -12,7 +12,7 @@ import { OpenTable } from '../../handlers/open-table.js';
 /** Runs none of the author's code and checks no limit, so nothing can keep the table from becoming usable again. */
 export function continueClearing(batch: Batch, table: CatalogTable): void {
   const { writes } = batch;
-  const open = new OpenTable(schemaOf(table), table, writes, false);
+  const open = new StoredTable(schemaOf(table), table, writes);
   const { stagingId } = table.clearing!;
   const staged = indexPrefix(stagingId);
   let { copyCursor } = table.clearing!;

@@ -11,7 +11,7 @@ import type { CodeSummary } from '../../wire/index.js';
 import { isGivenUp } from '../work/failures.js';
 import type { Batch } from './batch.js';
 
-/** `expressions` are the schedules that have been in force since `doneUntil`. Earlier releases leave them out. */
+/** `expressions` are the schedules that have been in force since `doneUntil`. Old stored rows lack them. */
 type CronRow = readonly [doneUntil: number, timer: number, expressions?: readonly string[]];
 
 /**
@@ -73,25 +73,20 @@ export class CronJobs {
   }
 
   private hasChanged(name: string, [, , expressions]: CronRow): boolean {
-    // A member of an earlier release may have a time that is due, which the new row would mark as done.
-    if (expressions === undefined && this.peers.hasEarlierRelease) return false;
     return expressions?.join('\n') !== this.expressionsOf(name).join('\n');
   }
 
   private expressionsOf(name: string): string[] {
-    const others = this.peers.codes.flatMap(({ cron = {} }) =>
-      Object.hasOwn(cron, name) ? cron[name]! : [],
-    );
+    const others = this.peers.codes.flatMap(({ cron }) => (Object.hasOwn(cron, name) ? cron[name]! : []));
     return [...new Set([this.version.spec.cron![name]!, ...others])].sort();
   }
 
   /** The rows of jobs that no member has. If such a job returns, it has missed nothing. */
   private obsolete(keyspace: Keyspace): string[] {
-    const { codes, hasEarlierRelease } = this.peers;
-    if (hasEarlierRelease) return [];
+    const { codes } = this.peers;
     return Array.from(pairsWith(keyspace, Prefix.cron), ([key]) => key).filter((key) => {
       const name = decodeKey(key.slice(Prefix.cron.length)) as string;
-      return !this.version.cron.has(name) && !codes.some(({ cron = {} }) => Object.hasOwn(cron, name));
+      return !this.version.cron.has(name) && !codes.some(({ cron }) => Object.hasOwn(cron, name));
     });
   }
 }

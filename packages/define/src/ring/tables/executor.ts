@@ -3,6 +3,7 @@ import type { ActionRunner } from '../actions/action-runner.js';
 import type { Attempt } from '../actions/attempt.js';
 import { ActionScheduler, emptyPlan, type ActionPlan } from '../actions/action-scheduler.js';
 import type { CallStatistics } from '../call-statistics.js';
+import type { Catalog } from '../../definition/catalog.js';
 import type { Sender } from '../sender.js';
 import type { Trials } from '../isolation/trials.js';
 import type { Ports } from '../ports.js';
@@ -63,6 +64,10 @@ export class Executor {
   private pending: (Pick<Batch, 'errors' | 'outcomes'> & ActionPlan) | undefined;
   /** After a timeout, the next batch ends before the transaction that was stopped. */
   private maxCount = Infinity;
+  /** The catalog after this node's last record. If it is still current, no other node advances a backfill. */
+  private ownCatalog: Catalog | undefined;
+  /** Whether the last batch has left a backfill unfinished that only this node advances. */
+  private isBackfilling = false;
 
   constructor(
     private readonly runtime: Runtime,
@@ -73,7 +78,7 @@ export class Executor {
   ) {
     const { peers } = replica;
     this.calls = new CallQueue(ports.Refusals);
-    this.actions = new ActionScheduler(runtime.version.actions, dependencies.runner, ports.Cluster, peers);
+    this.actions = new ActionScheduler(runtime.version, dependencies.runner, ports.Cluster, peers);
     this.scheduled = new Scheduled(runtime.version, peers, ports, dependencies.trials);
     this.schemaChanges = new SchemaChanges(runtime.schemas, peers);
     this.conflicts = ports.Counters.counter('conflicts');
@@ -132,9 +137,17 @@ export class Executor {
       this.underway = false;
       this.calls.settled(committed);
       this.pending = undefined;
+      if (committed) this.ownCatalog = this.replica.tables.catalog;
       if (!committed && kind === 'commit') this.conflicts.value++;
     }
-    if (this.hasCalls || this.turns[0] === nodeId || this.dependencies.runner.finished.size > 0)
+    // The alarm would continue a backfill only after the delay by which the members take turns.
+    const isBackfilling = from === nodeId && committed && this.isBackfilling;
+    if (
+      this.hasCalls ||
+      isBackfilling ||
+      this.turns[0] === nodeId ||
+      this.dependencies.runner.finished.size > 0
+    )
       this.sender.requestToken();
     return whenSafe;
   }
@@ -182,9 +195,9 @@ export class Executor {
         batch.beginPhase(calls.isEmpty ? 1 : 1 / 2);
         continueShift(batch);
       } else {
-        batch.beginPhase(1 / 4);
+        batch.beginPhase(calls.isEmpty ? 1 / 2 : 1 / 4);
         plan = this.actions.run(batch);
-        batch.beginPhase(1 / 2);
+        batch.beginPhase(calls.isEmpty ? 3 / 4 : 1 / 2);
         this.scheduled.run(batch);
       }
       batch.beginPhase(calls.isEmpty ? 1 : 2 / 3);
@@ -202,6 +215,9 @@ export class Executor {
     // The token has waited long enough: the next attempt comes at its next visit.
     if (!finished) return this.claim();
     this.pending = { errors: batch.errors, outcomes: batch.outcomes, ...plan };
+    const { catalog } = this.replica.tables;
+    this.isBackfilling =
+      catalog === this.ownCatalog && batch.catalog !== catalog && schemaChanges.due(batch.catalog) <= now;
     this.commit(batch.record());
     calls.sent(taken);
     this.records++;

@@ -71,17 +71,16 @@ export class TablesForm implements Form {
     const code = ports.ImportableEngines && loadedCode(version.source, ports.LoadedModules);
     const loopback = (this.loopback = new Loopback(ports));
     const statistics = new CallStatistics(version, ports);
-    // Actions end outside of any handler, and perhaps after the engine.
-    const report = ports.Timers.timer(() => sender.requestToken());
+    // Attempts and trials end outside of any handler, and perhaps after the engine.
+    const report = ports.Owner.bind('the request for the token', sender.requestToken);
+    const decided = ports.Timers.timer(report);
     this.runner = new ActionRunner(ports, {
       pool: (listener) =>
         new ActionPool(engine, version, code, ports, loopback, () => environment.injected(version), listener),
       statistics,
-      maxAttempts: version.maxAttempts,
       settings: this.runtime.settings,
       keyspace: () => replica.tables.store,
-      now: () => sender.now(),
-      report: () => void (report.running || report.start(0)),
+      report,
     });
     this.gauges = new SizeGauges(engine.name, ports, replica, this.runtime.schemas);
     const mismatches = schemaProblems(engine.name, replica, this.runtime.schemas);
@@ -95,7 +94,7 @@ export class TablesForm implements Form {
     this.trials = new Trials(this.runtime, code, suspectHandlers, ports, {
       keyspace: () => replica.tables.store,
       now: () => sender.now(),
-      decided: () => void (report.running || report.start(0)),
+      decided: () => void (decided.running || decided.start(0)),
     });
     const source = { safe: replica.safe, isCurrent: () => sender.isCurrent(), now: () => sender.now() };
     const threads = code && { code, node: NodePools.of(ports.NodeMemory) };
@@ -104,6 +103,7 @@ export class TablesForm implements Form {
       ...source,
       version,
       threads,
+      lease: sender.lease,
       isOpen: () => replica.usesTables && suspectHandlers.isEmpty,
       report: reads.report,
     });
@@ -203,9 +203,11 @@ export class TablesForm implements Form {
       whenSafe?.(safe);
     };
     const { events, answers, writes } = record!;
+    const changesLeases = writes.some((write) => write[0] === Prefix.leases);
     const significant =
-      answers.length + events.length > 0 ||
-      writes.some((write) => write[0] === Prefix.row || write[0] === Prefix.leases);
+      answers.length + events.length > 0 || changesLeases || writes.some((write) => write[0] === Prefix.row);
+    // Another node ends a lease that this node has failed to renew.
+    if (changesLeases && session.node !== this.ports.Cluster.nodeId) this.runner.abortUnleased();
     if (writes.length > 0) this.report();
     return {
       events,

@@ -23,7 +23,7 @@ interface KeyedCall {
   /** The name of the key's row. */
   readonly name: string;
   readonly expires: number | undefined;
-  /** The digest of the call as it was sent. Earlier releases compare only this digest, so it must not be sorted. */
+  /** The digest of the call as it was sent. Old stored rows have only this digest, so it must not be sorted. */
   readonly digest: string;
   readonly sortedDigest: string | undefined;
 }

@@ -3,8 +3,8 @@ import { Prefix, firstWith } from '../../storage/keyspace.js';
 import type { WriteSet } from '../../storage/write-set.js';
 
 /*
- * An idempotency key is stored as a row with a name, and an index entry with its expiry and that name. All releases delete
- * rows through that index, so an earlier one also expires the kinds that it does not know. The first character of a name
+ * An idempotency key is stored as a row with a name, and an index entry with its expiry and that name. Rows of all kinds
+ * expire through that index. The first character of a name
  * is its kind: `s` for a program's key, from `encodePart`, or one of the following.
  */
 /** The key of an end user: `u`, the user's id, and the key. */
@@ -45,7 +45,7 @@ export function expireFirst(writes: WriteSet): void {
 /** The bytes of all keys of the user who owns this key, or 0 for a program's key. */
 export function bytesOfOwner(writes: WriteSet, name: string): number {
   const owner = ownerOf(name);
-  // An earlier release deletes rows without counting, so the sum starts afresh when none is left.
+  // Old stores lack some deletions in this sum, so it starts afresh when no row is left.
   return owner !== undefined && hasKeys(writes, owner) ? Number(keyRow(writes, USED + owner) ?? 0) : 0;
 }
 

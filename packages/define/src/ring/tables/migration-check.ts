@@ -3,9 +3,10 @@ import { lineBytes } from '../../storage/tally.js';
 import type { WriteSet } from '../../storage/write-set.js';
 import { visitSlice } from './backfills.js';
 import type { Batch } from './batch.js';
-import { indexValues, named, type CatalogTable, type MigrationCheck } from '../../definition/catalog.js';
-import { OpenTable } from '../../handlers/open-table.js';
-import { decodeRow, encodeRow, inRow } from '../../handlers/rows.js';
+import { named, type CatalogTable, type MigrationCheck } from '../../definition/catalog.js';
+import { indexValues, refuseHidden } from '../../definition/index-values.js';
+import { StoredTable } from '../../handlers/stored-table.js';
+import { encodeRow, inRow, shapeOf, storedRow, upgradeRow } from '../../handlers/rows.js';
 import { storedIn, type TableSchema } from '../../definition/table-schema.js';
 
 /*
@@ -48,13 +49,15 @@ function checkSlice(
   table: CatalogTable,
   check: MigrationCheck,
 ): string {
-  const open = new OpenTable(schema, table, writes, false);
+  const open = new StoredTable(schema, table, writes);
   return visitSlice(writes, open.prefix, check.cursor, (key, stored) => {
     try {
       inRow(key, () => {
-        const row = decodeRow(schema, stored);
+        const row = upgradeRow(schema, storedRow(stored), shapeOf(stored), schema.shape, true);
         const migrated = encodeRow(row, schema.shape);
+        schema.check?.(row);
         for (const index of table.indexes) indexValues(index, row);
+        for (const index of schema.indexes) if (index.since > table.oldestShape) refuseHidden(index, row);
         check.growthBytes += lineBytes(key, migrated) - lineBytes(key, stored);
         open.claimDerived(key, schema.shape);
       });

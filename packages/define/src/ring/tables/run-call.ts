@@ -44,18 +44,21 @@ export function runCall(batch: Batch, call: ClientCall, peers: Peers, trials: Tr
   let name: string | undefined;
   const run = (transaction: Transaction): string => {
     enforce(trials.verdict({ kind: 'command', line, caller: call.caller }, call.isSuspect), transaction);
+    // A built-in command, such as an import, needs the value too.
+    const parsed = user === undefined ? attempt(() => readValue(line)) : undefined;
     const invocation = resolve(
       line,
       runtime.version,
       call.fromAction ? 'command of an action' : 'command',
       'lossless',
+      parsed,
     );
     if (typeof invocation !== 'string') {
       name = invocation.name;
       return runtime.answer(invocation);
     }
     if (hasIdentity(line)) return invocation;
-    const [builtIn, argument] = [attempt(() => readValue(line))].flat() as unknown[];
+    const [builtIn, argument] = [parsed].flat() as unknown[];
     if (builtIn === END_STREAMS && typeof argument === 'string') {
       transaction.events.push([END_STREAMS, writeValue([END_STREAMS, argument])]);
       return success();

@@ -6,7 +6,7 @@ import { advance, tasksOf, titleOf } from './backfills.js';
 import type { Batch } from './batch.js';
 import type { RunCall } from './call-queue.js';
 import { nextChange } from './catalog-changes.js';
-import { indexPrefix, named, type Catalog } from '../../definition/catalog.js';
+import { duplicatesPrefix, indexPrefix, named, type Catalog } from '../../definition/catalog.js';
 import { continueClearing } from './clearing.js';
 import { advanceCheck, verdictOf } from './migration-check.js';
 import { storedIn, type TableSchema } from '../../definition/table-schema.js';
@@ -65,7 +65,7 @@ export class SchemaChanges {
     const outdated = this.outdatedNodes();
     if (outdated.length > 0) return invalid(notOnAllNodes(outdated));
     if (changed.length > 0) {
-      const refusal = this.refusal(batch, changed) ?? this.check(batch, changed);
+      const refusal = this.refusal(changed) ?? this.check(batch, changed);
       if (refusal !== undefined) return refusal;
       batch.alter(({ tables }) => {
         for (const { storedAs, shape } of changed) {
@@ -103,18 +103,11 @@ export class SchemaChanges {
     return this.schemas.filter(({ storedAs, shape }) => (named(tables, storedAs)?.shape ?? shape) < shape);
   }
 
-  private refusal({ catalog }: Batch, changed: readonly TableSchema[]): string | undefined {
+  private refusal(changed: readonly TableSchema[]): string | undefined {
     const lacking = this.peers.lacking(({ tables }) =>
       changed.every(({ storedAs, shape }) => (named(tables, storedAs)?.shape ?? 0) >= shape),
     );
-    if (lacking.length > 0) return invalid(notOnAllNodes(lacking));
-    const hasDerivedUnique = ({ storedAs, indexes }: TableSchema): boolean =>
-      indexes.some(({ unique, since }) => unique && since > named(catalog.tables, storedAs)!.oldestShape);
-    return catalog.hasEarlierRelease === true && changed.some(hasDerivedUnique)
-      ? invalid(
-          'a migration of a unique field cannot be checked while a node runs an earlier release of Coterie',
-        )
-      : undefined;
+    return lacking.length > 0 ? invalid(notOnAllNodes(lacking)) : undefined;
   }
 
   /** Begins or continues the check. Returns undefined once all rows have passed it. */
@@ -151,7 +144,8 @@ function shapesOf(schemas: readonly TableSchema[]): [string, number][] {
 }
 
 function purge(batch: Batch): void {
-  const entry = firstWith(batch.writes, indexPrefix(batch.catalog.dropped[0]!));
+  const id = batch.catalog.dropped[0]!;
+  const entry = firstWith(batch.writes, indexPrefix(id)) ?? firstWith(batch.writes, duplicatesPrefix(id));
   if (entry === undefined) batch.alter(({ dropped }) => dropped.shift());
   else batch.writes.set(entry[0], undefined, entry[1]);
 }

@@ -1,9 +1,14 @@
-import type { Problem } from '@coterie/contract';
+import type { NodeId, Problem } from '@coterie/contract';
 import type { ProblemFinders } from '../problem-report.js';
 import type { Replica } from '../replica.js';
 import { tasksOf, titleOf } from './backfills.js';
-import { named, rowCountOf } from '../../definition/catalog.js';
+import { duplicateRows } from '../../handlers/duplicates.js';
+import { pairsWith } from '../../storage/keyspace.js';
+import { duplicatesPrefix, named, rowCountOf } from '../../definition/catalog.js';
 import type { TableSchema } from '../../definition/table-schema.js';
+
+const MAX_DUPLICATES_SHOWN = 5;
+const MAX_DUPLICATES_COUNTED = 1000;
 
 /** Finds where the data and the members' definitions do not match. */
 export function schemaProblems(
@@ -14,6 +19,7 @@ export function schemaProblems(
   return {
     undeclared: () => undeclared(engine, replica),
     stuck: () => stuck(engine, replica, schemas),
+    duplicates: () => duplicates(engine, replica),
     partly_durable: () => partlyDurable(engine, replica),
   };
 }
@@ -41,10 +47,43 @@ function stuck(engine: string, { tables }: Replica, schemas: readonly TableSchem
   };
 }
 
-function partlyDurable(engine: string, { peers: { codes } }: Replica): Problem | undefined {
-  if (![true, false].every((value) => codes.some(({ durable }) => durable === value))) return undefined;
+function duplicates(engine: string, { tables: { catalog, store } }: Replica): Problem | undefined {
+  for (const { name, indexes, derived = [] } of catalog.tables)
+    for (const index of [...indexes, ...derived]) {
+      const prefix = duplicatesPrefix(index.id);
+      const found: string[] = [];
+      for (const [mark] of pairsWith(store, prefix)) {
+        // A node of 0.1.9 leaves the mark behind when it removes a duplicate.
+        const rows = duplicateRows(store, index, mark.slice(prefix.length));
+        if (rows !== undefined && found.push(rows) === MAX_DUPLICATES_COUNTED) break;
+      }
+      if (found.length === 0) continue;
+      const count = found.length === MAX_DUPLICATES_COUNTED ? `at least ${found.length}` : found.length;
+      return {
+        what: `In the engine ${engine}, the unique index of ${name} on ${index.fields.join(', ')} contains older duplicates (${count}), such as the rows ${found.slice(0, MAX_DUPLICATES_SHOWN).join('; ')}.`,
+        hint: 'The index refuses new duplicates. Change or delete the old ones with a command, "coterie set-row" or "coterie delete-row".',
+      };
+    }
+  return undefined;
+}
+
+function partlyDurable(engine: string, { peers }: Replica): Problem | undefined {
+  const inMemory = peers.votersWith(({ durable }) => !durable);
+  if (inMemory.length === 0 || peers.votersWith(({ durable }) => durable).length === 0) return undefined;
+  const withoutFolder = peers.votersWith(({ memoryReason }) => memoryReason === 'noFolder');
+  const bySetting = peers.votersWith(({ memoryReason }) => memoryReason === 'setting');
+  const byCode = inMemory.filter((node) => !withoutFolder.includes(node) && !bySetting.includes(node));
+  const hints = [
+    [withoutFolder, `Pass a "folder" to join on ${nodesNamed(withoutFolder)}.`],
+    [bySetting, `Remove ${engine} from system.memory_engines on ${nodesNamed(bySetting)}.`],
+    [byCode, `Finish the rollout: the code on ${nodesNamed(byCode)} does not store this engine.`],
+  ] as const;
   return {
-    what: `Only some members run the engine ${engine} with "durable", so a stop of all nodes may lose its data.`,
-    hint: 'Finish the rollout.',
+    what: `The engine ${engine} keeps its data only in memory on ${nodesNamed(inMemory)}, so a stop of all nodes may lose that data.`,
+    hint: hints.flatMap(([nodes, hint]) => (nodes.length > 0 ? hint : [])).join(' '),
   };
+}
+
+function nodesNamed(nodes: readonly NodeId[]): string {
+  return `${nodes.length === 1 ? 'node' : 'nodes'} ${nodes.join(', ')}`;
 }

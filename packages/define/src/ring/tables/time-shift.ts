@@ -1,4 +1,4 @@
-import { moveTimer, type ActionFailure, type Lease } from '../../storage/action-rows.js';
+import { formatLeases, moveTimer, parseLeases, type ActionFailure } from '../../storage/action-rows.js';
 import { Prefix, prefixEnd, type Pair } from '../../storage/keyspace.js';
 import { timerWith } from '../../storage/timer-queue.js';
 import type { Batch } from './batch.js';
@@ -45,14 +45,12 @@ function retryBackfills(batch: Batch): void {
 }
 
 function moveLeases({ writes }: Batch, [key, text]: Pair, { byMs }: ShiftProgress): void {
-  const leases = (JSON.parse(text) as Lease[]).map(([timer, node, attempt, expires, ...rest]): Lease => [
-    timer,
-    node,
-    attempt,
-    expires + byMs,
-    ...rest,
-  ]);
-  writes.put(key, JSON.stringify(leases));
+  const leases = parseLeases(text).map((lease) => ({
+    ...lease,
+    expires: lease.expires + byMs,
+    since: lease.since && lease.since + byMs,
+  }));
+  writes.put(key, formatLeases(leases));
 }
 
 function moveFailure({ writes }: Batch, [key, text]: Pair, { byMs }: ShiftProgress): void {

@@ -1,5 +1,6 @@
 import { reportProblem, type Timer } from '@coterie/contract';
 import type { Ports } from '../ports.js';
+import { leasesOf } from '../../storage/action-rows.js';
 import { successor } from '../../storage/keyspace.js';
 import type { PagedStore } from '../../storage/paged-store.js';
 import { firstTimerOf, queueOf } from '../../storage/timer-queue.js';
@@ -13,7 +14,7 @@ const SLICE_PAUSE_MS = 10;
 /** The status warns when the oldest job has waited this long, and longer than the oldest job had this long ago. */
 const GROWTH_MS = 30_000;
 
-/** Counts the jobs that are due and wait for a slot, and warns when the workers fall behind. */
+/** Counts the jobs that are due and wait for a slot or a process, and warns when the workers fall behind. */
 export class Backlog {
   /** The result of the last count. */
   current: readonly ActionBacklog[] = [];
@@ -47,9 +48,11 @@ export class Backlog {
     const counts: ActionBacklog[] = [];
     for (const name of this.actions) {
       const now = source.now();
-      const oldestMs = Math.max(0, Math.round(now - (firstTimerOf(source.store(), name)?.due ?? now)));
+      const waiting = leasesOf(source.store(), name).filter(({ mark }) => mark === 'waiting');
+      const first = firstTimerOf(source.store(), name)?.due ?? now;
+      const oldestMs = Math.round(now - Math.min(now, first, ...waiting.map(({ since = now }) => since)));
       const { prefix, dueBelow } = queueOf(name, now);
-      let due = 0;
+      let due = waiting.length;
       for (let from: string | undefined = prefix; from !== undefined;) {
         const pairs = source.store().scan(prefix, from, dueBelow);
         let chars = 0;

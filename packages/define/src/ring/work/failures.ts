@@ -1,5 +1,5 @@
-import type { NodeId } from '@coterie/contract';
-import { DEFAULT_BACKOFF } from '../../definition/action.js';
+import { attempt as tryTo, type NodeId } from '@coterie/contract';
+import { DEFAULT_BACKOFF, MAX_GIVE_UP_BYTES } from '../../definition/action.js';
 import type { Attempt, Unfinished } from '../actions/attempt.js';
 import {
   failureOf,
@@ -11,7 +11,8 @@ import {
 } from '../../storage/action-rows.js';
 import { Prefix, type Keyspace } from '../../storage/keyspace.js';
 import type { Batch } from '../tables/batch.js';
-import { timerWith, type AgreedTimer } from '../../storage/timer-queue.js';
+import { NEVER, addTimer, timerWith, type AgreedTimer } from '../../storage/timer-queue.js';
+import { parseValue, writeValue } from '../../wire/values.js';
 
 /*
  * Timers, cron jobs and actions fail alike: the timer stays, set for the next attempt, and a second row has the error.
@@ -20,8 +21,6 @@ import { timerWith, type AgreedTimer } from '../../storage/timer-queue.js';
 /** How long the node on which an attempt has failed leaves the retry to the others: its code may be the cause. */
 const YIELD_MS = 500;
 const SHORT_ERROR_CHARS = 40;
-/** The due time of work that is no longer retried. Earlier releases keep such work too. */
-const NEVER = Number.MAX_VALUE;
 
 export interface FailedAttempt {
   readonly timer: number;
@@ -38,14 +37,29 @@ export interface FailedAttempt {
 /** Keeps the error, and schedules the next attempt, if there is one. */
 export function recordFailure(batch: Batch, attempt: FailedAttempt): void {
   const { timer, number, terminal } = attempt;
-  const name = timerWith(batch.writes, timer)?.command;
-  if (name === undefined) return;
+  const failed = timerWith(batch.writes, timer);
+  if (failed === undefined) return;
+  const name = failed.command;
   // The jitter keeps work that has failed together from being retried together.
   const jitter = 1 - ((Math.imul(timer + number, 0x9e3779b1) >>> 0) / 2 ** 32) * 0.25;
   const { first, max } = batch.runtime.version.actions.get(name)?.backoff ?? DEFAULT_BACKOFF;
   const backoffMs = Math.ceil(jitter * Math.min(max, first * 2 ** (number - 1)));
   const isLast = terminal === true || number >= (batch.runtime.version.maxAttempts.get(name) ?? Infinity);
-  keep(batch, name, attempt, isLast ? NEVER : batch.now + backoffMs);
+  if (isLast) giveUp(batch, failed, attempt);
+  else keep(batch, name, attempt, batch.now + backoffMs);
+}
+
+/** Ends the retries, and schedules `onGiveUp` in the same record, so that it runs once whichever node fails. */
+function giveUp(batch: Batch, { command: name, line }: AgreedTimer, attempt: FailedAttempt): void {
+  const command = batch.runtime.version.actions.get(name)?.onGiveUp;
+  if (command === undefined) return keep(batch, name, attempt, NEVER);
+  // Code without the option may have scheduled the job, and has then not checked the size.
+  const call =
+    Buffer.byteLength(line) <= MAX_GIVE_UP_BYTES &&
+    tryTo(() => writeValue([command, attempt.error, ...(parseValue(line) as unknown[]).slice(1)]));
+  if (call) addTimer(batch.writes, batch.now, command, call);
+  const error = call ? attempt.error : `its arguments are too large to run ${command}; ${attempt.error}`;
+  keep(batch, name, { ...attempt, error }, NEVER);
 }
 
 /** Records an attempt that has not completed its job. An interrupted job returns to its place in the queue. */
@@ -65,7 +79,7 @@ export function recordUnfinished(batch: Batch, node: NodeId, attempt: Attempt, o
  * Records an attempt whose node has left without a report. That counts as a failure only from the second time in a
  * row, because the job may then be what ends its nodes. A node that was stopping is not lost.
  */
-export function recordLoss(batch: Batch, [timer, node, number, , mark]: Lease): void {
+export function recordLoss(batch: Batch, { timer, node, number, mark }: Lease): void {
   const { writes, now } = batch;
   const name = timerWith(writes, timer)?.command;
   if (name === undefined) return;

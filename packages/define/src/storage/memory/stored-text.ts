@@ -43,6 +43,13 @@ export class StoredText {
     return this.contents.toString();
   }
 
+  /** Returns the line that begins at this byte of a text that was stored, without its newline. */
+  lineAt(offset: number): string {
+    const bytes = this.contents as Buffer;
+    const end = bytes.indexOf(NEWLINE, offset);
+    return bytes.toString('utf8', offset, end < 0 ? bytes.length : end);
+  }
+
   /** Copies the bytes, and returns the offset after them. */
   writeTo(target: Buffer, offset: number): number {
     const source = this.contents;

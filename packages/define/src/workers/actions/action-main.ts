@@ -10,14 +10,11 @@ import { SystemHost } from '../../client/system-host.js';
 import type { EngineSource, Version } from '../../definition/version.js';
 import { explain } from '../../handlers/explain.js';
 import { describe } from '../../handlers/invocation.js';
-import type { ActionFunction } from '../../definition/action.js';
-import { runHere, type Abort, type Ended } from './attempt.js';
-import { AttemptClocks } from './attempt-clocks.js';
+import { LocalAttempt } from './attempt.js';
 import { ActionContexts } from './context.js';
-import { FrameParser, frameOf } from './frames.js';
+import { FrameParser, FrameWriter, frameOf } from './frames.js';
 import { ChildLinks } from './links.js';
 import {
-  LATEST_FD,
   MESSAGES_FD,
   OPERATIONS_FD,
   type AttemptOperation,
@@ -25,6 +22,7 @@ import {
   type StartMessage,
   type ToChild,
 } from './protocol.js';
+import { Timeouts } from './timeouts.js';
 import { cannotPass } from '../services/packed.js';
 import { type Dependent, ProcessServices } from '../services/process-services.js';
 import { RemoteObjects, type Operation, type Outcome, type ServiceUser } from '../services/remote-objects.js';
@@ -35,9 +33,11 @@ interface User extends ServiceUser {
 }
 
 let socket: Socket;
-let dependent: Dependent | undefined;
-const exit = (): void => killGroup(process);
-const send = (message: FromChild): void => void socket.write(frameOf(message));
+let dependent: Dependent;
+/** Ends this process after its node has gone. The listeners for `exit` run first. */
+const exit = (): void => codeOrigin.run({}, () => process.on('exit', () => killGroup(process)).exit());
+const writer = new FrameWriter<FromChild>((frame) => socket.write(frame));
+const send = (message: FromChild): void => writer.write(message);
 const late = (error: unknown, action?: string): void =>
   send({ kind: 'strayError', error: explain(error), action });
 
@@ -81,62 +81,82 @@ function uncaught(error: unknown): void {
   (codeOrigin.getStore()?.claimant ?? late)(error);
 }
 
-function serve({ actions, spec }: Version, clocks: AttemptClocks): void {
+/**
+ * Sends calls only after this process has read its messages again, which takes two turns. An attempt that has been
+ * computing may have been aborted meanwhile, and its call must then not overwrite the work of its successor.
+ */
+class ActionHost extends SystemHost {
+  override soon(step: () => void): void {
+    setImmediate(() => setImmediate(step));
+  }
+}
+
+function serve({ actions, spec }: Version): void {
   const user = (): User => users.getStore() ?? userOf(undefined);
   const objects = new RemoteObjects({ send, block, user, strayError: late });
   const links = new ChildLinks(send);
   const hostOf = (service: number): SystemHost =>
-    new SystemHost((listener) => links.connect(service, listener));
+    new ActionHost((listener) => links.connect(service, listener));
   const services = new ProcessServices(hostOf, (owner, where, work) =>
     userOf(undefined, (code) => owner.run(where, code)).run(work),
   );
-  const running = new Map<number, Abort>();
+  const running = new Map<number, LocalAttempt>();
+  const timeouts = new Timeouts((attempt, isDoubtful) => send({ kind: 'timedOut', attempt, isDoubtful }));
   let contexts: ActionContexts;
 
-  const actionOf = ({ attempt, order, injected, owner: packed }: StartMessage): ActionFunction => {
+  const workOf = (message: StartMessage, local: LocalAttempt): (() => unknown) => {
+    const { attempt, order, injected } = message;
     const { run } = actions.get(order.name)!;
-    if (spec.inject === undefined) return run;
-    const owner = dependent && services.ownerFor(dependent, objects.unpack(packed) as ChildOwner);
+    if (spec.inject === undefined) return () => contexts.run(run, order, local, () => undefined);
+    const owner = services.ownerFor(dependent, objects.unpack(message.owner) as ChildOwner);
     const ofNode = new Map(
       Array.from(injected, ([key, value]) => [
         key,
         Array.isArray(value) ? value.map((each) => objects.unpack(each)) : objects.unpack(value),
       ]),
     );
-    const tokens = Object.entries(spec.inject);
-    return async (context: { signal: AbortSignal }, ...args) => {
-      if (dependent !== undefined) await services.startFor(dependent);
-      context.signal.throwIfAborted();
-      const all = tokens.map(
-        ([key, token]) => [key, ofNode.has(key) ? ofNode.get(key) : owner!.get(token)] as const,
-      );
-      return userOf(attempt).run(() => run({ ...Object.fromEntries(all), ...context } as never, ...args));
+    const serviceOf = (key: string): unknown =>
+      ofNode.has(key) ? ofNode.get(key) : owner.get(spec.inject![key]!);
+    return async () => {
+      await services.startFor(dependent);
+      // The owner of an aborted attempt has ended.
+      if (local.abortReason !== undefined) throw local.abortReason;
+      return userOf(attempt).run(() => contexts.run(run, order, local, serviceOf));
     };
+  };
+
+  const start = (message: StartMessage): void => {
+    const { attempt, order } = message;
+    const local = new LocalAttempt({
+      ended(failure, hasSignal) {
+        running.delete(attempt);
+        timeouts.stop(attempt);
+        writer.gather({ kind: 'ended', attempt, failure, hasSignal });
+      },
+      late: (error) => late(error, order.name),
+      soon: (step) => process.nextTick(step),
+      nextTurn: (step) => void setImmediate(step),
+    });
+    running.set(attempt, local);
+    timeouts.start(attempt, order.timeout);
+    local.start(workOf(message, local));
+    if (!order.isShort) setImmediate(send, { kind: 'started', attempt });
   };
 
   const receive = (message: ToChild): void => {
     switch (message.kind) {
       case 'begin':
-        dependent = objects.unpack(message.dependent) as Dependent | undefined;
-        contexts = new ActionContexts(message.engine, hostOf);
+        dependent = objects.unpack(message.dependent) as Dependent;
+        contexts = new ActionContexts(message.engine, spec.inject ?? {}, hostOf);
         return;
-      case 'start': {
-        const { attempt, order } = message;
-        const ended: Ended = (failure) => {
-          running.delete(attempt);
-          clocks.stop(attempt);
-          send({ kind: 'ended', attempt, failure });
-        };
-        const timedOut = (): void => send({ kind: 'timedOut', attempt });
-        const begin = (): Abort => runHere(contexts, actionOf(message), order, ended, late);
-        running.set(attempt, clocks.start(attempt, order.timeout, timedOut, begin));
-        if (!order.isShort) setImmediate(send, { kind: 'started', attempt });
-        return;
-      }
+      case 'start':
+        return start(message);
       case 'stop':
-        return void services.stop().finally(() => send({ kind: 'stopped' }));
+        for (const local of running.values()) local.abort('its process is ending', false);
+        // Libraries such as Puppeteer end their own child processes in listeners for `exit`.
+        return void services.stop().finally(() => process.exit());
       case 'abort':
-        return running.get(message.attempt)?.(message.reason);
+        return running.get(message.attempt)?.abort(message.reason, message.isTimeout);
       case 'ping':
         return send({ kind: 'pong' });
       default:
@@ -150,8 +170,7 @@ function serve({ actions, spec }: Version, clocks: AttemptClocks): void {
 }
 
 export async function main(source: EngineSource): Promise<void> {
-  const clocks = new AttemptClocks();
-  endWithParent({ word: clocks.latest, fd: LATEST_FD });
+  endWithParent();
   // `process.exit` in one action would also end the attempts that run beside it.
   refuseExit();
   socket = new Socket({ fd: MESSAGES_FD });
@@ -163,6 +182,6 @@ export async function main(source: EngineSource): Promise<void> {
   const found = await importVersion(source).catch(
     (error: unknown) => `importing its module failed: ${explain(error)}`,
   );
-  if (typeof found === 'object') serve(found, clocks);
+  if (typeof found === 'object') serve(found);
   else send({ kind: 'unusable', reason: found ?? 'importing its module does not define it' });
 }

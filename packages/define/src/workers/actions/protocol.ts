@@ -11,9 +11,6 @@ export const MESSAGES_FD = 3;
 /** Carries each `Operation` of the child on an injected object, and its `Outcome`, for which the child blocks. */
 export const OPERATIONS_FD = 4;
 
-/** Carries the number of the attempt whose callback has begun last, from a thread of the child. */
-export const LATEST_FD = 5;
-
 export interface AttemptOperation extends Operation {
   readonly attempt: number | undefined;
 }
@@ -51,12 +48,13 @@ export type ToChild =
   | {
       readonly kind: 'begin';
       readonly engine: EngineDescription;
-      /** The engine as a `Dependent`, or undefined if its host has no owners. */
+      /** The engine as a `Dependent`. */
       readonly dependent: Packed;
     }
   | StartMessage
-  | { readonly kind: 'abort'; readonly attempt: number; readonly reason: string }
+  | { readonly kind: 'abort'; readonly attempt: number; readonly reason: string; readonly isTimeout: boolean }
   | { readonly kind: 'ping' }
+  /** The child stops its services, and exits. */
   | { readonly kind: 'stop' }
   | LinkEvent
   | ObjectMessage;
@@ -67,12 +65,16 @@ export type FromChild =
   | { readonly kind: 'unusable'; readonly reason: string }
   /** The attempt has returned to the event loop for the first time. */
   | { readonly kind: 'started'; readonly attempt: number }
-  | { readonly kind: 'timedOut'; readonly attempt: number }
-  | { readonly kind: 'ended'; readonly attempt: number; readonly failure: AttemptFailure | undefined }
+  | { readonly kind: 'timedOut'; readonly attempt: number; readonly isDoubtful: boolean }
+  | {
+      readonly kind: 'ended';
+      readonly attempt: number;
+      readonly failure?: AttemptFailure | undefined;
+      readonly hasSignal: boolean;
+    }
   | { readonly kind: 'strayError'; readonly error: string; readonly action: string | undefined }
   /** Any uncaught error of a process that has services, one of which may have raised it. */
   | { readonly kind: 'uncaught'; readonly name: string; readonly message: string; readonly stack: string }
   | { readonly kind: 'loss'; readonly attempt: number | undefined; readonly loss: string }
-  | { readonly kind: 'stopped' }
   | LinkRequest
   | ObjectMessage;

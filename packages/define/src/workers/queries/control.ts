@@ -54,9 +54,10 @@ export class Control {
 
   /**
    * The node publishes a version. Returns its slot.
-   * @param leaseMs after this time, the program assumes that the node has hung, and sends its queries there
+   * @param lease returns the milliseconds after which the program has to send its queries to the node. It is called
+   * after the clock has been read, so that a pause in between shortens the lease instead of extending it.
    */
-  publish({ root, now, unsafeKeys }: Published, leaseMs: number): number {
+  publish({ root, now, unsafeKeys }: Published, lease: () => number): number {
     const { words, fields } = this;
     const taken = this.slotsInUse();
     let slot = 1;
@@ -66,7 +67,7 @@ export class Control {
     fields[at + Field.serial] = ++this.serial;
     fields[at + Field.root] = root;
     fields[at + Field.timeBase] = now - SLOWEST_RATE * uptime;
-    fields[at + Field.expires] = uptime + leaseMs;
+    fields[at + Field.expires] = uptime + lease();
     fields[at + Field.keyBytes] = this.keys.write(unsafeKeys, (slot - 1) * KEY_BYTES, KEY_BYTES, 'utf16le');
     Atomics.store(words, CURRENT, slot);
     return slot;

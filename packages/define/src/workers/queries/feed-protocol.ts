@@ -20,7 +20,7 @@ export type FeedNote =
       readonly source: EngineSource;
       /**
        * Undefined if other threads cannot import the engine. Rename it when `protocol.ts` changes, so that a program
-       * with another copy of the SDK leaves its queries to the node. Up to 0.1.4 it was `code`, and then `pooled`.
+       * with another copy of the SDK leaves its queries to the node. Do not reuse `code` or `pooled`.
        */
       readonly pools: { readonly code: LoadedCode; readonly limits: SharedLimits } | undefined;
     }

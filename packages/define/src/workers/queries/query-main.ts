@@ -7,6 +7,7 @@ import { refuseExit } from '@coterie/contract/host';
 import { describe, type HandlerEnvironment } from '../../handlers/invocation.js';
 import { importVersion } from '../../definition/source.js';
 import { Arena } from '../../storage/memory/arena.js';
+import { QueryTallies, hasFailed } from '../../handlers/call-tally.js';
 import { SLICE_MS } from '../../handlers/query-job.js';
 import { QueryRunner } from '../../handlers/query-runner.js';
 import { remoteEnvironment } from '../../handlers/remote-environment.js';
@@ -26,7 +27,10 @@ import {
 
 const HEARTBEAT_MS = 10;
 
-const engines = new Map<number, { readonly runner: QueryRunner; arena: Arena }>();
+const engines = new Map<
+  number,
+  { readonly runner: QueryRunner; readonly tallies: QueryTallies; arena: Arena }
+>();
 const tell = (note: ThreadNote): void => parentPort!.postMessage(note);
 const environmentOf = (engine: number): HandlerEnvironment =>
   remoteEnvironment((report) => tell({ kind: 'report', engine, report }));
@@ -38,18 +42,22 @@ function serve({ engine, root, now, unsafeKeys, lines, modes, section, memory }:
     own.arena.abandon();
     own.arena = new Arena();
   }
-  const { runner, arena } = own;
+  const { runner, tallies, arena } = own;
   for (const chunk of memory?.chunks ?? []) arena.add(chunk);
   runner.open({ arena, root, now, unsafeKeys, section });
   const results: Results = [];
-  const until = performance.now() + SLICE_MS;
+  let ended = performance.now();
+  const until = ended + SLICE_MS;
   do {
     const at = results.length;
     Atomics.store(progress, RUNNING, at + 1);
     const evaluation = runner.evaluate(lines[at]!, modes?.[at] ?? 'plain');
+    const began = ended;
+    ended = performance.now();
+    tallies.add(lines[at]!, hasFailed(evaluation), ended - began);
     const { outcome, intervals } = evaluation;
     results.push(outcome?.kind === 'answered' && intervals === undefined ? outcome.answer : evaluation);
-  } while (results.length < lines.length && performance.now() < until);
+  } while (results.length < lines.length && ended < until);
   return results;
 }
 
@@ -63,7 +71,12 @@ async function load({ engine, source }: ImportRequest, hasChanged: () => boolean
   try {
     const version = await importVersion(source);
     if (version === undefined) throw new Error('its module does not define it once');
-    engines.set(engine, { runner: new QueryRunner(version, environmentOf(engine)), arena: new Arena() });
+    const tallies = new QueryTallies((report) => tell({ kind: 'report', engine, report }));
+    engines.set(engine, {
+      runner: new QueryRunner(version, environmentOf(engine)),
+      tallies,
+      arena: new Arena(),
+    });
   } catch (error) {
     result = { kind: 'unusable', reason: describe(error).message };
   }

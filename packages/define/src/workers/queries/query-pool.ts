@@ -5,6 +5,20 @@ import { QueryThread, type Batch, type Tenant } from './query-thread.js';
 import type { ThreadBudget } from './thread-budget.js';
 import { TICK_MS } from './thread-watchdog.js';
 
+// The node's first thread imports every engine that has short queries before the node reports that it is ready. Any
+// other thread imports an engine when that engine has its first turn in the thread.
+//
+// A pool starts an additional thread in two cases, if there is enough memory:
+// - An engine is waiting, and all threads are stalled in a batch or an import.
+// - Engines have been waiting continuously. The pool then grows only up to the number of cores, and to at most eight.
+//
+// A thread ends when it has been idle for long, unless it is the last thread for short queries. It also ends when one
+// of the engines that it has imported stops, after it has finished its current batch.
+//
+// An engine that has ended a thread is a suspect for ten minutes. Suspects share threads only with other suspects, and
+// always leave one thread to the remaining engines. If the fault repeats, the remaining engines therefore do not lose a
+// thread. If an engine has left four threads stuck in native code, where they cannot be terminated, its queries wait.
+
 /** Commands and short queries get the CPU first. At 10, a busy host would give a report a tenth of its share. */
 const LONG_NICE = 5;
 /** A thread is stalled when its request has taken this long. Other engines then get another thread. */
@@ -46,7 +60,7 @@ export function queryPools(limits: PoolLimits): Pools {
 
 /**
  * The threads that engines share for their short queries, or for their long ones. Engines take turns, with one batch at
- * a time. The pool outlives each engine, so it uses the ports of none. docs/internals/threads.md has the rules.
+ * a time. The pool outlives each engine, so it uses the ports of none.
  */
 export class QueryPool {
   /** The oldest comes first and is preferred, so that the others can idle out. */

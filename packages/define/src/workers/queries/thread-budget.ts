@@ -1,3 +1,7 @@
+// The budget for query threads is the node's memory minus two amounts: a base of 128 MiB, and the most memory that the
+// current data could need, as it would during a join. Each thread is counted as 24 MiB. That allows five threads on a
+// node with 256 MiB, and 16 threads on a node with 512 MiB.
+
 /** The words in shared memory: the threads that the node's memory allows, and those that run. */
 const ALLOWED = 0;
 const USED = 1;

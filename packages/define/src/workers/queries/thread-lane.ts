@@ -1,5 +1,6 @@
 import type { Timer, Timers } from '@coterie/contract';
 import { codeOrigin, type CodeOrigin } from '@coterie/contract/host';
+import { QueryTallies } from '../../handlers/call-tally.js';
 import { FairQueue } from '../../handlers/fair-queue.js';
 import {
   UNAVAILABLE,
@@ -17,6 +18,10 @@ import { LoadRetry } from '../load-retry.js';
 import { NO_ENGINE, type Results } from './protocol.js';
 import type { PoolTenant, QueryPool } from './query-pool.js';
 import { OUT_OF_MEMORY, type Batch, type Fault } from './query-thread.js';
+
+// In a shared thread, the heap may have been filled by a different engine than the one that was running when the thread
+// ended. A query or an import that has ended a shared thread therefore runs once more in a thread of its own, and fails
+// only if it ends that thread too.
 
 const MAX_BATCH_JOBS = 256;
 const MAX_BATCH_CHARS = 1024 * 1024;
@@ -70,6 +75,8 @@ export class ThreadLane implements Lane, PoolTenant {
   /** Runs while all waiting users are over their rate. */
   private readonly throttle: Timer;
   private readonly retry: LoadRetry;
+  /** The queries that have ended their threads, which therefore could not count them. */
+  private readonly fatal = new QueryTallies((report) => this.report(report));
 
   constructor(
     private readonly owner: LaneOwner,
@@ -247,9 +254,12 @@ export class ThreadLane implements Lane, PoolTenant {
     const conclude = (): void => {
       patience.stop();
       if (!this.parked.delete(job)) return;
-      if (!isInDoubt) return job.done(failedQuery(job.line, error, (report) => this.owner.report(report)));
-      this.repeated.add(job);
-      this.run([job]);
+      if (isInDoubt) {
+        this.repeated.add(job);
+        return this.run([job]);
+      }
+      this.fatal.add(job.line, true, reason === undefined ? job.limitMs : 0);
+      job.done(failedQuery(job.line, error, (report) => this.owner.report(report)));
     };
     const patience = this.owner.timers.timer(conclude);
     this.queue.remove(job);

@@ -2,7 +2,8 @@ import { types } from 'node:util';
 import { attempt, CoterieError } from '@coterie/contract';
 import { explain } from '../../handlers/explain.js';
 import { blockingProxy, emptyInstanceOf, type Trap, TRAPS } from './blocking-proxy.js';
-import { CallbackResult, SYNCHRONOUS_CALLBACK } from './callback-result.js';
+import { CallbackResult, resultNotAwaited, SYNCHRONOUS_CALLBACK, wasNeeded } from './callback-result.js';
+import { MethodCall } from './method-call.js';
 import { cannotPass, classNameOf, isObject, type Packed, type Reference } from './packed.js';
 import { Packer, type Position } from './packer.js';
 import { References, type Released } from './references.js';
@@ -18,14 +19,28 @@ export interface Operation {
 export interface Outcome {
   readonly threw: boolean;
   readonly value: Packed;
+  /** The callbacks that a synchronous method has called. The child runs them before the method returns there. */
+  readonly calls?: readonly (Called & { readonly isAwaited: boolean })[];
+}
+
+/** A call for which the sender does not block. Its result settles `promise`, which the sender numbers below 0. */
+interface Called {
+  readonly kind: 'called';
+  readonly promise: number;
+  readonly operation: Operation;
+}
+
+/** The operation that the node is performing, and the calls of the callbacks that were passed to it. */
+interface Performing {
+  readonly method: MethodCall;
+  readonly calls: [Called, CallbackResult][];
 }
 
 export type ObjectMessage =
   | Released
   | SignalEnded
   | { readonly kind: 'settled'; readonly promise: number; readonly outcome: Outcome }
-  /** A call for which the sender does not block. Its result settles `promise`, which the sender numbers below 0. */
-  | { readonly kind: 'called'; readonly promise: number; readonly operation: Operation };
+  | Called;
 
 /** Whoever uses a service at present, such as one attempt. */
 export interface ServiceUser {
@@ -59,8 +74,9 @@ export class RemoteObjects {
   private readonly promises = new Map<number, (outcome: Outcome) => void>();
   private readonly isNode: boolean;
   private lastPromise = 0;
-  /** The arguments of the operation that is being performed. */
-  private performing: readonly unknown[] = [];
+  private performing: Performing | undefined;
+  /** The async method to which each callback was passed last, until that method has ended. */
+  private readonly methods = new WeakMap<object, MethodCall>();
   private closed: Outcome | undefined;
 
   constructor(private readonly channel: Channel) {
@@ -86,22 +102,21 @@ export class RemoteObjects {
     return this.unpacker().unpack(packed);
   }
 
-  perform({ id, trap, args }: Operation): Outcome {
-    try {
-      const unpacker = this.unpacker();
-      this.performing = args.map((arg) => unpacker.unpack(arg));
-      const result: unknown = Reflect.apply(TRAPS[trap], undefined, [
-        this.references.exported(id),
-        ...this.performing,
-      ]);
-      // An action may change the URL that a service holds.
-      if (trap === 'get' && result instanceof URL) return { threw: false, value: this.export(result) };
-      return this.outcomeOf(false, !this.isNode && isThenable(result) ? Promise.resolve(result) : result);
-    } catch (error) {
-      return this.outcomeOf(true, error);
-    } finally {
-      this.performing = [];
+  /** Performs an operation for which the child blocks. */
+  perform(operation: Operation): Outcome {
+    const { method, calls } = (this.performing = { method: new MethodCall(), calls: [] } as Performing);
+    const { threw, result } = this.run(operation);
+    this.performing = undefined;
+    if (!threw && result instanceof Promise && method.callbacks.size > 0) {
+      for (const [called] of calls) this.channel.send(called);
+      return this.outcomeOf(false, this.watched(method, result));
     }
+    // Packing a result would count as awaiting it.
+    const made = calls.map(([called, { isAwaited }]) => ({ ...called, isAwaited }));
+    // An action may change the URL that a service holds.
+    const isHeld = !threw && operation.trap === 'get' && result instanceof URL;
+    const outcome = isHeld ? { threw, value: this.export(result) } : this.outcomeOf(threw, result);
+    return made.length === 0 ? outcome : { ...outcome, calls: made };
   }
 
   /** Writes an outcome, or else the reason why it cannot be written. */
@@ -109,7 +124,7 @@ export class RemoteObjects {
     try {
       write(outcome);
     } catch (error) {
-      write(this.outcomeOf(true, cannotPass(`the result (${explain(error)})`)));
+      write({ ...outcome, ...this.outcomeOf(true, cannotPass(`the result (${explain(error)})`)) });
     }
   }
 
@@ -119,11 +134,8 @@ export class RemoteObjects {
         return this.references.release(message);
       case 'signalEnded':
         return this.signals.receive(message);
-      case 'called': {
-        const { promise, operation } = message;
-        const user = this.users.get(this.references.exported(operation.id)!) ?? this.channel.user();
-        return user.run(() => this.settle(promise, this.perform(operation)));
-      }
+      case 'called':
+        return void this.runCallback(message);
       case 'settled':
         this.promises.get(message.promise)?.(message.outcome);
         this.promises.delete(message.promise);
@@ -138,6 +150,42 @@ export class RemoteObjects {
     this.promises.clear();
     this.signals.close(error);
     this.references.close();
+  }
+
+  private run({ id, trap, args }: Operation): { readonly threw: boolean; readonly result: unknown } {
+    try {
+      const unpacker = this.unpacker();
+      const unpacked = args.map((arg) => unpacker.unpack(arg));
+      const target = this.references.exported(id);
+      return { threw: false, result: Reflect.apply(TRAPS[trap], undefined, [target, ...unpacked]) };
+    } catch (error) {
+      return { threw: true, result: error };
+    }
+  }
+
+  /** Returns the callback's result, or undefined if it has thrown. */
+  private runCallback({ promise, operation }: Called): unknown {
+    const user = this.users.get(this.references.exported(operation.id)!) ?? this.channel.user();
+    return user.run(() => {
+      const { threw, result } = this.run(operation);
+      const value = !threw && isThenable(result) ? Promise.resolve(result) : result;
+      this.settle(promise, this.outcomeOf(threw, value));
+      return threw ? undefined : value;
+    });
+  }
+
+  private async watched(method: MethodCall, pending: Promise<unknown>): Promise<unknown> {
+    for (const callback of method.callbacks) this.methods.set(callback, method);
+    let result: unknown;
+    try {
+      result = await pending;
+    } finally {
+      for (const each of method.callbacks) if (this.methods.get(each) === method) this.methods.delete(each);
+    }
+    // The promise of `subscribe` resolves with nothing or with a function.
+    const isAnswer = result !== undefined && typeof result !== 'function';
+    if (isAnswer && (await method.hasIgnoredPredicate())) throw resultNotAwaited();
+    return result;
   }
 
   private packer({ packsArguments = false } = {}): Packer {
@@ -211,6 +259,7 @@ export class RemoteObjects {
       default: {
         const proxy = this.references.import(reference.id, () => this.proxyOf(reference));
         if (this.isNode) this.users.set(proxy, this.channel.user());
+        this.performing?.method.callbacks.add(proxy);
         return proxy;
       }
     }
@@ -238,31 +287,40 @@ export class RemoteObjects {
     // The `this` of a call is often just the object in which an action keeps the function.
     const packSelf = (self: unknown): Packed => attempt(() => this.pack(self)) ?? packer.pack(undefined);
     const packed = args.map((arg, at) => (trap === 'apply' && at === 0 ? packSelf(arg) : packer.pack(arg)));
-    const { threw, value } = this.channel.block!({ id, trap, args: packed });
-    if (threw) throw this.unpack(value);
-    return this.unpack(value);
+    const { threw, value, calls } = this.channel.block!({ id, trap, args: packed });
+    const result = this.unpack(value);
+    const isData = !threw && typeof result === 'object' && value.as !== 'instance';
+    let isWrong = false;
+    for (const call of calls ?? [])
+      if (wasNeeded(this.runCallback(call), isData) && !call.isAwaited) isWrong = true;
+    if (threw) throw result;
+    if (isWrong) throw resultNotAwaited();
+    return result;
   }
 
   private callBack(id: number, callback: object, args: readonly unknown[]): Promise<unknown> {
     const promise = -++this.lastPromise;
-    if (this.closed === undefined) {
-      const packer = this.packer();
-      const packed = [undefined, ...args].map((arg) => packer.pack(arg));
-      this.channel.send({ kind: 'called', promise, operation: { id, trap: 'apply', args: packed } });
-    }
-    const isImmediate = this.performing.includes(callback);
+    const packer = this.packer();
+    const packed = this.closed === undefined ? [undefined, ...args].map((arg) => packer.pack(arg)) : [];
+    const called: Called = { kind: 'called', promise, operation: { id, trap: 'apply', args: packed } };
+    const performing = this.performing?.method.callbacks.has(callback) ? this.performing : undefined;
+    if (this.closed === undefined && performing === undefined) this.channel.send(called);
+    let hasReturned!: (returned: { readonly value: unknown }) => void;
+    const returned = new Promise<{ readonly value: unknown }>((resolve) => (hasReturned = resolve));
     const result: CallbackResult = new CallbackResult((resolve, reject) => {
-      const returned = (value: unknown): void => {
-        // A listener often returns some number or object by accident, but a predicate or a factory is asked for its result.
-        const matters = isImmediate || ['boolean', 'string', 'function'].includes(typeof value);
-        if (matters && !result.isAwaited) this.users.get(callback)!.warn(SYNCHRONOUS_CALLBACK);
+      const fulfilled = (value: unknown): void => {
+        if (!result.isAwaited && wasNeeded(value, performing !== undefined))
+          this.users.get(callback)!.warn(SYNCHRONOUS_CALLBACK);
+        hasReturned({ value });
         resolve(value);
       };
-      this.expect(promise, returned, reject);
+      this.expect(promise, fulfilled, (error) => (hasReturned({ value: undefined }), reject(error)));
     });
-    void Promise.prototype.then.call(result, undefined, (error: unknown) => {
+    result.onRejection((error) => {
       if (!result.isAwaited && this.closed === undefined) this.channel.strayError(error);
     });
+    performing?.calls.push([called, result]);
+    (performing?.method ?? this.methods.get(callback))?.called({ result, returned });
     return result;
   }
 }

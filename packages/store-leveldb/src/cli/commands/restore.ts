@@ -8,7 +8,7 @@ import { restore, type Restored, type RestoreOptions } from '../../index.js';
 export default class Restore extends Command {
   static override summary = 'Restore a backup into the empty state folder of a stopped node';
   static override description =
-    'This command works on stopped nodes. (To restore into a new cluster that is already running, use "coterie cluster restore".) Stop all nodes, move their state folders aside, restore the same files on each node, and start the nodes again. If you give several files, no two of them may contain the same engine.';
+    'This command works on stopped nodes. (To restore into a new cluster of running daemons, use "coterie cluster restore".) Stop all nodes, move their state folders aside, restore the same files on each node, and start the nodes again. If you give several files, no two of them may contain the same engine.';
   static override usage = 'restore FILES... FOLDER [--owner USER] [--json]';
   static override enableJsonFlag = true;
   static override strict = false;
@@ -39,7 +39,7 @@ export default class Restore extends Command {
     const { argv, flags } = await this.parse(Restore);
     const paths = argv as string[];
     if (paths.length < 2) {
-      const message = `name the state folder of a stopped node. For a new cluster that runs, run: coterie cluster restore ${paths[0]}`;
+      const message = `name the state folder of a stopped node. For a new cluster of running daemons, run: coterie cluster restore ${paths[0]}`;
       throw new CoterieError('COTERIE_E_USAGE', message);
     }
     const folder = resolve(paths.at(-1)!);

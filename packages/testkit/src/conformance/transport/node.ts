@@ -1,13 +1,7 @@
 import assert from 'node:assert/strict';
 import { settingsByCapabilities } from '@coterie/config';
-import {
-  PluginContainers,
-  SystemTimers,
-  systemClock,
-  systemRandom,
-  type LoadedPlugin,
-  type Ports,
-} from '@coterie/core';
+import { PluginContainers, type LoadedPlugin, type Ports } from '@coterie/core';
+import { SystemTimers, systemClock, systemRandom } from '@coterie/platform';
 import { CounterRegistry } from '@coterie/observe';
 import {
   Clock,

@@ -1,0 +1,67 @@
+import { isDeepStrictEqual } from 'node:util';
+import { prototypeOf } from '../wire/prototype.js';
+import { declaredFields } from './declared-fields.js';
+import { schemaGraph, type JsonSchema } from './schema-graph.js';
+import { checkOf, jsonSchemaOf } from './schemas.js';
+import type { ArgumentSchema } from './spec.js';
+
+type Fields = Readonly<Record<string, unknown>>;
+
+/**
+ * @param stored returns the row as it was before the change, or undefined for a new row
+ * @throws TypeError for an invalid row
+ */
+export type RowCheck = (row: unknown, stored?: () => unknown) => void;
+
+/**
+ * Compiles the schema of a table. A row is stored as it is, so it is also invalid if the schema would return something
+ * else. Only an unknown field that the stored row already has may remain, because newer code may have written it.
+ * @throws Error for an invalid schema, or one that admits no row with an indexed field
+ */
+export function rowCheck(schema: ArgumentSchema, indexed: readonly string[]): RowCheck {
+  const check = checkOf(schema);
+  const { properties, additionalProperties, patternProperties, ...others } = jsonSchemaOf(
+    schema,
+  ) as JsonSchema;
+  const isComposed = [
+    '$ref',
+    'allOf',
+    'anyOf',
+    'oneOf',
+    'if',
+    'dependentSchemas',
+    'dependencies',
+    'unevaluatedProperties',
+  ].some((key) => key in others);
+  const unknown = indexed.find(
+    (field) => ![field, field.split('.')[0]!].some((name) => name in (properties ?? {})),
+  );
+  if (unknown !== undefined && properties && !additionalProperties && !patternProperties && !isComposed)
+    throw new TypeError(`it lacks the indexed field ${unknown}`);
+  const graph = schema === true || '~standard' in schema ? [] : [schemaGraph(schema)];
+  return (row, stored) => {
+    const compare = (given: unknown, output: unknown, path: readonly string[]): void => {
+      if (Object.is(given, output) || (output === undefined && hasField(stored?.(), path))) return;
+      const fault = (what: string): TypeError => new TypeError(`/${path.join('/')} ${what}`);
+      if (output === undefined) throw fault('is unknown to the schema');
+      if (given === undefined) throw fault('is missing, and a table applies no defaults');
+      if (hasFields(given) && hasFields(output) && Array.isArray(given) === Array.isArray(output))
+        for (const key of Object.keys({ ...given, ...output }))
+          compare(given[key], output[key], [...path, key]);
+      else if (!isDeepStrictEqual(given, output))
+        throw fault('would be converted by the schema, and a table converts nothing');
+    };
+    compare(row, declaredFields(check(row), row, graph), []);
+  };
+}
+
+/** The items of an array may have moved, so any of them counts. */
+function hasField(value: unknown, [name, ...rest]: readonly string[]): boolean {
+  if (name === undefined || !hasFields(value)) return name === undefined && value !== undefined;
+  return (Array.isArray(value) ? value : [value[name]]).some((part) => hasField(part, rest));
+}
+
+function hasFields(value: unknown): value is Fields {
+  if (typeof value !== 'object' || value === null) return false;
+  return Array.isArray(value) || (prototypeOf(value) ?? Object.prototype) === Object.prototype;
+}

@@ -1,0 +1,132 @@
+import { isDeepStrictEqual } from 'node:util';
+import { attempt } from '@coterie/contract';
+import { indexKeys } from '../../handlers/index-view.js';
+import { pageOf } from '../../handlers/key-range.js';
+import type { OpenTable } from '../../handlers/open-table.js';
+import { decodeRow, storedRow } from '../../handlers/rows.js';
+import type { Transaction } from '../../handlers/transaction.js';
+import { encodeKey } from '../../storage/keys.js';
+import type { Inspection } from '../../wire/index.js';
+import type { DeclaredIndex } from '../../definition/table-schema.js';
+import type { KeyBounds } from '../../definition/table.js';
+import { InvalidCallError } from '../../wire/limit-error.js';
+import { valueAt } from '../../definition/index-values.js';
+import { orderedTypeOf, type Condition, type Where } from '../../wire/conditions.js';
+
+const MAX_CONDITIONS = 32;
+const OPERATORS = ['=', '!=', '<', '<=', '>', '>='];
+const SLICE_ROWS = 500;
+const SLICE_BYTES = 256 * 1024;
+/** Rows are read in small steps, because each may be as large as a slice. */
+const STEP_ROWS = 16;
+
+type KeyPage = ReturnType<typeof indexKeys>;
+
+/**
+ * Returns the encoded keys of the next matching rows. The ring waits meanwhile, so a call covers only a slice of the
+ * table, in which no row may match.
+ * @throws InvalidCallError
+ */
+export function search(
+  transaction: Transaction,
+  table: OpenTable,
+  { where, after = '', limit = SLICE_ROWS }: Pick<Inspection & { kind: 'find' }, 'where' | 'after' | 'limit'>,
+): KeyPage {
+  const { schema } = table;
+  const conditions = conditionsOf(where);
+  if (!Number.isInteger(limit) || limit < 1)
+    throw new InvalidCallError('the limit of a page is a whole number from 1');
+  const plan = planOf(schema.indexes, conditions);
+  const step = (rows: number): KeyPage => {
+    const range = { after, limit: rows };
+    const indexed =
+      plan && attempt(() => indexKeys(transaction, table, plan.index, { ...plan.bounds, ...range }));
+    if (indexed !== undefined) return indexed;
+    // A scan also takes the place of an index that is incomplete, or that refuses a bound.
+    transaction.blocked = undefined;
+    const { pairs, next } = pageOf(
+      { space: table.prefix, name: schema.storedAs, encode: encodeKey, table },
+      range,
+    );
+    return { keys: pairs.map(([key]) => key), next };
+  };
+  const found: string[] = [];
+  for (let rows = 0, bytes = 0; rows < SLICE_ROWS;) {
+    const { keys, next } = step(STEP_ROWS);
+    for (const [at, key] of keys.entries()) {
+      const stored = table.stored(key)!;
+      bytes += Buffer.byteLength(key + stored);
+      if (found.length === limit || (rows++ > 0 && bytes > SLICE_BYTES))
+        return { keys: found, next: at === 0 ? after : step(at).next };
+      const row = attempt(() => decodeRow(schema, stored)) ?? storedRow(stored);
+      if (conditions.every((condition) => holds(row, condition))) found.push(key);
+    }
+    if (next === null) return { keys: found, next };
+    after = next;
+  }
+  return { keys: found, next: after };
+}
+
+function conditionsOf(where: Where): readonly Condition[] {
+  const conditions: readonly Condition[] = Array.isArray(where)
+    ? where
+    : Object.entries(where).map(([field, value]) => [field, '=', value]);
+  if (conditions.length === 0 || conditions.length > MAX_CONDITIONS)
+    throw new InvalidCallError(`a search has from 1 to ${MAX_CONDITIONS} conditions`);
+  for (const condition of conditions) {
+    if (!Array.isArray(condition) || typeof condition[0] !== 'string' || !OPERATORS.includes(condition[1]))
+      throw new InvalidCallError(
+        `a condition is a list of a field, one of ${OPERATORS.join(' ')} and a value`,
+      );
+    const [field, operator, value] = condition as Condition;
+    if (/[<>]/.test(operator) && orderedTypeOf(value) === undefined)
+      throw new InvalidCallError(
+        `${field} can be compared only with a string, a number, a boolean or a Date`,
+      );
+  }
+  return conditions;
+}
+
+/** A missing field equals null. `<` and `>` hold only between values of one type. */
+function holds(row: unknown, [field, operator, value]: Condition): boolean {
+  const own = valueAt(row, field) ?? null;
+  const type = orderedTypeOf(value);
+  const isComparable = type !== undefined && type === orderedTypeOf(own);
+  const [a, b] = [own, value] as [number, number];
+  if (operator === '=' || operator === '!=')
+    return (isComparable ? a <= b && a >= b : isDeepStrictEqual(own, value ?? null)) === (operator === '=');
+  if (!isComparable) return false;
+  return operator === '<' ? a < b : operator === '<=' ? a <= b : operator === '>' ? a > b : a >= b;
+}
+
+/**
+ * Returns the index that narrows the search most, with bounds that include all matching rows. An index fits only if
+ * the conditions exclude a null in each field for which the index omits such rows.
+ */
+function planOf(
+  indexes: readonly DeclaredIndex[],
+  conditions: readonly Condition[],
+): { readonly index: DeclaredIndex; readonly bounds: KeyBounds<unknown> } | undefined {
+  const ordered = conditions.filter(([, operator, value]) => operator !== '!=' && orderedTypeOf(value));
+  const valueOf = (field: string | undefined, sign: string): unknown[] =>
+    ordered
+      .flatMap(([name, operator, value]) => (name === field && operator[0] === sign ? [value] : []))
+      .slice(0, 1);
+  const plans = indexes
+    .filter(({ fields, nulls }) =>
+      fields
+        .slice(0, nulls === 'first' ? 1 : undefined)
+        .every((field) => ordered.some(([name]) => name === field)),
+    )
+    .map((index) => {
+      const { fields } = index;
+      const equal: unknown[] = [];
+      while (valueOf(fields[equal.length], '=').length > 0) equal.push(...valueOf(fields[equal.length], '='));
+      const boundOf = (sign: string): unknown => {
+        const parts = [...equal, ...valueOf(fields[equal.length], sign)];
+        return fields.length > 1 && parts.length > 0 ? parts : parts[0];
+      };
+      return { index, bounds: { gte: boundOf('>'), lte: boundOf('<') }, rank: equal.length };
+    });
+  return plans.sort((a, b) => b.rank - a.rank)[0];
+}

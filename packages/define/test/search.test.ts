@@ -1,0 +1,149 @@
+import assert from 'node:assert/strict';
+import { table, type Condition } from '@coterie/sdk/define';
+import { Prng } from '@coterie/testkit/simulation';
+import { schemasOf } from '../dist/definition/table-schema.js';
+import { load } from '../dist/handlers/repaired-rows.js';
+import { Transaction } from '../dist/handlers/transaction.js';
+import { search } from '../dist/ring/repair/search.js';
+import { decodeKey } from '../dist/storage/keys.js';
+import { PagedStore } from '../dist/storage/paged-store.js';
+
+interface Row {
+  mail: string;
+  team?: string;
+  joined?: Date;
+  home?: { floor: number | string | null };
+  note?: string;
+}
+
+const schemas = schemasOf(
+  { rows: table({ unique: ['mail'], indexes: [['team', 'joined', { nulls: 'omit' }]] } as never) },
+  assert.ok,
+);
+const indexes = schemas[0]!.indexes.map((index, id) => ({ ...index, id }));
+const catalog = {
+  tables: [{ name: 'rows', shape: 0, oldestShape: 0, indexes }],
+  nextIndexId: 2,
+  dropped: [],
+};
+
+function put(store: PagedStore, rows: readonly (readonly [number, Row])[], replace = true): object {
+  const transaction = new Transaction(store, catalog, 0, '');
+  const counts = load(transaction, schemas, { table: 'rows', rows, replace });
+  transaction.close();
+  store.apply(transaction.writes.lines());
+  return counts;
+}
+
+function find(
+  store: PagedStore,
+  where: readonly Condition[],
+  limit = 1000,
+): { keys: number[]; slices: number } {
+  const result = { keys: [] as number[], slices: 0 };
+  for (let after: string | null | undefined; after !== null; result.slices++) {
+    const transaction = new Transaction(store, catalog, 0, undefined);
+    const { keys, next } = search(transaction, transaction.open(schemas[0]!), { where, after, limit });
+    assert.ok(keys.length <= limit);
+    result.keys.push(...keys.map((key) => decodeKey(key) as number));
+    after = next;
+  }
+  result.keys.sort((a, b) => a - b);
+  return result;
+}
+
+describe('a search of a table', () => {
+  const store = new PagedStore();
+  const rows: Row[] = [];
+
+  before(() => {
+    const random = new Prng(1);
+    for (let key = rows.length; key < 1100; key++)
+      rows.push({
+        mail: `m${key}`,
+        team: random.pick(['desk', 'sales']),
+        ...(random.chance(0.7) && { joined: new Date(random.below(50)) }),
+        ...(random.chance(0.7) && { home: { floor: random.pick([1, 2, 3, '2', null]) } }),
+      });
+    put(store, [...rows.entries()]);
+  });
+
+  it('finds exactly the matching rows, including those that an index omits', () => {
+    const day = new Date(20);
+    const cases: [Condition[], (row: Row) => unknown][] = [
+      [[['team', '=', 'desk']], ({ team }) => team === 'desk'],
+      [
+        [
+          ['team', '=', 'desk'],
+          ['joined', '<', day],
+        ],
+        ({ team, joined }) => team === 'desk' && joined! < day,
+      ],
+      [
+        [
+          ['team', '=', 'desk'],
+          ['joined', '>=', day],
+        ],
+        ({ team, joined }) => team === 'desk' && joined! >= day,
+      ],
+      [
+        [
+          ['team', '<=', 'desk'],
+          ['joined', '=', day],
+        ],
+        ({ team, joined }) => team === 'desk' && +joined! === 20,
+      ],
+      [
+        [
+          ['mail', '>', 'm5'],
+          ['mail', '<=', 'm6'],
+        ],
+        ({ mail }) => mail > 'm5' && mail <= 'm6',
+      ],
+      [[['joined', '=', null]], ({ joined }) => joined === undefined],
+      [[['home.floor', '>', 1]], ({ home }) => home?.floor === 2 || home?.floor === 3],
+      [[['home.floor', '!=', null]], ({ home }) => home?.floor],
+      [[['home', '=', { floor: '2' }]], ({ home }) => home?.floor === '2'],
+    ];
+    for (const [at, [where, matches]] of cases.entries())
+      assert.deepEqual(
+        find(store, where, at % 2 === 0 ? 16 : 45).keys,
+        rows.flatMap((row, key) => (matches(row) ? key : [])),
+      );
+  });
+
+  it('matches no row with a bound of another type, and refuses one without an order', () => {
+    for (const operator of ['<', '>'] as const)
+      for (const condition of [
+        ['mail', operator, 5],
+        ['joined', operator, '2016-01-01'],
+      ] as const)
+        assert.deepEqual(find(store, [condition]).keys, []);
+    assert.throws(() => find(store, [['joined', '<', null]]), /joined can be compared only with/);
+  });
+
+  it('uses an index that fits, and otherwise scans in slices of limited rows and bytes', () => {
+    assert.deepEqual(find(store, [['mail', '=', 'm1099']]), { keys: [1099], slices: 1 });
+    assert.deepEqual(find(store, [['note', '=', '']]), { keys: [], slices: 3 });
+    const large = new PagedStore();
+    for (const key of [0, 1, 2]) put(large, [[key, { mail: `${key}`, note: 'x'.repeat(300_000) }]]);
+    assert.deepEqual(find(large, [['note', '>', '']]), { keys: [0, 1, 2], slices: 3 });
+  });
+});
+
+describe('a load of rows', () => {
+  const rowsOf = (mails: string, first = 0): [number, Row][] =>
+    Array.from(mails, (mail, at) => [first + at, { mail }]);
+
+  it('lets rows exchange unique values, and names the row that leaves a duplicate', () => {
+    const store = new PagedStore();
+    put(store, rowsOf('abcd'));
+    assert.deepEqual(put(store, rowsOf('bcad')), { added: 0, replaced: 3, unchanged: 1, kept: 0 });
+    assert.deepEqual(
+      Array.from('bcad', (mail) => find(store, [['mail', '=', mail]]).keys),
+      [[0], [1], [2], [3]],
+    );
+    assert.throws(() => put(store, rowsOf('cbd')), { at: 2, unique: ['mail'] });
+    assert.throws(() => put(store, rowsOf('xa', 4), false), { at: 1, unique: ['mail'] });
+  });
+});
