@@ -7,7 +7,7 @@ import {
   retry,
   type DaemonOptions,
 } from '@coterie/sdk/client';
-import { checkArgument, checkOptions } from '@coterie/sdk/portable';
+import { checkArgument, refuseUnknownOptions } from '@coterie/sdk/portable';
 import './errors.js';
 import {
   AdminRequest,
@@ -55,7 +55,8 @@ export class AdminClient implements AsyncDisposable {
   async apply(text: string, options: ApplyOptions = {}): Promise<ApplyResult> {
     if (Buffer.byteLength(checkArgument('text', text, 'string')) > MAX_LENGTH)
       throw new CoterieError('COTERIE_E_APPLY', `the file has more than ${MAX_LENGTH / 1024} KiB`);
-    const given = Object.entries(checkOptions(options)).filter(([, value]) => value !== undefined);
+    refuseUnknownOptions(options, ['dryRun', 'force', 'overrideOwner', 'base']);
+    const given = Object.entries(options).filter(([, value]) => value !== undefined);
     const request = { ...Object.fromEntries(given), text };
     const { failures, ...result } = await retry(
       () => this.channel.call(AdminRequest.apply, ApplyRequest, request, ApplyAnswer),

@@ -51,13 +51,14 @@ describe('invitations', function () {
       assert.throws(() => parseToken(text.slice(0, length)), REFUSED);
   });
 
-  it('take the token of an earlier release, which has no checksum', () => {
-    const token = {
-      ...newToken('192.0.2.1', 5405, fingerprintOf(key)),
-      id: '01020304',
-      secret: Buffer.alloc(24),
-    };
-    assert.deepEqual(parseToken(formatToken(token)), token);
+  it('have tokens that are refused if any character has changed', () => {
+    const text = formatToken(newToken('192.0.2.1', 5405, fingerprintOf(key)));
+    // The last character also has bits that encode nothing.
+    for (let at = 0; at < text.length - 1; at++)
+      assert.throws(
+        () => parseToken(text.slice(0, at) + (text[at] === 'A' ? 'B' : 'A') + text.slice(at + 1)),
+        REFUSED,
+      );
   });
 
   it('are not blamed for a server that hangs up, or for another program on the port', async () => {

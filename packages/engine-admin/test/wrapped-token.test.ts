@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { formatToken, newToken, unwrapToken } from '../dist/cli/cluster/token.js';
+import { formatToken, newToken, parseToken, unwrapToken } from '../dist/cli/cluster/token.js';
 
 describe('The arguments of "cluster join"', () => {
   // This fingerprint is "--------" in base64url.
@@ -16,5 +16,13 @@ describe('The arguments of "cluster join"', () => {
   it('stay as they are without a whole token', () => {
     for (const argv of [[], ['--force'], [token.slice(0, 30), '--force']])
       assert.deepEqual(unwrapToken(argv), argv);
+  });
+});
+
+describe('A pasted token', () => {
+  it('is refused with the cause if it is in UTF-16 without a byte order mark', () => {
+    const token = formatToken(newToken('192.0.2.1', 5405, '0000fbefbefbefbe'));
+    assert.throws(() => parseToken(Buffer.from(token, 'utf16le').toString()), /not text in UTF-8/);
+    assert.doesNotThrow(() => parseToken(`J\ufffdrgen wrote:\n${token}`));
   });
 });

@@ -151,7 +151,7 @@ export class CfgClient implements AsyncDisposable {
    */
   shutdowns(options: { readonly signal?: AbortSignal } = {}): AsyncGenerator<ShutdownQuestion, void> {
     const own = new Connections(this.connections);
-    return own.loop(this.questions(own, checkOptions(options)));
+    return own.loop(this.questions(own, checkOptions(options, { signal: 'signal' })));
   }
 
   async close(): Promise<void> {

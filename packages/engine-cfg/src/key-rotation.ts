@@ -123,9 +123,7 @@ export class KeyRotation {
   }
 
   private timedOut(): void {
-    const { phase, missing } = this.round;
-    const hint = phase === 'offer' ? ': if it runs an earlier release, upgrade it' : '';
-    this.end(missing.map((node) => `node ${node} does not answer${hint}`));
+    this.end(this.round.missing.map((node) => `node ${node} does not answer`));
   }
 
   private checkRollover(): void {

@@ -42,8 +42,7 @@ export interface ReloadResult {
    */
   readonly differences?: readonly string[];
   /**
-   * The members whose files were not compared, because they run corosync or an earlier release. Absent if there are
-   * none.
+   * The members whose files were not compared, because they run corosync. Absent if there are none.
    */
   readonly uncompared?: readonly number[];
   /**

@@ -116,7 +116,7 @@ describe('a reload of the cluster', () => {
       ...[none, none],
       `node 3 would send its packets unencrypted, nodes 1, 2 protected with aes256/sha256${code}`,
     ]);
-    // Nodes of an older version do not report their keys.
+    // A node that reports no key is not compared.
     assert.deepEqual(await errors(fine, ours, ours), [none, none, none]);
   });
 

@@ -13,7 +13,7 @@ import { text } from './state-entry.js';
 import type { Table } from './table.js';
 import type { Tables } from './tables.js';
 import type { Uploads } from './uploads.js';
-import { MAX_KEY, MAX_VALUE, SECOND_WIRE } from './wire.js';
+import { MAX_KEY, MAX_VALUE } from './wire.js';
 import type { Responder } from './write-replies.js';
 
 const MIB = 1024 * 1024;
@@ -66,7 +66,7 @@ export class Admission {
   /** Why a durable table cannot change. A node without a store can use such a table, and cannot create one. */
   durabilityRefusal(creates: boolean): CsError | undefined {
     const { disks } = this.replication;
-    if (this.cluster.wire < SECOND_WIRE || (creates && disks === 'missing')) return CsError.NOT_SUPPORTED;
+    if (creates && disks === 'missing') return CsError.NOT_SUPPORTED;
     return disks === 'failing' ? CsError.NO_SPACE : undefined;
   }
 }

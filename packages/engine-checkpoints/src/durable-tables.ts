@@ -1,4 +1,4 @@
-import type { Section, StateEntry, TableRecord } from './state-entry.js';
+import type { LastChange, Section, StateEntry, TableRecord } from './state-entry.js';
 import type { Table } from './table.js';
 
 const LAST = '';
@@ -12,11 +12,11 @@ export class DurableTables {
   /** Hears of each key that changes. */
   report: (key: string, entry: StateEntry | undefined) => void = () => undefined;
 
-  /** @param last returns the number of the last change */
-  constructor(private readonly last: () => number) {}
+  /** @param last returns the entry with the number of the last change */
+  constructor(private readonly last: () => LastChange) {}
 
   *keyed(): Iterable<readonly [string, StateEntry]> {
-    if (this.all.size > 0) yield [LAST, { last: this.last() }];
+    if (this.all.size > 0) yield [LAST, this.last()];
     for (const table of this.all) yield* keyed(table);
   }
 
@@ -48,8 +48,8 @@ export class DurableTables {
   }
 
   /** Also after a table in memory has come or gone, because the store notes whether there is one. */
-  private touch(): void {
-    if (this.all.size > 0) this.report(LAST, { last: this.last() });
+  touch(): void {
+    if (this.all.size > 0) this.report(LAST, this.last());
   }
 }
 

@@ -4,6 +4,7 @@ import {
   Cluster,
   Config,
   CsError,
+  Database,
   Delivery,
   HybridClock,
   Logger,
@@ -13,6 +14,7 @@ import {
   Sessions,
   Stability,
   Storage,
+  Timers,
   empty,
   inject,
   replicateEntries,
@@ -20,6 +22,7 @@ import {
   type Codec,
   type Engine,
   type Infer,
+  type NodeId,
   type RingId,
   type Synchroniser,
 } from '@coterie/sdk';
@@ -27,6 +30,7 @@ import { Admission, type Accepted } from './admission.js';
 import { Answers, respond } from './answers.js';
 import { Followers } from './followers.js';
 import { RESPONSE_LIMITS } from './limits.js';
+import { MemoryRecovery } from './memory-recovery.js';
 import { openTable, programOf, type Program } from './program.js';
 import * as ring from './ring-messages.js';
 import { RingMessage } from './ring-messages.js';
@@ -36,16 +40,7 @@ import { TableReader } from './table-reader.js';
 import { Tables } from './tables.js';
 import { Uploads } from './uploads.js';
 import * as wire from './wire.js';
-import {
-  CheckpointsRequest,
-  MAX_KEY,
-  MAX_NAME,
-  MAX_PIECE,
-  NEVER,
-  SECOND_WIRE,
-  SERVICE,
-  WriteFlag,
-} from './wire.js';
+import { CheckpointsRequest, MAX_KEY, MAX_NAME, MAX_PIECE, NEVER, SERVICE, WriteFlag } from './wire.js';
 
 /** The requests that become a message of the same name. */
 type Kind = keyof typeof CheckpointsRequest & keyof typeof RingMessage;
@@ -66,6 +61,7 @@ export class CheckpointsEngine extends TableReader implements Engine {
   private complete = true;
   private readonly admission: Admission;
   private readonly answers: Answers;
+  private readonly recovery: MemoryRecovery;
   readonly sync: Synchroniser;
 
   constructor(
@@ -78,11 +74,13 @@ export class CheckpointsEngine extends TableReader implements Engine {
     @inject(Config) config: Config<{ memory: number }>,
     @inject(Storage) storage: Storage,
     @inject(Logger) log: Logger,
+    @inject(Database) database: Database,
+    @inject(Timers) timers: Timers,
   ) {
     super();
     const versions = new HybridClock({
       name: 'checkpoints',
-      since: SECOND_WIRE,
+      since: 2,
       cluster,
       clock,
       storage,
@@ -97,19 +95,29 @@ export class CheckpointsEngine extends TableReader implements Engine {
       this.tables.end(ended, only);
       this.uploads.end(ended, only);
     });
-    cluster.onQuorum(() => this.followers.tell(this.stale));
+    const isWritable = (): boolean => !this.stale;
+    this.recovery = new MemoryRecovery(this.tables, { cluster, outbox, database, timers, log, isWritable });
+    cluster.onQuorum(() => {
+      this.followers.tell(this.stale);
+      this.recovery.advance();
+    });
     const replication = replicateEntries(
       StateEntry,
       {
         entries: () => this.tables.entries(),
         clear: () => {
+          if (this.complete) this.recovery.keepCopy();
           this.complete = false;
           this.tables.clear();
         },
-        add: (entry) => this.tables.add(entry),
+        add: (entry) => {
+          this.tables.add(entry);
+          if ('last' in entry && !this.tables.lacksTables) this.recovery.dropCopy();
+        },
         keyed: () => this.tables.durable.keyed(),
         track: (changed) => (this.tables.durable.report = changed),
         partial: () => this.tables.partial(),
+        recoversOmitted: true,
       },
       { durable: true },
     );
@@ -120,11 +128,13 @@ export class CheckpointsEngine extends TableReader implements Engine {
 
   onView(): void {
     this.uploads.clear();
+    this.recovery.ringChanged();
   }
 
   onSynchronised(): void {
     this.complete = true;
     this.followers.tell(this.stale);
+    this.recovery.synchronised();
     // The message that told when these end may have got lost with its ring.
     for (const record of this.tables.unsettled) this.retain(record);
   }
@@ -139,7 +149,8 @@ export class CheckpointsEngine extends TableReader implements Engine {
     if (name.length > MAX_NAME) return client.respond(CheckpointsRequest.open, CsError.NAME_TOO_LONG);
     const { quorate, view } = this.cluster;
     // Others may have this table. A session that began here would end when this node meets them.
-    if (!quorate && !this.tables.has(name)) return client.respond(CheckpointsRequest.open, CsError.TRY_AGAIN);
+    if (!this.tables.has(name) && (!quorate || this.tables.lacksTables))
+      return client.respond(CheckpointsRequest.open, CsError.TRY_AGAIN);
     const durable = this.tables.isDurable(name) ? 0 : flags & wire.OpenFlag.durable;
     const refusal = durable === 0 ? undefined : this.admission.durabilityRefusal(true);
     if (refusal !== undefined) return client.respond(CheckpointsRequest.open, refusal);
@@ -188,6 +199,8 @@ export class CheckpointsEngine extends TableReader implements Engine {
 
   @Request(CheckpointsRequest.unlink, wire.Name, { flowControl: true })
   unlink({ name }: Infer<typeof wire.Name>, client: Client): void {
+    if (this.tables.lacksTables && !this.tables.has(name))
+      return client.respond(CheckpointsRequest.unlink, CsError.TRY_AGAIN);
     this.propose(client, 'unlink', ring.UnlinkMessage, { name }, this.tables.isDurable(name));
   }
 
@@ -317,6 +330,22 @@ export class CheckpointsEngine extends TableReader implements Engine {
   @Delivery(RingMessage.retain, ring.RetainMessage)
   retained({ table, closed, until }: Infer<typeof ring.RetainMessage>): void {
     this.tables.retain(table, closed, until);
+  }
+
+  @Delivery(RingMessage.offer, ring.OfferMessage)
+  offered(message: Infer<typeof ring.OfferMessage>, from: NodeId): void {
+    this.recovery.offered(message, from);
+  }
+
+  @Delivery(RingMessage.recover, ring.RecoverMessage)
+  recovered(message: Infer<typeof ring.RecoverMessage>, from: NodeId): void {
+    if (this.recovery.received(message, from))
+      for (const record of this.tables.unsettled) this.retain(record);
+  }
+
+  /** A node that was paused has not noticed yet that it may have lost quorum, but its lease has ended. */
+  protected get isCurrent(): boolean {
+    return !this.stale && this.cluster.lease !== 0;
   }
 
   /** Whether another partition may have changed the tables. Quorum can come back before their state does. */

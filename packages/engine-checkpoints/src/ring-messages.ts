@@ -1,4 +1,4 @@
-import { Session, f64, safeU64, struct, u32 } from '@coterie/sdk';
+import { Session, f64, rest, safeU64, struct, u32 } from '@coterie/sdk';
 import { KEY, KEY_AND_DATA, NAME } from './fields.js';
 import { Limits } from './wire.js';
 
@@ -17,6 +17,8 @@ export const RingMessage = {
   delete: 6,
   catchUp: 7,
   retain: 8,
+  offer: 9,
+  recover: 10,
 } as const;
 
 /** Sequence 0: there was no quorum. */
@@ -53,3 +55,7 @@ export const DeleteMessage = struct({ ...PROPOSAL, table: safeU64, ifVersion: sa
 export const CatchUpMessage = struct(PROPOSAL);
 /** The table that nobody has had open since the change `closed` ends at `until`. The first of these messages counts. */
 export const RetainMessage = struct({ table: safeU64, closed: safeU64, until: f64 });
+/** From wire version 3 on: the number of the last change in the sender's copy of the tables in memory, or 0 without one. */
+export const OfferMessage = struct({ accepted: Accepted, last: safeU64 });
+/** From wire version 3 on: a piece of the best copy. Together, the pieces are its entries, each after its size. */
+export const RecoverMessage = struct({ accepted: Accepted, isLast: u32, data: rest });

@@ -48,13 +48,16 @@ export interface TableRecord {
 /** The number of the last change. */
 export interface LastChange {
   readonly last: number;
+  /** Whether there are tables in memory that the other entries do not include, and that some node may still have. */
+  readonly lacksTables?: boolean;
 }
 
 export type StateEntry = Section | TableRecord | LastChange;
 
 const Kind = { last: 0, table: 1, section: 2 } as const;
 
-const LastFields = struct({ kind: u32, last: safeU64 });
+/** `lacksTables` is one byte or none. Release 0.1.9 ignores it. */
+const LastFields = struct({ kind: u32, last: safeU64, lacksTables: rest });
 const TableFields = struct({
   kind: u32,
   named: u32,
@@ -67,7 +70,7 @@ const TableFields = struct({
   nameSize: u32,
   openBy: list(Session, 'opens'),
   name: bytes('nameSize'),
-  /** One byte for a durable table. Earlier releases neither send nor read it. */
+  /** One byte for a durable table. Other tables omit it. */
   durable: rest,
 });
 const SectionFields = struct({
@@ -96,7 +99,7 @@ export const StateEntry: Codec<StateEntry> = {
   decode(from, offset, length) {
     const kind = u32.decode(from, offset, length);
     if (!kind.ok) return kind;
-    if (kind.value === Kind.last) return LastFields.decode(from, offset, length);
+    if (kind.value === Kind.last) return lastOf(LastFields.decode(from, offset, length));
     if (kind.value === Kind.table) return tableOf(TableFields.decode(from, offset, length));
     if (kind.value === Kind.section) return sectionOf(SectionFields.decode(from, offset, length));
     return { ok: false, reason: `kind ${kind.value}` };
@@ -111,13 +114,21 @@ function fieldsOf(entry: StateEntry): { codec: Codec<unknown>; value: unknown } 
     const fields = { kind: Kind.section, table, version, expires, until, updated, key, value };
     return { codec: SectionFields as Codec<unknown>, value: fields };
   }
-  if ('last' in entry)
-    return { codec: LastFields as Codec<unknown>, value: { kind: Kind.last, last: entry.last } };
+  if ('last' in entry) {
+    const lacksTables = new Uint8Array(entry.lacksTables ? 1 : 0);
+    return { codec: LastFields as Codec<unknown>, value: { kind: Kind.last, last: entry.last, lacksTables } };
+  }
   const { name } = entry;
   const named = name === undefined ? 0 : 1;
   const durable = new Uint8Array(entry.durable ? 1 : 0);
   const value = { ...entry, kind: Kind.table, named, durable, name: Buffer.from(name ?? '', 'latin1') };
   return { codec: TableFields as Codec<unknown>, value };
+}
+
+function lastOf(decoded: Decoded<Infer<typeof LastFields>>): Decoded<LastChange> {
+  if (!decoded.ok) return decoded;
+  const { last, lacksTables } = decoded.value;
+  return { ok: true, value: lacksTables.length > 0 ? { last, lacksTables: true } : { last } };
 }
 
 function tableOf(decoded: Decoded<Infer<typeof TableFields>>): Decoded<TableRecord> {

@@ -8,6 +8,8 @@ import { CheckpointsRequest, MAX_PIECE } from './wire.js';
 /** The requests of the engine that read the tables of this node, and send nothing to the ring. */
 export abstract class TableReader {
   abstract readonly tables: Tables;
+  /** False if other nodes may have changed the tables without this one. */
+  protected abstract get isCurrent(): boolean;
 
   @Request(CheckpointsRequest.status, wire.Table, { readOnly: true })
   status({ table }: Infer<typeof wire.Table>, client: Client): void {
@@ -20,10 +22,12 @@ export abstract class TableReader {
     client.respond(CheckpointsRequest.status, CsError.OK, wire.Status, answer);
   }
 
-  @Request(CheckpointsRequest.read, wire.Read, { readOnly: true })
-  read({ table, offset, size, key }: Infer<typeof wire.Read>, client: Client): void {
+  @Request(CheckpointsRequest.read, wire.GuardedRead, { readOnly: true })
+  read({ table, offset, size, key, guard }: Infer<typeof wire.GuardedRead>, client: Client): void {
     const found = openTable(this.tables, client, CheckpointsRequest.read, table);
     if (found === undefined) return;
+    if (guard[0] === wire.MUST_BE_CURRENT && !this.isCurrent)
+      return client.respond(CheckpointsRequest.read, CsError.TRY_AGAIN);
     const section = found.sections.get(text(key));
     if (section === undefined) return client.respond(CheckpointsRequest.read, CsError.NOT_EXIST);
     const { version, expires, updated, value } = section;

@@ -10,10 +10,16 @@ import { Deadlines } from './deadlines.js';
 import { DurableTables } from './durable-tables.js';
 import { Openers } from './openers.js';
 import type { DeleteMessage, ExpireMessage, OpenMessage, WriteMessage } from './ring-messages.js';
-import { text, type Section, type StateEntry } from './state-entry.js';
+import { text, type LastChange, type Section, type StateEntry } from './state-entry.js';
 import { Table, type TableHead, type Usage } from './table.js';
 import { firstVersion } from './version.js';
 import { NEVER, OpenFlag, WriteFlag } from './wire.js';
+
+/** The tables in memory as they were after the change with the number `last`. */
+export interface MemoryCopy {
+  readonly last: number;
+  readonly entries: readonly StateEntry[];
+}
 
 /** All tables: the state that the members share. Its methods are called in the agreed order only. */
 export class Tables implements ReplicatedEntries<StateEntry> {
@@ -21,7 +27,9 @@ export class Tables implements ReplicatedEntries<StateEntry> {
   private readonly named = new Map<string, Table>();
   private readonly openers = new Openers();
   private last = 0;
-  readonly durable = new DurableTables(() => this.last);
+  /** Whether these tables come from the disks, and lack tables in memory that another node may still have. */
+  lacksTables = false;
+  readonly durable = new DurableTables(() => lastChange(this.last, this.partial()));
   readonly usage: Usage = { bytes: 0 };
   private readonly expiring: Deadlines<Section>;
   private readonly ending: Deadlines<Table>;
@@ -41,7 +49,7 @@ export class Tables implements ReplicatedEntries<StateEntry> {
 
   /** Returns whether some tables are in memory only. */
   partial(): boolean {
-    return this.all.size > this.durable.all.size;
+    return this.lacksTables || this.all.size > this.durable.all.size;
   }
 
   get(id: number): Table | undefined {
@@ -181,11 +189,40 @@ export class Tables implements ReplicatedEntries<StateEntry> {
   }
 
   *entries(): Iterable<StateEntry> {
-    yield { last: this.last };
+    yield lastChange(this.last, this.lacksTables);
     for (const { record, sections } of this.all.values()) {
       yield { ...record, openBy: this.openers.of(record.id) };
       yield* sections.values();
     }
+  }
+
+  /** Returns a copy of the named tables that are in memory only, or undefined if there is none. */
+  inMemory(): MemoryCopy | undefined {
+    const tables = [...this.named.values()].filter(({ record }) => !record.durable);
+    const entries = tables.flatMap(({ record, sections }) => [
+      { ...record, openBy: [] },
+      ...sections.values(),
+    ]);
+    return tables.length === 0 ? undefined : { last: this.last, entries };
+  }
+
+  /**
+   * Adds the tables of another node's {@link inMemory}, and ends {@link lacksTables}. A table that is here already has
+   * become durable since that copy was made, and stays as it is.
+   */
+  recover(entries: Iterable<StateEntry>): void {
+    const added = new Set<number>();
+    for (const entry of entries) {
+      if ('last' in entry) continue;
+      if ('value' in entry) {
+        if (added.has(entry.table)) this.add(entry);
+      } else if (entry.name !== undefined && !this.named.has(entry.name) && !this.all.has(entry.id)) {
+        added.add(entry.id);
+        this.add({ ...entry, durable: false, openBy: [] });
+      }
+    }
+    this.lacksTables = false;
+    this.durable.touch();
   }
 
   clear(): void {
@@ -196,13 +233,16 @@ export class Tables implements ReplicatedEntries<StateEntry> {
     this.expiring.clear();
     this.ending.clear();
     this.last = 0;
+    this.lacksTables = false;
     this.usage.bytes = 0;
   }
 
   /** Leaves out a stored table without a name, which has ended with its sessions. */
   add(entry: StateEntry): void {
-    if ('last' in entry) this.last = entry.last;
-    else if ('value' in entry) {
+    if ('last' in entry) {
+      this.last = entry.last;
+      this.lacksTables = entry.lacksTables ?? false;
+    } else if ('value' in entry) {
       this.all.get(entry.table)?.set(entry);
       this.expiring.add(entry, entry.until);
     } else if (entry.name !== undefined || entry.openBy.length > 0) {
@@ -264,6 +304,10 @@ export class Tables implements ReplicatedEntries<StateEntry> {
     if (name !== undefined) this.named.delete(name);
     for (const section of table.sections.values()) this.expiring.delete(section, section.until);
   }
+}
+
+function lastChange(last: number, lacksTables: boolean): LastChange {
+  return lacksTables ? { last, lacksTables } : { last };
 }
 
 /** A copy of the value with `data` at `offset`. */

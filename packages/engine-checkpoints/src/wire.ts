@@ -1,4 +1,4 @@
-import { bytes, list, padding, safeU64, struct, u32 } from '@coterie/sdk';
+import { bytes, list, padding, rest, safeU64, struct, u32 } from '@coterie/sdk';
 import { KEY, KEY_AND_DATA, NAME } from './fields.js';
 
 /*
@@ -8,8 +8,6 @@ import { KEY, KEY_AND_DATA, NAME } from './fields.js';
  */
 
 export const SERVICE = 81;
-/** The version of the messages that has the hybrid clock and durable tables. */
-export const SECOND_WIRE = 2;
 
 /** The ids of the requests. The comment names the request and its answer. */
 export const CheckpointsRequest = {
@@ -148,7 +146,12 @@ export const Room = struct({ table: safeU64, size: safeU64, ...KEY });
 export const Version = struct({ version: safeU64 });
 
 /** `size`: the most bytes to read, at most {@link MAX_PIECE}. */
-export const Read = struct({ table: safeU64, offset: safeU64, size: u32, ...KEY });
+const READ = { table: safeU64, offset: safeU64, size: u32, ...KEY };
+export const Read = struct(READ);
+/** A {@link Read} that may end with {@link MUST_BE_CURRENT}. Release 0.1.9 ignores that byte. */
+export const GuardedRead = struct({ ...READ, guard: rest });
+/** Makes a node answer TRY_AGAIN if other nodes may have changed the tables without it. */
+export const MUST_BE_CURRENT = 1;
 /** `flags`: {@link WriteFlag}.soon or 0, also in {@link Delete}. */
 export const Expire = struct({ table: safeU64, expires: safeU64, flags: u32, ...KEY });
 export const Delete = struct({ table: safeU64, ifVersion: safeU64, flags: u32, ...KEY });

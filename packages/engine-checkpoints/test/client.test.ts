@@ -202,8 +202,20 @@ describe('the client of tables', function () {
     });
   });
 
+  it('watches only the keys with a prefix, and refuses a prefix that is null or undefined', async () => {
+    const table = await start();
+    for (const key of ['acme/1', 'zeta/1']) await put(key, 'x');
+    await follow(table.watch({ prefix: 'zeta/', notices: true }))('zeta/1=x', 'current');
+    for (const options of [{}, { prefix: '' }]) await follow(table.watch(options))('acme/1=x', 'zeta/1=x');
+    for (const prefix of [undefined, null])
+      assert.throws(() => table.watch({ prefix } as never), {
+        code: 'COTERIE_E_ARGUMENT',
+        message: /omit "prefix"/,
+      });
+  });
+
   describe('in a minority', () => {
-    it('tells readers and watchers that their data is stale', async () => {
+    it('makes readers wait, and tells watchers and stale readers that their data is stale', async () => {
       const table = await start();
       await put('k', 'old');
       const heard = follow(table.watch({ notices: true }));
@@ -211,11 +223,16 @@ describe('the client of tables', function () {
       assert.deepEqual([(await bridge.drive(table.get('k')))?.stale, table.stale], [undefined, false]);
       await isolate();
       await heard('stale');
-      assert.deepEqual([(await bridge.drive(table.get('k')))?.stale, table.stale], [true, true]);
+      assert.deepEqual(
+        [(await bridge.drive(table.get('k', { stale: true })))?.stale, table.stale],
+        [true, true],
+      );
       await follow(table.watch({ notices: true }))('k=old (stale)', 'stale');
+      const waiting = table.get('k');
       await put('k', 'new');
       c.heal();
       await heard('k=new', 'current');
+      assert.equal((await bridge.drive(waiting))?.value, 'new');
       assert.deepEqual([(await bridge.drive(table.get('k')))?.stale, table.stale], [undefined, false]);
     });
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { CsError, type NodeId } from '@coterie/sdk';
 import * as wire from '@coterie/engine-checkpoints/messages';
 import type { SimulatedCluster } from '@coterie/testkit';
-import { NO_LIMITS, Program, agree, plugin, serves, settled, started, tables, writeOf } from './program.js';
+import { NO_LIMITS, Program, agree, serves, settled, started, tables, writeOf } from './program.js';
 
 const { CheckpointsRequest, NEVER, OpenFlag } = wire;
 const DURABLE = { flags: OpenFlag.create | OpenFlag.durable, keepFor: NEVER };
@@ -268,13 +268,5 @@ describe('durable tables', function () {
     await c.run(6000);
     assert.deepEqual([await after.get('old'), await after.get('new')], ['CS_ERR_NOT_EXIST', 'new']);
     agree(c);
-  });
-
-  it('are refused while a member runs the version without them', async () => {
-    const earlier = { ...plugin, wire: { min: 1, max: 1 } };
-    const c = await started({ nodes: 3, plugins: (node) => [node === 3 ? earlier : plugin] });
-    const open = { limits: NO_LIMITS, name: Buffer.from('t'), ...DURABLE };
-    const answer = await new Program(c, 1).call(CheckpointsRequest.open, wire.Open, open, wire.Opened);
-    assert.equal(answer, 'CS_ERR_NOT_SUPPORTED');
   });
 });

@@ -1,6 +1,9 @@
 import { bytes, i32, message, rest, safeU64, slot, u64, u8 } from '@coterie/sdk';
 import { KeyName } from './wire.js';
 
+/** The prefix of the keys that all ring members share. */
+export const CLUSTER = 'cluster.';
+
 /** Requests of service 0 (ipc_cmap.h). corosync does not have `exchange`. */
 export const MapRequest = {
   set: 0,
@@ -31,6 +34,10 @@ export const Key = message({ key: KeyName });
 export const Set = message({ key: KeyName, length: safeU64, type: slot(u8), value: bytes('length') });
 /** `length` is the size in bytes of the client's buffer. With 0 the client gets only type and length. */
 export const Get = message({ key: KeyName, length: safeU64 });
+/** A {@link Get} that may end with {@link MUST_BE_CURRENT}. corosync and release 0.1.9 ignore that byte. */
+export const GuardedGet = message({ key: KeyName, length: safeU64, guard: rest });
+/** Makes a node answer TRY_AGAIN if other nodes may have changed the cluster map without it. */
+export const MUST_BE_CURRENT = 1;
 export const Value = message({ length: safeU64, type: slot(u8), value: rest });
 export const Adjust = message({ key: KeyName, step: i32 });
 /** Type 0 stands for a missing key. */

@@ -11,8 +11,8 @@ import {
 import { checkArgument, checkOptions } from '@coterie/sdk/portable';
 import { explainKey, read, written } from './answers.js';
 import * as lib from './client-wire.js';
-import { CHANGE_EVENT, type MapNumber, MapRequest, TrackFlag } from './client-wire.js';
-import { getValue, openMap } from './map-channel.js';
+import { CHANGE_EVENT, CLUSTER, type MapNumber, MapRequest, TrackFlag } from './client-wire.js';
+import { getCurrentValue, getValue, openMap } from './map-channel.js';
 
 export { readKeys } from './read-keys.js';
 
@@ -26,6 +26,11 @@ export interface ConfdbClientOptions extends DaemonOptions {
    * - `cluster` contains only the keys that start with `cluster.`, which all ring members share.
    */
   readonly map?: keyof typeof MapNumber;
+  /**
+   * If true, reads of the keys that start with `cluster.` accept old data: a node that has no quorum, or that was
+   * paused, answers from its copy. By default, such a read waits for up to ten seconds, and then throws TRY_AGAIN.
+   */
+  readonly stale?: boolean;
 }
 
 export interface TrackOptions {
@@ -57,6 +62,8 @@ export class ConfdbClient implements AsyncDisposable {
   private constructor(
     private readonly connections: Connections,
     private readonly channel: Channel,
+    /** Whether reads of the shared keys wait until this node's copy is known to be current. */
+    private readonly waits: boolean,
   ) {}
 
   /**
@@ -64,15 +71,21 @@ export class ConfdbClient implements AsyncDisposable {
    * @throws CoterieError COTERIE_E_CLIENT_* in the same cases as `connect` of `@coterie/sdk/client`
    */
   static async connect(options: ConfdbClientOptions = {}): Promise<ConfdbClient> {
-    const { map = 'icmap', signal, ...daemon } = checkDaemonOptions(options);
+    const { map = 'icmap', stale = false, signal, ...daemon } = checkDaemonOptions(options, ['map', 'stale']);
+    const waits = !checkArgument('stale', stale, 'flag') && map !== 'stats';
     checkArgument('map', map, Object.keys(lib.MapNumber));
     const connections = new Connections(daemon);
-    return new ConfdbClient(connections, await openMap(connections, map, signal));
+    return new ConfdbClient(connections, await openMap(connections, map, signal), waits);
   }
 
-  /** Returns the value of a key, or undefined if there is no such key. */
+  /**
+   * Returns the value of a key, or undefined if there is no such key.
+   * @throws ServiceError TRY_AGAIN for a key that starts with `cluster.`, if the node has had no quorum for ten seconds
+   */
   get(key: string): Promise<DatabaseValue | undefined> {
-    return getValue(this.channel, key);
+    return this.waits && String(key).startsWith(CLUSTER)
+      ? getCurrentValue(this.channel, key)
+      : getValue(this.channel, key);
   }
 
   async set(key: string, value: DatabaseValue): Promise<void> {
@@ -120,9 +133,11 @@ export class ConfdbClient implements AsyncDisposable {
 
   /**
    * Yields the keys that start with `prefix`, and their values, in ascending order. Keys that are added during the loop
-   * are left out.
+   * are left out. If the prefix includes keys that start with `cluster.`, the loop first waits as {@link get} does.
    */
   async *iterate(prefix = ''): AsyncGenerator<{ readonly key: string; readonly value: DatabaseValue }, void> {
+    // An old copy may lack keys, so reading only the listed ones is not enough.
+    if (CLUSTER.startsWith(prefix) || String(prefix).startsWith(CLUSTER)) await this.get(CLUSTER);
     const connection = await this.channel.connected();
     const iterator = await connection.call(MapRequest.iterate, lib.Key, { key: prefix }, lib.Handle);
     try {
@@ -144,7 +159,11 @@ export class ConfdbClient implements AsyncDisposable {
    * until you leave the loop over the changes or close this client.
    */
   async track(key: string, options: TrackOptions = {}): Promise<AsyncGenerator<DatabaseChange, void>> {
-    const { prefix, signal } = checkOptions(options, { prefix: 'flag' }, arguments.length > 2, []);
+    const { prefix, signal } = checkOptions(
+      options,
+      { prefix: 'flag', signal: 'signal' },
+      arguments.length > 2,
+    );
     const connection = await this.channel.connected(signal);
     const clientHandle = ++this.trackers;
     const events = connection.collect<ChangeEvent>(

@@ -2,8 +2,9 @@ import { type ClusterMap, CsError, Database, type DatabaseValue, inject } from '
 import { ServiceError } from '@coterie/sdk/client';
 import { checkArgument } from '@coterie/sdk/portable';
 import { explainKey, written } from './answers.js';
+import { CLUSTER } from './client-wire.js';
 import type { Change } from './change.js';
-import { CLUSTER, Replicated, type ReplicatedMap } from './replicated-map.js';
+import { Replicated, type ReplicatedMap } from './replicated-map.js';
 import { codecOf } from './value-bytes.js';
 
 /** Gives other plugins access to the keys that begin with `cluster.`. */

@@ -4,7 +4,6 @@ import {
   CsError,
   Database,
   Delivery,
-  Logger,
   ServiceEngine,
   Stability,
   Timers,
@@ -16,7 +15,6 @@ import {
   type Synchroniser,
 } from '@coterie/sdk';
 import { CHANGE, ChangeMessage, MapState } from './cluster-wire.js';
-import { withLegacyTransfer } from './legacy-transfer.js';
 import { Proposals } from './proposals.js';
 import { Replicated, type ReplicatedMap } from './replicated-map.js';
 import { newerOf } from './stamp.js';
@@ -28,32 +26,48 @@ import { newerOf } from './stamp.js';
 @ServiceEngine({ name: 'cluster-map', service: 71 })
 export class ClusterMapEngine implements Engine {
   readonly sync: Synchroniser;
-  private readonly replication: Required<Synchroniser>;
+  private readonly replication: Synchroniser;
   private readonly proposals: Proposals;
   private readonly made: Counter;
   private readonly refused: Counter;
+  /** The sequence of the ring whose members last agreed on the map. */
+  private agreedIn = 0;
 
   constructor(
     @inject(Cluster) private readonly cluster: Cluster,
     @inject(Replicated) private readonly map: ReplicatedMap,
     @inject(Counters) counters: Counters,
-    @inject(Logger) logger: Logger,
     @inject(Stability) stability: Stability,
     @inject(Timers) timers: Timers,
     @inject(Database) private readonly database: Database,
   ) {
-    this.proposals = new Proposals(cluster, stability, timers);
+    const hasProvider = database.get('quorum.provider') !== undefined;
+    this.proposals = new Proposals(cluster, stability, timers, hasProvider);
     map.connect(this.proposals);
-    // Without a quorum provider there are no epochs to show which side of a partition is newer. Unless the maps were
-    // merged, the larger side would win even if only the smaller side had written.
-    const merging = database.get('quorum.provider') === undefined ? { merge: newerOf } : {};
-    const replication = withLegacyTransfer(cluster, map, logger, (state) =>
-      replicate(MapState, { ...state, ...merging }, { onDemand: true }),
-    );
-    this.replication = replication;
-    // By default, every delivery counts as a write. `onChange` reports the writes itself instead, because a refused
-    // change must not count: nodes would then wait for a map that was never written to.
-    this.sync = { ...replication, delivered: () => undefined };
+    // Without a quorum provider there are no epochs to show which map is newer. Members of 0.1.9 then accept changes
+    // and merge their maps, and all members of a ring must choose the same map.
+    const merging = hasProvider ? {} : { merge: newerOf };
+    const state = { snapshot: () => map.snapshot(), restore: (saved: MapState) => map.restore(saved) };
+    const replication = (this.replication = replicate(
+      MapState,
+      { ...state, ...merging },
+      { onDemand: true },
+    ));
+    // This synchroniser lacks `delivered`, with which every delivery would count as a write. A refused change must not
+    // count, because nodes would then wait for a map that was never written to. So `onChange` reports the writes.
+    this.sync = {
+      deliveries: replication.deliveries ?? [],
+      connect: (connected) => replication.connect?.(connected),
+      init: (view) => replication.init(view),
+      process: () => replication.process(),
+      abort: () => replication.abort(),
+      activate: () => {
+        replication.activate();
+        this.agreedIn = cluster.view.ring.sequence;
+        this.stamp();
+      },
+    };
+    cluster.onQuorum(() => this.stamp());
     this.made = counters.counter('made');
     this.refused = counters.counter('refused');
   }
@@ -64,7 +78,7 @@ export class ClusterMapEngine implements Engine {
     // Refuse a change from an earlier ring. Its sender knew that the earlier ring was writable, but this ring may not
     // be.
     const error = message.ring === cluster.view.ring.sequence ? map.apply(message) : CsError.TRY_AGAIN;
-    if (error === CsError.OK) this.replication.delivered();
+    if (error === CsError.OK) this.replication.delivered?.();
     (error === CsError.OK ? this.made : this.refused).value++;
     if (from === cluster.nodeId)
       this.proposals.delivered(message.number, error, this.database.get(message.key));
@@ -72,5 +86,11 @@ export class ClusterMapEngine implements Engine {
 
   dump(): unknown {
     return this.map.stamp;
+  }
+
+  /** Stamps the map with a ring that has both quorum and an agreed map. Either of the two can come first. */
+  private stamp(): void {
+    const { quorate, view } = this.cluster;
+    if (quorate && this.agreedIn === view.ring.sequence) this.map.agreed(this.agreedIn);
   }
 }

@@ -3,7 +3,7 @@ import type { Change } from './change.js';
 import { valueFromBytes, valueToBytes } from './value-bytes.js';
 import { KeyName } from './wire.js';
 
-/** The function of {@link ChangeMessage}. legacy-transfer.ts uses 1 and 2. */
+/** The function of {@link ChangeMessage}. */
 export const CHANGE = 0;
 
 const ChangeKind = { set: 0, delete: 1, adjust: 2, exchange: 3 } as const;
@@ -34,7 +34,7 @@ const Entry = struct({
   value: bytes('valueSize'),
 });
 
-/** The whole map with its stamp, from wire version 2 on. */
+/** The whole map with its stamp. */
 export const MapState = struct({
   quorateIn: safeU64,
   changes: safeU64,

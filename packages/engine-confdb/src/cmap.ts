@@ -51,7 +51,7 @@ export class CmapEngine implements Engine {
     @inject(Database) database: Database,
     @inject(Logger) logger: Logger,
     @inject(Outbox) outbox: Outbox,
-    @inject(Replicated) replicated: ReplicatedMap,
+    @inject(Replicated) private readonly replicated: ReplicatedMap,
     @inject(Refusals, { optional: true }) refusals?: Refusals,
   ) {
     this.sync = new ConfigVersion(cluster, database, logger, outbox);
@@ -102,8 +102,10 @@ export class CmapEngine implements Engine {
     change(client, EXCHANGE_RESPONSE, key, valid ? { kind: 'exchange', key, expected, value } : undefined);
   }
 
-  @Request(MapRequest.get, lib.Get, { readOnly: true, essential: true, unmonitoredIf: isReadiness })
-  get({ key, length: room }: Infer<typeof lib.Get>, client: Client<Session>): void {
+  @Request(MapRequest.get, lib.GuardedGet, { readOnly: true, essential: true, unmonitoredIf: isReadiness })
+  get({ key, length: room, guard }: Infer<typeof lib.GuardedGet>, client: Client<Session>): void {
+    if (guard[0] === lib.MUST_BE_CURRENT && !this.replicated.isCurrent)
+      return client.respond(MapRequest.get, CsError.TRY_AGAIN);
     const stored = client.state.map.get(key);
     if (!stored) return client.respond(MapRequest.get, CsError.NOT_EXIST);
     const bytes = valueToBytes(stored);

@@ -7,9 +7,9 @@ import {
   type Refusals,
 } from '@coterie/sdk';
 import { apply, type Change, type ChangeDone } from './change.js';
-import { TrackFlag } from './client-wire.js';
+import { CLUSTER, TrackFlag } from './client-wire.js';
 import { CLUSTER_MAP, MAX_VALUE_BYTES, VALUE_SIZE } from './limits.js';
-import { CLUSTER, type ReplicatedMap } from './replicated-map.js';
+import { type ReplicatedMap } from './replicated-map.js';
 import { valueToBytes } from './value-bytes.js';
 
 const STATISTICS = 'stats.';

@@ -185,7 +185,7 @@ export class ConfdbObject {
    * loop uses its own connection.
    */
   async track(options: ObjectTrackOptions = {}): Promise<AsyncGenerator<ObjectChange, void>> {
-    const { recursive, signal } = checkOptions(options, { recursive: 'flag' }, false, []);
+    const { recursive, signal } = checkOptions(options, { recursive: 'flag', signal: 'signal' });
     const own = new Connections(this.session.connections);
     try {
       const connection = await own.connect(OBJECTS, signal);

@@ -1,3 +1,4 @@
+import { isUint8Array } from 'node:util/types';
 import {
   ConfigurationFile,
   CsError,
@@ -270,6 +271,6 @@ function adjustment(key: string, old: DatabaseValue | undefined, step: number): 
 
 /** The lowest 32 bits of a number, unsigned. */
 function numberOf({ value }: DatabaseValue): number {
-  if (value instanceof Uint8Array) return new DataView(value.buffer, value.byteOffset).getUint32(0, true);
+  if (isUint8Array(value)) return new DataView(value.buffer, value.byteOffset).getUint32(0, true);
   return typeof value === 'string' ? 0 : Number(BigInt.asUintN(32, BigInt(value)));
 }

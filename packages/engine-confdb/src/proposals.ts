@@ -34,6 +34,7 @@ export class Proposals {
     private readonly cluster: Cluster,
     private readonly stability: Stability,
     timers: Timers,
+    private readonly hasProvider: boolean,
   ) {
     cluster.onQuorum(() => this.flush());
     this.timer = timers.timer(() => {
@@ -42,12 +43,20 @@ export class Proposals {
     });
   }
 
+  /** False if other nodes may have changed the map without this one, which includes the time after a pause. */
+  get isCurrent(): boolean {
+    const { cluster } = this;
+    return cluster.quorate && !cluster.synchronising && cluster.lease !== 0;
+  }
+
   /**
    * Submits a change, and calls `done` with the result. TRY_AGAIN means that nothing has changed. TIMEOUT means that
-   * the ring was partitioned, so the change may or may not persist.
+   * the ring was partitioned, so the change may or may not persist. NOT_SUPPORTED means that the map needs a quorum
+   * provider, without which each side of a partition would accept changes.
    */
   submit(change: Change, done: ChangeDone): void {
     const { cluster, queued, timer } = this;
+    if (!this.hasProvider && (cluster.nodes?.length ?? 0) > 1) return done(CsError.NOT_SUPPORTED);
     const ring = cluster.view.ring.sequence;
     this.lastNumber = (this.lastNumber + 1) >>> 0;
     const message = encodeChange(change, ring, this.lastNumber);

@@ -1,12 +1,11 @@
 import { CsError, Database, inject, token, type DatabaseValue, type ReplicatedState } from '@coterie/sdk';
 import { apply, type Change, type ChangeDone } from './change.js';
+import { CLUSTER } from './client-wire.js';
 import { decodeChange, type ChangeMessage, type MapState } from './cluster-wire.js';
 import type { Proposals } from './proposals.js';
 import type { Stamp } from './stamp.js';
 import { valueFromBytes, valueToBytes } from './value-bytes.js';
 
-/** The prefix of the keys that all ring members share. */
-export const CLUSTER = 'cluster.';
 /** The maximum total size of all keys and values. It is limited because the whole map is sent when partitions merge. */
 const MAX_BYTES = 4 * 1024 * 1024;
 
@@ -25,6 +24,11 @@ export class ReplicatedMap implements ReplicatedState<MapState> {
 
   connect(proposals: Proposals): void {
     this.proposals = proposals;
+  }
+
+  /** False if other nodes may have changed the map without this one. */
+  get isCurrent(): boolean {
+    return this.proposals?.isCurrent ?? false;
   }
 
   submit(change: Change, done: ChangeDone): void {
@@ -52,7 +56,7 @@ export class ReplicatedMap implements ReplicatedState<MapState> {
       const key = Buffer.from(entry.key).toString();
       const value = valueFromBytes(entry.type, entry.value);
       bytes += key.length + entry.value.length;
-      if (value === undefined || !this.fits(key, bytes))
+      if (value === undefined || !key.startsWith(CLUSTER) || bytes > MAX_BYTES)
         throw new TypeError('the cluster map of another node is invalid');
       values.set(key, value);
     }
@@ -66,21 +70,13 @@ export class ReplicatedMap implements ReplicatedState<MapState> {
     }
   }
 
-  /**
-   * Returns whether another member's map may contain this key.
-   * @param bytes the size of all keys and values up to and including this one
-   */
-  fits(key: string, bytes: number): boolean {
-    return key.startsWith(CLUSTER) && bytes <= MAX_BYTES;
-  }
-
   /** Records that all members of a ring with quorum hold this map. */
   agreed(ring: number): void {
     this.stamp = { ...this.stamp, quorateIn: ring };
   }
 
   /** Replaces the map with another node's map. Trackers are notified of the differences. */
-  adopt(stamp: Stamp, entries: ReadonlyMap<string, DatabaseValue>): void {
+  private adopt(stamp: Stamp, entries: ReadonlyMap<string, DatabaseValue>): void {
     for (const key of this.database.keys(CLUSTER)) if (!entries.has(key)) this.database.delete(key);
     for (const [key, value] of entries) apply(this.database, { kind: 'set', key, value });
     this.bytes = 0;

@@ -1,6 +1,4 @@
-/**
- * The version of a map. It decides where there are no epochs: without a quorum provider, or beside an earlier release.
- */
+/** The version of a map. It decides where there is no quorum provider, and so no epochs. */
 export interface Stamp {
   /** The sequence of the last ring with quorum in which the map was; 0 if there was none. */
   readonly quorateIn: number;

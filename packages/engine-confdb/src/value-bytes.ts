@@ -1,4 +1,5 @@
 import { isUtf8 } from 'node:buffer';
+import { isUint8Array } from 'node:util/types';
 import {
   ValueType,
   f32,
@@ -37,7 +38,7 @@ export function valueToBytes(stored: DatabaseValue | undefined): Uint8Array {
   if (stored === undefined) return NOTHING;
   const { type, value } = stored;
   if (typeof value === 'string') return Buffer.from(`${value}\0`);
-  if (value instanceof Uint8Array) return value;
+  if (isUint8Array(value)) return value;
   const field = codecOf(type);
   if (!field) throw invalidArgument(`no value has type ${type}`);
   const bytes = new Uint8Array(field.least);

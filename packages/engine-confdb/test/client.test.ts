@@ -61,7 +61,7 @@ describe('ConfdbClient', () => {
     const node = new FakeNode();
     for (const key of ['app.b', 'app.a', 'other']) node.database.set(key, value.string(key));
     await using daemon = await serve(node);
-    await using confdb = await ConfdbClient.connect({ runDir: daemon.runDir });
+    await using confdb = await ConfdbClient.connect({ runDir: daemon.runDir, stale: true });
     const seen: string[] = [];
     for await (const { key, value } of confdb.iterate('app.')) seen.push(`${key}=${String(value.value)}`);
     assert.deepEqual(seen, ['app.a=app.a', 'app.b=app.b']);

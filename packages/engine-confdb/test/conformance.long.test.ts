@@ -3,7 +3,6 @@ import {
   Cluster,
   Counters,
   Database,
-  Logger,
   Request,
   ServiceEngine,
   Stability,
@@ -28,12 +27,11 @@ class WithRequest extends ClusterMapEngine {
     @inject(Cluster) cluster: Cluster,
     @inject(Replicated) readonly keys: ReplicatedMap,
     @inject(Counters) counters: Counters,
-    @inject(Logger) logger: Logger,
     @inject(Stability) stability: Stability,
     @inject(Timers) timers: Timers,
     @inject(Database) database: Database,
   ) {
-    super(cluster, keys, counters, logger, stability, timers, database);
+    super(cluster, keys, counters, stability, timers, database);
   }
 
   @Request(0, Write)
@@ -47,7 +45,7 @@ describe('the cluster map as an engine', function () {
   this.timeout(60_000);
   const engines = plugin.engines.map((type) => (type === ClusterMapEngine ? WithRequest : type));
   const demands = engineConformance({
-    plugin: { name: 'confdb', plugin: { ...plugin, engines }, wire: { min: 1, max: 2 } },
+    plugin: { name: 'confdb', plugin: { ...plugin, engines }, wire: { min: 2, max: 2 } },
     engine: WithRequest,
     state: ({ keys }) => [...keys.entries()],
     change: (program, n) => program.request(0, Write, { n, size: 1 }),

@@ -19,7 +19,6 @@ export interface Answer {
 }
 
 interface NodeOptions {
-  readonly wire?: number;
   readonly provider?: boolean;
 }
 
@@ -35,7 +34,7 @@ export class MapNode implements Cluster {
   readonly sent: Sent[] = [];
   /** The listeners that wait until every member has received a change. */
   readonly unstable: ((stable: boolean) => void)[] = [];
-  readonly wire: number;
+  readonly wire = 2;
   view: View;
   synchronising = false;
   quorate = true;
@@ -52,15 +51,14 @@ export class MapNode implements Cluster {
 
   constructor(
     readonly nodeId: number,
-    { wire = 2, provider = false }: NodeOptions = {},
+    { provider = false }: NodeOptions = {},
   ) {
-    this.wire = wire;
     this.view = { ring: { representative: nodeId, sequence: 0 }, members: [nodeId] };
-    const { database, map, log, time } = this;
+    const { database, map, time } = this;
     if (provider) database.set('quorum.provider', { type: ValueType.string, value: 'corosync_votequorum' });
     const counters = { counter: (name: string) => (this.counters[name] = { value: 0 }) };
     const stability = { reached: (listener: (stable: boolean) => void) => void this.unstable.push(listener) };
-    this.engine = new ClusterMapEngine(this, map, counters, log, stability, time, database);
+    this.engine = new ClusterMapEngine(this, map, counters, stability, time, database);
     this.engine.sync.connect?.(this);
   }
 

@@ -1,3 +1,4 @@
+import { isUint8Array } from 'node:util/types';
 import { type Field, boundedBytes, bytes, message, slot, u32, type Infer } from '@coterie/sdk';
 
 /** The longest name of a group in bytes (CPG_MAX_NAME_LENGTH). */
@@ -39,7 +40,7 @@ export const groupName: Field<string> = {
     const last = recent[index];
     if (last !== undefined && isAt(last, length, from, at + HEAD)) return last;
     const value = name.read(from, at, end, count);
-    return value instanceof Uint8Array ? (recent[index] = latin1(value)) : value;
+    return isUint8Array(value) ? (recent[index] = latin1(value)) : value;
   },
 };
 

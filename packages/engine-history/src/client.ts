@@ -1,6 +1,6 @@
 import { empty, type LinePage, type LinesWanted, type NodeId } from '@coterie/sdk';
 import { Channel, Connections, checkDaemonOptions, type DaemonOptions } from '@coterie/sdk/client';
-import { checkArgument } from '@coterie/sdk/portable';
+import { checkArgument, refuseUnknownOptions } from '@coterie/sdk/portable';
 import {
   Direction,
   HistoryRequest,
@@ -83,7 +83,7 @@ export class HistoryClient implements AsyncDisposable {
    */
   async read(node: NodeId, kind: KeptKind, wanted: LinesWanted = {}): Promise<HistoryPage> {
     checkArgument('kind', kind, Object.keys(Kind));
-    checkArgument('wanted', wanted, 'object');
+    refuseUnknownOptions(checkArgument('wanted', wanted, 'object'), ['from', 'before']);
     const [direction, position] =
       'from' in wanted ? [Direction.from, wanted.from] : [Direction.before, wanted.before ?? NEWEST];
     const query = { node, kind: Kind[kind], direction, position };
@@ -95,7 +95,7 @@ export class HistoryClient implements AsyncDisposable {
 
   /**
    * Returns the plugins that a node runs, as a map from each plugin's name to its package.
-   * @throws ServiceError in the same cases as {@link read}, or INVALID_PARAM if the node runs release 0.1.4 or earlier
+   * @throws ServiceError in the same cases as {@link read}
    */
   async plugins(node: NodeId): Promise<ReadonlyMap<string, string>> {
     const query = { node, kind: PLUGINS_KIND, direction: Direction.from, position: 0 };

@@ -1,8 +1,6 @@
 /** For the other packages of this project. These exports are not public. */
 export {
   HistoryFiles,
-  legacyGatherCode,
-  legacyLinkCode,
   HistoryPages,
   readHistory,
   type NodeHistory,

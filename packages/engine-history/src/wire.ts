@@ -10,7 +10,7 @@ export const HistoryMessage = { roll: 0, present: 1, question: 2, answer: 3, pro
 
 /** The kinds of lines that a node keeps. */
 export const Kind = { history: 0, log: 1 } as const;
-/** A further kind of a query: one page with a line `NAME PACKAGE` for each plugin. Earlier releases refuse it. */
+/** A further kind of a query: one page with a line `NAME PACKAGE` for each plugin. */
 export const PLUGINS_KIND = 2;
 export const Direction = { before: 0, from: 1 } as const;
 

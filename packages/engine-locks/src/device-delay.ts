@@ -1,6 +1,6 @@
 import type { Clock, Cluster, Logger, NodeEvent, NodeId, Session, Timer, Timers, Votes } from '@coterie/sdk';
-import { LOCK_DELAY_MS } from './lock-delay.js';
 import type { LockTable } from './lock-table.js';
+import { LOCK_DELAY_MS } from './timing.js';
 
 export interface DeviceDelayPorts {
   readonly cluster: Cluster;
@@ -52,7 +52,9 @@ export class DeviceDelay {
   /** Call this before the table forgets sessions that have ended with their node. */
   sessionsEnded(ended: (session: Session) => boolean): void {
     if (this.ports.votes.device?.() === undefined) return;
-    for (const name of this.table.heldBy((session) => ended(session) && !this.goodbyes.has(session.node))) {
+    for (const { name } of this.table.heldBy(
+      (session) => ended(session) && !this.goodbyes.has(session.node),
+    )) {
       this.names.add(name);
       this.evictedAt = this.ports.clock.now();
     }

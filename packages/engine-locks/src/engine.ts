@@ -9,6 +9,7 @@ import {
   Logger,
   Observations,
   Outbox,
+  Owner,
   Request,
   ServiceEngine,
   Sessions,
@@ -33,6 +34,7 @@ import { LockDelay } from './lock-delay.js';
 import { LockTable, type Claim, type ClaimListener } from './lock-table.js';
 import { Programs, type GivenUp } from './programs.js';
 import { Claimed, Purged, Released, RingMessage, State } from './ring-messages.js';
+import { LOCK_DELAY_MS, PROGRAM_DELAY_MS } from './timing.js';
 import * as wire from './wire.js';
 import {
   ClaimState,
@@ -43,6 +45,7 @@ import {
   MOST_CLAIMS,
   MOST_OF_A_PROGRAM,
   Mode,
+  RUNS_PROGRAM,
   SERVICE,
 } from './wire.js';
 import { Watches } from './watches.js';
@@ -66,13 +69,16 @@ export class LocksEngine implements Engine, ClaimListener {
   private readonly watches: Watches;
   private readonly heartbeats: Heartbeats | undefined;
   private readonly delay: LockDelay | undefined;
+  private readonly programDelay: LockDelay | undefined;
   private readonly deviceDelay: DeviceDelay | undefined;
   /** The locks that programs lost when this node lost quorum. They are released when the lock-delay ends. */
   private readonly givenUp: GivenUp[] = [];
+  /** Set when the node has begun to stop. Lets the stop continue. */
+  private workEnded: (() => void) | undefined;
 
   constructor(
     @inject(Cluster) private readonly cluster: Cluster,
-    @inject(Clients) clients: Clients,
+    @inject(Clients) private readonly clients: Clients,
     @inject(Sessions) sessions: Sessions,
     @inject(Outbox) private readonly outbox: Outbox,
     @inject(Stability) private readonly stability: Stability,
@@ -83,6 +89,7 @@ export class LocksEngine implements Engine, ClaimListener {
     @inject(Timers) timers?: Timers,
     @inject(Votes, { optional: true }) votes?: Votes,
     @inject(Observations, { optional: true }) observations?: Observations,
+    @inject(Owner) owner?: Owner,
   ) {
     this.fences = new HybridClock({ name: 'locks', since: 2, cluster, clock, storage, log });
     const replication = replicate(
@@ -116,16 +123,20 @@ export class LocksEngine implements Engine, ClaimListener {
       this.heartbeats = new Heartbeats(timers, () => cluster.failureTimeouts!, hasClaims);
     }
     const delayEnded = (): void => {
-      for (const each of this.givenUp.splice(0)) this.send(each);
+      for (const each of this.givenUp.splice(0))
+        if (this.isDelayed(each.name)) this.givenUp.push(each);
+        else this.send(each);
       this.programs.tellAll();
       this.watches.changedAll();
     };
-    this.delay = timers && new LockDelay(timers, delayEnded);
+    this.delay = timers && new LockDelay(timers, LOCK_DELAY_MS, delayEnded);
+    this.programDelay = timers && new LockDelay(timers, PROGRAM_DELAY_MS, delayEnded);
     this.deviceDelay =
       timers && votes && new DeviceDelay({ cluster, votes, clock, timers, log }, this.table, delayEnded);
     observations?.follow((event) => this.deviceDelay?.follow(event));
     sessions.onEnd((ended, only) => this.sessionsEnded(ended, only));
     cluster.onQuorum((quorate) => this.quorumChanged(quorate));
+    owner?.signal.addEventListener('abort', () => this.recall(owner));
   }
 
   onSynchronised(): void {
@@ -138,6 +149,7 @@ export class LocksEngine implements Engine, ClaimListener {
   onDisconnect(client: Client): void {
     this.watches.disconnected(client);
     this.heartbeats?.delete(client);
+    this.continueStop();
   }
 
   dump(): unknown {
@@ -149,8 +161,10 @@ export class LocksEngine implements Engine, ClaimListener {
     let error = claimError(mode, flags, name);
     if (this.table.size >= MOST_CLAIMS || this.programs.size(client) >= MOST_OF_A_PROGRAM)
       error ??= CsError.NO_RESOURCES;
-    if ((flags & Flag.ifAvailable) !== 0 && !this.cluster.quorate) error ??= CsError.TRY_AGAIN;
-    if (error !== undefined) return client.respond(LockRequest.claim, error);
+    // A node that stops grants no more locks. The program waits until its connection ends, and then asks again.
+    const isTooLate = this.workEnded !== undefined && this.followsRecall(client);
+    if ((flags & Flag.ifAvailable) !== 0 && (isTooLate || !this.cluster.quorate)) error ??= CsError.TRY_AGAIN;
+    if (error !== undefined || isTooLate) return client.respond(LockRequest.claim, error ?? CsError.OK);
     const owner = this.programs.add(client, number, name, flags);
     if (owner === undefined) return client.respond(LockRequest.claim, CsError.EXIST);
     const claimed = { signal, number, owner, pid: client.pid, mode, flags, name: Buffer.from(name) };
@@ -163,6 +177,7 @@ export class LocksEngine implements Engine, ClaimListener {
     const released = this.programs.release(client, number, orphan !== 0);
     if (released !== undefined) this.send(released);
     client.respond(LockRequest.release, released === undefined ? CsError.NOT_EXIST : CsError.OK);
+    this.continueStop();
   }
 
   @Request(LockRequest.list, wire.List, { readOnly: true })
@@ -236,6 +251,7 @@ export class LocksEngine implements Engine, ClaimListener {
 
   stolen(claim: Claim): void {
     this.programs.stolen(claim);
+    this.continueStop();
   }
 
   wanted(holder: Claim, waiting: Claim): void {
@@ -250,14 +266,42 @@ export class LocksEngine implements Engine, ClaimListener {
    * Returns whether programs may be told what this node knows, because no other part of the cluster can know better.
    */
   private counts(name: string): boolean {
-    const { cluster, delay, deviceDelay } = this;
-    return cluster.quorate && !cluster.synchronising && !delay?.covers(name) && !deviceDelay?.covers(name);
+    const { cluster, deviceDelay } = this;
+    return cluster.quorate && !cluster.synchronising && !this.isDelayed(name) && !deviceDelay?.covers(name);
+  }
+
+  private isDelayed(name: string): boolean {
+    return this.delay?.covers(name) === true || this.programDelay?.covers(name) === true;
+  }
+
+  private beginDelay({ name, signal }: Pick<GivenUp, 'name' | 'signal'>): void {
+    (signal === RUNS_PROGRAM ? this.programDelay : this.delay)?.begin(name);
+  }
+
+  /** Asks the programs to end the work under their locks, and keeps the node from stopping until they have done so. */
+  private recall(owner: Owner): void {
+    const ended = new Promise<void>((resolve) => (this.workEnded = resolve));
+    for (const each of this.programs.recall((client) => this.followsRecall(client))) this.send(each);
+    if (this.hasHolders) void owner.waitFor(ended);
+  }
+
+  /** Only `LocksClient` asks for heartbeats. The locks of plugins end with their owners, which the node waits for. */
+  private followsRecall(client: Client): boolean {
+    return this.heartbeats?.has(client) === true;
+  }
+
+  private get hasHolders(): boolean {
+    return [...this.clients].some((client) => this.followsRecall(client) && this.programs.size(client) > 0);
+  }
+
+  private continueStop(): void {
+    if (this.workEnded !== undefined && !this.hasHolders) this.workEnded();
   }
 
   /** @param only undefined: the sessions have ended with their node, and their programs may not know it yet */
   private sessionsEnded(ended: (session: Session) => boolean, only: Session | undefined): void {
     if (only === undefined) {
-      for (const name of this.table.heldBy(ended)) this.delay?.begin(name);
+      for (const claim of this.table.heldBy(ended)) this.beginDelay(claim);
       this.deviceDelay?.sessionsEnded(ended);
     }
     this.table.end(ended, this.fences.now, only);
@@ -269,13 +313,14 @@ export class LocksEngine implements Engine, ClaimListener {
     // Another partition may give the same locks to its programs.
     else for (const each of this.programs.giveUp()) this.giveUp(each);
     this.watches.changedAll();
+    this.continueStop();
   }
 
   /** Releases a held lock only after the lock-delay: quorum may return before its holder has noticed the loss. */
   private giveUp(claim: GivenUp): void {
     if (!claim.keep || this.delay === undefined) return this.send(claim);
     this.givenUp.push(claim);
-    this.delay.begin(claim.name);
+    this.beginDelay(claim);
   }
 
   private send({ owner, number, name, keep }: GivenUp): void {

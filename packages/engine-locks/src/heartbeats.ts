@@ -36,6 +36,10 @@ export class Heartbeats {
     if (!this.timer.running) this.timer.start(Math.ceil(timeout / PER_TIMEOUT));
   }
 
+  has(client: Client): boolean {
+    return this.told.has(client);
+  }
+
   delete(client: Client): void {
     this.told.delete(client);
   }

@@ -1,8 +1,5 @@
 import type { Timer, Timers } from '@coterie/sdk';
 
-/** The time that a holder has to notice the end of its connection. */
-export const LOCK_DELAY_MS = 200;
-
 /**
  * A program can outlive its node, and then learns of the loss from its closed connection. The others hear the node's
  * LEAVE at the same moment. So the locks that it held are announced to nobody for a while: the lock-delay of Burrows,
@@ -13,7 +10,11 @@ export class LockDelay {
   private readonly names = new Set<string>();
   private readonly timer: Timer;
 
-  constructor(timers: Timers, over: () => void) {
+  constructor(
+    timers: Timers,
+    private readonly ms: number,
+    over: () => void,
+  ) {
     this.timer = timers.timer(() => {
       this.names.clear();
       over();
@@ -22,7 +23,7 @@ export class LockDelay {
 
   begin(name: string): void {
     this.names.add(name);
-    this.timer.start(LOCK_DELAY_MS);
+    this.timer.start(this.ms);
   }
 
   covers(name: string): boolean {

@@ -132,10 +132,10 @@ export class LockTable {
     return first?.held ? first.claim : undefined;
   }
 
-  /** The names of the locks that these sessions hold. */
-  *heldBy(sessions: (session: Session) => boolean): Generator<string, void> {
+  /** The claims that have been granted to these sessions. */
+  *heldBy(sessions: (session: Session) => boolean): Generator<Claim, void> {
     for (const [, places] of this.owned.ended(sessions))
-      for (const { claim } of places.values()) if (claim.fence > 0n) yield claim.name;
+      for (const { claim } of places.values()) if (claim.fence > 0n) yield claim;
   }
 
   /** The program that gets the lock next. */

@@ -72,12 +72,10 @@ export class LocksService {
   ): Promise<T> {
     checkName(name);
     checkArgument('work', work, 'function');
-    const { mode = 'exclusive', signal } = checkOptions(
-      options,
-      { mode: ['exclusive', 'shared'] },
-      false,
-      [],
-    );
+    const { mode = 'exclusive', signal } = checkOptions(options, {
+      mode: ['exclusive', 'shared'],
+      signal: 'signal',
+    });
     signal?.throwIfAborted();
     const held = new AbortController();
     const lost = owner.bind('the signal of a lock', (why: string, options?: ErrorOptions) =>

@@ -31,6 +31,8 @@ export interface GivenUp {
   readonly name: string;
   /** If the lock was taken with `keep`, it becomes an orphan. */
   readonly keep: boolean;
+  /** The `signal` of the claim, if the program had the lock. */
+  readonly signal?: bigint | undefined;
 }
 
 /** Tells the programs of this node what happens to their claims. */
@@ -127,14 +129,33 @@ export class Programs {
    */
   giveUp(): readonly GivenUp[] {
     const all: GivenUp[] = [];
-    for (const [client, number, { name, flags, told }, owner] of this.requests()) {
+    for (const [client, number, { name, flags, told, claim }, owner] of this.requests()) {
       const had = told !== undefined;
       if (had) this.lose(client, number, LostReason.noQuorum);
       else if ((flags & Flag.ifAvailable) !== 0) this.deny(client, number, DeniedReason.noQuorum);
       else continue;
-      all.push({ owner, number, name, keep: had });
+      all.push({ owner, number, name, keep: had, signal: claim?.signal });
     }
     return all;
+  }
+
+  /**
+   * Asks these programs to release the locks that they hold, and returns the claims for which they still wait. Such a
+   * program keeps waiting until its connection ends, unless it wants the lock at once or not at all.
+   */
+  recall(isAsked: (client: Client) => boolean): readonly GivenUp[] {
+    const waiting: GivenUp[] = [];
+    for (const [client, number, { name, flags, told }, owner] of this.requests()) {
+      if (!isAsked(client)) continue;
+      if (told !== undefined) {
+        client.dispatch(LockEvent.lost, Lost, { number, reason: LostReason.stopping });
+        continue;
+      }
+      if ((flags & Flag.ifAvailable) !== 0) this.deny(client, number, DeniedReason.noQuorum);
+      else requestsOf(client)?.delete(number);
+      waiting.push({ owner, number, name, keep: false });
+    }
+    return waiting;
   }
 
   private tell(client: Client, number: number, request: LockRequest): void {

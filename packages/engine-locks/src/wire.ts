@@ -66,6 +66,12 @@ export const Flag = {
   steal: 4,
 } as const;
 
+/**
+ * The `signal` of a claim whose holder runs another program under the lock. Ending that program takes time, so the lock
+ * gets a longer lock-delay. This is no {@link Flag}, because members of 0.1.9 drop a claim with a flag that they do not know.
+ */
+export const RUNS_PROGRAM = 0xffff_ffff_ffff_fffen;
+
 /** As C's `struct { uint16_t length; char value[256]; }`. UTF-8, which may contain a NUL. */
 const Name = boundedString(u16, 256);
 
@@ -77,7 +83,7 @@ const Name = boundedString(u16, 256);
  */
 export const Claim = message({
   number: safeU64,
-  /** Any number. Programs that have the lock get it with {@link Wanted}. */
+  /** Any number, or {@link RUNS_PROGRAM}. Programs that have the lock get it with {@link Wanted}. */
   signal: u64,
   /** One of {@link Mode}. */
   mode: u32,
@@ -125,7 +131,6 @@ export const Granted = message({
 
 /**
  * The answer to the request `heartbeats`, which has no body, and from then on an event while the program has claims.
- * Earlier releases refuse the request with INVALID_PARAM.
  */
 export const Heartbeat = message({
   /** Milliseconds without a heartbeat or a grant after which the program has to give up its locks. */
@@ -154,6 +159,11 @@ export const LostReason = {
   noQuorum: 1,
   /** Another program has taken the lock with `steal`. */
   stolen: 2,
+  /**
+   * The node is stopping, and waits for a limited time until the program has ended its work and released the lock. Only
+   * programs that have asked for heartbeats receive this reason.
+   */
+  stopping: 3,
 } as const;
 
 /**

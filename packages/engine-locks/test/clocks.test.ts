@@ -79,8 +79,9 @@ describe('fencing tokens', () => {
 
   it('grow through an upgrade from, and a return to, the version without the hybrid clock', async () => {
     const earlier: SimulatedPlugin = { ...plugin, wire: { min: 1, max: 1 } };
+    const both: SimulatedPlugin = { ...plugin, wire: { min: 1, max: 2 } };
     const upgraded = new Set<number>();
-    const c = cluster({ nodes: 3, plugins: (node) => [upgraded.has(node) ? plugin : earlier] });
+    const c = cluster({ nodes: 3, plugins: (node) => [upgraded.has(node) ? both : earlier] });
     await boot(c, [0, 0, 0]);
     let last = await token(c);
     for (const node of [1, 2, 3, 2]) {

@@ -1,18 +1,20 @@
 import assert from 'node:assert/strict';
 import type { SimulatedCluster } from '@coterie/testkit';
 import { LocksEngine } from '../dist/engine.js';
+import { RUNS_PROGRAM } from '../dist/wire.js';
 import { program, started } from './cluster.js';
 import type { Program } from './program.js';
 
 const LOCK_DELAY_MS = 200;
+const PROGRAM_DELAY_MS = 1000;
 
 type Step = (c: SimulatedCluster, holder: Program, claim: number) => unknown;
 
 /** Returns the time from the moment at which node 1's program is told that its lock is gone, until node 2's has it. */
-async function gapAfter(step: Step): Promise<number> {
+async function gapAfter(step: Step, signal = 0n): Promise<number> {
   const c = await started({ nodes: 3 });
   const [holder, next] = [program(c, 1), program(c, 2)];
-  const held = holder.claim('a');
+  const held = holder.claim('a', { signal });
   assert.ok(await c.runUntil(() => holder.has(held)));
   const wanted = next.claim('a');
   await c.run(500);
@@ -42,6 +44,11 @@ describe('a lock waits for the lock-delay if its holder still runs, and', () => 
     it(title, async () => {
       const gapMs = await gapAfter(step);
       assert.ok(gapMs > LOCK_DELAY_MS - 1 && gapMs < 2 * LOCK_DELAY_MS, `${gapMs} ms`);
+      const longMs = await gapAfter(step, RUNS_PROGRAM);
+      assert.ok(
+        longMs > PROGRAM_DELAY_MS - 1 && longMs < PROGRAM_DELAY_MS + LOCK_DELAY_MS,
+        `${longMs} ms for a program`,
+      );
     });
 });
 
@@ -58,7 +65,7 @@ describe('a lock moves at once if its holder', () => {
   };
   for (const [title, step] of Object.entries(steps))
     it(title, async () => {
-      const gapMs = await gapAfter(step);
+      const gapMs = Math.max(await gapAfter(step), await gapAfter(step, RUNS_PROGRAM));
       assert.ok(gapMs < LOCK_DELAY_MS / 2, `${gapMs} ms`);
     });
 });

@@ -120,7 +120,13 @@ describe('the lock table', () => {
     claim(1, { name: 'b', number: 2 });
     release(1);
     assert.deepEqual([queue(), table.next('b')], ['', undefined]);
-    assert.deepEqual([...table.heldBy(() => true)], ['b']);
+    assert.deepEqual(
+      Array.from(
+        table.heldBy(() => true),
+        ({ name }) => name,
+      ),
+      ['b'],
+    );
     end(1);
     assert.equal(table.size, 0);
   });
@@ -202,7 +208,13 @@ describe('the lock table', () => {
     claim(1);
     claim(2);
     claim(2, { name: 'b', number: 2 });
-    assert.deepEqual([...table.heldBy(({ client }) => client === 2)], ['b']);
+    assert.deepEqual(
+      Array.from(
+        table.heldBy(({ client }) => client === 2),
+        ({ name }) => name,
+      ),
+      ['b'],
+    );
   });
 
   it('keeps the lock of an ended holder with keep until a purge, but not the claim of such a waiter', () => {
@@ -262,7 +274,16 @@ describe('the lock table', () => {
     heard();
     table.restore(snapshot);
     assert.deepEqual([table.snapshot(), table.size, heard()], [snapshot, 3, []]);
-    assert.deepEqual([table.holder('a'), [...table.heldBy(() => true)]], [orphan, ['a']]);
+    assert.deepEqual(
+      [
+        table.holder('a'),
+        Array.from(
+          table.heldBy(() => true),
+          ({ name }) => name,
+        ),
+      ],
+      [orphan, ['a']],
+    );
     assert.equal(programOf(table.next('a')), 3);
     table.purge('a', RING);
     assert.equal(queue(), '2* 3');

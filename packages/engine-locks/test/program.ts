@@ -1,4 +1,4 @@
-import { CsError, type Codec, type NodeId } from '@coterie/sdk';
+import { CsError, empty, type Codec, type NodeId } from '@coterie/sdk';
 import type { SimulatedClient, SimulatedNode } from '@coterie/testkit';
 import {
   Claim,
@@ -70,6 +70,11 @@ export class Program {
   release(number: number, orphan = 0): void {
     this.told.set(number, 'released');
     this.request(LockRequest.release, Release, { number, orphan });
+  }
+
+  /** Makes this program one that a stopping node waits for, as `LocksClient` is. */
+  askForHeartbeats(): void {
+    this.request(LockRequest.heartbeats, empty, undefined);
   }
 
   purge(name: string): void {

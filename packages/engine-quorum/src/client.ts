@@ -89,7 +89,7 @@ export class QuorumClient implements AsyncDisposable {
    */
   watch(options: { readonly signal?: AbortSignal } = {}): AsyncGenerator<QuorumState, void> {
     const own = new Connections(this.connections);
-    return own.loop(this.states(own, checkOptions(options)));
+    return own.loop(this.states(own, checkOptions(options, { signal: 'signal' })));
   }
 
   /** Explains why this node's partition is or is not quorate, and what would change that. */

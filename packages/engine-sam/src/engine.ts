@@ -74,13 +74,14 @@ export class SamEngine implements Engine {
     @inject(Logger) private readonly log: Logger,
     @inject(Outbox) outbox: Outbox,
     @inject(Nodelist) nodelist: Nodelist,
+    @inject(Refusals) refusals: Refusals,
     @inject(Locks, { optional: true }) locks?: Locks,
-    @inject(Refusals, { optional: true }) refusals?: Refusals,
     @inject(Votes, { optional: true }) votes?: Votes,
     @inject(ConfigurationFile, { optional: true }) private readonly file?: ConfigurationFile,
   ) {
     this.ledger = new Ledger(database, clock, timers);
-    this.singletons = new Singletons({ cluster, outbox, timers, clock, processes, locks });
+    const hasProvider = database.get('quorum.provider') !== undefined;
+    this.singletons = new Singletons({ cluster, outbox, timers, clock, processes, locks, hasProvider });
     this.quorum = new QuorumLease(cluster, timers, clock, {
       renewed: () => this.programs.extendLeases(),
       recovered: () => this.programs.resume(),
@@ -184,8 +185,7 @@ export class SamEngine implements Engine {
       .list()
       .filter(({ node, lastOutput }) => node !== 0 || lastOutput !== '')
       .map(({ id, node, lastOutput }) => ({ id, node, lastOutput: clip(lastOutput, OUTPUT_ROOM) }));
-    // The response to `list` omits singletons that are configured only on other nodes, so add them here. Older clients
-    // ignore these entries.
+    // The response to `list` omits singletons that are configured only on other nodes, so add them here.
     const elsewhere = this.singletons.roster.held().filter(({ id }) => !this.ledger.has(id));
     for (const each of elsewhere.slice(0, MAX_LISTED)) programs.push({ ...each, lastOutput: '' });
     client.respond(SamRequest.details, CsError.OK, lib.Details, { programs });

@@ -8,8 +8,8 @@ export const errors = declareErrors({
   },
   COTERIE_E_SAM_SINGLETON: {
     meaning:
-      'A supervised program is configured with "singleton: yes", but this node lacks the locks engine or the keeper. A singleton needs both.',
-    remedy: "Install the component that the message names, or remove the program's section on this node.",
+      'A supervised program is configured with "singleton: yes", but this node lacks the locks engine, the keeper or a quorum provider. A singleton needs the provider only if the nodelist has several nodes.',
+    remedy: "Add the component that the message names, or remove the program's section on this node.",
   },
   COTERIE_W_SAM_FENCING: {
     meaning:

@@ -3,7 +3,7 @@ import type { Clock, Cluster, FailureTimeouts, Timer, Timers } from '@coterie/sd
 export const RENEWALS_PER_LEASE = 8;
 
 export function timeoutsOf(cluster: Cluster): FailureTimeouts {
-  // corosync's defaults, for an executive of an earlier release.
+  // The port's type makes the timeouts optional, so fall back on corosync's defaults.
   return cluster.failureTimeouts ?? { token: 3000, consensus: 3600 };
 }
 

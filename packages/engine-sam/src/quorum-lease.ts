@@ -1,6 +1,10 @@
 import type { Clock, Cluster, Timers } from '@coterie/sdk';
 import { Lease, timeoutsOf } from './lease.js';
 
+// If a daemon was frozen for long enough that its programs have ended, its information about quorum may be out of date
+// when it resumes. So it waits for another `token` plus `consensus` before it starts the configured programs that
+// require quorum.
+
 /** The lease of programs that require quorum. It lasts as long as the others wait before they evict this node. */
 export class QuorumLease {
   private readonly lease: Lease;

@@ -15,7 +15,6 @@ describe('the warning that a singleton needs fencing', () => {
 
   it('names the setting that allows two quorate sides', () => {
     assert.equal(cause(2, { two_node: 1 }), 'with quorum.two_node');
-    assert.equal(cause(3, { provider: undefined }), 'without quorum.provider');
     assert.equal(cause(4, { expected_votes: 3 }), 'with quorum.expected_votes 3');
     assert.equal(cause(2, { ...lms, wait_for_all: 1 }), 'with the algorithm lms and quorum.wait_for_all');
   });

@@ -20,10 +20,4 @@ describe('a failed start', () => {
       126,
     ]);
   });
-
-  it('is judged by its text if it comes from an earlier release', () => {
-    assert.deepEqual(verdicts({ reason: 'spawn /bin/sh ENOENT' }), [true, true, 127]);
-    assert.deepEqual(verdicts({ reason: 'there is no user web' }), [false, true, 126]);
-    assert.deepEqual(verdicts({ reason: 'spawn /bin/sh ENOMEM' }), [false, false, 126]);
-  });
 });

@@ -25,6 +25,7 @@ const TABLE_OPTIONS = {
   durable: 'flag',
   create: 'flag',
   onUnreadable: 'function',
+  signal: 'signal',
 } as const;
 
 export interface TableOptions<T> {
@@ -105,7 +106,7 @@ export class CheckpointsClient implements AsyncDisposable {
       const what = `the name of the table has ${length} bytes; at most ${MAX_NAME} are allowed`;
       throw new ServiceError('COTERIE_E_CLIENT_REQUEST', CsError.NAME_TOO_LONG, what);
     }
-    options = checkOptions(options, TABLE_OPTIONS, arguments.length > 2, []);
+    options = checkOptions(options, TABLE_OPTIONS, arguments.length > 2);
     const { value = raw as Codec<unknown> as Codec<T>, create = true, signal } = options;
     const keepFor = options.keepFor === undefined ? undefined : milliseconds(name, options.keepFor);
     const flags = (create ? OpenFlag.create : 0) | (options.durable ? OpenFlag.durable : 0);

@@ -7,10 +7,32 @@ import type { OpenTable } from './handle.js';
 /** An entry as the daemon sends it. */
 export type Found = Infer<typeof wire.Entry>;
 
+const NO_BYTES = new Uint8Array(0);
+const CURRENT = Uint8Array.of(wire.MUST_BE_CURRENT);
+
+/** @throws ServiceError TRY_AGAIN if other nodes may have changed the table without this one */
+export async function mustBeCurrent(table: OpenTable): Promise<void> {
+  await piece(table, NO_BYTES, 0, 0, {}, CURRENT);
+}
+
+/** Like {@link read}, but it throws as {@link mustBeCurrent} does. */
+export function readCurrent(
+  table: OpenTable,
+  key: Uint8Array,
+  call: CallOptions,
+): Promise<Found | undefined> {
+  return read(table, key, call, CURRENT);
+}
+
 /** Reads an entry from this node's copy, piece by piece if it is long. */
-export async function read(table: OpenTable, key: Uint8Array, call: CallOptions): Promise<Found | undefined> {
+export async function read(
+  table: OpenTable,
+  key: Uint8Array,
+  call: CallOptions,
+  guard = NO_BYTES,
+): Promise<Found | undefined> {
   for (;;) {
-    const first = await piece(table, key, 0, MAX_PIECE, call);
+    const first = await piece(table, key, 0, MAX_PIECE, call, guard);
     if (first === undefined || isWhole(first)) return first;
     const pieces = [first.data];
     let size = first.data.length;
@@ -71,11 +93,12 @@ function piece(
   offset: number,
   size: number,
   call: CallOptions,
+  guard = NO_BYTES,
 ): Promise<Found | undefined> {
   const answer = connection.call(
     CheckpointsRequest.read,
-    wire.Read,
-    { table: id, offset, size, key },
+    wire.GuardedRead,
+    { table: id, offset, size, key, guard },
     wire.Entry,
     call,
   );

@@ -1,5 +1,5 @@
-import { CsError, empty } from '@coterie/sdk';
-import { unless, type ChannelOptions, type Connection } from '@coterie/sdk/client';
+import { empty } from '@coterie/sdk';
+import type { ChannelOptions, Connection } from '@coterie/sdk/client';
 import { CheckpointsRequest, SERVICE, STALENESS_EVENT, Staleness } from '../wire.js';
 
 /** Milliseconds for which a client waits for a daemon that restarts. */
@@ -9,8 +9,6 @@ const RESTART = 10_000;
 export interface Session {
   /** Another partition may have changed the tables. */
   stale: boolean;
-  /** The daemon answers pipelined writes in their order. */
-  pipelines: boolean;
   /** The last long write: the service takes the pieces of one value at a time. */
   upload: Promise<unknown> | undefined;
 }
@@ -21,15 +19,9 @@ export const CHECKPOINTS: ChannelOptions<Session> = {
   requests: CheckpointsRequest,
   grace: RESTART,
   async prepare(connection: Connection): Promise<Session> {
-    const session: Session = { stale: false, pipelines: false, upload: undefined };
+    const session: Session = { stale: false, upload: undefined };
     connection.on(STALENESS_EVENT, Staleness, ({ stale }) => void (session.stale = stale !== 0));
-    const following = connection.call(CheckpointsRequest.follow, empty, undefined, empty);
-    await ifKnown(following.then(() => void (session.pipelines = true)));
+    await connection.call(CheckpointsRequest.follow, empty, undefined, empty);
     return session;
   },
 };
-
-/** Ignores the answer that an older daemon gives to a request that it does not know. */
-export function ifKnown(answer: Promise<undefined>): Promise<undefined> {
-  return unless(undefined, [CsError.INVALID_PARAM], answer);
-}

@@ -12,25 +12,32 @@ import {
   withEffect,
   type CallOptions,
 } from '@coterie/sdk/client';
-import { checkOptions } from '@coterie/sdk/portable';
+import { checkOptions, invalidArgument } from '@coterie/sdk/portable';
 import * as wire from '../wire.js';
 import { ANY_VERSION, CheckpointsRequest, MAX_KEY, MAX_VALUE, NEVER, WriteFlag } from '../wire.js';
 import { UnreadableEntry, type Decoder, type Entry } from './entry.js';
 import type { Handle, OpenTable } from './handle.js';
-import { idOf, isWhole, listed, read, readFresh, type Found } from './reading.js';
+import { idOf, isWhole, listed, mustBeCurrent, read, readCurrent, readFresh, type Found } from './reading.js';
 import { Watch, type Change, type Notice, type WatchOptions } from './watch.js';
 import { write, type Write } from './writing.js';
 
 const CONFLICT = [CsError.EXIST, CsError.FAILED_OPERATION];
-const CHANGE_OPTIONS = { soon: 'flag' } as const;
+const READ_OPTIONS = { fresh: 'flag', stale: 'flag', signal: 'signal' } as const;
+const CHANGE_OPTIONS = { soon: 'flag', signal: 'signal' } as const;
 
 export interface ReadOptions {
   /**
    * If true, the read is linearizable: it sees every write that was acknowledged earlier on any node, and no write that
-   * can still be lost. Such a read requires quorum. By default, a read returns this node's copy, which may lag
-   * slightly.
+   * can still be lost. That costs a message through the ring. By default, a read returns this node's copy, which may
+   * already contain a write that has not been acknowledged yet.
    */
   readonly fresh?: boolean;
+  /**
+   * If true, the read accepts old data: a node that has no quorum, or that was paused, answers from its copy. By
+   * default, the read waits for up to ten seconds, and then throws TRY_AGAIN. The option has no effect together with
+   * `fresh`.
+   */
+  readonly stale?: boolean;
   readonly signal?: AbortSignal;
 }
 
@@ -68,8 +75,8 @@ export class Table<T> implements AsyncIterable<readonly [string, Entry<T>]>, Asy
   }
 
   /**
-   * True if this node has no quorum or the client has no connection. Reads may then be out of date, including reads
-   * that find no entry.
+   * True if this node has no quorum or the client has no connection. Watches and reads with the option
+   * `stale` may then be out of date, including reads that find no entry.
    */
   get stale(): boolean {
     return this.handle.channel.state?.stale ?? true;
@@ -80,15 +87,15 @@ export class Table<T> implements AsyncIterable<readonly [string, Entry<T>]>, Asy
    * @throws UnreadableEntry if the table's codec cannot decode the value
    */
   async get(key: string, options: ReadOptions = {}): Promise<Entry<T> | undefined> {
-    const { fresh, signal } = checkOptions(options, { fresh: 'flag' }, arguments.length > 2, []);
+    const { fresh, stale, signal } = checkOptions(options, READ_OPTIONS, arguments.length > 2);
     const bytes = this.keyOf(key);
     const call = callOf(signal);
     // An unconfirmed barrier has changed nothing, so it is repeated.
     const when = (error: unknown): boolean => isAnswer(error, CsError.TIMEOUT);
     const found = await (fresh
       ? retry(() => this.handle.read((table) => readFresh(table, bytes, call), signal), { when, signal })
-      : this.handle.read((table) => read(table, bytes, call), signal));
-    const entry = found && this.decoder.decode(key, found, !fresh && this.stale);
+      : this.handle.read((table) => (stale ? read : readCurrent)(table, bytes, call), signal));
+    const entry = found && this.decoder.decode(key, found, !fresh && Boolean(stale) && this.stale);
     if (entry instanceof UnreadableEntry) throw entry;
     return entry;
   }
@@ -147,15 +154,16 @@ export class Table<T> implements AsyncIterable<readonly [string, Entry<T>]>, Asy
 
   /** Returns the number of entries and the total size of their values in bytes. */
   async status(): Promise<{ readonly entries: number; readonly size: number }> {
-    const { entries, size } = await this.handle.read(({ connection, id }) =>
-      connection.call(CheckpointsRequest.status, wire.Table, { table: id }, wire.Status),
-    );
+    const { entries, size } = await this.handle.read(async (table) => {
+      await mustBeCurrent(table);
+      return table.connection.call(CheckpointsRequest.status, wire.Table, { table: table.id }, wire.Status);
+    });
     return { entries, size };
   }
 
   /**
    * Iterates once over each entry that exists when the loop starts. Entries that are deleted during the loop, or that
-   * cannot be decoded, are skipped.
+   * cannot be decoded, are skipped. Like {@link get}, the loop first waits for quorum.
    */
   async *[Symbol.asyncIterator](): AsyncGenerator<readonly [string, Entry<T>], void> {
     const seen = new Set<string>();
@@ -194,7 +202,13 @@ export class Table<T> implements AsyncIterable<readonly [string, Entry<T>]>, Asy
   watch(options?: WatchOptions & { readonly notices?: false }): AsyncGenerator<Change<T>, void>;
   watch(options: WatchOptions & { readonly notices: true }): AsyncGenerator<Change<T> | Notice, void>;
   watch(options: WatchOptions = {}): AsyncGenerator<Change<T> | Notice, void> {
-    bytesFrom('prefix', checkOptions(options, { notices: 'flag' }, false, ['prefix']).prefix ?? '');
+    const { prefix } = checkOptions(options, { notices: 'flag', signal: 'signal' }, false, ['prefix']);
+    // A prefix often selects a tenant, so a missing value must not select the entries of all tenants.
+    if ('prefix' in options && (prefix === undefined || prefix === null))
+      throw invalidArgument(
+        `the prefix is ${String(prefix)}: pass a value, or omit "prefix" to watch all keys`,
+      );
+    bytesFrom('prefix', prefix ?? '');
     const connections = new Connections(this.connections);
     return connections.loop(new Watch(this.handle.terms, this.decoder, options).changes(connections));
   }
@@ -241,6 +255,7 @@ function callOf(signal: AbortSignal | undefined): CallOptions {
 }
 
 async function beginList(table: OpenTable): Promise<readonly [OpenTable, number]> {
+  await mustBeCurrent(table);
   const request = { table: table.id, flags: 0, prefix: Buffer.alloc(0) };
   const { list } = await table.connection.call(CheckpointsRequest.list, wire.List, request, wire.Listed);
   return [table, list];

@@ -25,7 +25,7 @@ export type Change<T> =
 export type Notice = { readonly kind: 'current' } | { readonly kind: 'stale' } | { readonly kind: 'reset' };
 
 export interface WatchOptions {
-  /** Watches only the keys that start with this prefix. */
+  /** Watches only the keys that start with this prefix. The option may be omitted, but not null or undefined. */
   readonly prefix?: string;
   /**
    * If true, the watch also yields a {@link Notice} whenever its view of the table becomes current or stale, or is

@@ -3,7 +3,6 @@ import { withEffect, type CallOptions } from '@coterie/sdk/client';
 import * as wire from '../wire.js';
 import { CheckpointsRequest, MAX_PIECE, WriteFlag } from '../wire.js';
 import type { OpenTable } from './handle.js';
-import { ifKnown } from './session.js';
 
 /** A write, with the whole value. */
 export type Write = Omit<Infer<typeof wire.Write>, 'table' | 'offset'>;
@@ -15,7 +14,7 @@ const PIPELINED = 16 * 1024;
 export function write(table: OpenTable, request: Write, call: CallOptions): Promise<number> {
   const { session } = table;
   // Concurrent writes of a program then share a rotation of the token, and an fsync.
-  const pipelined = session.pipelines && request.data.length <= PIPELINED;
+  const pipelined = request.data.length <= PIPELINED;
   if (request.data.length <= MAX_PIECE) return send(table, request, 0, { pipelined, ...call });
   const next = (): Promise<number> => upload(table, request, call);
   const own = session.upload?.then(next, next) ?? next();
@@ -30,7 +29,7 @@ async function upload(table: OpenTable, request: Write, call: CallOptions): Prom
   let at = 0;
   try {
     const room = { table: table.id, size: data.length, key };
-    await ifKnown(table.connection.call(CheckpointsRequest.room, wire.Room, room, empty, call));
+    await table.connection.call(CheckpointsRequest.room, wire.Room, room, empty, call);
     for (; at < last; at += MAX_PIECE)
       await send(table, { ...more, data: data.subarray(at, at + MAX_PIECE) }, at, call);
     return await send(table, { ...request, data: data.subarray(last) }, last, call);

@@ -1,6 +1,7 @@
 import { DaemonCommand, Flags, checkLength } from '@coterie/cli-kit';
 import { CoterieError, CsError } from '@coterie/sdk';
 import { ServiceError } from '@coterie/sdk/client';
+import { NEEDS_PROVIDER } from '../answers.js';
 import { ConfdbClient } from '../client.js';
 
 const MAX_KEY = 255;
@@ -44,6 +45,9 @@ export abstract class DatabaseCommand extends DaemonCommand {
   /** Whether the command reads only once, so that it can time out on a daemon that hangs. */
   protected readonly onlyReads: boolean = false;
 
+  /** Whether the command shows this node's copy of the cluster map even without quorum. */
+  protected readonly acceptsStale: boolean = false;
+
   protected async open(
     flags: { 'run-dir'?: string | undefined; node?: number | undefined; map: (typeof maps)[number] },
     key: string,
@@ -54,7 +58,7 @@ export abstract class DatabaseCommand extends DaemonCommand {
     const map = flags.map === 'icmap' && key.startsWith('stats.') ? 'stats' : flags.map;
     const runDir = this.runDir(flags);
     if (this.onlyReads) this.exitIfHung(runDir);
-    return ConfdbClient.connect({ runDir, map, ...(signal ? { signal } : {}) });
+    return ConfdbClient.connect({ runDir, map, stale: this.acceptsStale, ...(signal ? { signal } : {}) });
   }
 }
 
@@ -65,7 +69,8 @@ export async function explainRefusal<T>(key: string, answer: Promise<T>): Promis
   } catch (error) {
     if (!(error instanceof ServiceError)) throw error;
     if (error.csError === CsError.NOT_EXIST) throw missing(key);
-    const reason = reasons.get(error.csError);
+    const isShared = error.csError === CsError.NOT_SUPPORTED && key.startsWith('cluster.');
+    const reason = isShared ? NEEDS_PROVIDER : reasons.get(error.csError);
     if (reason === undefined) throw error;
     throw new CoterieError('COTERIE_E_DB_REFUSED', `${key}: ${reason}`, { cause: error });
   }

@@ -28,6 +28,7 @@ const JOIN_OPTIONS = {
   onConfiguration: 'function',
   onRing: 'function',
   limit: 'number',
+  signal: 'signal',
 } as const;
 
 /** The address of the daemon: `path` or `runDir`. See `DaemonOptions` for the defaults. */

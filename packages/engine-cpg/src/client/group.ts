@@ -154,7 +154,7 @@ export class Group implements AsyncIterable<GroupEvent>, AsyncDisposable {
    */
   send(data: string | ArrayBufferView | ArrayBuffer, options: SendOptions = {}): Promise<void> | undefined {
     const bytes = bytesFrom('data', data);
-    const { safe } = checkOptions(options, { safe: 'flag' }, arguments.length > 2, []);
+    const { safe } = checkOptions(options, { safe: 'flag' }, arguments.length > 2);
     if (this.state !== 'joined') throw this.noMember();
     const guarantee = safe ? Guarantee.SAFE : Guarantee.AGREED;
     if (bytes.length > this.atomic) return this.sendInTurn(() => this.sendPieces(bytes, guarantee));

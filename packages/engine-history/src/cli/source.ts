@@ -4,6 +4,7 @@ import { Flags, machineService, runningCluster } from '@coterie/cli-kit';
 import { CoterieError } from '@coterie/sdk';
 import { defaultStateDir } from '@coterie/sdk/client';
 import { HISTORY_FOLDER, historyFiles, readHistory, type NodeHistory } from '@coterie/sdk/history';
+import { decodeText } from '@coterie/sdk/host';
 
 /** The largest file that is read, in bytes. A daemon begins a new one after a sixteenth of this. */
 const MAX_BYTES = 16 * 1024 * 1024;
@@ -59,7 +60,7 @@ function read(file: string): string {
     const status = statSync(file);
     if (!status.isFile()) throw new Error('it is not a file');
     if (status.size > MAX_BYTES) throw new Error(`it has more than ${MAX_BYTES} bytes`);
-    return readFileSync(file, 'utf8');
+    return decodeText(readFileSync(file));
   } catch (cause) {
     throw unreadable(file, cause);
   }

@@ -31,14 +31,18 @@ const AWAY = 600_000;
 export function changesOf({ records }: Pick<NodeHistory, 'records'>): Change[] {
   const changes: Change[] = [];
   let quorate: boolean | undefined;
+  // A daemon starts without quorum, which says nothing about the rings of its previous life.
+  let firstOfLife = 0;
   for (const record of records) {
-    if (record.kind === 'quorum') {
+    if (record.kind === 'start') {
+      quorate = undefined;
+      firstOfLife = changes.length;
+    } else if (record.kind === 'quorum') {
       quorate = record.quorate;
-      const last = changes.at(-1);
-      if (last !== undefined) changes[changes.length - 1] = { ...last, quorate };
+      if (changes.length > firstOfLife) changes.push({ ...changes.pop()!, quorate });
     } else if (record.kind === 'ring') {
       const { at, ring, members, left, joined } = record;
-      if (changes.at(-1)?.ring === NONE) changes.pop();
+      if (changes.length > firstOfLife && changes.at(-1)!.ring === NONE) changes.pop();
       changes.push({ at, ring, members, left, joined, quorate });
     } else if (record.kind === 'left') {
       const { at, members } = record;

@@ -13,6 +13,7 @@ import {
   type Incident,
 } from './changes.js';
 import { diagnose, ledBy } from './diagnose.js';
+import { lifeAt } from './lives.js';
 import { ownDeath, type DaemonState } from './own-death.js';
 import { withQuarantines } from './quarantine.js';
 import { Subject, ownRestart } from './subject.js';
@@ -35,12 +36,49 @@ export function explain(
   ring?: string,
   daemon: DaemonState = 'running',
 ): Verdict | undefined {
-  const all = changesOf(own);
-  const near = incidentOf(all, ring);
-  if (near === undefined) return undefined;
-  const histories = alignClocks(own, others);
+  const aligned = alignClocks(own, others).slice(1);
+  const at = changesOf(own).findLast((change) => change.ring === ring)?.at ?? Infinity;
+  const life = lifeAt(at, own, aligned);
+  return verdictOn(changesOf(life.own), [life.own, ...aligned], life.to, ring, daemon);
+}
+
+/** Explains one incident after the other, from the last one back. Each comes with its changes. */
+export function* explainEach(
+  whole: NodeHistory,
+  others: readonly NodeHistory[],
+): Generator<readonly [Verdict, readonly Change[]], void> {
+  const aligned = alignClocks(whole, others).slice(1);
+  for (let rest = changesOf(whole); rest.length > 0;) {
+    const last = rest.at(-1)!;
+    const { own, from, to } = lifeAt(last.at, whole, aligned);
+    // The next incident begins when the node leaves this ring.
+    const next = own.records.findIndex(({ kind, at }) => kind === 'left' && at > last.at);
+    const before = next < 0 ? own : { ...own, records: own.records.slice(0, next) };
+    const changes = rest.filter(({ at }) => at >= from);
+    const verdict = verdictOn(changes, [before, ...aligned], to, undefined, 'running')!;
+    yield [verdict, changes.slice(-verdict.changes)];
+    rest = rest.slice(0, -verdict.changes);
+  }
+}
+
+/**
+ * @param all the changes of the node whose history is the first
+ * @param until the time after which records belong to a later incident
+ */
+function verdictOn(
+  all: readonly Change[],
+  histories: readonly NodeHistory[],
+  until: number,
+  ring: string | undefined,
+  daemon: DaemonState,
+): Verdict | undefined {
+  const own = histories[0]!;
+  const found = incidentOf(all, ring);
+  if (found === undefined) return undefined;
+  const ended = (each: Incident): Incident => ({ ...each, to: Math.min(each.to, until) });
+  const near = ended(found);
   const whole = withDowntime(withAbsences(all, near, ring), histories);
-  const incident = ring === undefined ? withSequel(whole, histories) : whole;
+  const incident = ended(ring === undefined ? withSequel(whole, histories) : whole);
   const witness = new Witness(histories, incident);
   const witnesses = {
     whole: witness,

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { cluster, type SimulatedCluster } from '@coterie/testkit';
 import { readHistory, type NodeHistory } from '@coterie/sdk/history';
 import { alignClocks, beginOfIncident } from '../../dist/explain/changes.js';
-import { explain } from '../../dist/explain/explain.js';
+import { explain, explainEach } from '../../dist/explain/explain.js';
 
 const SECOND = 1000;
 const HOUR = 3600 * SECOND;
@@ -163,6 +163,35 @@ describe('The verdict on an incident', function () {
         const without = others.filter(({ node }) => node !== 3);
         assert.equal(explain(own!, without)!.cause, cause === 'goodbye' ? cause : 'unknown');
       });
+
+  const ownEnds: Readonly<Record<string, Story>> = {
+    killed: async (world) => world.crash(1),
+    stopped: async (world) => world.leave(1),
+  };
+  const incidents = { killed, away: async (world: SimulatedCluster) => world.crash(3) };
+  for (const [how, end] of Object.entries(ownEnds))
+    for (const [what, incident] of Object.entries(incidents))
+      for (const seconds of [15, 60])
+        it(`stays if another node was ${what}, and the asked node is ${how} and started ${seconds} s later`, async () => {
+          let before: NodeHistory[] = [];
+          const after = await historiesAfter(async (world) => {
+            await incident(world);
+            await world.run(seconds * SECOND);
+            before = world.ids.map((id) => readHistory(world.disk(id).history.join('\n'))!);
+            await end(world);
+            await world.run(10 * SECOND);
+            world.start(1);
+          }, 'knet');
+          const list = ([own, ...others]: NodeHistory[]) => [...explainEach(own!, others)];
+          const [[restart] = [], ...earlier] = list(after);
+          assert.deepEqual([restart?.cause, restart?.nodes], [how === 'killed' ? 'crash' : 'goodbye', [1]]);
+          assert.deepEqual(earlier, list(before));
+          for (const { ring } of earlier.flatMap(([, changes]) => changes))
+            assert.deepEqual(
+              explain(after[0]!, after.slice(1), ring),
+              explain(before[0]!, before.slice(1), ring),
+            );
+        });
 
   it('says "unknown" about a second node whose history is missing', async () => {
     const histories = await historiesAfter(async (world) => {

@@ -6,7 +6,7 @@ const MIN_CHECKS = 4;
 
 /** Notices that the heartbeats of the daemon have stopped while this program has locks. */
 export class HeartbeatWatch {
-  /** Undefined if the daemon is of a release without heartbeats. */
+  /** Undefined until the daemon has answered the request for heartbeats. */
   private terms: Heartbeat | undefined;
   private heardAt = 0;
   private silentChecks = 0;

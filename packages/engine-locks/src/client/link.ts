@@ -1,6 +1,7 @@
 import { CoterieError, CsError, empty, type NodeId } from '@coterie/sdk';
 import { ServiceError, type Connection } from '@coterie/sdk/client';
 import { LatestValue } from '@coterie/sdk/portable';
+import { STOP_WAIT_MS } from '../timing.js';
 import * as wire from '../wire.js';
 import { LockEvent, LockRequest, LostReason, Mode } from '../wire.js';
 import { HeartbeatWatch } from './heartbeat-watch.js';
@@ -21,6 +22,8 @@ export interface Terms {
   readonly name: string;
   readonly mode: LockMode;
   readonly flags: number;
+  /** See {@link wire.RUNS_PROGRAM}. */
+  readonly runsProgram: boolean;
 }
 
 /**
@@ -52,8 +55,12 @@ export class Link {
   private readonly watches = new Map<number, LatestValue<Leader | undefined>>();
   private readonly heartbeats = new HeartbeatWatch(
     () => this.locks.size > 0,
-    (terms) => this.giveUp(terms),
+    // The daemon is silent, and the others are about to continue without it.
+    ({ timeout, grace }) => this.giveUp(`the daemon has not confirmed it for ${timeout} ms`, grace),
   );
+
+  /** Set by {@link recall}. Called when this connection has no more locks. */
+  private workEnded: (() => void) | undefined;
 
   constructor(readonly connection: Connection) {
     const heard = (terms: wire.Heartbeat): void => this.heartbeats.heard(terms);
@@ -78,12 +85,12 @@ export class Link {
   /** Waits for a lock. @throws the reason of `signal`, and the errors of `Connection.call` */
   async claim(terms: Terms, signal: AbortSignal | undefined): Promise<Outcome> {
     const number = ++this.last;
-    const { name, mode, flags } = terms;
+    const { name, mode, flags, runsProgram } = terms;
     const outcome = new Promise<Outcome>((settle) => this.waiting.set(number, { ...terms, settle }));
     const abort = () => this.settle(number, 'ended');
     signal?.addEventListener('abort', abort, { once: true });
     try {
-      const claim = { number, signal: 0n, mode: Mode[mode], flags, name };
+      const claim = { number, signal: runsProgram ? wire.RUNS_PROGRAM : 0n, mode: Mode[mode], flags, name };
       await this.connection.call(LockRequest.claim, wire.Claim, claim, empty, signal && { signal });
       const settled = await outcome;
       if (settled === 'ended') signal?.throwIfAborted();
@@ -137,6 +144,23 @@ export class Link {
     return { leaders, stop };
   }
 
+  /**
+   * Asks the holders to end their work, because the program leaves the cluster, and accepts no more grants. Returns
+   * undefined if there is no holder. Otherwise the promise resolves when all have released their locks, or have had their time.
+   */
+  recall(): Promise<void> | undefined {
+    const ended = new Promise<void>((resolve) => (this.workEnded = resolve));
+    if (this.locks.size === 0) return undefined;
+    for (const lock of this.locks.values()) lock.recall();
+    const timer = setTimeout(() => this.giveUp('it was not released in time', 0), STOP_WAIT_MS);
+    return ended.finally(() => clearTimeout(timer));
+  }
+
+  private forget(number: number): void {
+    this.locks.delete(number);
+    if (this.locks.size === 0) this.workEnded?.();
+  }
+
   private async release(number: number, orphan = 0): Promise<void> {
     try {
       await this.connection.call(LockRequest.release, wire.Release, { number, orphan }, empty);
@@ -148,9 +172,12 @@ export class Link {
   private granted(number: number, fence: bigint): void {
     const terms = this.waiting.get(number);
     if (terms === undefined) return;
+    // The request keeps waiting until the connection ends.
+    if (this.workEnded !== undefined) return void this.release(number).catch(() => undefined);
     const release = async () => {
-      this.locks.delete(number);
-      await this.release(number);
+      const released = this.release(number);
+      this.forget(number);
+      await released;
     };
     const lock = new Lock({ release }, terms.name, terms.mode, fence);
     this.locks.set(number, lock);
@@ -158,21 +185,21 @@ export class Link {
     this.settle(number, lock);
   }
 
-  /** The daemon is silent, and the others are about to continue without it. */
-  private giveUp({ timeout, grace }: wire.Heartbeat): void {
-    const locks = [...this.locks];
-    this.locks.clear();
-    for (const [number, lock] of locks) {
-      lock.lose(`the daemon has not confirmed it for ${timeout} ms`, undefined, grace);
+  /** @param grace the milliseconds that the holders have to end their work */
+  private giveUp(why: string, grace: number): void {
+    for (const [number, lock] of [...this.locks]) {
+      this.forget(number);
+      lock.lose(why, undefined, grace);
       // If the daemon resumes in time, the claim is still there.
       setTimeout(() => void this.release(number, 1).catch(() => undefined), grace).unref();
     }
   }
 
   private lost(number: number, reason: number): void {
+    if (reason === LostReason.stopping) return this.locks.get(number)?.recall();
     const why = losses[reason] ?? `reason ${reason}`;
     this.locks.get(number)?.lose(why);
-    this.locks.delete(number);
+    this.forget(number);
     this.settle(number, 'stolen');
   }
 
@@ -187,6 +214,7 @@ export class Link {
     const why = reason === undefined ? 'the client was closed' : reason.message;
     for (const lock of this.locks.values()) lock.lose(why, reason);
     this.locks.clear();
+    this.workEnded?.();
     for (const number of [...this.waiting.keys()]) this.settle(number, 'ended');
     for (const leaders of this.watches.values()) leaders.end();
     this.watches.clear();

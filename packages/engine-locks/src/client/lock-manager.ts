@@ -1,4 +1,4 @@
-import { invalidArgument } from '@coterie/sdk/portable';
+import { invalidArgument, refuseUnknownOptions } from '@coterie/sdk/portable';
 import type { HeldLock, LockInfo, LockOptions, LockReport } from './locks-client.js';
 import type { Lock, LockMode } from './lock.js';
 import { BARRIER, WebNames } from './web-names.js';
@@ -67,12 +67,15 @@ export class LockManager {
     const lock = await this.source.claim(held.name, options);
     if (lock === undefined) return await callback(null);
     if (lock === 'stolen') throw broken(`lock ${name}: another program has stolen it`);
+    let work: T | PromiseLike<T> | undefined;
     try {
       options.signal?.throwIfAborted();
-      return await whileHeld(lock, () => callback(webLock(name, lock)));
+      return await whileHeld(lock, () => (work = callback(webLock(name, lock))));
     } finally {
+      // The promise rejects at once, but a node that stops keeps the lock until the callback has ended.
+      if (lock.signal.aborted) void releaseAfter(work, lock);
       // The standard has released the lock for all agents when the promise settles.
-      await Promise.all([lock.release(), lock.signal.aborted ? undefined : this.barrier()]);
+      else await Promise.all([lock.release(), this.barrier()]);
     }
   }
 
@@ -109,6 +112,7 @@ function parse<T>(given: readonly unknown[]): { name: string; options: LockOptio
   const name = `${first as string}`;
   if (dictionary !== undefined && dictionary !== null && Object(dictionary) !== dictionary)
     throw invalidArgument('the options must be an object');
+  refuseUnknownOptions(dictionary ?? {}, ['mode', 'ifAvailable', 'steal', 'signal']);
   const { ifAvailable, mode: wanted = 'exclusive', signal, steal } = (dictionary ?? {}) as WebLockOptions;
   const mode: string = `${wanted}`;
   if (mode !== 'exclusive' && mode !== 'shared')
@@ -139,6 +143,11 @@ function whileHeld<T>({ signal }: Lock, work: () => T | PromiseLike<T>): Promise
     signal.addEventListener('abort', lost, { once: true });
     Promise.resolve(work()).then(resolve, reject);
   });
+}
+
+async function releaseAfter(work: unknown, lock: Lock): Promise<void> {
+  await Promise.allSettled([work]);
+  await lock.release().catch(() => undefined);
 }
 
 function broken(message: string, cause?: unknown): DOMException {

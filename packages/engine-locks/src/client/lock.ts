@@ -1,6 +1,7 @@
 import { CoterieError } from '@coterie/sdk';
 import { AsyncQueue } from '@coterie/sdk/portable';
 import '../errors.js';
+import { PROGRAM_GRACE_MS, STOP_GRACE_MS } from '../timing.js';
 
 /**
  * The mode of a lock. Several programs can hold a `shared` lock at the same time, but only one program can hold an
@@ -34,10 +35,9 @@ export class Lock implements AsyncDisposable {
   private released: Promise<void> | undefined;
 
   private number: bigint;
-  /**
-   * @internal Milliseconds from the loss until another program may get the lock. Undefined if one may already hold it.
-   */
-  grace: number | undefined;
+  private isLost = false;
+  /** @internal The time, as by `performance.now`, at which a program that runs under the lock has to be killed. */
+  deadline = Infinity;
 
   /** Do not call this constructor directly. Use `LocksClient.acquire` or `LocksClient.request` instead. */
   constructor(
@@ -60,8 +60,9 @@ export class Lock implements AsyncDisposable {
   }
 
   /**
-   * Aborts when the lock is lost, with a CoterieError COTERIE_E_LOCK_LOST as its `reason`. The signal does not abort
-   * after {@link release}.
+   * Aborts when the lock is lost, with a CoterieError COTERIE_E_LOCK_LOST as its `reason`. It also aborts when
+   * the node begins to stop. The node then waits up to 5 s for {@link release}, so call it once your work has ended. The
+   * signal does not abort after {@link release}.
    */
   get signal(): AbortSignal {
     return this.losing.signal;
@@ -84,7 +85,7 @@ export class Lock implements AsyncDisposable {
    */
   release(): Promise<void> {
     this.endFeeds();
-    this.released ??= this.signal.aborted ? Promise.resolve() : this.owner.release();
+    this.released ??= this.isLost ? Promise.resolve() : this.owner.release();
     return this.released;
   }
 
@@ -105,9 +106,19 @@ export class Lock implements AsyncDisposable {
   }
 
   /** @internal The program no longer has the lock. */
-  lose(why: string, cause?: Error, grace?: number): void {
+  lose(why: string, cause?: Error, grace: number = Infinity): void {
+    this.isLost = true;
+    this.abort(why, cause, Math.min(grace / 2, PROGRAM_GRACE_MS));
+  }
+
+  /** @internal The node is stopping. The program has the lock until it releases it, or until the connection ends. */
+  recall(): void {
+    this.abort('its node is stopping', undefined, STOP_GRACE_MS);
+  }
+
+  private abort(why: string, cause: Error | undefined, graceMs: number): void {
     if (this.released !== undefined) return;
-    this.grace = grace;
+    this.deadline = Math.min(this.deadline, performance.now() + graceMs);
     this.endFeeds();
     this.losing.abort(new CoterieError('COTERIE_E_LOCK_LOST', `lock ${this.name}: ${why}`, { cause }));
   }

@@ -26,12 +26,18 @@ const LOCKS = {
   requests: LockRequest,
   prepare: (connection: Connection) => new Link(connection),
 };
+const SIGNAL_OPTION = { signal: 'signal' } as const;
 const LOCK_OPTIONS = {
+  ...SIGNAL_OPTION,
   mode: ['exclusive', 'shared'],
   ifAvailable: 'flag',
   steal: 'flag',
   keep: 'flag',
 } as const;
+
+interface ClosingMember {
+  beforeClose?(endWork: () => Promise<void> | undefined): () => void;
+}
 
 /** The address of the daemon, and the connect timeout. */
 export type LocksConnectOptions = DaemonOptions;
@@ -96,6 +102,9 @@ export class LocksClient implements AsyncDisposable {
     query: () => this.query(),
   });
 
+  /** @internal Whether another program does the work under this client's locks, and has to be ended when one is lost. */
+  runsProgram = false;
+
   private constructor(
     private readonly connections: Connections,
     private readonly channel: Channel<Link>,
@@ -108,10 +117,12 @@ export class LocksClient implements AsyncDisposable {
   static async connect(options: LocksConnectOptions = {}): Promise<LocksClient> {
     const { signal, ...daemon } = checkDaemonOptions(options);
     const connections = new Connections({ leases: true, ...daemon });
-    return new LocksClient(
-      connections,
-      await Channel.open(connections, { ...LOCKS, wait: daemon.wait }, signal),
-    );
+    const channel = await Channel.open(connections, { ...LOCKS, wait: daemon.wait }, signal);
+    // A member may share the node of another process. That node keeps running, so it recalls no locks.
+    const { member } = Object(daemon.open) as { member?: ClosingMember };
+    const remove = member?.beforeClose?.(() => channel.state?.recall());
+    if (remove !== undefined) connections.signal.addEventListener('abort', remove);
+    return new LocksClient(connections, channel);
   }
 
   /**
@@ -159,7 +170,7 @@ export class LocksClient implements AsyncDisposable {
   async acquire(name: string, options: LockOptions): Promise<Lock | undefined>;
   async acquire(name: string, options: LockOptions = {}): Promise<Lock | undefined> {
     checkName(name);
-    options = checkOptions(options, LOCK_OPTIONS, arguments.length > 2, []);
+    options = checkOptions(options, LOCK_OPTIONS, arguments.length > 2);
     // A program whose lock was stolen before it knew asks again. Two that steal from each other must not do so forever.
     for (let terms = options; ; terms = { ...options, steal: false }) {
       const lock = await this.claim(name, terms);
@@ -173,7 +184,7 @@ export class LocksClient implements AsyncDisposable {
    */
   async query(name = '', options: { readonly signal?: AbortSignal } = {}): Promise<LockReport> {
     checkName(name);
-    const { signal } = checkOptions(options, {}, arguments.length > 2);
+    const { signal } = checkOptions(options, SIGNAL_OPTION, arguments.length > 2);
     const found = await this.use((link) => link.list(name, signal), signal);
     return {
       held: found
@@ -207,7 +218,7 @@ export class LocksClient implements AsyncDisposable {
     options: { readonly signal?: AbortSignal } = {},
   ): AsyncGenerator<Leader | undefined, void> {
     checkName(name);
-    const { signal } = checkOptions(options, {}, arguments.length > 2);
+    const { signal } = checkOptions(options, SIGNAL_OPTION, arguments.length > 2);
     const leaving = new AbortController();
     const either = signal === undefined ? leaving.signal : AbortSignal.any([leaving.signal, signal]);
     const steps = this.leaders(name, either, leaving.signal);
@@ -231,7 +242,7 @@ export class LocksClient implements AsyncDisposable {
     await lead(
       (signal) => this.acquire(name, { signal }),
       this.connections.signal,
-      checkOptions(options),
+      checkOptions(options, SIGNAL_OPTION),
       work,
     );
   }
@@ -279,7 +290,7 @@ export class LocksClient implements AsyncDisposable {
 
   private async claim(name: string, options: LockOptions): Promise<Lock | 'stolen' | undefined> {
     const { mode = 'exclusive', signal } = options;
-    const terms = { name, mode, flags: flagsOf(options) };
+    const terms = { name, mode, flags: flagsOf(options), runsProgram: this.runsProgram };
     for (;;) {
       const outcome = await this.use((link) => link.claim(terms, signal), signal);
       if (outcome === DeniedReason.taken) return undefined;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { ROOT } from '@coterie/test-support';
-import { RELEASES, releasedProject } from '@coterie/test-support/projects/released';
+import { releasedProject } from '@coterie/test-support/projects/released';
 import { loadIn, type Plan } from './random-load.js';
 
 const SEEDS = 8;
@@ -55,7 +55,7 @@ describe('members whose requests arrive at random times', function () {
     it(`are as reliable as the previous release on ${nodes} nodes, with a round trip of ${roundTripMs} ms and ${100 * loss} % loss`, async () => {
       const plan = { nodes, roundTripMs, loss };
       const now = await measure(current, plan);
-      const before = await measure(await releasedProject(RELEASES.at(-1)!.commit), plan);
+      const before = await measure(await releasedProject(), plan);
       const figures = JSON.stringify({ now, before });
       assert.equal(now.lost, 0, figures);
       assert.ok(Number.isFinite(now.p99) && now.p99 <= TOLERANCE * before.p99, figures);

@@ -4,6 +4,7 @@ import type { Terms } from '../supervision/terms.js';
 
 const KINDS: OptionKinds<Terms> = {
   environment: 'object',
+  directory: 'string',
   policy: ['quit', 'restart', 'always'],
   health: ['exit', 'pipe', 'library'],
   requiresQuorum: 'flag',
@@ -25,6 +26,8 @@ export function checkTerms<T extends Partial<Terms>>(terms: T): T {
     throw wrongArgument('command', 'an array of a program and its arguments', command);
   if (!Object.hasOwn(constants.signals, warnSignal) && !Number.isInteger(warnSignal))
     throw wrongArgument('warnSignal', 'the name of a signal, such as "SIGTERM"', warnSignal);
-  const entries = Object.entries(checkOptions<Partial<Terms>>(terms, KINDS));
+  const entries = Object.entries(
+    checkOptions<Partial<Terms>>(terms, KINDS, false, ['command', 'warnSignal']),
+  );
   return Object.fromEntries(entries.filter(([, value]) => value !== undefined)) as T;
 }

@@ -1,5 +1,5 @@
 import { empty } from '@coterie/sdk';
-import { ServiceError, isBusy, type Connection } from '@coterie/sdk/client';
+import { isBusy, type Connection } from '@coterie/sdk/client';
 import { LeaseGrant, SamRequest } from '../client-wire.js';
 import { RENEWALS_PER_LEASE } from '../lease.js';
 import { ownTime } from './time.js';
@@ -17,20 +17,13 @@ export class DaemonLease {
     const askedAt = ownTime.now();
     const duration = await connection.call(SamRequest.lease, empty, undefined, LeaseGrant).then(
       (grant) => grant.duration,
-      (error: unknown) => {
-        if (isBusy(error)) return 0;
-        // A daemon of an earlier release refuses the request.
-        return error instanceof ServiceError && error.code === 'COTERIE_E_CLIENT_REQUEST'
-          ? Infinity
-          : undefined;
-      },
+      (error: unknown) => (isBusy(error) ? 0 : undefined),
     );
     if (duration === undefined) return;
     if (duration > 0) {
       this.until = askedAt + duration;
       this.renewed();
     }
-    if (duration < Infinity)
-      setTimeout(() => void this.renew(connection), duration / RENEWALS_PER_LEASE || RETRY_MS).unref();
+    setTimeout(() => void this.renew(connection), duration / RENEWALS_PER_LEASE || RETRY_MS).unref();
   }
 }

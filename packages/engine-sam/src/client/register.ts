@@ -1,6 +1,6 @@
 import { basename } from 'node:path';
 import type { ProcessEnd } from '@coterie/sdk';
-import { checkArgument, checkOptions } from '@coterie/sdk/portable';
+import { checkArgument } from '@coterie/sdk/portable';
 import { Variable } from '../supervision/channel.js';
 import { Supervised } from './supervised.js';
 import { supervise, type ProgramTerms, type SuperviseOptions } from './supervisor.js';
@@ -33,7 +33,7 @@ export async function register(
   const name = basename(process.argv[1] ?? process.execPath);
   const supervisor = await supervise(
     { ...checkArgument('terms', terms, 'object'), command, health: 'library' },
-    { name, stopOn: ['SIGTERM', 'SIGINT', 'SIGHUP'], ...checkOptions(options) },
+    { name, stopOn: ['SIGTERM', 'SIGINT', 'SIGHUP'], ...checkArgument('options', options, 'object') },
   );
   const { end, failed } = await supervisor.ended;
   process.exit(exitCode(end, failed));

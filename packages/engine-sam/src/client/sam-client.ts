@@ -42,7 +42,7 @@ export class SamClient implements AsyncDisposable {
   /** @internal The result of {@link list}, and the singletons that are configured only on other nodes. */
   async survey(): Promise<{ programs: ProgramEntry[]; elsewhere: { id: string; node: number }[] }> {
     const { programs } = await this.channel.ask(SamRequest.list, empty, undefined, Programs);
-    // A daemon of an earlier release refuses this request.
+    // A call hook may refuse this request, although it has allowed the list.
     const details = await unlessRefused(this.channel.ask(SamRequest.details, empty, undefined, Details));
     const byId = new Map(details?.programs.map((each) => [each.id, each]));
     const listed = programs.map((program) => {
@@ -81,7 +81,7 @@ export class SamClient implements AsyncDisposable {
 
   /**
    * Returns true if corosync.conf or an `environment_file` contains errors, or has changed so that a reload would
-   * restart this program. Returns false if the daemon cannot tell, for example because it runs an earlier release.
+   * restart this program. Returns false if the daemon cannot tell, for example because it does not supervise the program.
    */
   async isOutdated(id: string): Promise<boolean> {
     const answer = await unlessRefused(this.channel.ask(SamRequest.outdated, Program, { id }, Outdated));

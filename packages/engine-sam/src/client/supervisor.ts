@@ -1,7 +1,7 @@
 import { basename } from 'node:path';
 import type { ProcessEnd } from '@coterie/sdk';
 import { SystemProcesses, checkDaemonOptions } from '@coterie/sdk/client';
-import { checkOptions } from '@coterie/sdk/portable';
+import { checkArgument, checkOptions, invalidArgument } from '@coterie/sdk/portable';
 import { NAME_ROOM, REASON_ROOM, clip, recoveries, states } from '../client-wire.js';
 import { recordedState, type RecordedState } from '../recorded.js';
 import { Supervision } from '../supervision/supervision.js';
@@ -69,10 +69,7 @@ export interface Outcome {
  * check quorum.
  */
 export async function supervise(terms: ProgramTerms, options: SuperviseOptions = {}): Promise<Supervisor> {
-  const supervisor = new Supervisor(
-    checkTerms(terms),
-    checkOptions(checkDaemonOptions(options), SUPERVISE_OPTIONS),
-  );
+  const supervisor = new Supervisor(checkTerms(terms), checkSuperviseOptions(options));
   await supervisor.begin();
   return supervisor;
 }
@@ -201,4 +198,11 @@ export class Supervisor implements AsyncDisposable {
       reason: clip(reason, REASON_ROOM),
     };
   }
+}
+
+function checkSuperviseOptions(options: SuperviseOptions): SuperviseOptions {
+  if ('signal' in checkArgument('options', options, 'object'))
+    throw invalidArgument('a supervisor has no option "signal": call its method "stop" instead');
+  const checked = checkDaemonOptions(options, Object.keys(SUPERVISE_OPTIONS));
+  return checkOptions(checked, SUPERVISE_OPTIONS, false, Object.keys(checked));
 }

@@ -1,4 +1,4 @@
-import { CoterieError, type ConfigurationFault } from '@coterie/sdk';
+import { attempt, CoterieError, type ConfigurationFault } from '@coterie/sdk';
 import '../errors.js';
 import { GRACE_MS } from '../singleton/timing.js';
 import { defaultTerms, type SupervisionTerms, type Terms } from '../supervision/terms.js';
@@ -111,6 +111,11 @@ export function continues(stored: string, section: ProcessSection): boolean {
     // The stored section is empty because the program was removed from the configuration, or the file is damaged.
     return false;
   }
+}
+
+/** Returns the variables of a section that an earlier daemon has stored, or undefined if they are unknown. */
+export function storedEnvironment(stored: string): readonly string[] | undefined {
+  return attempt(() => ((JSON.parse(stored) as ProcessSection).environment ?? []).map(String));
 }
 
 /** `problem` returns the reason why this node cannot run singletons, or undefined if it can. */

@@ -167,12 +167,12 @@ export class DaemonPrograms implements Siblings {
   }
 
   private inherit(survivor: Survivor, section: ProcessSection | undefined): void {
-    const { name, instance, pid } = survivor;
+    const { name, pid } = survivor;
     const { log } = this.ports;
     // This daemon does not hold the lock of an inherited singleton, so that process must be stopped.
     const usable = section?.singleton ? undefined : section;
     const program = new Program(usable ?? unknownSection(name), this.ports, this);
-    if (!program.supervision.adopt(survivor, instance)) return;
+    if (!program.adopt(survivor)) return;
     if (usable === undefined) {
       if (section === undefined)
         log.warn(`process ${pid} (${name}) of an earlier daemon is no longer configured, so it is ended`);

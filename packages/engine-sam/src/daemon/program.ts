@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import type { Clock, Cluster, Logger, Processes, Refusals, Timer, Timers } from '@coterie/sdk';
 import type { Ledger } from '../ledger.js';
 import type { QuorumLease } from '../quorum-lease.js';
@@ -5,10 +6,11 @@ import { recordedState } from '../recorded.js';
 import type { Singleton } from '../singleton/singleton.js';
 import type { Singletons } from '../singleton/singletons.js';
 import { Supervision, type SupervisionPorts } from '../supervision/supervision.js';
-import { sameProcess, termsOf, type ProcessSection } from './configured.js';
+import { sameProcess, storedEnvironment, termsOf, type ProcessSection } from './configured.js';
 import { HealthProbe } from './health-probe.js';
 import { OutputLog } from './output-log.js';
 import type { SpawnQueue } from './spawn-queue.js';
+import type { Survivor } from './survivors.js';
 
 /** The ports and helpers that all programs of a daemon share. */
 export interface Ports {
@@ -17,7 +19,7 @@ export interface Ports {
   readonly timers: Timers;
   readonly clock: Clock;
   readonly log: Logger;
-  readonly refusals: Refusals | undefined;
+  readonly refusals: Refusals;
   readonly ledger: Ledger;
   readonly quorum: QuorumLease;
   readonly spawns: SpawnQueue;
@@ -66,6 +68,7 @@ export class Program {
     const { cluster, quorum, spawns, clock } = ports;
     this.log = about(ports.log, section.name);
     this.output = new OutputLog(this.log, clock, ports.refusals);
+    this.output.mask(section.environment);
     this.retry = ports.timers.timer(() => {
       if (this.hasGivenUp) this.start();
     });
@@ -89,6 +92,14 @@ export class Program {
       changed: () => this.changed(),
       messageReceived: () => this.alive(),
     });
+  }
+
+  /** Takes over a process of an earlier daemon, which may have other secrets. Returns false if the process has ended. */
+  adopt(survivor: Survivor): boolean {
+    const environment = storedEnvironment(survivor.section);
+    if (environment === undefined) this.output.mute();
+    else this.output.mask(environment);
+    return this.supervision.adopt(survivor, survivor.instance);
   }
 
   /** Starts the program for the first time, as soon as its predecessor has ended. */
@@ -119,8 +130,9 @@ export class Program {
   /** Applies a changed section. The program is restarted only if the change affects its process. */
   update(section: ProcessSection): void {
     const before = this.section;
-    if (JSON.stringify(before) === JSON.stringify(section)) return;
+    if (isDeepStrictEqual(before, section)) return;
     this.section = section;
+    this.output.mask(section.environment);
     if (
       before.health_command !== section.health_command ||
       before.health_interval !== section.health_interval

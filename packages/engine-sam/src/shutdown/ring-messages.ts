@@ -1,8 +1,7 @@
 import { message, u32 } from '@coterie/sdk';
 
 /**
- * `dependent`: the sender has programs that require quorum, and answers each `leaving` with a `consent`. A node of an
- * earlier release sends none of these, so nobody waits for it.
+ * `dependent`: the sender has programs that require quorum, and answers each `leaving` with a `consent`.
  */
 export const ShutdownMessage = { dependent: 16, leaving: 17, consent: 18 } as const;
 

@@ -24,6 +24,8 @@ export interface SingletonsPorts {
   readonly clock: Clock;
   readonly processes: Processes;
   readonly locks: Locks | undefined;
+  /** Whether the configuration names a quorum provider. */
+  readonly hasProvider: boolean;
 }
 
 /** A move of a singleton to another node, for which a client of this node is waiting. */
@@ -59,7 +61,9 @@ export class Singletons {
 
   /** Returns the reason why this node cannot run singletons, or undefined if it can. */
   problem(): string | undefined {
-    const { locks, processes } = this.ports;
+    const { locks, processes, cluster, hasProvider } = this.ports;
+    if (!hasProvider && (cluster.nodes?.length ?? 0) > 1)
+      return 'a nodelist of several nodes then needs a quorum provider: add a section "quorum" with "provider: corosync_votequorum"';
     return locks === undefined
       ? 'no plugin provides Locks: install @coterie/engine-locks'
       : processes.keeperProblem?.();

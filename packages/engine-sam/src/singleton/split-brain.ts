@@ -24,9 +24,7 @@ function splitBrainCause(setting: Setting): string | undefined {
   const number = (name: string): number => Number(setting(`quorum.${name}`) ?? 0);
   const votes = listedVotes(setting);
   if (votes.length === 1) return undefined;
-  const provider = setting('quorum.provider');
-  if (provider === undefined) return 'without quorum.provider';
-  if (provider !== 'corosync_votequorum') return undefined;
+  if (setting('quorum.provider') !== 'corosync_votequorum') return undefined;
   if (number('two_node') && !number('auto_tie_breaker')) return 'with quorum.two_node';
   // In these cases, corosync-qdevice keeps its vote when it loses the server.
   const algorithm = setting('quorum.device.net.algorithm');

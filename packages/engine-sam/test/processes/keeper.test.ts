@@ -195,8 +195,11 @@ describeWith([prebuilds, program('redis-server')], 'programs under their keepers
   it('get each line of environment_file, and the database has no value of a variable', async () => {
     writeFileSync(file('env'), '# shop\nUSER=shop\nPASSWORD="in a file"\n');
     const settings = [`environment_file: ${file('env')}`, 'environment: TOKEN=inline'];
-    await start(section('web', 'echo "$USER,$PASSWORD,$TOKEN."', ...settings), section('other', 'true'));
-    await logs(/web: \| shop,in a file,inline\./);
+    await start(
+      section('web', 'echo "$USER,$PASSWORD,$TOKEN." | tr a-z A-Z', ...settings),
+      section('other', 'true'),
+    );
+    await logs(/web: \| SHOP,IN A FILE,INLINE\./);
     const keys = await coterie('db', 'tree', 'sam');
     assert.match(keys, /TOKEN=\(redacted\)/);
     assert.doesNotMatch(keys, /inline|in a file/);
@@ -208,7 +211,7 @@ describeWith([prebuilds, program('redis-server')], 'programs under their keepers
     );
     assert.equal(await coterie('sam', 'restart', 'other'), '');
     assert.match(await coterie('reload'), /sam.process.environment/);
-    await logs(/web: \| shop,rotated,inline\./);
+    await logs(/web: \| SHOP,ROTATED,INLINE\./);
     assert.equal(await coterie('sam', 'restart', 'web'), '');
   });
 
@@ -302,6 +305,24 @@ describeWith([prebuilds, program('redis-server')], 'programs under their keepers
     assert.equal(await coterie('sam', 'restart', 'redis'), '');
     assert.equal(runs(pid), false);
     await pidIn('redis');
+  });
+
+  it('have the password that an earlier daemon has given them masked in their output', async () => {
+    const job = `trap 'echo "bye $PASSWORD"; exit' TERM; echo $$ >${file('job')}; while :; do sleep 0.05; done`;
+    const withPassword = (password: string): string =>
+      section('job', job, 'on_daemon_stop: keep', `environment: PASSWORD=${password}`);
+    await start(withPassword('hunter1'));
+    await daemon.hasRecorded(await pidIn('job'));
+    await daemon.end();
+    daemon.configure(`sam {\n${withPassword('hunter2')}}\n`);
+    await daemon.start();
+    await logs(/job: \| bye \(redacted\)/);
+    await pidIn('job');
+    daemon.configure(`sam {\n${withPassword('hunter3')}}\n`);
+    daemon.reload();
+    await pidIn('job');
+    await coterie('sam', 'stop', 'job');
+    await logs(/(job: \| bye \(redacted\)[^]*){3}/);
   });
 
   it('are not blamed for heartbeats that a paused daemon has not read', async () => {

@@ -4,7 +4,7 @@ import type { TLSSocket } from 'node:tls';
 import { CoterieError } from '@coterie/sdk';
 import { HANDSHAKE_TIMEOUT, connectWithPsk } from '../../psk.js';
 import { refusal } from './refusal.js';
-import { hasChecksum, type Token } from './token.js';
+import type { Token } from './token.js';
 
 /** Characters that may wait to be read. */
 const LIMIT = 4 << 20;
@@ -70,9 +70,8 @@ export class Conversation implements Disposable {
 function whyNotOpened(token: Token, code: string): string {
   const { address, port } = token;
   const again = 'Run "coterie cluster invite" on a member for a new one';
-  const doubt = hasChecksum(token) ? '' : ', unless the token was not copied whole';
   if (code === 'ECONNREFUSED')
-    return `${address} has no open invitation on TCP port ${port}: this one has expired, or was used or withdrawn${doubt}. ${again}`;
+    return `${address} has no open invitation on TCP port ${port}: this one has expired, or was used or withdrawn. ${again}`;
   if (/UNKNOWN_PSK_IDENTITY|BAD_RECORD_MAC|DECRYPT_ERROR/.test(code))
     return `${address} refuses the invitation: it is wrong, has expired, or was used or withdrawn. ${again}`;
   if (code === 'ECONNRESET' || code === 'EPIPE')

@@ -12,6 +12,7 @@ import {
 import { dirname, join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { defaultStateDir, makeFolderSync } from '@coterie/sdk/client';
+import { decodeText } from '@coterie/sdk/host';
 import { nodesOf, settingsOf } from '../../conf-text.js';
 import { refusal } from './refusal.js';
 
@@ -44,6 +45,12 @@ export function contentOf(path: string): Buffer | undefined {
     if ((cause as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
     throw failure(`read ${path}`, cause);
   }
+}
+
+/** Returns undefined if there is no such file. */
+export function textIn(path: string): string | undefined {
+  const bytes = contentOf(path);
+  return bytes && decodeText(bytes);
 }
 
 export function stateDirOf(text: string): string {

@@ -5,10 +5,11 @@ import { connect } from 'node:net';
 import { dirname, join } from 'node:path';
 import { attempt } from '@coterie/sdk';
 import { SOCKET_NAME, defaultRunDir } from '@coterie/sdk/client';
+import { mayHoldSecrets } from '@coterie/sdk/host';
 import { ownerOf } from '../../owner.js';
 import { connectAdmin } from './admin.js';
 import { keyfileOf } from '../../conf-text.js';
-import { CONF, contentOf, install, mustBeWritable, setStateAside, stateDirOf } from './node-files.js';
+import { CONF, contentOf, install, mustBeWritable, setStateAside, stateDirOf, textIn } from './node-files.js';
 import { nodeView } from './node-view.js';
 import { refusal, waitFor } from './refusal.js';
 
@@ -31,7 +32,7 @@ export class Service {
 
   /** Refuses a machine that serves a cluster with another configuration file. */
   static async find(cli: string, say: (line: string) => void): Promise<Service> {
-    const theirs = existsSync(COROSYNC_CONF) ? contentOf(COROSYNC_CONF)?.toString() : undefined;
+    const theirs = existsSync(COROSYNC_CONF) ? textIn(COROSYNC_CONF) : undefined;
     const owner = theirs === undefined ? undefined : ownerOf(COROSYNC_CONF, theirs);
     if (owner !== undefined)
       throw refusal(`${COROSYNC_CONF} belongs to ${owner}, which manages the cluster of this machine`);
@@ -56,7 +57,7 @@ export class Service {
       await this.stop();
       if (!keepState) setStateAside(stateDirOf(text), this.say);
       install(keyfile, key, 0o400, this.say);
-      install(CONF, conf, 0o644, this.say);
+      install(CONF, conf, mayHoldSecrets(text) ? 0o640 : 0o644, this.say);
     }
     await this.start();
     await this.ready('Check that UDP port 5405 is open between all nodes, and repeat the command');

@@ -1,9 +1,10 @@
 import { attempt } from '@coterie/sdk';
+import { decodeText } from '@coterie/sdk/host';
 import { parseToken, type Token } from './token.js';
 
 /** Milliseconds in which a terminal delivers the next line of one paste. */
 const PASTE = 300;
-const MAX_CHARS = 1 << 16;
+const MAX_BYTES = 1 << 17;
 
 /**
  * The token of the command line, which every user of the machine can read, or else that of standard input.
@@ -21,19 +22,19 @@ function pasted(): Promise<string> {
   const { stdin } = process;
   if (stdin.isTTY) process.stderr.write('Token: ');
   return new Promise((resolve) => {
-    let text = '';
+    let bytes = Buffer.alloc(0);
     let pause: NodeJS.Timeout | undefined;
     const finish = (): void => {
       clearTimeout(pause);
       stdin.destroy();
-      resolve(text);
+      resolve(decodeText(bytes));
     };
     stdin.on('end', finish).on('error', finish);
     stdin.on('data', (chunk: Buffer) => {
-      // A token is ASCII, so this also reads UTF-16.
-      text += chunk.toString('latin1').replaceAll('\0', '');
+      bytes = Buffer.concat([bytes, chunk]);
+      const text = decodeText(bytes);
       const lines = text.slice(0, text.lastIndexOf('\n') + 1);
-      if (text.length > MAX_CHARS || attempt(() => parseToken(lines)) !== undefined) return finish();
+      if (bytes.length > MAX_BYTES || attempt(() => parseToken(lines)) !== undefined) return finish();
       clearTimeout(pause);
       if (stdin.isTTY && text.trim() !== '') pause = setTimeout(finish, PASTE);
     });

@@ -1,6 +1,7 @@
 import { createHash, randomBytes } from 'node:crypto';
 import { isIP } from 'node:net';
 import { CoterieError } from '@coterie/sdk';
+import { isMisdecoded, NOT_TEXT } from '@coterie/sdk/host';
 import '../../errors.js';
 
 /** What the token of an invitation holds. The key of the cluster is not part of it. */
@@ -35,21 +36,13 @@ export function fingerprintOf(key: Uint8Array): string {
     .toString('hex', 0, PORT - FINGERPRINT);
 }
 
-/**
- * The secret ends with a checksum of the other fields, and the id is a checksum of the secret. So a token shows that it
- * has a checksum even when its end is missing, and earlier releases, whose ids and secrets are all random, read it as
- * one of theirs.
- */
+/** The secret ends with a checksum of the other fields, and the id is a checksum of the secret. */
 export function newToken(address: string, port: number, fingerprint: string): Token {
   const secret = Buffer.concat([
     randomBytes(FINGERPRINT - SECRET - CHECKSUM),
     checksumOf(`${fingerprint} ${port} ${address}`),
   ]);
   return { address, port, fingerprint, id: checksumOf(secret).toString('hex'), secret };
-}
-
-export function hasChecksum({ id, secret }: Token): boolean {
-  return id === checksumOf(secret).toString('hex');
 }
 
 export function formatToken({ id, secret, fingerprint, port, address }: Token): string {
@@ -68,6 +61,7 @@ export function formatToken({ id, secret, fingerprint, port, address }: Token): 
  * @throws CoterieError COTERIE_E_INVITATION
  */
 export function parseToken(pasted: string): Token {
+  if (!pasted.includes(PREFIX) && isMisdecoded(pasted)) throw invalid(`the token ${NOT_TEXT}`);
   if (!pasted.includes(PREFIX)) throw invalid(`this is not a token: copy all of it, from "${PREFIX}" on`);
   const token = tokenIn(pasted);
   if (token !== undefined) return token;
@@ -109,10 +103,10 @@ function decoded(text: string): Token | undefined {
   };
 }
 
-function isIntact(token: Token): boolean {
-  const { secret, fingerprint, port, address } = token;
+function isIntact({ id, secret, fingerprint, port, address }: Token): boolean {
   return (
-    !hasChecksum(token) || secret.subarray(-CHECKSUM).equals(checksumOf(`${fingerprint} ${port} ${address}`))
+    id === checksumOf(secret).toString('hex') &&
+    secret.subarray(-CHECKSUM).equals(checksumOf(`${fingerprint} ${port} ${address}`))
   );
 }
 

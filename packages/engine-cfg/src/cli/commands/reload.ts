@@ -40,7 +40,7 @@ export default class Reload extends DaemonCommand {
       );
     } else if (uncompared.length > 0) {
       const nodes = `node${uncompared.length > 1 ? 's' : ''} ${uncompared.join(', ')}`;
-      this.log(`Reloaded. Not compared: the file of ${nodes} (corosync, or an earlier release).`);
+      this.log(`Reloaded. Not compared: the file of ${nodes} (corosync).`);
     } else if (unreached.length === 0) {
       this.log(`All ${removed.length > 0 ? 'other ' : ''}nodes use the new configuration.`);
     }

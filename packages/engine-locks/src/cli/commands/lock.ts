@@ -4,17 +4,16 @@ import { Args, DaemonCommand, Flags, divideAtDashes, launchCode, paint } from '@
 import { CoterieError, type ProcessEnd, type ProcessGroup } from '@coterie/sdk';
 import { SystemProcesses } from '@coterie/sdk/client';
 import { LocksClient, type Lock as HeldLock } from '../../client/index.js';
+import { PROGRAM_GRACE_MS, STOP_GRACE_MS } from '../../timing.js';
 
 /** The exit code if the program did not get the lock: EX_TEMPFAIL of sysexits.h. */
 const NOT_LOCKED = 75;
-/** Milliseconds from SIGTERM to SIGKILL, when the lock is lost. */
-const KILL_TIMEOUT = 10_000;
 /** Milliseconds between two looks at the processes that are left. */
 const POLL_INTERVAL_MS = 50;
 
 export default class Lock extends DaemonCommand {
   static override summary = 'Run a program while holding a cluster-wide lock';
-  static override description = `The program runs on only one node at a time. With --shared, it can run at the same time as other programs that share the lock. The environment variable COTERIE_LOCK_FENCE contains the lock's fencing token. The lock is lost if this node is partitioned from the cluster or its daemon exits. The program and all processes that it has started then receive SIGTERM, followed by SIGKILL ${KILL_TIMEOUT / 1000} seconds later. If the daemon hangs, they receive both signals before another node can acquire the lock. If this command is killed, they receive SIGKILL before the lock is released. The command exits with the program's exit code, with ${NOT_LOCKED} if it did not acquire the lock, with 127 if the program does not exist, or with 126 if it cannot be run.`;
+  static override description = `The program runs on only one node at a time. With --shared, it can run at the same time as other programs that share the lock. The environment variable COTERIE_LOCK_FENCE contains the lock's fencing token. If the daemon stops, the program and all processes that it has started receive SIGTERM, followed by SIGKILL ${STOP_GRACE_MS / 1000} seconds later, and the daemon waits for their end. If this node is partitioned from the cluster, or its daemon dies or hangs, SIGKILL follows after at most ${PROGRAM_GRACE_MS} ms, before another node can acquire the lock. If this command is killed, they receive SIGKILL before the lock is released. The command exits with the program's exit code, with ${NOT_LOCKED} if it did not acquire the lock, with 127 if the program does not exist, or with 126 if it cannot be run.`;
   static override usage = 'lock NAME [FLAGS] -- PROGRAM [ARGUMENTS]';
   static override examples = [
     '<%= config.bin %> lock invoices -- ./print.sh',
@@ -49,6 +48,7 @@ export default class Lock extends DaemonCommand {
       throw new CoterieError('COTERIE_E_USAGE', 'missing program; usage: lock NAME -- PROGRAM');
     const runDir = this.runDir(flags);
     await using locks = await LocksClient.connect({ runDir });
+    locks.runsProgram = true;
     const lock = await this.acquire(locks, args.name, flags);
     const workerDelay = (flags['worker-delay'] ?? Infinity) * 1000;
     const end = await runWith(lock, locks.descriptor, [file, ...rest], runDir, workerDelay);
@@ -109,7 +109,7 @@ async function runWith(
   let cleared: Promise<void> | undefined;
   const lost = () => {
     process.stderr.write(`${paint.quiet((lock.signal.reason as Error).message)}\n`);
-    cleared = group && clear(group, lock.grace === undefined ? KILL_TIMEOUT : lock.grace / 2);
+    cleared = group && clear(group, lock);
   };
   if (lock.signal.aborted) lost();
   else lock.signal.addEventListener('abort', lost, { once: true });
@@ -120,12 +120,11 @@ async function runWith(
   return end;
 }
 
-/** Ends all processes of the group. @param timeout milliseconds from SIGTERM to SIGKILL */
-async function clear(group: ProcessGroup, timeout: number): Promise<void> {
+/** Ends all processes of the group. The lock's deadline moves forward if the daemon dies while it stops. */
+async function clear(group: ProcessGroup, lock: HeldLock): Promise<void> {
   group.signal('SIGTERM');
-  const deadline = performance.now() + Math.min(timeout, KILL_TIMEOUT);
   while (group.signal(undefined)) {
-    if (performance.now() > deadline) return void group.signal('SIGKILL');
+    if (performance.now() > lock.deadline) return void group.signal('SIGKILL');
     await setTimeout(POLL_INTERVAL_MS);
   }
 }

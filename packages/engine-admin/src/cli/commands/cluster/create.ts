@@ -4,7 +4,7 @@ import { defaultRunDir } from '@coterie/sdk/client';
 import { NAME, thisMachine } from '../../cluster/applicant.js';
 import { firstFile } from '../../../conf-text.js';
 import { invitationFlags, invite, withdraw } from '../../cluster/inviter.js';
-import { CONF, KEY, contentOf, inTheWay, isSample } from '../../cluster/node-files.js';
+import { CONF, contentOf, inTheWay, isSample, KEY, textIn } from '../../cluster/node-files.js';
 import { refusal } from '../../cluster/refusal.js';
 import { Service } from '../../cluster/service.js';
 
@@ -44,7 +44,7 @@ export default class Create extends Command {
       throw refusal('the name of a cluster may have only letters, digits, ".", "-" and "_"');
     const machine = thisMachine(flags.address ?? []);
     const service = await Service.find(this.config.root, say);
-    const earlier = contentOf(CONF)?.toString();
+    const earlier = textIn(CONF);
     const sample = earlier !== undefined && isSample(earlier);
     if (!flags.force && earlier !== undefined && !sample) throw inTheWay(CONF);
     if (!flags.force && contentOf(KEY) !== undefined) throw inTheWay(KEY);

@@ -4,7 +4,7 @@ import { thisMachine } from '../../cluster/applicant.js';
 import { keyfileOf, nodesOf } from '../../../conf-text.js';
 import { Conversation } from '../../cluster/conversation.js';
 import { withdraw } from '../../cluster/inviter.js';
-import { CONF, KEY, contentOf, inTheWay, isSample } from '../../cluster/node-files.js';
+import { CONF, contentOf, inTheWay, isSample, KEY, textIn } from '../../cluster/node-files.js';
 import { nodeView } from '../../cluster/node-view.js';
 import { refusal } from '../../cluster/refusal.js';
 import { Service } from '../../cluster/service.js';
@@ -50,7 +50,7 @@ export default class Join extends Command {
       return key && fingerprintOf(key) !== token.fingerprint;
     };
 
-    const earlier = contentOf(CONF)?.toString();
+    const earlier = textIn(CONF);
     const configured = earlier !== undefined && !isSample(earlier);
     const ours = configured && isForeign(keyfileOf(earlier)) === false;
     if (!flags.force && configured && !ours) throw inTheWay(CONF);

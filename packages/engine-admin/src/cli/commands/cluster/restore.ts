@@ -1,4 +1,5 @@
 import { Args, Command } from '@coterie/cli-kit';
+import { CoterieError } from '@coterie/sdk';
 import { defaultRunDir } from '@coterie/sdk/client';
 import { nodesOf } from '../../../conf-text.js';
 import { connectAdmin } from '../../cluster/admin.js';
@@ -8,8 +9,11 @@ import { refusal } from '../../cluster/refusal.js';
 import { Restoration } from '../../cluster/restoration.js';
 import { Service } from '../../cluster/service.js';
 
+const RESTORE_STOPPED =
+  'stop all nodes, move their state folders aside, run "coterie restore FILE FOLDER" for each, and start them again';
+
 export default class Restore extends Command {
-  static override summary = 'Restore a backup into a new, empty cluster';
+  static override summary = 'Restore a backup into a new, empty cluster of daemons';
   static override description =
     'Run this command on one node while all nodes are in the ring. It restarts the daemon on that node, and the other nodes then adopt the restored state.';
   static override usage = 'cluster restore FILES... [--json]';
@@ -47,11 +51,17 @@ export default class Restore extends Command {
 
 /** Refuses a daemon that this command would not know how to restart. */
 async function configuration(): Promise<string> {
-  await using admin = await connectAdmin(defaultRunDir());
+  await using admin = await connectAdmin(defaultRunDir(), RESTORE_STOPPED).catch((error: unknown) => {
+    if (!(error instanceof CoterieError) || error.code !== 'COTERIE_E_CLIENT_ABSENT') throw error;
+    throw refusal(
+      `this command restores only into running daemons that "coterie cluster create" has formed. For members, ${RESTORE_STOPPED}`,
+      error,
+    );
+  });
   const { path, text } = await admin.read();
   if (path === CONF) return text;
   throw refusal(
-    `the daemon runs with ${path}, so this command cannot restart it. Stop all nodes, move their state folders aside, and run "coterie restore FILE FOLDER" on each`,
+    `the daemon runs with ${path}, so this command cannot restart it. Instead, ${RESTORE_STOPPED}`,
   );
 }
 

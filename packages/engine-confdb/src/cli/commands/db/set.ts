@@ -1,12 +1,13 @@
 import { Args, Flags } from '@coterie/cli-kit';
 import { CoterieError } from '@coterie/sdk';
+import type { ConfdbClient } from '../../../client.js';
 import { DatabaseCommand, explainRefusal } from '../../database-command.js';
 import { parseValue, plainValue, typeName, typeNames, type TypeName } from '../../value.js';
 
 export default class DbSet extends DatabaseCommand {
   static override summary = 'Set a key of the database';
   static override description =
-    'Keys that begin with "cluster." are shared by all nodes. The command returns when the new value has been applied on this node. Write integers in decimal or with the prefix 0x, and binary values as hexadecimal digits.';
+    'Keys that begin with "cluster." are shared by all nodes. The command returns when the new value has been applied on this node. The settings of plugins cannot be changed with this command, except those in the section quorum. Write integers in decimal or with the prefix 0x, and binary values as hexadecimal digits.';
   static override examples = [
     '<%= config.bin %> db set cluster.app.limit 250 --type u8',
     '<%= config.bin %> db set cluster.app.limit 200 --if 250',
@@ -32,6 +33,7 @@ export default class DbSet extends DatabaseCommand {
     const { args, flags } = await this.parse(DbSet);
     const { key } = args;
     await using database = await this.open(flags, key);
+    await refuseSetting(database, key);
     const now = await explainRefusal(key, database.get(key));
     const type = flags.type ?? (now ? typeName(now.type) : 'str');
     const value = parseValue(args.value, type);
@@ -45,13 +47,20 @@ export default class DbSet extends DatabaseCommand {
         throw new CoterieError('COTERIE_E_DB_CHANGED', `${key} ${reason}: it was not changed`);
       }
     }
-    const [section] = key.slice(0, 200).split('.');
-    const owners = [`runtime.plugins.${section}.section`, `runtime.services.${section}.service_id`];
-    // As in corosync, the quorum engine follows its keys.
-    if (section !== 'quorum' && (await Promise.all(owners.map((each) => database.get(each)))).some(Boolean))
-      process.stderr.write(
-        `warning: this key does not change a setting of ${section}, and every client can read its value. To change a setting, edit corosync.conf and run "coterie config apply".\n`,
-      );
     return { key, ...plainValue(value) };
   }
+}
+
+/** A plugin would not notice the key, and every client could read a secret in it. @throws CoterieError COTERIE_E_DB_REFUSED */
+async function refuseSetting(database: ConfdbClient, key: string): Promise<void> {
+  const [section = '', name = ''] = key.slice(0, 200).split('.');
+  // As in corosync, the quorum engine follows its keys.
+  if (section === 'quorum' || section === 'cluster' || name === '') return;
+  const declared = await explainRefusal(key, database.get(`runtime.settings.${section}`));
+  const names = String(declared?.value ?? '').split(' ');
+  if (!names.includes(name) && !names.includes(name.replace(/(?<=.)_(file|env)$/, ''))) return;
+  throw new CoterieError(
+    'COTERIE_E_DB_REFUSED',
+    `${key} is a setting of a plugin, which does not read it from the database. To change it, edit corosync.conf and run "coterie config apply", or change the "settings" of the members`,
+  );
 }

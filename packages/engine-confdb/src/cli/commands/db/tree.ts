@@ -15,6 +15,7 @@ export default class DbTree extends DatabaseCommand {
   };
   static override enableJsonFlag = true;
   protected override readonly onlyReads = true;
+  protected override readonly acceptsStale = true;
   protected override readOnly = true;
 
   async run(): Promise<{ keys: ListedKey[] }> {

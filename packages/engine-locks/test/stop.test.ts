@@ -1,0 +1,83 @@
+import assert from 'node:assert/strict';
+import { LocksEngine } from '../dist/engine.js';
+import { STOP_WAIT_MS } from '../dist/timing.js';
+import { LostReason } from '../dist/wire.js';
+import { CsError } from '@coterie/sdk';
+import { program, started } from './cluster.js';
+
+/** Lets a program on node 1 hold a lock, for which a program on node 2 waits. */
+async function contended() {
+  const c = await started({ nodes: 3 });
+  const [holder, next] = [program(c, 1), program(c, 2)];
+  holder.askForHeartbeats();
+  const held = holder.claim('a');
+  assert.ok(await c.runUntil(() => holder.has(held)));
+  const wanted = next.claim('a');
+  await c.run(500);
+  /** Returns the time that passes until the condition holds. */
+  const timeUntil = async (condition: () => boolean): Promise<number> => {
+    const began = c.now;
+    assert.ok(await c.runUntil(condition));
+    return c.now - began;
+  };
+  return { c, holder, held, next, wanted, timeUntil, isGone: () => c.alive(1) === undefined };
+}
+
+describe('A node that stops', () => {
+  for (const how of ['releases the lock', 'disconnects'])
+    it(`keeps a lock until its holder ${how}`, async () => {
+      const { c, holder, held, next, wanted, timeUntil, isGone } = await contended();
+      c.leave(1);
+      await c.run(STOP_WAIT_MS - 500);
+      assert.equal(holder.told.get(held), `lost ${LostReason.stopping}`);
+      assert.ok(next.waits(wanted));
+      if (how === 'disconnects') holder.client.disconnect();
+      else holder.release(held);
+      assert.ok((await timeUntil(() => next.has(wanted) && isGone())) < 400);
+    });
+
+  it('waits only for a limited time', async () => {
+    const { c, next, wanted, timeUntil } = await contended();
+    c.leave(1);
+    const ms = await timeUntil(() => next.has(wanted));
+    assert.ok(ms > STOP_WAIT_MS && ms < STOP_WAIT_MS + 1000, `${ms} ms`);
+  });
+
+  it('does not wait for a program that holds no lock', async () => {
+    const { c, holder, held, next, wanted, timeUntil, isGone } = await contended();
+    holder.release(held);
+    assert.ok(await c.runUntil(() => next.has(wanted)));
+    holder.claim('a');
+    await c.run(100);
+    c.leave(1);
+    assert.ok((await timeUntil(isGone)) < 400);
+  });
+
+  it('grants no more locks, and keeps none from the other nodes', async () => {
+    const { c, holder, next } = await contended();
+    const blocker = next.claim('b');
+    assert.ok(await c.runUntil(() => next.has(blocker)));
+    const earlier = holder.claim('b');
+    await c.run(100);
+    c.leave(1);
+    await c.run(100);
+    const later = holder.claim('b');
+    holder.claim('c', { flags: ['ifAvailable'] });
+    await c.run(100);
+    const other = program(c, 3);
+    const last = other.claim('b');
+    next.release(blocker);
+    await c.run(500);
+    assert.deepEqual([holder.waits(earlier), holder.waits(later), other.has(last)], [true, true, true]);
+    assert.deepEqual(holder.refused, [CsError.TRY_AGAIN]);
+  });
+});
+
+describe('The locks engine', () => {
+  it('does not wait for holders when it restarts', async () => {
+    const { c, next, wanted, timeUntil } = await contended();
+    c.node(1).engine(LocksEngine).table.claim = () => assert.fail('a planted failure');
+    program(c, 3).claim('b');
+    assert.ok((await timeUntil(() => next.has(wanted))) < STOP_WAIT_MS / 2);
+  });
+});
