@@ -18,6 +18,12 @@ export const errors = declareErrors({
     remedy:
       'Subscribe again for the new user. For a command, the error\'s "mayHaveTakenEffect" property says whether the command may have run for the previous user.',
   },
+  COTERIE_E_CONFIG_CREDENTIALS: {
+    meaning:
+      'A token file contains an invalid line, or every user of the machine has access to a file with tokens, a shared secret or a private key. The daemon still starts, but it does not use such a file. An invalid line grants nothing, and neither does the line before it.',
+    remedy:
+      'Write each token on one line, in the form "TOKEN [operator=NAME] [ENGINE.METHOD ...]". Close the file to other users with "chmod o-rwx FILE", and replace its secrets if somebody may have read them.',
+  },
   COTERIE_W_HTTP_KEYS: {
     meaning:
       'The node cannot fetch the keys for verifying JWTs from their issuer. The keys that it already knows stay valid for 24 hours after the last fetch. Requests whose token is signed with any other key receive status 503.',
@@ -30,7 +36,7 @@ export const errors = declareErrors({
   },
   COTERIE_W_HTTP_CREDENTIALS: {
     meaning:
-      'A file that the http section names has become unusable. If the file lists tokens or keys, the node accepts only the entries that are still valid, and revokes the rest. If it is a TLS file, the current certificate stays in use until a valid certificate replaces it. The warning also reports a token that seems to include a comma or quotes by mistake, and the name of an operator that seems to include a grant. Such a line stays valid as it is written.',
+      'A file that the http section names is unusable, contains an invalid line, or is open to every user of the machine. The node accepts only the tokens and keys that are still valid, and revokes the rest. If it is a TLS file, the current certificate stays in use until a valid certificate replaces it.',
     remedy: 'Correct the file that the message names. The daemon reloads the files automatically.',
   },
   COTERIE_W_HTTP_GRANT: {

@@ -2,7 +2,7 @@ import type { IncomingMessage, OutgoingHttpHeader, ServerResponse } from 'node:h
 import type { Problem, Refusals } from '@coterie/sdk';
 import type { DaemonOptions } from '@coterie/sdk/client';
 import type { EngineDescription } from '@coterie/sdk/define';
-import { invalidArgument } from '@coterie/sdk/portable';
+import { invalidArgument, refuseUnknownOptions } from '@coterie/sdk/portable';
 import type { Authenticate } from './access/authenticator.js';
 import { Tokens, type TokenLists } from './access/tokens.js';
 import { warnOfUnmatchedGrants } from './access/unmatched-grants.js';
@@ -89,6 +89,7 @@ export function httpHandler(
   report?: (problem: Problem | undefined) => void,
   refusals: Refusals = warnings((text) => process.emitWarning(text)),
 ): HttpHandler {
+  refuseUnknownOptions(options, ['engines', 'tokens', 'authenticate', 'origins', 'prefix', 'memory']);
   const { authenticate } = options;
   const tokens = new Tokens(options.tokens ?? {});
   if (tokens.all.length === 0 && typeof authenticate !== 'function')

@@ -16,9 +16,9 @@ import { SharedClient } from './shared-client.js';
  * current.
  */
 const PING = '';
-/** Has the node try a call in a child process before it runs it. Earlier releases refuse this query. */
+/** Has the node try a call in a child process before it runs it. */
 const SUSPECT = '$suspect';
-/** The command that ends a user's streams, and its event. Earlier releases refuse it. */
+/** The command that ends a user's streams, and its event. */
 const END_STREAMS = '$endStreams';
 const PING_TIMEOUT_MS = 5000;
 

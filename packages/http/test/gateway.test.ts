@@ -15,8 +15,8 @@ import { Holds } from '../dist/streams/holds.js';
 import { Usage } from '../dist/usage.js';
 import { requestWith } from './requests.js';
 
-const FULL = 'made-up-full-token';
-const READ = 'made-up-read-token';
+const FULL = 'made-up-full-token-1';
+const READ = 'made-up-read-token-1';
 const LIMITED = 'made-up-limited-token';
 const shop = {
   name: 'shop',

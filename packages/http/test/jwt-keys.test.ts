@@ -16,15 +16,9 @@ const JWK = publicKey.export({ format: 'jwk' });
 const SET = JSON.stringify({ keys: [JWK] });
 const SECRET = 'madeUpSecret0123456789madeUpSecret';
 
-/** Returns the public keys in PEM, or the text of the secret. */
+/** Returns the public keys in PEM. */
 function read(option: string | URL): string[] {
-  return (keysOf(option) as VerificationKey[]).map(({ key }) =>
-    key.type === 'secret' ? key.export().toString() : pemOf(key),
-  );
-}
-
-function assertSecrets(texts: readonly string[]): void {
-  for (const text of texts) assert.deepEqual(read(text), [text]);
+  return (keysOf(option) as VerificationKey[]).map(({ key }) => pemOf(key));
 }
 
 function assertRefused(texts: readonly string[], reason: RegExp): void {
@@ -39,8 +33,7 @@ describe('The option "key" of jwt', () => {
   it('names a key set by an https URL, or by an http URL only on this machine', () => {
     const urls = ['https://login.example/keys', 'HTTPS://login.example/keys', 'http://localhost:8080/keys'];
     for (const url of [...urls, 'http://127.0.0.1/keys', 'http://127.10.20.30/keys', 'http://[::1]/keys'])
-      for (const text of [url, ` <${url}> `, `" ${url} ",`, encoded(url.toLowerCase(), 'base64')])
-        assert.equal((keysOf(text) as URL).href, new URL(url).href);
+      for (const text of [url, ` ${url}\n`]) assert.equal((keysOf(text) as URL).href, new URL(url).href);
     const hosts = ['login.example', '127.0.0.1.example', 'localhost.example', 'notlocalhost', '192.0.2.127'];
     assertRefused(
       hosts.map((host) => `http://${host}/keys`),
@@ -48,97 +41,38 @@ describe('The option "key" of jwt', () => {
     );
   });
 
-  it('is not a secret if it resembles a URL', () => {
+  it('is refused as a URL with a password, which the error does not quote', () => {
     assertRefused(
-      [
-        ...['s3://keys', 'git+ssh://keys', 'https:/keys', 'http:keys', 'data:keys', 'urn:keys', 'ARN:keys'],
-        ...[
-          'localhost',
-          '//localhost/keys',
-          '//[::1]:8080',
-          '192.168.20.10/keys',
-          'auth-1.login.example:8443',
-        ],
-        ...['keycloak:8080/keys', 'login/.well-known/keys', 'login/jwks', 'login/jwk?v=1'],
-      ],
-      /looks like a URL.*give it as "secret"/,
+      ['https://ada:hunter2@login.example/keys'],
+      /^(?!.*hunter2).*cannot contain a user or a password/,
     );
-    assertSecrets([`${SECRET}_https://a`, `${SECRET}/jwksa`, `localhost${SECRET}`, `${SECRET}.a1`]);
   });
 
   it('is read from a file, which must contain keys and never counts as a secret', () => {
     const file = join(folder, 'keys');
     for (const content of [PEM, `\n ${SET}\n`, Buffer.from(`\ufeff${PEM}`, 'utf16le')]) {
       writeFileSync(file, content);
-      for (const option of [file, `'${file}'`, pathToFileURL(file)]) assert.deepEqual(read(option), [PEM]);
+      for (const option of [file, pathToFileURL(file), pathToFileURL(file).href])
+        assert.deepEqual(read(option), [PEM]);
     }
     writeFileSync(file, SECRET);
     assertRefused([file], /keys has neither PEM nor a key set/);
+    writeFileSync(file, PEM, 'utf16le');
+    assertRefused([file], /keys is not text in UTF-8/);
   });
 
-  it('is not a secret if it resembles the name of a missing file', () => {
-    const endings = ['pem', 'pub', 'crt', 'cer', 'cert', 'der', 'key', 'json', 'jwk', 'JWKS', 'txt'];
+  it('is refused if it is any other text', () =>
     assertRefused(
-      [
-        ...['./absent', '../absent', '~/absent', 'C:\\absent', '/no_such_folder/absent', '"./absent"'],
-        `/${folder.split('/')[1]}/absent`,
-        ...endings.map((ending) => `absent/key.${ending}`),
-      ],
-      /names no file that exists/,
-    );
-    assertSecrets([`/${SECRET}/a`, `/a/${SECRET}_`, `${SECRET}/a_b/c`, `${SECRET}_./a`, `${SECRET}c:\\`]);
-    assertSecrets([`${SECRET}.pem1`, `${SECRET}_file:`]);
-  });
+      [SECRET, './absent.pem', 'login.example/keys', encoded(PEM, 'base64'), '', undefined as never],
+      /it is not PEM, a key set, an https URL or the name of an existing file$/,
+    ));
 
-  it('is not a secret if it is text that an issuer publishes, or a variable that was not replaced', () => {
-    const texts = ['eyJhbGc.eyJzdWI.', 'pk_test_', 'pk_live_', 'sb_publishable_', '${'];
-    assertRefused(
-      texts.flatMap((start) => [`${start}${SECRET}`, `"${start}${SECRET}"`]),
-      /looks like public text/,
-    );
-    assertSecrets(texts.map((end) => `${SECRET}_${end}`));
-  });
-
-  it('is not a secret if it is a public key without the lines of PEM', () => {
-    const der = publicKey.export({ type: 'spki', format: 'der' });
-    const ssh = ['\0\0\0\x0bssh-ed25519', '\0\0\0\x13ecdsa-sha2-nistp256'];
-    assertRefused(
-      [
-        ...[der.toString('base64'), der.toString('hex'), `"${der.toString('hex')}"`],
-        der.toString('base64').replace(/.{64}/, '$&\\r\\n'),
-        new X509Certificate(LEAF).raw.toString('base64'),
-        ...ssh.map((type) => encoded(type + SECRET, 'base64')),
-      ],
-      /needs the BEGIN and END lines/,
-    );
-    assertSecrets([encoded(SECRET + ssh[0], 'base64')]);
-  });
-
-  it('is a secret from 32 printable characters on, without the blanks around it', () => {
-    assert.deepEqual(read(` ${'x'.repeat(32)}\n`), ['x'.repeat(32)]);
-    assertRefused(
-      ['x'.repeat(31), `${SECRET} x`, `${SECRET}\u00e4`, '', undefined as never],
-      /at least 32 printable ASCII characters/,
-    );
-  });
-
-  it('is a secret even if its decoded bytes happen to resemble a key set or a URL', () => {
-    const decoded = [`{"${SECRET}\u00e4`, `${SECRET}-----`, `{${SECRET}`];
-    assertSecrets([...decoded.map((text) => encoded(text, 'base64')), encoded(SECRET, 'hex'), `${SECRET}{`]);
-    assertSecrets([`${SECRET}%`, `${SECRET}"./a"`, `"./a"${SECRET}`]);
-  });
-
-  it('is read in the forms that quoting and encoding give it', () => {
-    for (const text of [
-      ...[PEM.replaceAll('\n', '\\n'), PEM.replaceAll('\n', '\\r\\n'), encodeURIComponent(PEM)],
-      ...[encoded(`\n ${PEM}`, 'base64'), encoded(SET.replace('{', '{\n  '), 'hex'), encoded(SET, 'base64')],
-      ...[JSON.stringify(SET), `"'${SET}'";`, `The key is 100%25 public.\n${PEM}`],
-    ])
-      assert.deepEqual(read(text), [PEM], text);
+  it('may be PEM with escaped line ends, as in an environment variable', () => {
+    for (const end of ['\\n', '\\r\\n']) assert.deepEqual(read(PEM.replaceAll('\n', end)), [PEM]);
   });
 
   it('is refused with the cause if its PEM is incomplete or has a passphrase', () => {
-    assertRefused([PEM.slice(0, 80), `${PEM.slice(0, 80)}%`], /no whole key or certificate/);
+    assertRefused([PEM.slice(0, 80)], /no whole key or certificate/);
     const options = { format: 'pem', cipher: 'aes-256-cbc', passphrase: 'made up' } as const;
     const [pkcs8, sec1] = (['pkcs8', 'sec1'] as const).map(
       (type) => privateKey.export({ type, ...options }) as string,

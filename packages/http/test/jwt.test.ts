@@ -1,13 +1,10 @@
 import assert from 'node:assert/strict';
 import { generateKeyPairSync, randomBytes, randomUUID, type KeyObject } from 'node:crypto';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer, type IncomingMessage } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { mock } from 'node:test';
-import { pathToFileURL } from 'node:url';
+import { inspect } from 'node:util';
 import { jwt, type JwtOptions } from '@coterie/http';
 import { checkIdentity } from '@coterie/sdk/define';
 import { until } from '@coterie/test-support';
@@ -43,66 +40,22 @@ async function verdict(options: Partial<JwtOptions>, token: Promise<string>): Pr
 }
 
 describe('the key for JWTs', () => {
-  let folder: string;
-  let file: string;
-  before(() => {
-    folder = mkdtempSync(join(tmpdir(), 'coterie-jwt-'));
-    file = join(folder, 'the-public-key-of-the-login');
-    writeFileSync(file, PEM);
-  });
-  after(() => rmSync(folder, { recursive: true }));
-
-  it('is loaded from a file, and from PEM or JSON in the encodings of environment variables', async () => {
-    const json = JSON.stringify({ keys: [rsa.publicKey.export({ format: 'jwk' })] });
-    const base64 = (text: string): string => Buffer.from(text).toString('base64');
-    for (const key of [
-      ...[file, `"${file}"`, pathToFileURL(file), pathToFileURL(file).href],
-      ...[base64(PEM), JSON.stringify(PEM), encodeURIComponent(PEM), Buffer.from(PEM).toString('hex')],
-      ...[base64(json), `'${json}'`, JSON.stringify(json)],
-    ]) {
-      assert.equal(await verdict({ key }, signed(rsa.privateKey)), 'ada', String(key));
-      assert.equal(await verdict({ key }, signed(String(key).trim())), 401, String(key));
-    }
+  it('is never a secret, and its error names the option "secret" without quoting the value', () => {
+    const secret = 'hunter2'.repeat(5);
+    for (const key of [secret, `[${secret}]`, `{"d":${secret}}`, `-----${secret}`])
+      assert.throws(
+        () => jwt({ key, ...CLAIMS }),
+        (error: Error) =>
+          /unusable: .* as "secret"/.test(error.message) && !inspect(error).includes('hunter'),
+      );
   });
 
-  it('is refused if it is other public text', () => {
-    const bare = (type: 'spki' | 'pkcs1'): Buffer => rsa.publicKey.export({ type, format: 'der' });
-    for (const key of [
-      new URL('file:///srv/no-such-folder/login-public.pem'),
-      new URL('ftp://login.example/the/keys/of/this/issuer'),
-      '"http://login.example/.well-known/jwks.json"',
-      'login.example/realms/shop/protocol/openid-connect/certs',
-      'dev-abcdefghijklmnopqrst.us.auth0.com',
-      'keycloak:8080/realms/shop/protocol/openid-connect/certs',
-      '/run/secrets/the_public_key_of_the_login',
-      'config/keys/the-public-key-of-the-login.pem',
-      ...[
-        bare('pkcs1').toString('base64'),
-        bare('pkcs1').toString('base64url'),
-        bare('spki').toString('hex'),
-      ],
-      'pk_test_Y2xlcmsuZXhhbXBsZS5jb20kY2xlcmsuZXhhbXBsZQ',
-      'eyJhbGciOiJIUzI1NiJ9.eyJyb2xlIjoiYW5vbiJ9.c2lnbmF0dXJl',
-    ])
-      assert.throws(() => jwt({ key, ...CLAIMS }), /unusable/, String(key));
-    assert.throws(() => jwt({ secret: PEM, ...CLAIMS }), /no secret/);
-    assert.throws(() => jwt({ secret: 'short', ...CLAIMS }), /32 bytes/);
-  });
-
-  it('is a secret in the forms that tools generate', async () => {
-    const bytes = Buffer.from('fc'.repeat(2) + '0123456789abcdef'.repeat(4), 'hex');
-    const forms = (['base64', 'base64url', 'hex'] as const).map((encoding) => bytes.toString(encoding));
-    for (const key of [
-      ...forms,
-      `base64:${forms[0]}`,
-      `"${forms[2]}"`,
-      randomUUID(),
-      'super-secret-jwt-token-with-at-least-32-characters-long',
-    ])
-      assert.equal(await verdict({ key }, signed(key)), 'ada', key);
+  it('is replaced by the option "secret", which takes any text or bytes except PEM', async () => {
     const secret = 'any text at all, as in https://example.org/a.pem';
     assert.equal(await verdict({ secret }, signed(secret)), 'ada');
     assert.doesNotThrow(() => jwt({ secret: randomBytes(32), ...CLAIMS }));
+    assert.throws(() => jwt({ secret: PEM, ...CLAIMS }), /no secret/);
+    assert.throws(() => jwt({ secret: 'short', ...CLAIMS }), /32 bytes$/);
   });
 
   it('may be several keys in one PEM', async () => {

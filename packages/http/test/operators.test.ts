@@ -3,7 +3,7 @@ import { Tokens } from '../dist/access/tokens.js';
 import { tokensIn } from '../dist/daemon/token-file.js';
 
 describe('The name of an operator', () => {
-  const token = 'a-token-of-an-operator';
+  const token = 'a-token-of-operator-1';
 
   it('leaves the rights of its token as they are', () => {
     const principalOf = (words: string) =>

@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import type { EngineDescription } from '@coterie/sdk/define';
 import { Tokens } from '../dist/access/tokens.js';
 import { warnOfUnmatchedGrants } from '../dist/access/unmatched-grants.js';
-import { secretsOf } from '../dist/daemon/credentials.js';
 import { tokensIn } from '../dist/daemon/token-file.js';
 
 const TOKEN = 'made-up-token-0123456789abcdef';
@@ -28,57 +27,119 @@ describe('A token file', () => {
   it('does not give a full token for a single name that follows the operator after a comma', () => {
     for (const name of ['kv.set', 'shop-2.order'])
       assert.deepEqual(read(`operator=ada,${name}`).principal?.only, new Set([name]));
-    assert.deepEqual(read('operator=ada,').principal, { access: 'full', operator: 'ada' });
   });
 
-  it("keeps other commas in an operator's name", () => {
-    assert.deepEqual(read('operator=cn=ada,ou=ops').principal, { access: 'full', operator: 'cn=ada,ou=ops' });
+  it('accepts names, addresses, paths and distinguished names as operators', () => {
+    for (const operator of [
+      'ada',
+      'ada.l+ci@example.org',
+      'team/billing',
+      'svc:billing',
+      'cn=ada,dc=example.org',
+    ]) {
+      assert.deepEqual(read(`operator=${operator}`), { principal: { access: 'full', operator }, faults: [] });
+      for (const separator of [' ', ','])
+        assert.deepEqual(read(`operator=${operator}${separator}kv.set`).principal?.only, new Set(['kv.set']));
+    }
   });
 
   it('has lines with any ending, and comments that begin at a blank or at the start of a line', () => {
     const [first, second, third] = [`${TOKEN}#1`, `${TOKEN}-2`, `${TOKEN}-3`];
-    const text = `#${TOKEN}\r${first} # kv.set\r\n\t${second}\tkv.size\t#kv.set\n\n${third}\r\nshort`;
+    const text = `#${TOKEN}\r${first} # kv.set\r\n\t${second}\tkv.size\t#kv.set\n\n${third}\r\n${TOKEN}-4\nshort`;
     const faults: string[] = [];
     const entries = tokensIn(text, new Set(), (fault) => faults.push(fault));
     assert.deepEqual(entries, [first, { token: second, only: ['kv.size'] }, third]);
-    assert.match(faults.join(), /^line 6: a token has at least 16/);
+    assert.match(faults.join(), /^line 7: a token has at least 16/);
+  });
+
+  it('does not take a label or the end of a wrapped comment for a token', () => {
+    const entriesIn = (text: string) => tokensIn(text, new Set(), () => undefined);
+    for (const label of ['production-billing-service', 'Billing_Service_Token', 'BILLING_SERVICE_TOKEN'])
+      assert.deepEqual(entriesIn(`${TOKEN} # used by\n${label}`), []);
+    for (const random of ['qWeRtZuIoP-aSdFgHjK_lyXc', 'qwhvnzrtkdpslmxb'])
+      assert.deepEqual(entriesIn(random), [random]);
   });
 
   it('may repeat a token, but a later line cannot change its rights', () => {
     const faults: string[] = [];
     const entriesIn = (text: string) => tokensIn(text, new Set(), (fault) => faults.push(fault));
-    assert.deepEqual([entriesIn(`${TOKEN},\n${TOKEN},`), faults], [[`${TOKEN},`], []]);
+    assert.deepEqual([entriesIn(`${TOKEN}\n${TOKEN}`), faults], [[TOKEN], []]);
     assert.deepEqual(entriesIn(`${TOKEN} kv.size\n${TOKEN}`), [{ token: TOKEN, only: ['kv.size'] }]);
     assert.deepEqual(faults, ['line 2: the token is listed with other rights too']);
   });
 
-  function warningsAbout(line: string): string[] {
-    const said: string[] = [];
-    const files = { texts: { token_file: `# A comment\n${line}\n` }, faults: [] };
-    const { tokens } = secretsOf({} as never, files, (text) => said.push(text));
-    assert.ok(tokens.find(line.split(' ')[0]!), 'the token keeps working as it is written');
-    return said;
+  function parse(...lines: string[]): { entries: unknown[]; faults: string[] } {
+    const faults: string[] = [];
+    const text = lines.join('\n').replaceAll('TOKEN', TOKEN);
+    const entries = tokensIn(text, new Set(), (fault) => faults.push(fault));
+    assert.doesNotMatch(faults.join(), /made-up/);
+    return { entries, faults };
   }
 
-  for (const line of ['T, kv.set', 'T,kv.set,kv.size', 'T,operator=ada', 'T,Z9', '"T" kv.set', "'T'"])
-    it(`warns that the token in the line ${line} includes a comma or quotes`, () => {
-      assert.deepEqual(warningsAbout(line.replace('T', TOKEN)), [
-        'COTERIE_W_HTTP_CREDENTIALS: token_file: line 2: a token extends to the first blank, so this one includes a comma or quotes',
-      ]);
-    });
-
-  it("warns if an operator's name seems to include a mistyped grant", () => {
-    for (const name of ['ada,Kv.set', 'ada,KV.SET,KV.size', 'cn=ada,k_v.set'])
-      assert.deepEqual(warningsAbout(`${TOKEN} operator=${name}`), [
-        "COTERIE_W_HTTP_CREDENTIALS: token_file: line 2: the operator's name seems to include a grant, which has no effect there. Engine names are in lower case",
-      ]);
-    for (const name of ['ada,kv.set', 'cn=ada,dc=example.org', 'ada.l,ops'])
-      assert.deepEqual(warningsAbout(`${TOKEN} operator=${name}`), []);
+  it('withdraws a full token that a later line was meant to restrict', () => {
+    assert.deepEqual(parse('TOKEN', 'TOKEN kv.size').entries, []);
+    assert.deepEqual(parse('TOKEN', 'TOKEN operator=ada').entries, [TOKEN]);
+    assert.deepEqual(parse('TOKEN kv.set', 'TOKEN kv.size').entries, [{ token: TOKEN, only: ['kv.set'] }]);
   });
 
-  it('does not warn about commas after the token, or a single quote', () => {
-    for (const line of [`${TOKEN} kv.set, kv.size,`, `"${TOKEN}`, `"a"${TOKEN}`, `${TOKEN}"a"`])
-      assert.deepEqual(warningsAbout(line), []);
+  it('reads the lines of the manual', () => {
+    const only = ['shop.order', 'shop.events.settled'];
+    const lines = ['TOKEN-1', 'TOKEN-2 operator=ada', `TOKEN-3 operator=ada ${only.join(' ')} # a comment`];
+    assert.deepEqual(parse(...lines), {
+      entries: [
+        `${TOKEN}-1`,
+        { token: `${TOKEN}-2`, operator: 'ada' },
+        { token: `${TOKEN}-3`, operator: 'ada', only },
+      ],
+      faults: [],
+    });
+  });
+
+  it('accepts tokens in hexadecimal and base64, UUIDs, and the passwords of a generator', () => {
+    const tokens = [
+      '0f'.repeat(32),
+      '/u+Zm9vYmFyYmF6cXV4eA==',
+      '-_Zm9vYmFyYmF6cXV4',
+      crypto.randomUUID(),
+      '$x7!Qp#2@Lm%9^Zr&4*k',
+    ];
+    assert.deepEqual(parse(...tokens), { entries: tokens, faults: [] });
+  });
+
+  const mistakes = [
+    ...['TOKEN,kv.set', 'TOKEN, kv.set', 'TOKEN,set', 'TOKEN,operator=ada', 'TOKEN:kv.set', 'TOKEN=ada'],
+    ...['TOKEN;kv.set', 'TOKEN;', 'TOKEN ; kv.set', 'TOKEN kv.set;kv.size', 'TOKEN operator=ada;kv.set'],
+    ...[
+      'TOKEN operator=ada,Kv.set',
+      'TOKEN operator=cn=ada,k_v.set',
+      'TOKEN Kv.set',
+      'TOKEN operator=ada:kv.set',
+    ],
+    ...['TOKEN set', 'TOKEN operator=ada,set', 'TOKEN operator=cn=ada,set', 'TOKEN operator=ada,'],
+    ...['"TOKEN"', "'TOKEN' kv.set", 'TOKEN \\', 'TOKEN kv.set operator=ada', 'TOKEN operator= kv.set'],
+    ...['shop.events.settled', '  Shop.events.settled shop.order', 'kv.set', 'operator=ada-lovelace kv.set'],
+    ...['-'.repeat(20), '='.repeat(20), '$SECRET_OF_BILLING', '${SECRET_OF_BILLING}', '%SECRET_OF_BILLING%'],
+  ];
+  for (const mistake of mistakes)
+    it(`grants nothing for the line ${mistake} or the line before it, and names both`, () => {
+      const { entries, faults } = parse('TOKEN-1', 'TOKEN-2', mistake, 'TOKEN-4');
+      assert.deepEqual(entries, [`${TOKEN}-1`, `${TOKEN}-4`]);
+      assert.equal(faults.length, 1);
+      assert.match(faults[0]!, /^line 3: .*\. Line 2 is void too/);
+    });
+
+  it('voids only one line, also across comments and empty lines', () => {
+    const { entries, faults } = parse('TOKEN-1', 'TOKEN-2', '', '# Billing', 'kv.set', 'kv.size');
+    assert.deepEqual(entries, [`${TOKEN}-1`]);
+    assert.deepEqual(
+      faults.map((fault) => fault.match(/line \d(?=:| is)/gi)),
+      [['line 5', 'Line 2'], ['line 6']],
+    );
+  });
+
+  it('does not let another line revive a voided token', () => {
+    assert.deepEqual(parse('TOKEN', 'kv.set', 'TOKEN').entries, []);
+    assert.deepEqual(parse('TOKEN', 'TOKEN', 'kv.set').entries, []);
   });
 
   it('skips and reports a line that has commas in place of names', () => {

@@ -3,12 +3,15 @@ import { hkdfSync } from 'node:crypto';
 import { isChoice, type PluginChoices } from '@coterie/core/project';
 import { attempt } from '@coterie/sdk';
 import { MAX_SIZE } from './discovery/roster.js';
+import { refuseUnknownOptions } from './known-options.js';
 import { localEnginesOf, type LocalEngine } from './local-engines.js';
+import { refuseMissingKey } from './missing-key.js';
 import { nodelistOf, ownNodes, type Host, type ListedNode } from './nodelist.js';
 import { nonVoterOf } from './non-voter.js';
 import type { Discover, DiscoverOptions, JoinOptions, Settings } from './options.js';
 import { refused } from './refused.js';
 import { SHORT_TOKEN_MS } from './token-timeout.js';
+import { refuseUnsetSettings } from './unset-settings.js';
 
 const MIN_SECRET_LENGTH = 16;
 /** The shortest key, which is what the loader demands of a key file. */
@@ -53,6 +56,8 @@ export interface MemberConfiguration {
   /** Where the engines are looked for, beside this package. */
   readonly from: string;
   readonly folder: string | undefined;
+  /** Whether the program has said neither where to store data, nor that it wants none stored. */
+  readonly lacksFolderChoice: boolean;
   readonly history: string | undefined;
   readonly runDir: string | false | undefined;
   readonly stallTimeout: number | undefined;
@@ -70,11 +75,14 @@ export function configurationOf(
   host: Host,
   from: string,
 ): MemberConfiguration {
+  refuseUnknownOptions(options);
   const { cluster, port = 5405, settings = {}, engines = [], history, runDir } = options;
+  if (typeof cluster !== 'string') throw refused('join needs the option "cluster", which names the cluster');
   const key = keyOf(options.key, cluster, 'the key');
   const discover = discoverOf(options);
   const listed = discover === undefined ? (options as JoinOptions) : undefined;
   const nodes = listed === undefined ? [] : nodelistOf(listed);
+  refuseMissingKey(options, nodes);
   const hasTimeouts = TIMEOUT_KEYS.some((name) => settings['totem']?.[name] !== undefined);
   const sections: Record<string, Settings> = {
     totem: {
@@ -97,6 +105,7 @@ export function configurationOf(
     metrics: {},
   };
   for (const [name, more] of Object.entries(settings)) sections[name] = { ...sections[name], ...more };
+  for (const [name, section] of Object.entries(sections)) refuseUnsetSettings(section, `settings.${name}`);
   return {
     ...{ cluster, port, nodes, discover, key, from, history, runDir },
     secondaryKey: secondaryKeyOf(options),
@@ -105,7 +114,8 @@ export function configurationOf(
     engines: engines.filter((engine) => typeof engine === 'string'),
     localEngines: localEnginesOf(options),
     choices: choicesOf(options),
-    folder: listed?.folder,
+    folder: folderOf(options),
+    lacksFolderChoice: discover === undefined && options.folder === undefined,
     sections,
     candidates: listed === undefined ? [] : ownNodes(listed, nodes, host),
     stallTimeout: stallTimeoutOf(options),
@@ -118,7 +128,7 @@ function choicesOf({ replace = {}, providers = {} }: Partial<JoinOptions>): Plug
   throw refused('"replace" and "providers" are objects whose values are names of packages');
 }
 
-function discoverOf(options: Partial<JoinOptions & DiscoverOptions>): Discover | undefined {
+function discoverOf(options: Partial<JoinOptions & Pick<DiscoverOptions, 'discover'>>): Discover | undefined {
   if (options.discover === undefined) return undefined;
   const { name, size }: Partial<Discover> = options.discover ?? {};
   if (typeof name !== 'string' || name === '' || size === undefined)
@@ -129,11 +139,20 @@ function discoverOf(options: Partial<JoinOptions & DiscoverOptions>): Discover |
     );
   if (options.members !== undefined || options.node !== undefined)
     throw refused('with "discover" the replicas agree on their ids: leave out "members" and "node"');
-  if (options.folder !== undefined)
+  if (options.folder !== undefined && options.folder !== false)
     throw refused(
       'a "folder" belongs to one node id, and "discover" changes the ids: list the replicas in "members"',
     );
   return { name, size };
+}
+
+function folderOf({ folder }: Partial<JoinOptions>): string | undefined {
+  if (folder === undefined || folder === false) return undefined;
+  // Templates and Compose files set a variable without a value to the empty string.
+  if (typeof folder === 'string' && folder.trim() !== '') return folder;
+  throw refused(
+    `"folder" is ${JSON.stringify(folder)}: it has to be a path, or false to keep all data in memory`,
+  );
 }
 
 function stallTimeoutOf({ stallTimeout, thread }: Partial<JoinOptions>): number | undefined {

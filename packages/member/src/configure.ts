@@ -16,6 +16,7 @@ import type { Log } from './log.js';
 import type { ListedNode } from './nodelist.js';
 import { podAddress } from './pod-address.js';
 import { refused } from './refused.js';
+import { sharedNameIn } from './shared-names.js';
 
 export interface Configured {
   readonly configuration: Configuration;
@@ -45,6 +46,8 @@ export async function configure(
   });
   if (nonVoter !== undefined && isAliasOfVoter(nonVoter, options.nodes, host))
     return configure({ ...options, nonVoter: undefined }, node, installed, log);
+  const shared = sharedNameIn(listed, host);
+  if (shared !== undefined) throw shared;
   const sources = settingSources('.', true);
   const load = (nodes: readonly ListedNode[], warn: (problem: Problem) => void): Configuration => {
     const { configuration, problems } = loadConfiguration({

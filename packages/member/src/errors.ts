@@ -26,9 +26,8 @@ export const errors = declareErrors({
   },
   COTERIE_W_MEMBER_KEY: {
     meaning:
-      "The member has no key, or its key is easy to guess. Anyone who can reach the member's port can join the cluster.",
-    remedy:
-      'Give all replicas the same random key, such as the output of "openssl rand -hex 32". On a trusted network, "key: false" turns the warning off.',
+      "The member's key is easy to guess. Anyone who guesses it and can reach the member's port can join the cluster.",
+    remedy: 'Give all replicas the same random key, such as the output of "openssl rand -hex 32".',
   },
   COTERIE_W_MEMBER_LEAVING: {
     meaning:
@@ -36,15 +35,9 @@ export const errors = declareErrors({
     remedy:
       'Start another replica so that data that is not durable survives. To give the member more time, raise quorum.handover_timeout. A second Ctrl-C ends the program immediately, unless the program handles that signal itself.',
   },
-  COTERIE_W_MEMBER_NAME: {
-    meaning:
-      'The host name of one member resolves to several addresses. If these addresses belong to different replicas (running copies of your program), all of them claim to be that one member. Each replica then considers itself the leader, which is a split brain.',
-    remedy: 'List each replica under its own name, or use the "discover" option.',
-  },
   COTERIE_W_MEMBER_OPTION: {
-    meaning: 'join does not recognise an option, or the transport or an engine does not support the option.',
-    remedy:
-      'Check the name of the option. Put settings from corosync.conf under "settings". To use "secondaryKey", choose a transport that supports it.',
+    meaning: 'The transport does not support the option "secondaryKey", and may ignore it.',
+    remedy: 'Choose a transport that supports a secondary key.',
   },
   COTERIE_W_MEMBER_SLOW: {
     meaning:

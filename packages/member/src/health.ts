@@ -1,6 +1,5 @@
 import type { Database, NodeId } from '@coterie/sdk';
 
-/** The node may run in a process of an earlier release, which ignores `starved`. */
 export const HEALTH_URL = '/readyz?quorate&starved';
 const STARVED_KEYS = 'runtime.ring.starved.';
 const STARVED_LINE = /^starved: ([\d ]+)$/m;

@@ -117,7 +117,7 @@ join.local = async (count: number, options: Partial<JoinOptions> = {}): Promise<
   const ports = await freePorts(count);
   const places = ports.map((port, i) => [i + 1, { ring0_addr: LOCALHOST, ring0_port: port }] as const);
   const members = Object.fromEntries(places);
-  const { history } = options;
+  const { history, folder = false } = options;
   // With an explicit `thread: 'program'`, actions also run inside the node in production, so this is no test setup.
   const isTest = options.thread !== 'program';
   const staying = new Int32Array(new SharedArrayBuffer(4)).fill(count);
@@ -125,7 +125,7 @@ join.local = async (count: number, options: Partial<JoinOptions> = {}): Promise<
   return Promise.all(
     places.map(([node]) => {
       const own = history === undefined ? {} : { history: path(history, `${node}`) };
-      return joinWith({ ...defaults, ...options, ...own, members, node }, { isTest, staying });
+      return joinWith({ ...defaults, ...options, ...own, folder, members, node }, { isTest, staying });
     }),
   );
 };

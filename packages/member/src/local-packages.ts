@@ -1,7 +1,7 @@
 import { sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { withEngineSettings } from '@coterie/config';
-import type { ListedPackage, SectionSchema } from '@coterie/core';
+import { withEngineSettings, type SectionSchema } from '@coterie/config';
+import type { ListedPackage } from '@coterie/core';
 import type { Plugin } from '@coterie/sdk';
 import { isEngineDefinition } from '@coterie/sdk/define';
 import { attempt } from '@coterie/sdk/internal';

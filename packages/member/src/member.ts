@@ -3,7 +3,7 @@ import { httpHandler, type HttpHandler, type HttpOptions } from '@coterie/http';
 import type { CoterieError, Limit, NodeId, Problem } from '@coterie/sdk';
 import type { DaemonOptions, StreamSocket } from '@coterie/sdk/client';
 import { use, type EngineClient, type EngineDescription } from '@coterie/sdk/define';
-import { checkArgument, wrongArgument } from '@coterie/sdk/portable';
+import { checkArgument, invalidArgument, wrongArgument } from '@coterie/sdk/portable';
 import { ended } from './ended.js';
 import { HEALTH_URL, readinessOf, type Readiness } from './health.js';
 import { askMonitor } from './monitor-client.js';
@@ -37,7 +37,11 @@ export class Member implements AsyncDisposable {
    * Opens a stream to the node. The engines' clients call this function.
    * @throws CoterieError COTERIE_E_MEMBER_ENDED if the member has ended
    */
-  readonly open = (options?: Pick<DaemonOptions, 'leases'>): StreamSocket => this.connect(options?.leases);
+  readonly open: (options?: Pick<DaemonOptions, 'leases'>) => StreamSocket = Object.assign(
+    (options?: Pick<DaemonOptions, 'leases'>) => this.connect(options?.leases),
+    // With this reference, a client can tell the fields of a member from unknown options.
+    { member: this },
+  );
 
   /**
    * Resolves when this program is no longer a member. The value is the error that ended the membership, or undefined if
@@ -49,6 +53,8 @@ export class Member implements AsyncDisposable {
   private readonly ending = new AbortController();
   private readonly clients = new Map<EngineDescription, EngineClient>();
   private readonly handlers: HttpHandler[] = [];
+  private readonly workToEnd = new Set<() => Promise<void> | undefined>();
+  private workEnded: Promise<unknown> | undefined;
   private becomingReady: Promise<void> | undefined;
 
   /**
@@ -96,7 +102,11 @@ export class Member implements AsyncDisposable {
    * @example await member.use(limiter).take('client-7', 100, 60_000);
    * @throws CoterieError COTERIE_E_MEMBER_OPTIONS if the member does not run the engine
    */
-  use<D extends EngineDescription>(engine: D): EngineClient<D> {
+  use<D extends EngineDescription>(engine: D): EngineClient<D>;
+  use<D extends EngineDescription>(engine: D, options?: unknown): EngineClient<D> {
+    // `map` passes an index as the second argument.
+    if (typeof options === 'object')
+      throw invalidArgument('member.use takes no options: write member.use(engine).withOptions(options)');
     if (!this.clients.has(engine)) {
       this.mustRun(engine);
       this.checkCode?.(engine);
@@ -177,8 +187,21 @@ export class Member implements AsyncDisposable {
     return (await askMonitor(this.open, '/metrics', SCRAPE_TIMEOUT_MS)).body;
   }
 
-  /** Leaves the ring gracefully, disconnects the clients, and releases all of the member's resources. */
+  /** @internal Makes {@link close} wait for `endWork` first. Returns a function that removes it. */
+  beforeClose(endWork: () => Promise<void> | undefined): () => void {
+    this.workToEnd.add(endWork);
+    return () => this.workToEnd.delete(endWork);
+  }
+
+  /**
+   * Leaves the ring gracefully, disconnects the clients, and releases all of the member's resources. First it aborts the
+   * signals of the program's locks, and waits up to 5 s until the program has released these locks.
+   */
   async close(): Promise<void> {
+    const work = [...this.workToEnd].flatMap((endWork) => endWork() ?? []);
+    this.workToEnd.clear();
+    if (work.length > 0) this.workEnded = Promise.all(work);
+    if (this.workEnded !== undefined) await this.workEnded;
     this.node.leave('the program has closed its member');
     await this.closed;
   }

@@ -149,7 +149,7 @@ export class NodeHost implements NodeHandle {
     this.log(
       'warn',
       'COTERIE_W_STATE_LOST: takes over the only voter from a process that has ended, so its tables start empty unless ' +
-        'a replica without a vote has them. To keep them, make them durable and give join "members" and a "folder".',
+        'a replica without a vote has them. To keep them, give join "members" and a "folder".',
     );
   }
 

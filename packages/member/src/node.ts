@@ -1,6 +1,7 @@
 import { workerData } from 'node:worker_threads';
 import { planReload, withSchemas, type Configuration } from '@coterie/config';
 import {
+  declaredSettingKeys,
   Executive,
   loadPlugins,
   publishVersion,
@@ -49,8 +50,9 @@ import { refused } from './refused.js';
 import { ringIdsFromClock } from './ring-ids.js';
 import { folderOf } from './run-folder.js';
 import { watchSharedNames } from './shared-names.js';
-import { refuseIgnoredData } from './state-folder.js';
+import { refuseDurableEngines, refuseIgnoredData } from './state-folder.js';
 import type { ThreadData } from './thread.js';
+import { refuseUnknownSections } from './unknown-sections.js';
 
 const hasOwnThread = (workerData as ThreadData | undefined)?.isCoterieMember === true;
 const timers = new SystemTimers(systemClock);
@@ -58,7 +60,9 @@ const timers = new SystemTimers(systemClock);
 /** The executive of a member, in whatever thread. */
 export class MemberNode {
   readonly ready: Promise<void>;
+  /** Rejects if the options have proved wrong while the node was running. */
   readonly ended: Promise<Ending>;
+  private refusal: Error | undefined;
 
   private constructor(
     readonly nodeId: NodeId,
@@ -68,7 +72,9 @@ export class MemberNode {
     private readonly cleanUp: () => void,
   ) {
     this.ready = executive.ready;
-    this.ended = executive.ended.finally(cleanUp);
+    this.ended = executive.ended
+      .finally(cleanUp)
+      .then((ending) => (this.refusal === undefined ? ending : Promise.reject(this.refusal)));
   }
 
   /** The members of the ring if it has quorum and the state, and otherwise none. */
@@ -107,7 +113,10 @@ export class MemberNode {
     const lacksSdk = plan.problems.filter(({ code }) => code === 'COTERIE_W_SDK_MISSING');
     if (problems.length > 0)
       throw refused([...problems, ...lacksSdk, ...plan.warnings].map(({ message }) => message).join('\n'));
-    const { configuration, read } = await configure(options, node, withSchemas(plan, schemas), log);
+    if (options.lacksFolderChoice) refuseDurableEngines(plugins.map(({ plugin }) => plugin));
+    const installed = withSchemas(plan, schemas);
+    refuseUnknownSections(options, installed);
+    const { configuration, read } = await configure(options, node, installed, log);
     const { nodeId } = configuration.local;
     const recentLog = new RecentLines(systemClock);
     const programLog = new ProgramLog(log, timers);
@@ -159,12 +168,14 @@ export class MemberNode {
     };
     const executive = checkedExecutive(configuration, plugins, ports);
     const running = reportPlugins({ ...plan, found: plan.order, problems: [] }, [], undefined, plugins);
-    for (const [key, entry] of reportKeys(running)) executive.database.set(key, entry);
-    const stopWatching = watchSharedNames(options.nodes, logs('main'));
-    return new MemberNode(nodeId, executive, configuration, read, () => {
+    for (const [key, entry] of [...reportKeys(running), ...declaredSettingKeys(installed)])
+      executive.database.set(key, entry);
+    const stopWatching = watchSharedNames(options.nodes, (refusal) => built.refuse(refusal));
+    const built = new MemberNode(nodeId, executive, configuration, read, () => {
       stopWatching();
       programLog.flush();
     });
+    return built;
   }
 
   /** @throws CoterieError if a part cannot be started */
@@ -195,6 +206,12 @@ export class MemberNode {
 
   leave(reason: string): void {
     void this.executive.leave(reason);
+  }
+
+  /** Stops the node at once. An orderly stop would keep serving while it waits to hand over its state. */
+  private refuse(refusal: Error): void {
+    this.refusal = refusal;
+    void this.executive.fail(refusal);
   }
 }
 

@@ -31,6 +31,11 @@ function settingsOf(number: string, place: Place): Settings & { readonly ring0_a
   return { ring0_addr: bracketed ?? plain ?? place, ...(port === undefined ? {} : { ring0_port: port }) };
 }
 
+/** Whether an address reaches only this host. A name counts only if it is `localhost`, because DNS may change. */
+export function isLoopback(address: string): boolean {
+  return /^(localhost|127(\.\d+){3}|::1)$/i.test(address);
+}
+
 /** The node id for a number of `members`. */
 export function idOf(members: JoinOptions['members'], number: number): string {
   return `${0 in members ? Number(number) + 1 : number}`;
@@ -54,7 +59,7 @@ export function ownNodes(
   // Every host has the loopback addresses, so they say less than its number. But a laptop's name may end in one by
   // chance.
   const isLaptop = here.length > 1 && typeof members[ordinal] === 'string';
-  const isUnsure = here.every(({ ring0_addr: address = '' }) => /^(localhost$|127\.|::1$)/.test(address));
+  const isUnsure = here.every(({ ring0_addr: address = '' }) => isLoopback(address));
   if (ordinal in members && isUnsure && !isLaptop) return [idOf(members, ordinal)];
   const haveOwnPorts = here.length > 1 && here.some((each) => 'ring0_port' in each);
   return haveOwnPorts ? here.map(({ nodeid }) => `${nodeid}`) : [];

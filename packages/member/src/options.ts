@@ -32,6 +32,8 @@ export interface Discover {
  */
 export interface DiscoverOptions extends Omit<JoinOptions, 'members' | 'node' | 'folder'> {
   readonly discover: Discover;
+  /** Replicas that use discovery keep all data in memory, whether or not you pass `false`. */
+  readonly folder?: false | undefined;
 }
 
 /** The options of `join`. A member uses these options instead of corosync.conf. */
@@ -48,8 +50,8 @@ export interface JoinOptions {
   readonly members: Readonly<Record<number, Place>>;
   /**
    * The key that encrypts and authenticates the traffic between members. Pass a secret of at least 16 characters, or
-   * the bytes of a daemon's key file. If you omit the key, `join` logs a warning. Pass `false` to run without
-   * encryption and without the warning.
+   * the bytes of a daemon's key file. Pass `false` to run without encryption. `join` refuses a missing key,
+   * unless all members are on loopback addresses.
    */
   readonly key?: string | Uint8Array | false | undefined;
   /**
@@ -87,10 +89,11 @@ export interface JoinOptions {
    */
   readonly providers?: Readonly<Record<string, string>>;
   /**
-   * The folder for state that must survive a restart of the program. If you omit it, ring sequence numbers are derived
-   * from the wall clock.
+   * The folder for data that must survive a restart of the program. Pass `false` to keep all data in memory, so that it
+   * is lost when all replicas stop. `join` demands this choice if one of the `engines` is durable, which an engine with
+   * tables is by default. Without a folder, ring sequence numbers are derived from the wall clock.
    */
-  readonly folder?: string | undefined;
+  readonly folder?: string | false | undefined;
   /**
    * The folder in which the member keeps the history that `coterie why` reads. No other member may use the same folder.
    * If you omit it, the history is kept in memory.

@@ -9,7 +9,7 @@ import { refused } from './refused.js';
 
 const ORIGIN = 'origin.json';
 
-/** Earlier releases write only some of these fields. */
+/** All fields are absent if the file is missing or cannot be read. */
 interface Origin {
   readonly cluster?: string;
   readonly clusterId?: string;

@@ -1,11 +1,10 @@
 /* Finds the ports by which the members of one host differ, without the executive. */
-import { readFileSync } from 'node:fs';
 import { setTimeout } from 'node:timers/promises';
-import { attempt } from '@coterie/sdk/internal';
+import { processRuns } from '@coterie/sdk/internal';
 import type { MemberConfiguration } from './configuration.js';
 import type { ListedNode } from './nodelist.js';
 import type { Settings } from './options.js';
-import { clusterIdOf, readOrigin } from './origin.js';
+import { readOrigin } from './origin.js';
 import type { Secondary } from './primary-election.js';
 import { refused } from './refused.js';
 
@@ -37,24 +36,20 @@ export async function ownPortOf(options: MemberConfiguration, node: string | und
 }
 
 /**
- * Returns the port of the node in a run folder. Returns undefined if its process has gone, or has the same list of members.
+ * Returns the port of the node in a run folder. Returns undefined if its process has gone.
  * @throws CoterieError COTERIE_E_MEMBER_OPTIONS if the node does not answer
  */
-export async function portOfNodeIn(
-  folder: string,
-  { primaryGone }: Secondary,
-  options: MemberConfiguration,
-): Promise<number | undefined> {
+export async function portOfNodeIn(folder: string, { primaryGone }: Secondary): Promise<number | undefined> {
   const gone = primaryGone.then(() => 'gone' as const);
   for (
     const began = performance.now();
     performance.now() - began < ANSWER_TIMEOUT_MS;
     await setTimeout(RETRY_DELAY_MS)
   ) {
-    const { pid, port, clusterId } = readOrigin(folder);
+    const { pid, port } = readOrigin(folder);
     // A process that has just been elected has not yet replaced the origin of its predecessor.
-    const isCurrent = pid !== undefined && isRunning(pid);
-    if (isCurrent && (port !== undefined || clusterId === clusterIdOf(options))) return port;
+    const isCurrent = pid !== undefined && processRuns(pid);
+    if (isCurrent && port !== undefined) return port;
     const late = setTimeout(ANSWER_TIMEOUT_MS, undefined, { ref: false });
     const answer = await Promise.race([gone, late, askForPort(folder).catch(() => undefined)]);
     if (answer !== undefined) return answer === 'gone' ? undefined : answer;
@@ -64,13 +59,7 @@ export async function portOfNodeIn(
   );
 }
 
-/** A killed process accepts signals until its parent collects its exit status, so its state has to be checked too. */
-function isRunning(pid: number): boolean {
-  const status = attempt(() => readFileSync(`/proc/${pid}/status`, 'latin1')) ?? '';
-  return !/^State:\s+Z/m.test(status) && attempt(() => process.kill(pid, 0)) === true;
-}
-
-/** Releases up to 0.1.8 do not write their port into the origin. */
+/** The origin is of no use if it could not be written, or if its process is in another pid namespace. */
 async function askForPort(folder: string): Promise<number> {
   const { ConfdbClient } = await import('@coterie/engine-confdb/client');
   await using database = await ConfdbClient.connect({ runDir: folder });

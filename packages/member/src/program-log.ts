@@ -36,7 +36,7 @@ export class ProgramLog {
     // Two lines are dropped: `QuorumWatch` reports the quorum, and a program knows that its own clients are disconnected.
     if (subsystem === 'quorum' && 'members' in fields) return;
     if (subsystem === 'ipc' && level === 'info' && 'engine' in fields) return;
-    if (code === 'COTERIE_W_STATE_WAITS') {
+    if (code === 'COTERIE_W_STATE_WAITS' && level === 'warn') {
       this.waits.set(message.slice(subsystem.length), message);
       if (!this.lastingWait.running) this.lastingWait.start(LASTING_WAIT_MS);
       return;

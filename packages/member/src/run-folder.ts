@@ -45,7 +45,7 @@ export async function openRunFolder(
     if (Buffer.byteLength(folder) > MAX_PATH_BYTES)
       throw new Error(`${folder} is over ${MAX_PATH_BYTES} bytes long`);
     const lacksPort = runDir === undefined && node === undefined;
-    const elected = await (lacksPort ? electByPort(folder, options, port) : electIn(folder));
+    const elected = await (lacksPort ? electByPort(folder, port) : electIn(folder));
     if (elected.election.role === 'primary') attempt(() => writeOrigin(elected.folder, options, port));
     return { ...elected, port };
   } catch (error) {
@@ -59,18 +59,18 @@ export async function openRunFolder(
 }
 
 /**
- * The name of the usual folder ignores the port of a host's only entry, and earlier releases look nowhere else. So the
- * first cluster of a host runs there, and each further one in a folder for its port. A process holds the lock of that
- * second folder while it decides, so that two processes with one port never decide differently.
+ * The name of the usual folder ignores the port of a host's only entry. The first cluster of a host runs there, and
+ * each further one in a folder for its port. A process holds the lock of that second folder while it decides, so that
+ * two processes with one port never decide differently.
  */
-async function electByPort(usual: string, options: MemberConfiguration, port: number): Promise<Elected> {
+async function electByPort(usual: string, port: number): Promise<Elected> {
   const own = await electIn(join(dirname(usual), digestOf([basename(usual), port])));
   if (own.election.role === 'secondary') return own;
   let first: Elected | undefined;
   try {
     first = await electIn(usual);
     const { election } = first;
-    if (election.role === 'secondary' && ((await portOfNodeIn(usual, election, options)) ?? port) !== port) {
+    if (election.role === 'secondary' && ((await portOfNodeIn(usual, election)) ?? port) !== port) {
       election.release();
       return own;
     }

@@ -1,41 +1,61 @@
+/* A name that stands for several hosts, as the name of a service does, would make each of them the same member. */
 import { isIP } from 'node:net';
-import { readHost } from '@coterie/config';
-import type { Logger } from '@coterie/sdk';
-import type { ListedNode } from './nodelist.js';
+import { readHost, type Host } from '@coterie/config';
+import type { CoterieError } from '@coterie/sdk';
+import { isLoopback, type ListedNode } from './nodelist.js';
+import { refused } from './refused.js';
 
 /** Milliseconds between two looks, which double: replicas mostly start at about the same time. */
 const FIRST_INTERVAL_MS = 1000;
 const MAX_INTERVAL_MS = 60_000;
 
 /**
- * Warns of a member's name that stands for several hosts, as that of a service does. Returns the function that ends it.
+ * Returns the error for a member's name that leads both to this host and to another one. The names of other members do
+ * not count, because only a host itself knows whether several addresses are all its own.
  */
-export function watchSharedNames(nodes: readonly ListedNode[], log: Logger): () => void {
-  const names = new Set(
-    nodes.flatMap(({ ring0_addr: name }) => name ?? []).filter((name) => isIP(name) === 0),
-  );
+export function sharedNameIn(
+  nodes: readonly ListedNode[],
+  host: Pick<Host, 'addresses' | 'resolved'>,
+): CoterieError | undefined {
+  const isHere = (address: string): boolean => host.addresses.includes(address);
+  for (const name of namesOf(nodes))
+    for (const family of [4, 6]) {
+      const found = [...new Set(host.resolved?.get(name))].filter(
+        (address) => isIP(address) === family && !isLoopback(address),
+      );
+      if (found.some(isHere) && !found.every(isHere))
+        return refused(
+          `${name} is one of the "members", but stands for this host and for others: ${found.sort().join(', ')}. ` +
+            `Each would act as that member, and become leader. List each replica under its own name or address, or pass discover: { name: '${name}', size } instead of "members"`,
+        );
+    }
+  return undefined;
+}
+
+/** Calls `refuse` once if a name becomes shared after the start. Returns the function that ends the watch. */
+export function watchSharedNames(
+  nodes: readonly ListedNode[],
+  refuse: (error: CoterieError) => void,
+): () => void {
+  const hosts = namesOf(nodes);
+  let isWatching = hosts.length > 0;
   let timer: NodeJS.Timeout | undefined;
   const look = async (pause: number): Promise<void> => {
-    const host = await readHost({ hosts: [...names], users: [], groups: [] });
-    for (const [name, found] of host.resolved ?? []) {
-      const families = [4, 6].map((family) => [...new Set(found)].filter((each) => isIP(each) === family));
-      const several = families.find(
-        (addresses) => addresses.length > 1 && !addresses.every((each) => host.addresses.includes(each)),
-      );
-      if (several === undefined || !names.delete(name)) continue;
-      log.warn(
-        `COTERIE_W_MEMBER_NAME: ${name} is one member, but has the addresses ${several.sort().join(', ')}. ` +
-          'If these are replicas, each acts as that member, and each becomes leader (split brain): use the option "discover" instead of "members".',
-      );
-    }
-    next(Math.min(2 * pause, MAX_INTERVAL_MS));
+    const host = await readHost({ hosts, users: [], groups: [] }).catch(() => undefined);
+    const error = host && sharedNameIn(nodes, host);
+    if (error === undefined) next(Math.min(2 * pause, MAX_INTERVAL_MS));
+    else if (isWatching) refuse(error);
   };
   const next = (pause: number): void => {
-    if (names.size > 0) timer = setTimeout(() => void look(pause).catch(() => undefined), pause).unref();
+    if (isWatching) timer = setTimeout(() => void look(pause), pause).unref();
   };
   next(FIRST_INTERVAL_MS);
   return () => {
-    names.clear();
+    isWatching = false;
     clearTimeout(timer);
   };
+}
+
+function namesOf(nodes: readonly ListedNode[]): string[] {
+  return [...new Set(nodes.flatMap(({ ring0_addr: name }) => name ?? []))].filter((name) => isIP(name) === 0);
 }

@@ -1,7 +1,25 @@
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { CoterieError, type NodeId } from '@coterie/sdk';
+import { definitionsIn } from '@coterie/config';
+import { CoterieError, type NodeId, type Plugin } from '@coterie/sdk';
+import type { EngineDefinition } from '@coterie/sdk/define';
 import { attempt } from '@coterie/sdk/internal';
+import { refused } from './refused.js';
+
+/**
+ * For a program that has not set `folder`. Only the member's thread can check this, because only that thread loads the
+ * engines of modules and packages.
+ * @throws CoterieError COTERIE_E_MEMBER_OPTIONS if one of the engines is durable
+ */
+export function refuseDurableEngines(plugins: readonly Plugin[]): void {
+  const definitions = plugins.flatMap(definitionsIn) as EngineDefinition[];
+  const names = definitions.flatMap(({ name, durable }) => (durable ? name : []));
+  if (names.length === 0) return;
+  throw refused(
+    `join needs the option "folder" for the data of ${names.join(', ')}. Pass the path of a folder that survives a restart, such as folder: 'data'. ` +
+      'To keep the data only in memory, and lose it when all replicas stop, pass "folder: false"',
+  );
+}
 
 /**
  * A member uses a subfolder of `folder` only while its host has several members. So a new list of members can move it

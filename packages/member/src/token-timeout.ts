@@ -106,8 +106,6 @@ export class TokenTimeout implements Synchroniser {
 
   hello(from: NodeId): void {
     this.programs.add(from);
-    // Members of the first release say it after the synchronisation.
-    if (!this.cluster.synchronising) this.adjust();
   }
 
   private adjust(): void {

@@ -2,8 +2,9 @@ import { parentPort, workerData } from 'node:worker_threads';
 import type { Log } from './log.js';
 import { NodeHost } from './node-host.js';
 import { EventLoopWatchdog } from './event-loop-watchdog.js';
+import type { PortStream } from './port-stream.js';
+import { LOCK_DELAY_MS } from './relay.js';
 import type { FromThread, ThreadData, ToThread } from './thread.js';
-import { onUndeclaredLeases } from './undeclared-leases.js';
 
 /** The thread of a member. */
 const { options, running } = workerData as ThreadData;
@@ -25,15 +26,27 @@ const watchdog =
     ? undefined
     : new EventLoopWatchdog(options.stallTimeout, () => tell({ ping: true }), log);
 
+/** The connections of the clients that have leases. */
+const leased = new Set<PortStream>();
+
+/** A program that is ending runs no more code, so it cannot release its locks, and the node must not wait for that. */
+function endLeases(): void {
+  setTimeout(() => leased.forEach((stream) => stream.destroy()), LOCK_DELAY_MS);
+}
+
 program.on('message', (note: ToThread) => {
   if ('connect' in note) {
     const stream = host.connect(note.connect, note.leases);
-    if (note.leases) watchdog?.watch(stream);
-    else if (watchdog && note.leases === undefined)
-      onUndeclaredLeases(note.connect, () => watchdog.watch(stream));
-  } else if ('leave' in note) host.leave(note.leave, note.atOnce);
-  else if ('logTo' in note) logPort = note.logTo;
-  else if ('problem' in note) host.report(note.problem);
+    if (!note.leases) return;
+    leased.add(stream.once('close', () => leased.delete(stream)));
+    watchdog?.watch(stream);
+  } else if ('leave' in note) {
+    if (note.atOnce) endLeases();
+    host.leave(note.leave, note.atOnce);
+  } else if ('logTo' in note) {
+    logPort = note.logTo;
+    endLeases();
+  } else if ('problem' in note) host.report(note.problem);
   else if ('limit' in note) host.refused(note.limit, note.count);
   else watchdog?.answered();
 });

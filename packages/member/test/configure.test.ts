@@ -12,7 +12,7 @@ const { knet } = (
     coterie: { transports: { knet: TransportCapabilities } };
   }
 ).coterie.transports;
-const { cipher: _cipher, secondaryKey: _secondaryKey, learnsMembers: _learns, ...knetOf016 } = knet;
+const { cipher: _cipher, secondaryKey: _secondaryKey, learnsMembers: _learns, ...fork } = knet;
 
 /** Configures node 1 of two, or node 3 that the list lacks, with a transport of these capabilities. */
 async function configured(declared: TransportCapabilities, node: 1 | 3, more: Partial<JoinOptions> = {}) {
@@ -59,8 +59,8 @@ describe('a member with another transport', () => {
 
   for (const [what, declared] of [
     ['declares learnsMembers', { ...ENCRYPTS, learnsMembers: true }],
-    ['is a fork of the knet of 0.1.6', knetOf016],
-    ['is such a fork with other keys', { ...knetOf016, totem: {}, interface: {} }],
+    ['is a fork of knet that does not declare it', fork],
+    ['is such a fork with other keys', { ...fork, totem: {}, interface: {} }],
   ] as const) {
     it(`learns and admits unlisted nodes if the transport ${what}`, async () => {
       for (const node of [1, 3] as const)
@@ -74,6 +74,6 @@ describe('a member with another transport', () => {
       (await configured(declared, 1, { secondaryKey: `${KEY}2` })).warnings.join();
     assert.match(await warnings(ENCRYPTS), /^COTERIE_W_MEMBER_OPTION: transport other .*"secondaryKey"/);
     assert.equal(await warnings({ ...ENCRYPTS, secondaryKey: true }), '');
-    assert.equal(await warnings(knetOf016), '');
+    assert.equal(await warnings(fork), '');
   });
 });

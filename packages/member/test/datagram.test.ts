@@ -7,8 +7,8 @@ import { MAX_SIZE, MAX_SPARES } from '../dist/discovery/roster.js';
 const [KEY, OTHER_KEY] = [Buffer.alloc(32, 1), Buffer.alloc(32, 2)];
 const CLAIM = { id: 2, term: 3, since: 4, replica: 'holder', address: '10.0.0.2', released: false };
 const SENDER = { to: 'you', sequence: 7, replica: 'me', address: '10.0.0.1', quorate: [1, 2] };
-const OF_FORMER_RELEASE: Datagram = { ...SENDER, claims: [CLAIM] };
-const DATAGRAM: Datagram = { ...OF_FORMER_RELEASE, phase: 'waits', turn: 2, size: 3 };
+const BARE: Datagram = { ...SENDER, claims: [CLAIM] };
+const DATAGRAM: Datagram = { ...BARE, phase: 'waits', turn: 2, size: 3 };
 
 /** An IPv6 address of this length. */
 const addressOf = (length: number): string => 'fe80::1%'.padEnd(length, 'e');
@@ -38,7 +38,7 @@ describe('a datagram of discovery', () => {
   it('has the layout that other releases read', () => {
     const bytes = signed(`[1,${HEAD},[1,2],[${ROW}],"waits",2,3]`);
     assert.deepEqual([codec().encode(DATAGRAM), codec().decode(bytes)], [bytes, DATAGRAM]);
-    assert.deepEqual(codec().decode(signed(`[1,${HEAD},[1,2],[${ROW}]]`)), OF_FORMER_RELEASE);
+    assert.deepEqual(codec().decode(signed(`[1,${HEAD},[1,2],[${ROW}]]`)), BARE);
   });
 
   it('counts only in its cluster, and with its key as the primary or secondary one', () => {
@@ -88,9 +88,9 @@ describe('a datagram of discovery', () => {
       for (const value of invalid) assert.equal(passed(partsOf(value)), undefined, JSON.stringify(value));
     });
 
-  it('counts as one of release 0.1.6 if its phase, turn or size is invalid', () => {
+  it('counts without its phase, turn and size if one of them is invalid', () => {
     assert.deepEqual(passed({ turn: 0 }), { ...DATAGRAM, turn: 0 });
     for (const parts of [{ phase: 'later' }, { turn: MAX_SIZE + 1 }, { size: -1 }])
-      assert.deepEqual(passed(parts), OF_FORMER_RELEASE);
+      assert.deepEqual(passed(parts), BARE);
   });
 });

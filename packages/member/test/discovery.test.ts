@@ -31,7 +31,7 @@ describe('Discovery', () => {
 
   async function open(size: number, settings = {}): Promise<Discovery | undefined> {
     const discover = { name: 'shop', size };
-    const options = { cluster: 'shop', discover, port: PORT - 1, settings };
+    const options = { cluster: 'shop', discover, port: PORT - 1, settings, key: false } as const;
     const configuration = configurationOf(options, { name: 'pod', addresses: [] }, '/');
     return (opened = await Discovery.open(configuration, discover, (_, line) => log.push(line), stop.signal));
   }

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { MemoryDatabase } from '@coterie/core';
+import { MemoryDatabase } from '@coterie/observe';
 import { value } from '@coterie/sdk';
 import { HEALTH_URL, healthDetails, readinessOf } from '../dist/health.js';
 
@@ -10,6 +10,6 @@ describe('the health of a member', () => {
     assert.deepEqual(health(), { ready: true, reason: 'ready' });
     for (const node of [10, 2]) database.set(`runtime.ring.starved.${node}`, value.u32(60));
     assert.deepEqual(health(), { ready: true, reason: 'ready', starved: [2, 10] });
-    assert.equal(healthDetails('/readyz?quorate', database), '', 'as an earlier release asks');
+    assert.equal(healthDetails('/readyz?quorate', database), '', 'without the parameter "starved"');
   });
 });

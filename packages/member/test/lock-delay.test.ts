@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { LOCK_DELAY_MS as ENGINE_DELAY_MS } from '../../engine-locks/dist/lock-delay.js';
+import { LOCK_DELAY_MS as ENGINE_DELAY_MS } from '../../engine-locks/dist/timing.js';
 import { LOCK_DELAY_MS } from '../dist/relay.js';
 
 describe('A program that uses the node of another process', () => {

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import type { JoinOptions } from '@coterie/member';
-import { defineEngine } from '@coterie/sdk/define';
 import { configurationOf } from '../dist/configuration.js';
 import { idWait } from '../dist/discovery/waits.js';
 import { optionWarnings } from '../dist/option-warnings.js';
+import { sharedNameIn } from '../dist/shared-names.js';
 
-const SHOP = { cluster: 'shop', members: { 1: 'shop-1', 2: 'shop-2', 3: 'shop-3' } };
+const SHOP = { cluster: 'shop', members: { 1: 'shop-1', 2: 'shop-2', 3: 'shop-3' }, key: false } as const;
 
 describe('the options of join', () => {
   const on = (name: string, options: Partial<JoinOptions>) =>
@@ -29,6 +29,19 @@ describe('the options of join', () => {
     assert.equal(linger({ token_linger: 10 }), 10);
     assert.equal(linger({ seqno_unchanged_const: 100 }), undefined);
   });
+
+  it('are refused with a setting that is undefined or null, but not with an empty one', () => {
+    const withValue = (password: unknown): Partial<JoinOptions> => ({
+      settings: { shop: { database: [{ password: password as string }] } },
+    });
+    for (const unset of [undefined, null])
+      assert.throws(() => on('shop-1', withValue(unset)), /settings.shop.database.0.password is .* unset/);
+    for (const password of ['', 0, false])
+      assert.deepEqual(on('shop-1', withValue(password)).sections['shop'], { database: [{ password }] });
+  });
+
+  it('are refused without the name of a cluster', () =>
+    assert.throws(() => on('shop-1', { cluster: undefined as never }), /needs the option "cluster"/));
 
   it('take a port behind a host or an address', () => {
     assert.deepEqual(on('x', { members: { 1: 'a:1', 2: '[fd00::2]:2', 3: 'fd00::3', 4: 'd' } }).nodes, [
@@ -99,10 +112,29 @@ describe('the options of join', () => {
     assert.throws(() => on('x', { stallTimeout: 1000, thread: 'program' }), /needs the thread "worker"/);
   });
 
-  it('warn of a missing key, unless that is intended', () => {
-    assert.match(warnings({}), /COTERIE_W_MEMBER_KEY: there is no key/);
-    assert.match(warnings({ key: undefined }), /the key is undefined/);
-    assert.equal(warnings({ key: false }), '');
+  it('are refused without a key if traffic may leave the host', () => {
+    const refusal = { code: 'COTERIE_E_MEMBER_OPTIONS', message: /stop of all members.*"key: false"/ };
+    for (const options of [
+      {},
+      { members: ['127.0.0.1:1', '10.0.0.2:2'] },
+      { members: ['127.0.0.1.example.org'] },
+      { members: ['localhost.example.org'] },
+      { members: ['[::1a]:1'] },
+      { members: [{ ring0_addr: '127.0.0.1', ring1_addr: '10.0.0.2' }] },
+      { members: ['127.0.0.1'], settings: { nodelist: { node: [{ nodeid: 1, ring0_addr: '10.0.0.2' }] } } },
+      { members: undefined as never, discover: { name: 'localhost', size: 3 } },
+    ]) {
+      assert.throws(() => on('x', { ...options, key: undefined }), refusal, JSON.stringify(options));
+      assert.equal(on('x', { ...options, key: false }).key, undefined);
+    }
+    assert.throws(() => on('x', { key: undefined }), /the key is undefined/);
+    assert.throws(() => on('x', { key: '' }), /the key has 0 characters/);
+  });
+
+  it('need no key if all members are on loopback', () => {
+    const members = ['127.0.0.1:1', '127.8.0.2', 'localhost:3', 'LOCALHOST:4', '[::1]:5'];
+    assert.equal(on('x', { members, key: undefined }).key, undefined);
+    assert.equal(warnings({ members, key: undefined }), '');
   });
 
   it('warn of a trivial key, and of no random one', () => {
@@ -118,18 +150,37 @@ describe('the options of join', () => {
       assert.equal(warnings({ key }), '');
   });
 
-  it('warn of a durable engine without a folder, which discover cannot have', () => {
-    const [durable, inMemory] = [true, false].map((is) =>
-      defineEngine({ name: 'kv', durable: is, tables: {}, commands: {} }),
-    );
-    const discover = { name: 'shop', size: 3 };
-    assert.match(warnings({ discover, key: false, engines: [durable] }), /the engine kv is durable/);
-    assert.match(warnings({ key: false, engines: [durable] }), /kv is durable.*Give join a "folder"/);
-    assert.equal(
-      warnings({ discover, key: false, engines: [inMemory] }) +
-        warnings({ key: false, folder: 'data', engines: [durable] }),
-      '',
-    );
+  it('take a path or false as the folder, and discover implies false', () => {
+    const choice = (options: object) => {
+      const { folder, lacksFolderChoice } = on('x', options);
+      return [folder, lacksFolderChoice];
+    };
+    const discovering = { members: undefined, discover: { name: 'shop', size: 3 } };
+    assert.deepEqual(choice({ folder: 'data' }), ['data', false]);
+    assert.deepEqual(choice({ folder: undefined }), [undefined, true]);
+    for (const options of [{ folder: false }, discovering, { ...discovering, folder: false }])
+      assert.deepEqual(choice(options), [undefined, false]);
+    assert.throws(() => choice({ ...discovering, folder: 'data' }), /belongs to one node id/);
+    for (const folder of ['', ' ', null, true, 0])
+      assert.throws(() => choice({ folder }), /"folder" is .*: it has to be a path, or false/);
+  });
+
+  it('are refused if a name stands for this host and for another one', () => {
+    const check = (...found: string[]) =>
+      sharedNameIn([{ nodeid: 1, ring0_addr: 'shop' }], {
+        addresses: ['127.0.0.1', '10.0.0.1', '10.1.0.1', 'fd00::1'],
+        resolved: new Map([['shop', found]]),
+      })?.message;
+    assert.match(check('10.0.0.2', '10.0.0.1')!, /^shop is one of .* 10\.0\.0\.1, 10\.0\.0\.2\..*discover/);
+    assert.match(check('fd00::1', 'fd00::2')!, /fd00::1, fd00::2/);
+    for (const harmless of [
+      [],
+      ['10.0.0.1', '10.1.0.1'],
+      ['10.0.0.1', '127.0.1.1'],
+      ['10.0.0.1', 'fd00::2'],
+      ['10.0.0.2', '10.1.0.2'],
+    ])
+      assert.equal(check(...harmless), undefined, harmless.join());
   });
 
   it('name a second address of this host behind the name as the cause of a wait', () => {
@@ -142,7 +193,14 @@ describe('the options of join', () => {
     assert.match(silent('192.0.2.1'), /no response from 192\.0\.2\.1/);
   });
 
-  it('warn of an unknown option', () => {
-    assert.match(warnings({ key: false, foldr: 'x' }), /unknown option "foldr".* folder/);
+  it('are refused if one is unknown, even without a value', () => {
+    for (const foldr of ['x', undefined])
+      assert.throws(() => on('x', { foldr } as object), /join has no option "foldr"\. .* folder/);
+    assert.throws(() => on('x', { constructor: 1 } as object), /no option "constructor"/);
+    const discover = { name: 'shop', size: 3, port: 1 };
+    assert.throws(
+      () => on('x', { members: undefined, discover } as object),
+      /"discover" has no option "port"/,
+    );
   });
 });

@@ -8,15 +8,15 @@ function claimOf(id: number, replica: string, released = false): Claim {
   return { id, term: 1, since: 0, replica, address: '10.0.0.1', released };
 }
 
-/** The report of a replica of release 0.1.6, which has no phase, turn or size. */
-function former(id: number, parts: Partial<Report> = {}): Report {
+/** A report without a phase, a turn or a size. */
+function bare(id: number, parts: Partial<Report> = {}): Report {
   const replica = `r${id}`;
   return { replica, address: '10.0.0.1', claims: [claimOf(id, replica)], quorate: [1, 2, 3], ...parts };
 }
 
 /** A ready replica that stays, and agrees that node 1 leaves next. */
 function replica(id: number, parts: Partial<Report> = {}): Report {
-  return former(id, { phase: 'stays', turn: 1, size: SIZE, ...parts });
+  return bare(id, { phase: 'stays', turn: 1, size: SIZE, ...parts });
 }
 
 const waiting = (id: number, parts: Partial<Report> = {}) => replica(id, { phase: 'waits', ...parts });
@@ -26,7 +26,7 @@ const UNREADY = { quorate: [] };
 describe('the voter that leaves next', () => {
   it('is the lowest one that wants to', () => {
     assert.equal(nextToLeave(waiting(3), [replica(1), waiting(2)]), 2);
-    assert.equal(nextToLeave(waiting(2), [former(1), waiting(3)]), 2);
+    assert.equal(nextToLeave(waiting(2), [bare(1), waiting(3)]), 2);
   });
 
   it('is none if only spares want to', () => {
@@ -61,13 +61,13 @@ describe('a voter that wants to leave', () => {
     );
   });
 
-  it('needs no consent of a voter of release 0.1.6', () =>
-    assert.equal(awaited(former(2), former(3), former(FIRST_SPARE)), undefined));
+  it('needs no consent of a voter that names no turn', () =>
+    assert.equal(awaited(bare(2), bare(3), bare(FIRST_SPARE)), undefined));
 
   it('waits for a voter that is not ready or missing', () => {
     assert.equal(awaited(replica(2), replica(3, UNREADY)), 'node 3 is not ready');
     assert.equal(awaited(replica(3), spare), 'node 2 is not ready');
-    assert.equal(awaited(replica(2), former(FIRST_SPARE)), 'node 3 is not ready');
+    assert.equal(awaited(replica(2), bare(FIRST_SPARE)), 'node 3 is not ready');
   });
 
   it('does not wait if no replica that stays is about to vote', () => {
@@ -100,8 +100,8 @@ describe('the successor of a voter', () => {
     assert.equal(successorAmong([replica(2), unready]), unready);
   });
 
-  it('is no spare that leaves, moves up already, or is of release 0.1.6', () => {
+  it('is no spare that leaves, moves up already, or names no phase', () => {
     const movingUp = { ...spare, claims: [...spare.claims, claimOf(2, spare.replica)] };
-    assert.equal(successorAmong([waiting(FIRST_SPARE), movingUp, former(FIRST_SPARE)]), undefined);
+    assert.equal(successorAmong([waiting(FIRST_SPARE), movingUp, bare(FIRST_SPARE)]), undefined);
   });
 });

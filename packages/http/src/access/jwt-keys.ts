@@ -1,25 +1,13 @@
-/*
- * Reads the option `key`. Anybody can sign with text that is public, so whatever is a key, or says where one is, never
- * counts as a secret.
- */
+/* Reads the options `key` and `secret`. A `key` never counts as a secret, because anybody can sign with public text. */
 import { X509Certificate, createPublicKey, createSecretKey, type KeyObject } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { attempt } from '@coterie/sdk';
-import { decodeText, hasPassphrase, tidyPem } from '../decode-text.js';
+import { decodeText, isMisdecoded, NOT_TEXT } from '@coterie/sdk/host';
+import { hasPassphrase, tidyPem } from '../pem.js';
 
 const MIN_SECRET_BYTES = 32;
 const PEM_BLOCK = /-----BEGIN ([A-Z\d ]+)-----[^-]*-----END \1-----/g;
 const LOOPBACK = /^(127(\.\d+){3}|\[::1\]|localhost)$/;
-const HOST = String.raw`(localhost|\[[\da-f:]+\]|\d+(\.\d+){3}|([a-z\d-]+\.)+[a-z]{2,24})`;
-const LOCATION = new RegExp(
-  String.raw`^([a-z][a-z\d+.-]*://|(https?|file|data|urn|arn):|(//)?${HOST}(:\d+)?(/|$)|[\w-]+:\d+/)|\.well-known|/jwks?\b`,
-  'i',
-);
-const FILE_NAME = /^(\.\.?|~)\/|^[a-z]:\\|\.(pem|pub|crt|cer|cert|der|key|json|jwks?|txt)$/i;
-/**
- * What issuers and their dashboards show to everybody: a JWT such as Supabase's anon key, and Clerk's publishable key.
- */
-const PUBLIC_TEXT = /^(eyJ[\w-]+\.eyJ[\w-]+\.|pk_(test|live)_|sb_publishable_|\$\{)/;
 
 export interface VerificationKey {
   readonly key: KeyObject;
@@ -31,26 +19,12 @@ export interface VerificationKey {
 /** Returns the keys, or the URL of a key set. @throws Error with the reason */
 export function keysOf(option: string | URL): readonly VerificationKey[] | URL {
   const text = String(option ?? '').trim();
-  const readings = readingsOf(text);
-  for (const reading of readings) {
-    const keys = /^file:/i.test(reading)
-      ? keysInFile(new URL(reading))
-      : (urlOf(reading) ?? keysInText(reading));
-    if (keys !== undefined) return keys;
-  }
-  const file = readings.find((reading) => existsSync(reading));
-  if (file !== undefined) return keysInFile(file);
-  const advice = 'If it is a secret, give it as "secret"';
-  if (readings.some((reading) => FILE_NAME.test(reading) || isInRootFolder(reading)))
-    throw new Error(`it names no file that exists. ${advice}`);
-  if (readings.some((reading) => LOCATION.test(reading)))
-    throw new Error(`it looks like a URL, which has to begin with https://. ${advice}`);
-  if (readings.some((reading) => PUBLIC_TEXT.test(reading)))
-    throw new Error(`it looks like public text. ${advice}`);
-  if (readings.some(isBareKey)) throw new Error('a public key needs the BEGIN and END lines of PEM');
-  if (text.length < MIN_SECRET_BYTES || /[^!-~]/.test(text))
-    throw new Error(`a secret has at least ${MIN_SECRET_BYTES} printable ASCII characters, and no blanks`);
-  return secretOf(text);
+  if (/^file:/i.test(text)) return keysInFile(new URL(text));
+  const keys = urlOf(text) ?? keysInText(text) ?? (existsSync(text) ? keysInFile(text) : undefined);
+  // The message does not quote the value, which may be a secret.
+  if (keys === undefined)
+    throw new Error('it is not PEM, a key set, an https URL or the name of an existing file');
+  return keys;
 }
 
 /** @throws Error if it is short, or a key in PEM */
@@ -86,37 +60,23 @@ function keyOfEntry(entry: unknown): VerificationKey | undefined {
   return { kid, alg, key: createPublicKey({ key: entry as never, format: 'jwk' }) };
 }
 
-/** The text itself, and what it stands for if it is quoted or encoded, as in an environment variable. */
-function readingsOf(text: string): string[] {
-  const unquoted = /^["'`<]+([^]*?)["'`>]+[,;]?$/.exec(text)?.[1]?.trim() ?? text;
-  const decoded = (['base64', 'hex'] as const).map((encoding) =>
-    Buffer.from(unquoted, encoding).toString('latin1'),
-  );
-  const all = [text, unquoted, attempt(() => decodeURIComponent(unquoted)) ?? ''];
-  // Random bytes would now and then look like JSON or a path.
-  const printable = decoded.filter(
-    (each) => /^[\s!-~]{16,}$/.test(each) && /^\s*(-----|\{\s*"|https?:)/.test(each),
-  );
-  return [...new Set([...all, ...printable].map((each) => each.trim()))];
-}
-
 function urlOf(text: string): URL | undefined {
   if (!/^https?:\/\//i.test(text)) return undefined;
   const url = new URL(text);
   if (url.protocol === 'http:' && !LOOPBACK.test(url.hostname))
     throw new Error('the URL of a key set needs https');
+  // fetch refuses such a URL with an error that quotes it, and the node's status would show that error.
+  if (url.username !== '' || url.password !== '')
+    throw new Error('the URL of a key set cannot contain a user or a password');
   return url;
 }
 
 function keysInText(text: string): VerificationKey[] | undefined {
-  if (/^[{[]/.test(text)) return keysInJson(JSON.parse(text.replaceAll(/\\(?=")/g, '')));
+  if (/^[{[]/.test(text)) return keysInJson(jsonIn(text));
   if (!text.includes('-----')) return undefined;
   const blocks = Array.from(tidyPem(text.replaceAll(/(\\r)?\\n/g, '\n')).matchAll(PEM_BLOCK)).filter(
     ([, label]) => !label!.includes('PARAMETERS'),
   );
-  // A percent-encoded PEM has its turn in the next reading.
-  const isEncoded = (attempt(() => decodeURIComponent(text)) ?? text) !== text;
-  if (blocks.length === 0 && isEncoded) return undefined;
   if (hasPassphrase(text) && blocks.every(([, label]) => label!.includes('PRIVATE')))
     throw new Error('it is a private key with a passphrase: give the public key');
   if (blocks.length === 0) throw new Error('it has no whole key or certificate in PEM');
@@ -135,29 +95,16 @@ function keysInText(text: string): VerificationKey[] | undefined {
 }
 
 function keysInFile(file: string | URL): VerificationKey[] {
-  const keys = keysInText(decodeText(readFileSync(file)).trim());
-  if (keys === undefined) throw new Error(`${String(file)} has neither PEM nor a key set`);
+  const text = decodeText(readFileSync(file)).trim();
+  const keys = keysInText(text);
+  if (keys === undefined)
+    throw new Error(`${String(file)} ${isMisdecoded(text) ? NOT_TEXT : 'has neither PEM nor a key set'}`);
   return keys;
 }
 
-/** A secret in base64 may begin with a slash too. */
-function isInRootFolder(text: string): boolean {
-  const [, folder] = /^(\/[\w.-]{3,})\//.exec(text) ?? [];
-  return folder !== undefined && (existsSync(folder) || /[-_.]/.test(text));
-}
-
-/** Some identity providers show their key so. */
-function isBareKey(text: string): boolean {
-  return (['base64', 'hex'] as const).some((encoding) => {
-    const der = Buffer.from(text.replaceAll(/\\[rn]/g, ''), encoding);
-    const readers = [
-      () => createPublicKey({ key: der, format: 'der', type: 'spki' }),
-      () => createPublicKey({ key: der, format: 'der', type: 'pkcs1' }),
-      () => new X509Certificate(der),
-    ];
-    return (
-      /^\0\0\0.(ssh|ecdsa)-/s.test(der.toString('latin1')) ||
-      readers.some((read) => attempt<unknown>(read) !== undefined)
-    );
-  });
+/** The error of `JSON.parse` would quote the text, which may be a private key or a secret. */
+function jsonIn(text: string): unknown {
+  const json = attempt((): unknown => JSON.parse(text));
+  if (json === undefined) throw new Error(isMisdecoded(text) ? `it ${NOT_TEXT}` : 'it is not JSON');
+  return json;
 }

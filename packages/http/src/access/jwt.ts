@@ -9,8 +9,7 @@ import { remoteKeys } from './remote-keys.js';
 export interface JwtOptions {
   /**
    * The keys that verify tokens: public keys or certificates in PEM format, or a JSON Web Key Set as text. You can also
-   * pass the URL or the file that contains them. For compatibility, a value that resembles none of these is treated as
-   * a shared secret.
+   * pass the URL or the file that contains them. Any other value is refused, and never treated as a shared secret.
    */
   readonly key?: string | URL;
   /** A shared secret of at least 32 bytes, to use instead of `key`. */
@@ -80,8 +79,9 @@ function sourceOf({ key, secret }: JwtOptions): KeySource {
     const set = remoteKeys(keys);
     return (fits) => set.find(fits);
   } catch (cause) {
-    const why = cause instanceof SyntaxError ? 'it is not JSON' : (cause as Error).message;
-    throw invalidArgument(`the key for JWTs is unusable: ${why}`, { cause });
+    const advice =
+      secret === undefined ? '. Give a shared secret as "secret", or to a daemon as jwt_secret_file' : '';
+    throw invalidArgument(`the key for JWTs is unusable: ${(cause as Error).message}${advice}`, { cause });
   }
 }
 

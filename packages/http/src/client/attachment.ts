@@ -1,9 +1,9 @@
 import { backOff, type Nodes } from './nodes.js';
 import { sleep, withController } from './portable.js';
-import { REFUSED, STREAMS, SUSPECT_HEADER, USER_CHANGED } from './protocol.js';
+import { REFUSED, STREAMS, USER_CHANGED } from './protocol.js';
 import { randomId } from './random-id.js';
-import { RemoteError, isSuspect, isTransient, isUnauthorised, unreachable } from './remote-error.js';
-import { SILENCE_MS, UPLOAD_CHARS_PER_MS, errorIn, readEvents, type ServerEvent } from './server-events.js';
+import { RemoteError, isTransient, isUnauthorised, unreachable } from './remote-error.js';
+import { SILENCE_MS, UPLOAD_CHARS_PER_MS, errorIn, type ServerEvent } from './server-events.js';
 import type { Subscription } from './subscription.js';
 import type { UserBinding } from './user-binding.js';
 import { UserGate } from './user-gate.js';
@@ -15,10 +15,10 @@ const MAX_ADDED = 500;
 const MAX_MISSES = 16;
 const MISS_PAUSE_MS = 10;
 
-/** Where a stream is. Without an id, the node is of an earlier release, which has a stream for each subscription. */
+/** Where a stream is. */
 export interface StreamAddress {
   readonly url: string;
-  readonly id: string | undefined;
+  readonly id: string;
 }
 
 /** The stream exists, but requests do not reach its node. */
@@ -27,8 +27,6 @@ export class Unroutable extends Error {}
 interface Sent {
   readonly subscription: Subscription;
   isAnswered: boolean;
-  /** Ends a stream of its own. */
-  stop?: AbortController;
 }
 
 /** The subscriptions of a client on one stream. It sends their changes, one request at a time. */
@@ -71,8 +69,6 @@ export class Attachment {
   /** The stream is open. */
   attach(address: StreamAddress): void {
     this.address = address;
-    if (address.id === undefined)
-      for (const subscription of [...this.numbers.keys()]) this.resend(subscription);
     void this.flush();
   }
 
@@ -120,7 +116,7 @@ export class Attachment {
     const { session } = this;
     try {
       const isKnown = this.binding.isSame(await this.nodes.currentCredential(session.signal));
-      if (!isKnown && this.address?.id !== undefined)
+      if (!isKnown && this.address !== undefined)
         await this.send(JSON.stringify({ client: this.client, add: [], remove: [] }));
       return true;
     } catch (error) {
@@ -135,20 +131,16 @@ export class Attachment {
     sent.subscription.receive(event, isFirst);
   }
 
-  private failed({ subscription, isAnswered }: Sent, error: RemoteError): void {
+  private failed({ subscription }: Sent, error: RemoteError): void {
     if (endsSession(error)) return this.session.abort(error);
     // The client may have a newer credential. If it has not, the request is refused.
-    if (isUnauthorised(error) && (isAnswered || this.address?.id !== undefined)) {
+    if (isUnauthorised(error)) {
       this.refusals.isDue = true;
-      return this.resend(subscription);
+      this.forget(subscription);
+      return this.add(subscription);
     }
     this.forget(subscription);
     subscription.inbox.end(error);
-  }
-
-  private resend(subscription: Subscription): void {
-    this.forget(subscription);
-    this.add(subscription);
   }
 
   private number(subscription: Subscription): number {
@@ -161,7 +153,6 @@ export class Attachment {
   private forget(subscription: Subscription): number | undefined {
     const number = this.numbers.get(subscription);
     if (number === undefined) return undefined;
-    this.sent.get(number)!.stop?.abort();
     this.sent.delete(number);
     this.numbers.delete(subscription);
     return number;
@@ -174,10 +165,6 @@ export class Attachment {
     // The changes of this turn share a request.
     await Promise.resolve();
     await this.pauseAfterRefusal();
-    if (address.id === undefined) {
-      this.removed = [];
-      for (const subscription of this.unsent) void this.readSingle(address.url, subscription);
-    }
     while (this.unsent.size + this.removed.length > 0 && !session.signal.aborted) {
       const { body, added } = this.takeChange();
       await this.post(body).catch((error: unknown) => {
@@ -228,32 +215,12 @@ export class Attachment {
         return (await response.text()) === 'true';
       } catch (thrown) {
         const error = unreachable(url, thrown);
-        if (isOfEarlierRelease(error)) return false;
+        // A load balancer may choose a node that does not serve the engine yet.
+        if (error.code === REFUSED && Reflect.get(error, 'statusCode') === 404) return false;
         throw error;
       } finally {
         clearTimeout(timer);
       }
-    });
-  }
-
-  private async readSingle(url: string, subscription: Subscription): Promise<void> {
-    const { single } = subscription;
-    const sent = this.sent.get(this.number(subscription))!;
-    if (single === undefined)
-      return this.failed(sent, new RemoteError(REFUSED, `${url} is of a release without end users`, false));
-    await withController(this.session.signal, async (stop) => {
-      sent.stop = stop;
-      const headers = subscription.isSuspect ? { [SUSPECT_HEADER]: '1' } : {};
-      await readEvents(
-        this.nodes,
-        { url, ...single, headers, binding: this.binding },
-        (event) => this.deliver(sent, event),
-        stop.signal,
-      ).catch((error: RemoteError) => {
-        if (stop.signal.aborted) return;
-        if (isSuspect(error)) subscription.suspect();
-        this.failed(sent, error);
-      });
     });
   }
 }
@@ -261,9 +228,4 @@ export class Attachment {
 /** Whether the error concerns the stream, and not single subscriptions. */
 export function endsSession(error: RemoteError): boolean {
   return isTransient(error) || error.code === USER_CHANGED;
-}
-
-/** Such a node has no route for shared streams. */
-export function isOfEarlierRelease(error: RemoteError): boolean {
-  return error.code === REFUSED && Reflect.get(error, 'statusCode') === 404;
 }

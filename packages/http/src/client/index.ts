@@ -8,6 +8,7 @@ import {
   fromTypedJson,
   invalidArgument,
   onAbort,
+  refuseUnknownOptions,
   sleep,
   toTypedJson,
 } from './portable.js';
@@ -23,13 +24,13 @@ export { RemoteError, type RemoteOptions };
 const CALL_OPTIONS = [
   'auth',
   'timeout',
-  'signal',
   'idempotencyKey',
   'idempotencyExpires',
   'linearizable',
   'inline',
   'trace',
 ];
+const REMOTE_OPTIONS = ['engine', 'urls', 'token', 'credentials', 'timeout', 'fetch'];
 /** How long calls wait for a new listener to be in place, so that it gets their events. */
 const MAX_LISTEN_WAIT_MS = 2000;
 
@@ -38,12 +39,13 @@ const MAX_LISTEN_WAIT_MS = 2000;
  * the nodes, and each command takes effect once. It needs only `fetch` and the type of the engine's definition.
  *
  * @example const shop = remote<typeof definition>({ engine: 'shop', urls, token });
- * @throws TypeError if the options are invalid
+ * @throws TypeError if an option is unknown or invalid
  */
 export function remote<D extends EngineDescription = EngineDescription>(
   options: RemoteOptions,
 ): EngineClient<D> {
-  checkArgument('engine', checkArgument('options', options, 'object').engine, 'string');
+  refuseUnknownOptions(options, REMOTE_OPTIONS, 'Pass the options of calls, such as auth, to withOptions');
+  checkArgument('engine', options.engine, 'string');
   const nodes = new Nodes(options);
   const closing = new AbortController();
   const calls = new RemoteCalls(nodes, closing.signal);
@@ -95,7 +97,7 @@ export function remote<D extends EngineDescription = EngineDescription>(
           { ...own, timeout },
           newListeners.size > 0 ? Promise.all(newListeners) : undefined,
         ),
-      withOptions: (more) => clientWith({ ...own, ...checked(checkOptions(more)) }) as ClientBase,
+      withOptions: (more) => clientWith({ ...own, ...checked(more) }) as ClientBase,
       events: (event) => subscribe({ event: checkArgument('event', event, 'string') }, own),
       on(event, listener, onError = warn) {
         checkArgument('listener', listener, 'function');
@@ -131,10 +133,9 @@ export function remote<D extends EngineDescription = EngineDescription>(
   return clientWith({}) as EngineClient<D>;
 }
 
-/** A misspelt option would silently lose its guarantee, and a missing user would get the rights of the token. */
+/** A missing user would get the rights of the token. */
 function checked(options: CallOptions): CallOptions {
-  const unknown = Object.keys(options).find((key) => !CALL_OPTIONS.includes(key));
-  if (unknown !== undefined) throw invalidArgument(`"${unknown}" is not one of ${CALL_OPTIONS.join(', ')}`);
+  checkOptions(options, { signal: 'signal' }, false, CALL_OPTIONS);
   if (!('auth' in options)) return options;
   if (typeof options.auth?.id !== 'string' || options.auth.id === '')
     throw invalidArgument('an identity is an object whose "id" is a string of 1 to 255 characters');

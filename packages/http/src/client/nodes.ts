@@ -89,11 +89,11 @@ export class Nodes {
     return this.current;
   }
 
-  /** Without a body it is a GET. @throws RemoteError for a status other than 2xx, and what `fetch` throws */
+  /** Sends a POST. @throws RemoteError for a status other than 2xx, and what `fetch` throws */
   async request(
     url: string,
     path: string,
-    body: string | undefined,
+    body: string,
     headers: Record<string, string>,
     binding: UserBinding,
     signal: AbortSignal,
@@ -102,7 +102,8 @@ export class Nodes {
     const { credential, expected } = binding.next(await this.currentCredential(signal));
     const { authorization } = credential;
     const response = await send(url + path, {
-      ...(body !== undefined && { method: 'POST', body }),
+      method: 'POST',
+      body,
       ...(credentials && { credentials }),
       headers: {
         ...(authorization && { authorization }),

@@ -21,7 +21,7 @@ export const REFUSED = 'COTERIE_E_HTTP_REFUSED';
 export const STREAMS = 'streams';
 export const NEW_STREAM = 'new';
 
-/** In place of the array of arguments, in typed JSON. Earlier releases refuse it, where they would ignore a header. */
+/** A call sends this in typed JSON, in place of the array of arguments. */
 export interface CallEnvelope {
   readonly args: unknown[];
   /** The user for whom a full token calls. */

@@ -23,28 +23,27 @@ export interface ServerEvent {
 export interface StreamRequest {
   readonly url: string;
   readonly path: string;
-  readonly body: string | undefined;
-  readonly headers?: Record<string, string>;
+  readonly body: string;
   readonly binding: UserBinding;
 }
 
 /** Reads one stream until it ends or falls silent. @throws RemoteError with the reason, in any case */
 export function readEvents(
   nodes: Nodes,
-  { url, path, body, headers, binding }: StreamRequest,
+  { url, path, body, binding }: StreamRequest,
   receive: (event: ServerEvent) => void,
   signal: AbortSignal,
 ): Promise<never> {
   return withController(signal, async (controller) => {
     const abort = (): void => controller.abort(new Error('the stream is silent'));
-    let timer = setTimeout(abort, SILENCE_MS + (body?.length ?? 0) / UPLOAD_CHARS_PER_MS);
+    let timer = setTimeout(abort, SILENCE_MS + body.length / UPLOAD_CHARS_PER_MS);
     let heartbeat: ServerEvent = { kind: 'heartbeat', id: '', data: '0' };
     let heartbeatAt = performance.now();
     try {
-      const all = { ...headers, accept: `${EVENT_STREAM}, ${TYPED_JSON}` };
+      const headers = { accept: `${EVENT_STREAM}, ${TYPED_JSON}` };
       const parser = new EventParser();
       for await (const text of textsOf(
-        await nodes.request(url, path, body, all, binding, controller.signal),
+        await nodes.request(url, path, body, headers, binding, controller.signal),
       )) {
         const events = parser.take(text);
         // Heartbeats queue behind a long result. Other tabs need one meanwhile, or they take this one for frozen.

@@ -8,8 +8,6 @@ import type { ServerEvent } from './server-events.js';
 export class Subscription {
   /** What a shared stream gets of it. */
   readonly text: string;
-  /** The request for a stream of its own. */
-  readonly single: { readonly path: string; readonly body: string | undefined } | undefined;
   /** Whether a node has stopped answering before its first result. */
   isSuspect = false;
   wasAnswered = false;
@@ -22,11 +20,7 @@ export class Subscription {
     private readonly hooks: { answered(): void; resync(): void },
   ) {
     const name = 'event' in topic ? topic.event : topic.query;
-    const path = `${'event' in topic ? 'events/' : ''}${encodeURIComponent(name)}`;
     this.text = serialised(name, { ...topic, ...(auth && { auth }) });
-    // Such a request cannot name a user.
-    if (auth === undefined)
-      this.single = { path, body: 'event' in topic ? undefined : serialised(name, topic.args) };
   }
 
   /** @param isFirst true for its first event since it was sent */

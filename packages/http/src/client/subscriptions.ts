@@ -1,4 +1,4 @@
-import { Attachment, Unroutable, endsSession, isOfEarlierRelease } from './attachment.js';
+import { Attachment, Unroutable, endsSession } from './attachment.js';
 import { backOff, type Nodes } from './nodes.js';
 import { onAbort, withController } from './portable.js';
 import { NEW_STREAM, STREAMS, UNAVAILABLE, USER_CHANGED } from './protocol.js';
@@ -112,7 +112,7 @@ export class Subscriptions {
   ): Promise<void> {
     const { body, added } = attachment.takeChange();
     let isOpen = false;
-    const opened = (id: string | undefined): void => {
+    const opened = (id: string): void => {
       isOpen = true;
       attachment.attach({ url, id });
       others?.opened({ url, id });
@@ -128,7 +128,6 @@ export class Subscriptions {
     );
     if (session.signal.aborted) return;
     if (endsSession(error)) return session.abort(error);
-    if (!isOpen && isOfEarlierRelease(error)) return opened(undefined);
     // Only an open stream gets another try with a newer credential. Any other refusal is the same on every node.
     if (!(isOpen && isUnauthorised(error))) for (const { inbox } of added) inbox.end(error);
     session.abort(null);

@@ -93,8 +93,6 @@ export function shareStream(locks: Locks, name: string, tab: Tab, session: Abort
     } else if (note.kind === 'opened' && role === 'waiting') {
       role = 'following';
       tab.opened((address = note.address));
-      // With an earlier release, each tab has streams of its own.
-      if (address.id === undefined) clearTimeout(watchdog);
     } else if (note.kind === 'opened' && note.address.id !== address!.id) session.abort(null);
   };
   void ended.then(() => (clearTimeout(watchdog), channel.close()));

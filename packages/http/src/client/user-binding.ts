@@ -2,8 +2,8 @@ import { USER_CHANGED } from './protocol.js';
 import { RemoteError } from './remote-error.js';
 
 /**
- * A credential, with the digest by which a node has named its user. An earlier release names none, and gives the empty
- * string.
+ * A credential, with the digest by which a node has named its user. The digest is the empty string if the response
+ * lacked it, for example because a proxy has removed the header.
  */
 export interface Credential {
   /** Undefined for cookies. */

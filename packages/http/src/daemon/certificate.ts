@@ -1,7 +1,8 @@
 import { X509Certificate, createPrivateKey } from 'node:crypto';
 import { createSecureContext } from 'node:tls';
 import { attempt, type Problem } from '@coterie/sdk';
-import { hasPassphrase, tidyPem } from '../decode-text.js';
+import { isMisdecoded, NOT_TEXT } from '@coterie/sdk/host';
+import { hasPassphrase, tidyPem } from '../pem.js';
 
 const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----/g;
 const WARNING_MS = 14 * 24 * 3_600_000;
@@ -26,6 +27,7 @@ export function checkedPair(certText: string, keyText: string): TlsPair {
   if (hasPassphrase(key))
     throw new Error('the key in tls_key_file has a passphrase: write a copy without it with "openssl pkey"');
   const privateKey = attempt(() => createPrivateKey(key));
+  if (privateKey === undefined && isMisdecoded(key)) throw new Error(`tls_key_file ${NOT_TEXT}`);
   if (privateKey === undefined)
     throw new Error('tls_key_file does not have its private key, or any other in PEM');
   const at = chain.findIndex((each) => each.checkPrivateKey(privateKey));

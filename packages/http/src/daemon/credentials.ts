@@ -1,9 +1,10 @@
 import { readFile } from 'node:fs/promises';
+import { decodeText, isMisdecoded, NOT_TEXT } from '@coterie/sdk/host';
 import type { Authenticate, Credentials } from '../access/authenticator.js';
 import { jwt } from '../access/jwt.js';
 import { Tokens } from '../access/tokens.js';
-import { decodeText } from '../decode-text.js';
 import { checkedPair, type TlsPair } from './certificate.js';
+import { exposureOf, SECRET_FILES } from './exposure.js';
 import type { Section } from './settings.js';
 import { tokensIn } from './token-file.js';
 
@@ -21,8 +22,10 @@ const FILES = [
 /** Secrets are in files, because every client of the daemon can read its settings. */
 export interface Files {
   readonly texts: Partial<Record<FileSetting, string>>;
-  /** Why the others cannot be read. */
+  /** Why the others cannot be read, or are refused. */
   readonly faults: readonly string[];
+  /** The files that are used although every user can read them, because the daemon cannot change their mode. */
+  readonly warnings: readonly string[];
 }
 
 /**
@@ -32,45 +35,50 @@ export interface Files {
 export interface Secrets extends Credentials {
   /** Undefined if there is no certificate, or it is unusable. */
   readonly tls: TlsPair | undefined;
+  /** The reasons why the server cannot start with these files. */
   readonly faults: readonly string[];
+  /** What is wrong without affecting the other credentials, such as an invalid line of a token file. */
+  readonly warnings: readonly string[];
 }
 
 export async function readFiles(section: Section): Promise<Files> {
   const texts: Files['texts'] = {};
   const faults: string[] = [];
+  const warnings: string[] = [];
   for (const setting of FILES) {
     const file = section[setting];
+    if (file === undefined) continue;
     try {
-      if (file !== undefined) texts[setting] = decodeText(await readFile(file));
+      const text = decodeText(await readFile(file));
+      const exposure = SECRET_FILES.some((each) => each === setting) ? exposureOf(file) : undefined;
+      if (exposure?.isRefused) throw new Error(exposure.message);
+      if (exposure !== undefined) warnings.push(`${setting}: ${exposure.message}`);
+      texts[setting] = text;
     } catch (error) {
       faults.push(`${setting}: ${(error as Error).message}`);
     }
   }
-  return { texts, faults };
+  return { texts, faults, warnings };
 }
 
-export function secretsOf(
-  section: Section,
-  { texts, faults: unread }: Files,
-  warn?: (text: string) => void,
-): Secrets {
-  const faults = [...unread];
+export function secretsOf(section: Section, files: Files): Secrets {
+  const { texts } = files;
+  const faults = [...files.faults];
+  const refusedLines: string[] = [];
   const attempt = <T>(setting: FileSetting, parse: (text: string) => T): T | undefined => {
+    const text = texts[setting];
     try {
-      return texts[setting] === undefined ? undefined : parse(texts[setting]);
+      return text === undefined ? undefined : parse(text);
     } catch (error) {
-      return void faults.push(`${setting}: ${(error as Error).message}`);
+      return void faults.push(
+        `${setting}: ${isMisdecoded(text!) ? `it ${NOT_TEXT}` : (error as Error).message}`,
+      );
     }
   };
   const seen = new Set<string>();
   // The lesser right first, which a token in both files keeps.
   const [read, full] = (['read_token_file', 'token_file'] as const).map((setting) =>
-    tokensIn(
-      texts[setting] ?? '',
-      seen,
-      (fault) => faults.push(`${setting}: ${fault}`),
-      (doubt) => warn?.(`COTERIE_W_HTTP_CREDENTIALS: ${setting}: ${doubt}`),
-    ),
+    tokensIn(texts[setting] ?? '', seen, (fault) => refusedLines.push(`${setting}: ${fault}`)),
   );
   const claims = {
     issuer: section.jwt_issuer ?? '',
@@ -79,13 +87,21 @@ export function secretsOf(
   };
   const authenticate: Authenticate | undefined =
     attempt('jwt_key_file', (key) => jwt({ key, ...claims })) ??
-    attempt('jwt_secret_file', (secret) => jwt({ secret: secret.trim(), ...claims }));
+    attempt('jwt_secret_file', (secret) => {
+      // Replacement characters would make it another secret, and a weaker one.
+      if (isMisdecoded(secret)) throw new Error(`it ${NOT_TEXT}`);
+      return jwt({ secret: secret.trim(), ...claims });
+    });
   if (section.jwt_key_file !== undefined && section.jwt_secret_file !== undefined)
     faults.unshift('set either jwt_key_file or jwt_secret_file');
   const tls = attempt('tls_cert_file', (cert) => checkedPair(cert, texts.tls_key_file ?? ''));
   if ((section.tls_cert_file === undefined) !== (section.tls_key_file === undefined))
     faults.unshift('set both tls_cert_file and tls_key_file');
-  if (faults.length === 0 && seen.size === 0 && authenticate === undefined)
-    faults.push('there is no token: set token_file, read_token_file or jwt_key_file, and fill the file');
-  return { tokens: new Tokens({ full, read }), authenticate, tls, faults };
+  const tokens = new Tokens({ full, read });
+  if (faults.length === 0 && tokens.all.length === 0 && authenticate === undefined)
+    faults.push(
+      refusedLines.shift() ??
+        'there is no token: set token_file, read_token_file or jwt_key_file, and fill the file',
+    );
+  return { tokens, authenticate, tls, faults, warnings: [...refusedLines, ...files.warnings] };
 }

@@ -8,9 +8,11 @@ import {
   Timers,
   inject,
   reportProblem,
+  type ConfigurationFault,
   type FrontEnd,
   type Timer,
 } from '@coterie/sdk';
+import { checkFiles } from './file-check.js';
 import type { Section, ServerData, ServerNote } from './settings.js';
 
 const RETRY_MS = 10_000;
@@ -36,10 +38,14 @@ export class HttpFrontEnd implements FrontEnd {
     @inject(Timers) timers: Timers,
     @inject(Logger) private readonly log: Logger,
     @inject(LocalSocket, { optional: true }) private readonly socket: LocalSocket | undefined,
-    @inject(Refusals, { optional: true }) private readonly refusals?: Refusals,
+    @inject(Refusals) private readonly refusals: Refusals,
   ) {
     this.retry = timers.timer(() => void this.change());
     config.onReload(() => void this.change());
+  }
+
+  check(): readonly ConfigurationFault[] {
+    return checkFiles(this.config.section);
   }
 
   start(): Promise<void> {
@@ -85,7 +91,7 @@ export class HttpFrontEnd implements FrontEnd {
     thread.on('message', (note: ServerNote) => {
       if (note.kind === 'listening') this.listening(section, served);
       else if (note.kind === 'warning') this.log.warn(note.text);
-      else if (note.kind === 'refused') this.refusals?.report(note.limit, note.count);
+      else if (note.kind === 'refused') this.refusals.report(note.limit, note.count);
       else if ('problem' in note && this.thread === thread)
         reportProblem(this.database, 'http', note.about, note.problem);
     });
@@ -115,7 +121,8 @@ export class HttpFrontEnd implements FrontEnd {
     const { thread } = this;
     this.retry.stop();
     this.thread = undefined;
-    for (const about of ['keys', 'certificate']) reportProblem(this.database, 'http', about, undefined);
+    for (const about of ['keys', 'certificate', 'credentials'])
+      reportProblem(this.database, 'http', about, undefined);
     if (thread === undefined || thread.threadId === -1) return;
     const late = setTimeout(() => void thread.terminate(), STOP_TIMEOUT_MS);
     await new Promise((resolve) => thread.once('exit', resolve).postMessage('stop'));

@@ -36,7 +36,7 @@ if (process.platform === 'linux' && getPriority() < 0) setPriority(0);
 
 const warn = (text: string): void => tell({ kind: 'warning', text });
 let files = await readFiles(section);
-const secrets = secretsOf(section, files, warn);
+const secrets = secretsOf(section, files);
 if (secrets.faults.length > 0) throw new Error(secrets.faults[0]);
 const origins = section.origins?.match(/[^\s,]+/g) ?? [];
 const limits = limitsOf(budgetOf(section.memory));
@@ -75,6 +75,7 @@ tell({ kind: 'listening' });
 let tlsInUse = secrets.tls;
 let expiry: Problem | undefined;
 checkExpiry();
+reportFaults(secrets.warnings);
 checkGrants(secrets.tokens);
 setInterval(() => void reread().then(checkExpiry), REREAD_MS);
 
@@ -94,11 +95,18 @@ async function reread(): Promise<void> {
   const next = await readFiles(section);
   if (isDeepStrictEqual(next, files)) return;
   files = next;
-  const { tls, faults, ...credentials } = secretsOf(section, next, warn);
-  for (const fault of faults.slice(0, MAX_LOGGED_FAULTS)) warn(`COTERIE_W_HTTP_CREDENTIALS: ${fault}`);
+  const { tls, faults, warnings, ...credentials } = secretsOf(section, next);
+  reportFaults([...faults, ...warnings]);
   if (server instanceof TlsServer && tls !== undefined) server.setSecureContext((tlsInUse = tls));
   checkGrants(credentials.tokens);
   await gateway.reauthenticate(credentials);
+}
+
+function reportFaults(faults: readonly string[]): void {
+  for (const fault of faults.slice(0, MAX_LOGGED_FAULTS)) warn(`COTERIE_W_HTTP_CREDENTIALS: ${fault}`);
+  const what = `A file of the http section has a problem: ${faults[0]}.`;
+  const hint = 'Correct the file. The node reads it again automatically, and logs any further problems.';
+  tell({ kind: 'problem', about: 'credentials', problem: faults.length > 0 ? { what, hint } : undefined });
 }
 
 function checkExpiry(): void {

@@ -33,6 +33,6 @@ export type ServerNote =
   | { readonly kind: 'refused'; readonly limit: Limit; readonly count: number | undefined }
   | {
       readonly kind: 'problem';
-      readonly about: 'keys' | 'certificate';
+      readonly about: 'keys' | 'certificate' | 'credentials';
       readonly problem: Problem | undefined;
     };

@@ -159,6 +159,29 @@ for (const kind of ['use', 'remote'] as const)
       assert.deepEqual([(await watches[0]!.next()).value, (await watches[1]!.next()).value], [['A'], ['B']]);
     });
 
+    it('sends a user only the fields that "returns" declares, also in a live query', async () => {
+      const results = async (each: typeof book): Promise<unknown[]> => [
+        await each.profile(),
+        (await each.profile.watch().next()).value,
+      ];
+      assert.deepEqual(await results(as('ada')), Array(2).fill({ name: 'Ada' }));
+      assert.deepEqual(await results(book), Array(2).fill({ name: 'Ada', passwordHash: 'x' }));
+    });
+
+    it('takes arguments without a schema from a program, but not from a user', async () => {
+      await fails(as('ada').profile('Eve'), 'CALL_INVALID', unchanged);
+      assert.equal((await book.profile('Eve')).name, 'Eve');
+    });
+
+    it('fails the query of a user who lacks the claim that is its prefix', async () => {
+      await book.write('of a team');
+      await fails(as('ada').ofTeam(), 'CALL_FAILED');
+      assert.deepEqual(
+        [await as('ada', 'red').ofTeam(), await as('ada', 'key-').ofTeam()],
+        [0, await book.size()],
+      );
+    });
+
     it("shows a user no other row's key, and no path", async () => {
       await book.write('taken');
       const textOf = (call: Promise<unknown>): Promise<string> =>

@@ -14,7 +14,7 @@ describe('The HTTP front end of a daemon that runs only the engine shop', functi
       const folder = temporaryFolder('coterie-front-end-');
       const listen = `127.0.0.1:${await freeTcpPort()}`;
       const section = { engines, listen, token_file: join(folder, 'tokens') };
-      writeFileSync(section.token_file, 'token-of-the-test-daemon', { mode: 0o600 });
+      writeFileSync(section.token_file, 'token-of-the-test-daemon-1', { mode: 0o600 });
       const log: string[] = [];
       const write = (line: string): number => log.push(line);
       const get = (key: string): object | undefined => (key.includes('.shop.') ? { value: 2000 } : undefined);
@@ -24,6 +24,7 @@ describe('The HTTP front end of a daemon that runs only the engine shop', functi
         { timer: () => ({ start: nothing, stop: nothing }) } as never,
         { info: write, warn: write } as never,
         { path: join(folder, 'socket') } as never,
+        { report: nothing },
       );
       try {
         await frontEnd.start();

@@ -17,11 +17,11 @@ export const notes = defineEngine({
   },
   expose: {
     auth: identity<User>(),
-    calls: ['write', 'share', 'load', 'titles', 'me', 'peek'],
+    calls: ['write', 'share', 'load', 'titles', 'me', 'peek', 'profile', 'ofTeam'],
     events: { written: { owner: 'id' }, shared: { team: 'teams' } },
   },
-  schemas: { greet: [{ type: 'string' }, { type: 'integer' }] },
-  returns: { greet: { type: 'string' } },
+  schemas: { write: [true], share: [true], me: true, greet: [{ type: 'string' }, { type: 'integer' }] },
+  returns: { greet: { type: 'string' }, profile: { properties: { name: { type: 'string' } } } },
   commands: {
     write({ notes, auth, emit }, title: string) {
       const note = { owner: auth?.id ?? 'operator', title };
@@ -30,7 +30,7 @@ export const notes = defineEngine({
     },
     share: ({ emit }, to: { team?: string }) => emit('shared', to),
     load: () => readFileSync('/no/such/folder/file', 'utf8'),
-    purge({ notes }, prefix?: string) {
+    purge({ notes }, prefix = '') {
       for (const key of [...notes.keys({ prefix })]) notes.delete(key);
     },
   },
@@ -39,6 +39,8 @@ export const notes = defineEngine({
       Array.from(notes.by('owner').all(auth?.id ?? 'operator'), ([, { title }]) => title),
     me: ({ auth }, ..._: unknown[]) => auth,
     peek: () => readFileSync('/no/such/folder/file', 'utf8'),
+    profile: (_, name: string = 'Ada') => ({ name, passwordHash: 'x' }),
+    ofTeam: ({ notes, auth }) => notes.count({ prefix: auth?.teams?.[0] as string }),
     size: ({ notes }) => notes.size,
     greet: (_, name: string, times: number) => name.repeat(times),
   },

@@ -275,29 +275,9 @@ describe('the HTTP handler for pages', function () {
     assert.equal(paths.filter((path) => path.endsWith('/new')).length, 1);
   });
 
-  it('has a stream for each subscription on a node without shared streams', async () => {
-    const problem = JSON.stringify({
-      status: 404,
-      code: 'COTERIE_E_HTTP_REFUSED',
-      detail: '',
-      mayHaveTakenEffect: false,
-    });
-    const earlier = await site.serve((incoming, response) =>
-      incoming.url!.includes('/streams/')
-        ? response.writeHead(404, { 'content-type': 'application/problem+json' }).end(problem)
-        : api(incoming, response),
-    );
-    const client = connect({ urls: [earlier] });
-    const [events, results] = [client.events('shared'), client.greet.watch('x', 2)];
-    await client.share({ team: 'red' });
-    assert.deepEqual([(await events.next()).value, (await results.next()).value], [{ team: 'red' }, 'xx']);
-    await assert.rejects(
-      client
-        .withOptions({ auth: { id: 'ada' } })
-        .titles.watch()
-        .next(),
-      /without end users/,
-    );
+  it('ends a subscription with the refusal of a node that does not serve the engine', async () => {
+    const urls = [await site.serve((_, response) => response.writeHead(404).end())];
+    await assert.rejects(connect({ urls }).greet.watch('x', 2).next(), { statusCode: 404 });
   });
 
   it('keeps 64 of 3,000 calls in flight, and hardly repeats one', async () => {

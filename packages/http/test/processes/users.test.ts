@@ -30,7 +30,7 @@ function signed(
 
 describe('end users over HTTP', function () {
   this.timeout(90_000);
-  const verify = jwt({ key: SECRET, ...CLAIMS });
+  const verify = jwt({ secret: SECRET, ...CLAIMS });
   /** An opaque token or a cookie is `USER-NUMBER`. */
   const authenticate: Authenticate = (request) => {
     const [, id] =

@@ -29,7 +29,10 @@ export interface Report {
   readonly claims: readonly Claim[];
   /** The members of its ring if that has quorum, and otherwise none. */
   readonly quorate: readonly NodeId[];
-  /** Releases up to 0.1.6 send neither this nor the following fields. */
+  /**
+   * A report counts even without this and the following fields. Otherwise a replica that is too old for the ring would
+   * go unnoticed, and another would take its id.
+   */
   readonly phase?: Phase;
   /** The voter that may leave next, or 0 if none wants to. */
   readonly turn?: NodeId;

@@ -2,6 +2,10 @@ import type { NodeId } from '@coterie/sdk';
 import { FIRST_SPARE, type Claim, type Phase, type Report } from './report.js';
 import { awaitedBy, nextToLeave, successorAmong } from './turns.js';
 
+// A voter that leaves can always transfer its id to a spare. Apart from such transfers, the replicas are cautious while
+// no ring has quorum: they assign an id only when they have received an answer from every address that DNS lists,
+// because a silent replica could be running behind a partition.
+
 export const MAX_SPARES = 32;
 export const MAX_SIZE = 15;
 

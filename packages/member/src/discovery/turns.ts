@@ -30,7 +30,7 @@ export function awaitedBy(own: Report, peers: readonly Report[], size: number): 
   return missing === undefined ? undefined : `node ${missing} is not ready`;
 }
 
-/** Returns the spare that gets the id of a leaving voter. One of an earlier release would ignore it. */
+/** Returns the spare that gets the id of a leaving voter. */
 export function successorAmong(peers: readonly Report[]): Report | undefined {
   const spares = peers.filter((peer) => peer.phase === 'stays' && Math.min(...idsOf(peer)) >= FIRST_SPARE);
   return spares.find(isReady) ?? spares[0];

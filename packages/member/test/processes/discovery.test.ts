@@ -47,7 +47,7 @@ describe('discovery', function () {
     const port = await freeUdpPort();
     const discover = { ...DISCOVER, size: 3 };
     const settings = { quorum: { handover_timeout: 600_000 } };
-    const options = { cluster: 'shop', discover, port: port - 1, settings };
+    const options = { cluster: 'shop', discover, port: port - 1, settings, key: false } as const;
     const configuration = configurationOf(options, { name: 'pod', addresses: [] }, '/');
     const discovery = await Discovery.open(configuration, discover, () => {}, new AbortController().signal);
     assert.ok(discovery);
@@ -71,7 +71,7 @@ describe('discovery', function () {
     const port = await freeUdpPort();
     using _voter = await peer(1, '127.0.0.2', port);
     using _spare = await peer(FIRST_SPARE, '127.0.0.3', port);
-    const options = { cluster: 'shop', discover: DISCOVER, port: port - 1 };
+    const options = { cluster: 'shop', discover: DISCOVER, port: port - 1, key: false } as const;
     const configuration = configurationOf(options, { name: 'pod', addresses: [] }, '/');
     const discovery = await Discovery.open(configuration, DISCOVER, () => {}, new AbortController().signal);
     assert.ok(discovery);

@@ -16,7 +16,7 @@ export const engine = defineEngine({
       const outcome = await join(options).then(({ nodeId }) => 'node ' + nodeId, ({ message }) => message);
       console.log('outcome', outcome);
     },
-    forgets({ call }) { call('note'); },
+    forgets({ call }) { new Promise((resolve) => setTimeout(resolve, 50)).then(() => call('note')); },
     waits: () => new Promise(() => (hasNeighbour = true)),
     async aborts() {
       while (!hasNeighbour) await new Promise((resolve) => setTimeout(resolve, 10));
@@ -38,7 +38,7 @@ describe('the process of an action', function () {
 
   async function optionsOf(size: number): Promise<object> {
     const members = (await freePorts(size)).map((port) => `127.0.0.1:${port}`);
-    return { cluster: 'test', key: KEY, members, settings: { totem: { token: 2000 } } };
+    return { cluster: 'test', key: KEY, members, folder: false, settings: { totem: { token: 2000 } } };
   }
 
   /** Starts a replica, which schedules these jobs. */
@@ -84,7 +84,7 @@ describe('the process of an action', function () {
     }
   });
 
-  it('names the action that has not awaited a call', async () => {
+  it('names the action that has left work behind', async () => {
     const replica = await start(await optionsOf(1), ['forgets']);
     await replica.says(/after the end of its attempt.*\n/);
     assert.match(replica.said, /the action forgets has failed after the end .*Is an "await" missing\?/);

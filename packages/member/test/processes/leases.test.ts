@@ -36,8 +36,6 @@ describe('a program whose event loop is blocked for longer than stallTimeout', f
         'no leases': { open, service: CPG },
         'opted out': { open, service: LOCKS, leases: false },
         declared: { open, service: CPG, leases: true },
-        'earlier locks client': { open, service: LOCKS },
-        'earlier SDK': { open: () => open(), service: LOCKS },
       };
       for (const [name, client] of Object.entries(clients)) {
         const connection = await connect(client);
@@ -45,9 +43,7 @@ describe('a program whose event loop is blocked for longer than stallTimeout', f
       }
     }
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 6 * STALL_TIMEOUT_MS);
-    const expected = ['primary', 'secondary'].flatMap((role) =>
-      ['declared', 'earlier SDK', 'earlier locks client'].map((name) => `${role}: ${name}`),
-    );
+    const expected = ['primary: declared', 'secondary: declared'];
     await until(() => closed.length >= expected.length, 'the closed connections');
     // Any further close would arrive before these answers.
     await Promise.all([primary.metrics(), secondary.metrics()]);

@@ -4,6 +4,7 @@ import { defineEngine } from '@coterie/sdk/define';
 
 const tally = defineEngine({
   name: 'tally',
+  durable: false,
   state: () => ({ sum: 0 }),
   settings: { factor: 1 },
   commands: { add: ({ state, settings }, amount: number) => (state.sum += amount * settings.factor) },
@@ -33,10 +34,17 @@ describe('A member with a definition', function () {
   });
 
   it('refuses it as it would a package, and refuses what is no engine', async () => {
-    const locks = defineEngine({ name: 'locks', state: () => ({}), commands: { f: () => 1 } });
+    const locks = defineEngine({
+      name: 'locks',
+      durable: false,
+      state: () => ({}),
+      commands: { f: () => 1 },
+    });
     const wrong = [
       [{ engines: [locks] }, /has the name locks too/],
       [{ engines: [tally], settings: { tally: { factor: 'much' } } }, /factor/],
+      [{ engines: [tally], settings: { taly: { factor: 10 } } }, /section "taly".* Did you mean "tally"/],
+      [{ engines: [tally], settings: { other: { colour: 'red' } } }, /section "other"/],
       [{ engines: [{}] as never }, /"engines" takes definitions/],
       [{ engines: [new URL('data:text/javascript,')] }, /exports no engine/],
       [{ engines: [new URL('missing.js', import.meta.url)] }, /importing .*missing\.js failed/],

@@ -4,19 +4,13 @@ import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { temporaryFolder, until } from '@coterie/test-support';
-import { configurationOf } from '../../dist/configuration.js';
 import { portOfNodeIn } from '../../dist/own-port.js';
 
 describe('The port of the node in a run folder', () => {
   it('is read from the origin of a running process, but not from the origin of a zombie', async () => {
     const folder = temporaryFolder('own-port');
-    const options = configurationOf(
-      { cluster: 'shop', members: ['127.0.0.1:7001'], key: false },
-      { name: 'laptop', addresses: ['127.0.0.1'] },
-      '/',
-    );
     const read = (): Promise<number | undefined> =>
-      portOfNodeIn(folder, { role: 'secondary', primaryGone: Promise.resolve(), release: () => {} }, options);
+      portOfNodeIn(folder, { role: 'secondary', primaryGone: Promise.resolve(), release: () => {} });
     const stat = (of: number): string => readFileSync(`/proc/${of}/stat`, 'utf8');
     // The shell becomes a `sleep`, which never waits for its child.
     const parent = spawn('sh', ['-c', 'sleep 600 & echo $!; exec sleep 600']);

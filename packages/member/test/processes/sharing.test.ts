@@ -6,7 +6,7 @@ import {
   type MemberProgram,
   MemberProject,
 } from '@coterie/test-support/members/member-program';
-import { RELEASES, releasedProject } from '@coterie/test-support/projects/released';
+import { releasedProject } from '@coterie/test-support/projects/released';
 import { freePorts } from '../../dist/free-ports.js';
 
 const OTHER_KEY = 'Zr7pW2nVx95LqsK0dEya';
@@ -38,7 +38,11 @@ describe('processes of one host with the same cluster name', function () {
 
   function start(options: object, project: MemberProject = app): MemberProgram {
     const runDir = `COTERIE_RUN_DIR=${join(app.folder, 'run')}`;
-    return project.start(joining(options) + WORKER, (...command) => ['env', runDir, ...command]);
+    return project.start(joining({ folder: undefined, ...options }) + WORKER, (...command) => [
+      'env',
+      runDir,
+      ...command,
+    ]);
   }
 
   async function write(worker: MemberProgram, key: string): Promise<string | undefined> {
@@ -121,7 +125,7 @@ describe('processes of one host with the same cluster name', function () {
     let released: MemberProject;
     before(async function () {
       this.timeout(900_000);
-      packages = await releasedProject(RELEASES.at(-1)!.commit);
+      packages = await releasedProject();
     });
     beforeEach(() => void (released = new MemberProject(packages)));
     afterEach(() => released.remove());

@@ -25,6 +25,24 @@ await client.speak();
 await client.close();
 await member.close();`;
 
+const FLOOD = `
+import { defineEngine, use } from '@coterie/sdk/define';
+const noisy = defineEngine({
+  name: 'noisy',
+  tables: {},
+  commands: {
+    loop() {
+      for (;;) console.log(Buffer.alloc(100_000, 'x').toString());
+    },
+  },
+});
+const [member] = await join.local(1, { thread: 'program', engines: [noisy] });
+await member.ready;
+const before = process.memoryUsage.rss();
+console.log(await use(noisy, member).loop().catch((error) => error.code));
+console.log('grown by', (process.resourceUsage().maxRSS * 1024 - before) >> 20, 'MiB');
+await member.close();`;
+
 describe('A command that prints until its time limit stops it', function () {
   this.timeout(120_000);
 
@@ -38,6 +56,18 @@ describe('A command that prints until its time limit stops it', function () {
       assert.match(program.said, /in the loop/);
       assert.match(program.said, /further output of a handler .* is dropped/);
       assert.equal(new Set(program.all(/line (\d+) of a command/g)).size, 2000);
+    } finally {
+      await project.remove();
+    }
+  });
+
+  it('does not fill the memory of its member with large rows', async () => {
+    const project = new MemberProject();
+    try {
+      const program = project.start(FLOOD);
+      assert.equal(await program.ended(), 0);
+      assert.match(program.said, /COTERIE_E_CALL_TIME_LIMIT/);
+      assert.ok(Number(program.all(/grown by (-?\d+) MiB/g)[0]) < 150, program.said);
     } finally {
       await project.remove();
     }

@@ -1,9 +1,3 @@
-/** Some editors on Windows save UTF-16. The decoder drops a byte order mark. */
-export function decodeText(bytes: Buffer): string {
-  if (bytes[0] === 0xfe && bytes[1] === 0xff) bytes.swap16();
-  return new TextDecoder(bytes[0] === 0xff && bytes[1] === 0xfe ? 'utf-16le' : 'utf-8').decode(bytes);
-}
-
 /** Removes the indentation and the empty lines that PEM gets in YAML or in an email, which OpenSSL does not accept. */
 export function tidyPem(text: string): string {
   const lines = text.split(/[\r\n]+/).map((line) => line.trim());
