@@ -2,6 +2,7 @@ import type { PeerStatus } from '@coterie/sdk';
 import { compatible } from './compatible.js';
 import { engineCalls, isOfDefinedEngine } from './engine-calls.js';
 import { counter, gauge, histogram, ofEachMatch, ofEachPlugin, type Give, type Metric } from './metric.js';
+import { problems } from './problems.js';
 import { nodeName, type PluginCount, type Reading } from './reading.js';
 
 export type { Metric } from './metric.js';
@@ -305,9 +306,9 @@ export const catalogue: readonly Metric[] = [
   gauge(
     'coterie_problem',
     ['source', 'kind'],
-    '1 for each problem of a plugin, such as `full` (at its limit), `failing` (work fails), `stranded` (no node has the code for some work) or `listener` (it cannot serve its port); see `coterie status`',
-    ({ problems }, give) => {
-      for (const [source, kind] of problems) give(1, source, kind);
+    '1 for each problem that `coterie status` reports on this node and that has no metric of its own. The source is a plugin, or `node`',
+    (node, give) => {
+      for (const [source, kind] of problems(node)) give(1, source, kind);
     },
   ),
   counter(

@@ -2,11 +2,12 @@ import { counter, gauge, ofEachMatch, ofEachPlugin, type Buckets, type Give, typ
 import type { Reading } from './reading.js';
 
 /*
- * What the SDK counts for an engine with tables: `stats.ENGINE.call.NAME.*`, `table.NAME.rows`, `backlog.NAME.*` and `data.*`. Both forms
- * have `clock.*`.
+ * What the SDK counts for an engine with tables: `stats.ENGINE.call.NAME.*`, `query.NAME.*`, `table.NAME.rows`,
+ * `backlog.NAME.*` and `data.*`. Both forms have `clock.*`.
  */
 
 const CALL = /^call\.([\w-]+)\.(count|errors|microseconds|ms_\d+)$/;
+const QUERY = /^query\.([\w-]+)\.(count|errors|microseconds|ms_\d+)$/;
 const BOOKKEEPING = /^data\.(key|failure|caller)_bytes$/;
 const ROWS = /^table\.(\w+)\.rows$/;
 const DATA = /^data\.(\w*bytes|failing_actions)$/;
@@ -16,14 +17,17 @@ const CLOCK = /^clock\.(?:node\.(\d+)|engine)\.(ahead|behind)_ms$/;
 const LACKED = /^table\.\w+\.lacking_members$/;
 
 export function isOfDefinedEngine(name: string): boolean {
-  return [CALL, ROWS, DATA, DUE, OLDEST, CLOCK, LACKED].some((pattern) => pattern.test(name));
+  return [CALL, QUERY, ROWS, DATA, DUE, OLDEST, CLOCK, LACKED].some((pattern) => pattern.test(name));
 }
 
-/** The numbers of each command and action. */
-function calls({ plugins }: Reading): { labels: [string, string]; numbers: Map<string, number> }[] {
+/** The numbers of each handler whose keys match. */
+function calls(
+  { plugins }: Reading,
+  keys: RegExp,
+): { labels: [string, string]; numbers: Map<string, number> }[] {
   const found = new Map<string, ReturnType<typeof calls>[number]>();
   for (const { plugin, name, value } of plugins) {
-    const [, command, what] = CALL.exec(name) ?? [];
+    const [, command, what] = keys.exec(name) ?? [];
     if (command === undefined) continue;
     const key = `${plugin} ${command}`;
     if (!found.has(key)) found.set(key, { labels: [plugin, command], numbers: new Map() });
@@ -32,8 +36,8 @@ function calls({ plugins }: Reading): { labels: [string, string]; numbers: Map<s
   return [...found.values()];
 }
 
-const ofEachCall = (what: string) => (node: Reading, give: Give) => {
-  for (const { labels, numbers } of calls(node)) give(numbers.get(what) ?? 0, ...labels);
+const ofEachCall = (keys: RegExp, what: string) => (node: Reading, give: Give) => {
+  for (const { labels, numbers } of calls(node, keys)) give(numbers.get(what) ?? 0, ...labels);
 };
 
 function durationsOf(numbers: ReadonlyMap<string, number>): Buckets {
@@ -55,20 +59,39 @@ export const engineCalls: readonly Metric[] = [
     'coterie_commands_total',
     ['engine', 'command'],
     "Calls that this node has run. A call is a client's command or one attempt of an action",
-    ofEachCall('count'),
+    ofEachCall(CALL, 'count'),
   ),
   counter(
     'coterie_command_errors_total',
     ['engine', 'command'],
     "Calls that have failed on this node. A call is a client's command or one attempt of an action",
-    ofEachCall('errors'),
+    ofEachCall(CALL, 'errors'),
   ),
   {
     type: 'histogram',
     name: 'coterie_command_duration_seconds',
     labels: ['engine', 'command'],
     help: "Time from the arrival of a command until its answer, or the duration of an action's attempt",
-    each: (node) => calls(node).map(({ labels, numbers }) => [labels, durationsOf(numbers)]),
+    each: (node) => calls(node, CALL).map(({ labels, numbers }) => [labels, durationsOf(numbers)]),
+  },
+  counter(
+    'coterie_queries_total',
+    ['engine', 'query'],
+    'Queries that this node has run, including each run of a live query',
+    ofEachCall(QUERY, 'count'),
+  ),
+  counter(
+    'coterie_query_errors_total',
+    ['engine', 'query'],
+    'Queries that have failed on this node',
+    ofEachCall(QUERY, 'errors'),
+  ),
+  {
+    type: 'histogram',
+    name: 'coterie_query_duration_seconds',
+    labels: ['engine', 'query'],
+    help: 'Time for which a query has run, without the time that it has waited behind other queries',
+    each: (node) => calls(node, QUERY).map(({ labels, numbers }) => [labels, durationsOf(numbers)]),
   },
   gauge('coterie_table_rows', ['engine', 'table'], 'Rows of an engine table', ofEachMatch(ROWS)),
   gauge(

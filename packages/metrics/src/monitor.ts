@@ -9,7 +9,6 @@ import type {
   Timers,
   Votes,
 } from '@coterie/sdk';
-import { PROBLEM_KEYS } from '@coterie/sdk/host';
 import { createExposition, type Exposition } from './exposition.js';
 import { LoopDelay } from './loop-delay.js';
 import { supervisedPrograms } from './programs.js';
@@ -91,7 +90,7 @@ export class Monitor {
     const { observations, database, nodelist, links, votes } = this.ports;
     const counts = observations.counts();
     return {
-      ...{ observations, nodelist, counts },
+      ...{ observations, database, nodelist, counts },
       plugins: pluginCounts(counts),
       engines: observations.engines,
       links: links.status(),
@@ -100,10 +99,6 @@ export class Monitor {
       interruptions: this.ring.interruptions,
       changes: this.ring.changes,
       loopDelays: this.loop.delays,
-      problems: database.keys(PROBLEM_KEYS).map((key) => {
-        const [source = '', kind = ''] = key.slice(PROBLEM_KEYS.length).split('.');
-        return [source, kind];
-      }),
       programs: supervisedPrograms(database),
       sick: ['quarantined', 'flapping'].flatMap((state) =>
         database.keys(`runtime.ring.${state}.`).map((key) => [key.split('.')[3]!, state] as const),

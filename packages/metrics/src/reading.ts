@@ -1,4 +1,4 @@
-import type { LinkStatus, Nodelist, ObservedEngine, Observations, VoteCount } from '@coterie/sdk';
+import type { Database, LinkStatus, Nodelist, ObservedEngine, Observations, VoteCount } from '@coterie/sdk';
 import type { Durations } from './durations.js';
 import type { SupervisedProgram } from './programs.js';
 
@@ -12,6 +12,7 @@ export interface PluginCount {
 /** What is known of the node at the moment of a scrape. */
 export interface Reading {
   readonly observations: Observations;
+  readonly database: Database;
   readonly counts: ReadonlyMap<string, number>;
   /** Those of the counts that are a plugin's. */
   readonly plugins: readonly PluginCount[];
@@ -25,8 +26,6 @@ export interface Reading {
   readonly loopDelays: Durations;
   /** New rings by the reason. */
   readonly changes: ReadonlyMap<string, number>;
-  /** What plugins of this node have reported with `reportProblem`. */
-  readonly problems: readonly (readonly [source: string, kind: string])[];
   readonly programs?: readonly SupervisedProgram[];
   /** The nodes that keep stalling the ring. */
   readonly sick?: readonly (readonly [nodeId: string, state: string])[];

@@ -14,6 +14,8 @@ tests:
         values: 1x30
       - series: 'coterie_program_restarts_total{job="shop", instance="a", program="web"}'
         values: 0x20 1x9
+      - series: 'coterie_problem{job="shop", instance="a", source="node", kind="slow_ring"}'
+        values: _x22 1 1 stale
       - series: 'coterie_ring_stalled_seconds{job="shop", instance="a"}'
         values: 0x10 4 0x19
       - series: 'coterie_quorum_device_votes{job="shop", instance="a"}'
@@ -26,6 +28,9 @@ tests:
         values: 1x30
       - series: 'coterie_ring_info{job="shop", instance="b", representative="1", sequence="8"}'
         values: 1x30
+      # A series without a stale marker, as a restart of Prometheus leaves it.
+      - series: 'coterie_ring_info{job="shop", instance="b", representative="1", sequence="4"}'
+        values: _x21 1
       - series: 'coterie_membership_changes_total{job="shop", instance="a", reason="join"}'
         values: 0 1x29
       - series: 'coterie_token_rotation_seconds_bucket{job="shop", instance="a", le="0.001"}'
@@ -43,8 +48,6 @@ tests:
       - series: 'coterie_member{job="shop", instance="a", node_id="2", node="b"}'
         values: 1x30
       - series: 'coterie_link_up{job="shop", instance="a", link="0", peer="3"}'
-        values: 0x30
-      - series: 'coterie_member{job="shop", instance="a", node_id="3", node="c"}'
         values: 0x30
       - series: 'coterie_ready{job="shop", instance="a"}'
         values: 1x30
@@ -129,6 +132,12 @@ tests:
         values: 0x30
       - series: 'coterie_member{job="shop", instance="a", node_id="2", node="b"}'
         values: 1x30
+      - series: 'coterie_link_up{job="shop", instance="a", link="1", peer="3"}'
+        values: 0x30
+      - series: 'coterie_member{job="shop", instance="a", node_id="3", node="c"}'
+        values: 0x30
+      - series: 'coterie_clock_error_seconds{job="shop", instance="a", engine="shop", clock="2"}'
+        values: -9x30
       - series: 'coterie_engine_held{job="shop", instance="a", engine="cpg"}'
         values: 1x30
       - series: 'coterie_engine_problem{job="shop", instance="a", engine="locks", kind="failed"}'
@@ -206,5 +215,7 @@ tests:
           - { labels: '{alertname="SingletonConflict"}', value: 1 }
           - { labels: '{alertname="SingletonWithoutStandby"}', value: 1 }
           - { labels: '{alertname="ProgramFailing"}', value: 2 }
+          - { labels: '{alertname="ClockWrong"}', value: 1 }
+          - { labels: '{alertname="StatusProblem"}', value: 1 }
           - { labels: '{alertname="ClientsBehind"}', value: 1 }
           - { labels: '{alertname="ConfigurationDiffers"}', value: 1 }

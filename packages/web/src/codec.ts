@@ -1,4 +1,5 @@
 /** JSON with binary data, so that the clients of all replicas get what Socket.IO's own parser would send. */
+import { isArrayBuffer } from 'node:util/types';
 
 /** Begins the base64 of binary data. A string that begins with it gets a second one. */
 const ESCAPE = '\0';
@@ -18,7 +19,7 @@ function replace(this: Record<string, unknown>, key: string, value: unknown): un
   // A Buffer is read from its parent, because `value` is the result of its `toJSON`.
   const own = ArrayBuffer.isView(this[key]) ? this[key] : value;
   if (ArrayBuffer.isView(own)) return ESCAPE + bufferOf(own).toString('base64');
-  if (own instanceof ArrayBuffer) return ESCAPE + Buffer.from(own).toString('base64');
+  if (isArrayBuffer(own)) return ESCAPE + Buffer.from(own).toString('base64');
   return typeof own === 'string' && own[0] === ESCAPE ? ESCAPE + own : own;
 }
 

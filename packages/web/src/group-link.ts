@@ -2,12 +2,15 @@
 import { randomInt } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { decode, encode } from './codec.js';
-import { Sequences, type Envelope } from './sequences.js';
+import type { Audience, Loss } from './operation-log.js';
+import { Sequences, type Envelope, type Gap } from './sequences.js';
 
 const REJOIN_MS = 200;
 const POLL_MS = 10;
 /** A node that has restarted is alone on its ring at first. Messages wait up to this long for the other nodes. */
 const MERGE_TIMEOUT_MS = 10_000;
+/** Without an answer to the question about a gap, the link assumes that the operations addressed all clients. */
+const ANSWER_TIMEOUT_MS = 3000;
 /** Well below the 64 MiB that a connection queues. */
 const MAX_UNCONFIRMED_BYTES = 32 * 2 ** 20;
 const CONNECTION_ERRORS: readonly unknown[] = ['COTERIE_E_CLIENT_LOST', 'COTERIE_E_CLIENT_CLOSED'];
@@ -37,27 +40,35 @@ export interface Groups {
 export interface LinkOptions {
   /** Whether a failed first join is repeated like the later ones. Otherwise it rejects `starting`. */
   readonly retriesFirstJoin: boolean;
-  /** Returns whether a message acts on clients, which then must not miss it. */
-  isOperation(message: object): boolean;
+  /** Returns the clients on which a message acts, and which must not miss it, or undefined if it acts on none. */
+  audienceOf(message: object): Audience | undefined;
+  /** Returns whether one of the current clients was connected at this time, by `Date.now`. */
+  hadClients(time: number): boolean;
 }
 
 export interface LinkEvents {
   message(message: unknown, from: Process): void;
-  /** The group has delivered a message of this link. */
-  confirmed(message: unknown): void;
   left(process: Process): void;
   joined(): void;
-  /** The clients that were connected at this time, by `Date.now`, may have missed an operation. */
-  missed(time: number): void;
+  /** The times of the losses are by `Date.now`. */
+  missed(losses: readonly Loss[]): void;
   ended(): void;
+}
+
+/** A question and its answer are for one link each, and no adapter receives them. */
+interface Message extends Envelope {
+  readonly question?: { readonly to: string; readonly before: number; readonly known: Gap['known'] };
+  readonly answer?: { readonly to: string; readonly question: number; readonly losses: readonly Loss[] };
 }
 
 export class GroupLink {
   /** Resolves when the link has joined its group. Undefined afterwards. */
   starting: Promise<void> | undefined;
-  /** The pids of the processes that are known to run a later release than 0.1.8. */
-  readonly upToDate = new Set<number>();
-  private readonly sequences = new Sequences((time) => this.events.missed(time));
+  private readonly sequences = new Sequences();
+  /** What to do with the answer to each open question, by its sequence number. */
+  private readonly questions = new Map<number, (losses?: readonly Loss[]) => void>();
+  /** The events that wait for these answers, because a client must not receive what follows an operation it has missed. */
+  private readonly held: (() => void)[] = [];
   /** The messages that the group has not delivered back yet, by their sequence numbers. */
   private readonly unconfirmed = new Map<number, Buffer>();
   private unconfirmedBytes = 0;
@@ -92,7 +103,7 @@ export class GroupLink {
   send(message: object): void {
     if (this.hasEnded) return;
     const data = encode({ ...message, ...this.sequences.next() });
-    this.sequences.commit(this.options.isOperation(message));
+    this.sequences.commit(this.options.audienceOf(message));
     this.unconfirmed.set(this.sequences.sent, data);
     this.unconfirmedBytes += data.length;
     if (this.group !== undefined) void this.transmit(data);
@@ -117,11 +128,11 @@ export class GroupLink {
     while ((await group.closed) !== undefined) {
       this.group = undefined;
       const spannedNodes = this.spansNodes();
-      for (const process of this.members) this.events.left(process);
+      for (const process of this.members) this.pass(() => this.events.left(process));
       group = await this.joinPatiently(groups);
       await until(() => !spannedNodes || this.spansNodes(), MERGE_TIMEOUT_MS);
       this.resume(group);
-      if (spannedNodes || this.members.length > 1) this.events.missed(Infinity);
+      if (spannedNodes || this.members.length > 1) this.events.missed([[null, null, 0, Infinity]]);
     }
   }
 
@@ -145,10 +156,10 @@ export class GroupLink {
       onConfiguration: ({ members = [], joined, left }) =>
         guarded('a change of the group', () => {
           this.members = members;
-          for (const process of left) this.events.left(process);
+          for (const process of left) this.pass(() => this.events.left(process));
           if (joined.length === 0) return;
           this.sequences.metAt = Date.now();
-          this.events.joined();
+          this.pass(() => this.events.joined());
         }),
     });
   }
@@ -169,14 +180,47 @@ export class GroupLink {
   }
 
   private receive(data: Uint8Array, from: Process): void {
-    const message = decode(data) as Envelope;
-    const { origin, sequence, follows } = message;
-    if (follows !== undefined) this.upToDate.add(from.pid);
-    const isNew = origin === undefined || this.sequences.accept(message, this.options.isOperation(message));
-    if (origin === this.sequences.origin) {
-      this.forget(() => this.forgotten < sequence);
-      this.events.confirmed(message);
-    } else if (isNew) this.events.message(message, from);
+    const { sequences } = this;
+    const message = decode(data) as Message;
+    const { origin, sequence, follows, question, answer } = message;
+    if (origin === sequences.origin) this.forget(() => this.forgotten < sequence);
+    // The adapter of `@acme/web` shares the group, and sends no envelope.
+    if (follows !== undefined) {
+      if (sequences.isDuplicate(message)) return;
+      const gap = sequences.accept(message, this.options.audienceOf(message));
+      if (gap !== undefined && this.options.hadClients(gap.time)) this.ask(message, gap);
+    }
+    if (question?.to === sequences.origin) {
+      const losses = sequences.log.lossesOf(new Map(question.known), question.before);
+      this.send({ answer: { to: origin, question: sequence, losses } });
+    } else if (answer?.to === sequences.origin) this.questions.get(answer.question)?.(answer.losses);
+    else if (origin !== sequences.origin && !question && !answer)
+      this.pass(() => this.events.message(message, from), `a message of node ${from.nodeId}`);
+  }
+
+  /** Asks the sender of the message that has revealed a gap whom the missed operations addressed. */
+  private ask({ origin, sequence, answers }: Envelope, { time, known }: Gap): void {
+    const everybody: Loss[] = [[null, null, 0, time]];
+    if (!answers) return this.events.missed(everybody);
+    const [number, askedAt] = [this.sequences.sent + 1, Date.now()];
+    const settle = (losses?: readonly Loss[]): void => {
+      // The answer was written between the question and now, so these times err on the side of a reconnect.
+      const dated = losses?.map(([nsp, room, first, last]): Loss => {
+        return [nsp, room, askedAt + first - 1, Math.min(time, Date.now() + last)];
+      });
+      clearTimeout(timer);
+      this.questions.delete(number);
+      guarded('a reconnect of clients', () => this.events.missed(dated ?? everybody));
+      if (this.questions.size === 0) for (const event of this.held.splice(0)) event();
+    };
+    const timer = setTimeout(settle, ANSWER_TIMEOUT_MS).unref();
+    this.questions.set(number, settle);
+    this.send({ question: { to: origin, before: sequence, known } });
+  }
+
+  private pass(event: () => void, what = 'a change of the group'): void {
+    if (this.questions.size > 0) this.held.push(() => guarded(what, event));
+    else guarded(what, event);
   }
 
   /** Drops the oldest messages. It counts instead of iterating, because a Map's iterator rescans deleted entries. */

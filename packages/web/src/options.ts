@@ -1,12 +1,4 @@
-/* Checks and converts the options of the stores, which often come from environment variables. */
-import { invalidArgument } from '@coterie/sdk/portable';
-
-/** Refuses an option of another store, which would otherwise have no effect. */
-export function checkOptions(options: object, known: readonly string[]): void {
-  const unknown = Object.keys(options).find((name) => !known.includes(name));
-  if (unknown !== undefined)
-    throw invalidArgument(`the option "${unknown}" is not one of ${known.join(', ')}`);
-}
+/* Converts the options of the stores, which often come from environment variables. */
 
 /** Takes a number also as the string of an environment variable. Returns NaN for anything else. */
 export function numberOf(value: unknown): number {

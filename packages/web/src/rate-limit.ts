@@ -1,16 +1,22 @@
-import { invalidArgument } from '@coterie/sdk/portable';
+import { createHash } from 'node:crypto';
+import { invalidArgument, refuseUnknownOptions } from '@coterie/sdk/portable';
 import type { ClientRateLimitInfo, Options, Store } from 'express-rate-limit';
 import { clientOf, idOf, removeAll, type Client, type Node } from './client.js';
 import { sharedPrefix } from './engine/shared-counters.js';
-import { checkOptions, numberOf } from './options.js';
+import { numberOf } from './options.js';
 
 /** The engine's time runs up to this share faster or slower while it corrects a drift. */
 const DRIFT = 0.01;
 /** Further keys at their limit are not remembered, so their requests are counted by writes. */
 const MAX_EXHAUSTED_KEYS = 20_000;
+/** Each stored count contains the prefix, so a long one would waste the budget. */
+const DIGEST_CHARS = 8;
 
 export interface RateLimitOptions {
-  /** A key prefix that separates this limiter's counts from the counts of other limiters. */
+  /**
+   * A key prefix that separates this limiter's counts from the counts of other limiters. By default, the prefix is made
+   * of the limiter's `windowMs` and `limit`, so only limiters that agree in both share their counts.
+   */
   readonly prefix?: string;
   /**
    * If true, the store does not reserve hits in advance. Each admitted request then requires one write to the cluster.
@@ -43,8 +49,10 @@ interface Exhausted {
  * replicas together.
  */
 export class RateLimitStore implements Store {
-  readonly prefix: string;
   private readonly client: Client;
+  private readonly givenPrefix: string | undefined;
+  /** Undefined until the library calls `init`. */
+  private defaultPrefix: string | undefined;
   private readonly isExact: boolean;
   private readonly blocks = new Map<string, Block>();
   private readonly exhausted = new Map<string, Exhausted>();
@@ -59,15 +67,24 @@ export class RateLimitStore implements Store {
 
   /** @param node a member, the promise that `join` returns, or the address of a daemon. Default: the local daemon. */
   constructor(node: Node = {}, options: RateLimitOptions = {}) {
-    checkOptions(options, ['prefix', 'exact']);
+    refuseUnknownOptions(options, ['prefix', 'exact']);
     this.client = clientOf(node);
-    this.prefix = options.prefix ?? '';
+    this.givenPrefix = options.prefix;
     this.isExact = String(options.exact) === 'true';
   }
 
+  /** The prefix of this limiter's keys. */
+  get prefix(): string {
+    return this.givenPrefix ?? this.defaultPrefix ?? '';
+  }
+
   init({ windowMs, limit }: Pick<Options, 'windowMs' | 'limit'>): void {
-    this.windowMs = numberOf(windowMs);
-    this.limit = numberOf(limit) > 0 ? numberOf(limit) : undefined;
+    // If two limiters use one store, the library only logs an error. The store cannot tell their hits apart, so it
+    // counts every hit in the longer window, which keeps both limits.
+    const isReused = this.defaultPrefix !== undefined;
+    this.windowMs = isReused ? Math.max(this.windowMs, numberOf(windowMs)) : numberOf(windowMs);
+    this.limit = !isReused && numberOf(limit) > 0 ? numberOf(limit) : undefined;
+    this.defaultPrefix = `${this.windowMs}-${nameOf(limit)}`;
     if (!(this.windowMs >= 0 && this.windowMs <= Number.MAX_SAFE_INTEGER))
       throw (this.invalid = invalidArgument(`windowMs is a number of milliseconds, and not "${windowMs}"`));
     // The library admits every request if the limit is not a number. The value NaN stays allowed, because programs
@@ -149,4 +166,10 @@ export class RateLimitStore implements Store {
   private idOf(key: string): string {
     return idOf(this.prefix, String(key));
   }
+}
+
+/** Returns the same short text on every replica. A function is identified by its source code. */
+function nameOf(limit: unknown): string {
+  if (typeof limit !== 'function') return String(numberOf(limit));
+  return createHash('sha256').update(String(limit)).digest('base64url').slice(0, DIGEST_CHARS);
 }

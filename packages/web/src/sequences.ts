@@ -6,22 +6,24 @@
  * reveals a gap even if the server that sent the missed operation has stopped since, or has not spoken again yet.
  */
 import { randomBytes } from 'node:crypto';
+import { OperationLog, type Audience, type Operation } from './operation-log.js';
 
-/** The fields that a link adds to each message. Messages of 0.1.7 lack them, and messages of 0.1.8 lack `follows`. */
+/** The fields that a link adds to each message. */
 export interface Envelope {
   /** The sending link's random id. With `sequence`, it lets receivers drop a message that was sent twice. */
   readonly origin: string;
   readonly sequence: number;
-  /** The time since the link's previous operation. Release 0.1.8 reads this field, and counts only broadcasts for it. */
-  readonly idleMs?: number | undefined;
-  readonly follows?: readonly (readonly [origin: string, sequence: number, ageMs: number])[];
+  readonly follows: readonly (readonly [origin: string, sequence: number, ageMs: number])[];
+  /** Whether the sender answers the question of whom the missed operations addressed. */
+  readonly answers?: boolean;
 }
 
-interface Operation {
-  readonly origin: string;
-  readonly sequence: number;
-  /** The time by the monotonic clock. */
-  readonly at: number;
+/** Operations that were missed before a message. */
+export interface Gap {
+  /** Clients that were connected at this time, by `Date.now`, may have missed one of the operations. */
+  readonly time: number;
+  /** The last sequence number of each origin that was accounted for before the gap. */
+  readonly known: readonly (readonly [origin: string, sequence: number])[];
 }
 
 export class Sequences {
@@ -30,6 +32,7 @@ export class Sequences {
   sent = 0;
   /** When a process last joined the group, by `Date.now`. Whatever a new sender sent after that has arrived here. */
   metAt = Infinity;
+  readonly log = new OperationLog();
   private own: Operation | undefined;
   private latest: Operation | undefined;
   /** The last sequence number that was delivered from each origin. */
@@ -37,43 +40,57 @@ export class Sequences {
   /** The last operation of each origin that was reported as missed. */
   private readonly reported = new Map<string, number>();
 
-  /** @param missed receives a time, by `Date.now`. Clients that were connected then may have missed an operation. */
-  constructor(private readonly missed: (time: number) => void) {}
-
   /** Returns the envelope of the next message. The number is only used up by `commit`, so a failure leaves no gap. */
   next(): Envelope {
     const { origin, own, latest } = this;
     const ageOf = ({ at }: Operation): number => Math.floor(performance.now() - at);
     const known = [own, latest].filter((each) => each !== undefined);
     const follows = known.map((each) => [each.origin, each.sequence, ageOf(each)] as const);
-    return { origin, sequence: this.sent + 1, idleMs: own && ageOf(own), follows };
+    return { origin, sequence: this.sent + 1, follows, answers: true };
   }
 
-  commit(isOperation: boolean): void {
+  /** @param audience undefined unless the message is an operation */
+  commit(audience: Audience | undefined): void {
     this.sent++;
-    if (isOperation) this.own = { origin: this.origin, sequence: this.sent, at: performance.now() };
+    if (audience === undefined) return;
+    this.own = { origin: this.origin, sequence: this.sent, at: performance.now() };
+    this.log.add(this.own, this.sent, audience);
   }
 
-  /** Reports the operations that were missed before a message. Returns false if the message is a duplicate. */
-  accept({ origin, sequence, idleMs, follows }: Envelope, isOperation: boolean): boolean {
-    const last = this.delivered.get(origin);
-    if (sequence <= (last ?? 0)) return false;
-    if (follows !== undefined) for (const each of follows) this.check(...each);
-    // Release 0.1.8 does not say what its missing messages were, so each one may have been an operation.
-    else if (last !== undefined && sequence > last + 1) this.missed(Infinity);
-    else if (last === undefined && idleMs !== undefined) this.check(origin, sequence - 1, idleMs);
+  isDuplicate({ origin, sequence }: Envelope): boolean {
+    return sequence <= (this.delivered.get(origin) ?? 0);
+  }
+
+  /** Records a new message, and returns the gap that it reveals. */
+  accept({ origin, sequence, follows }: Envelope, audience: Audience | undefined): Gap | undefined {
+    const gap = follows.some(([each, number]) => number > this.knownOf(each))
+      ? this.gapOf(follows)
+      : undefined;
     this.delivered.set(origin, sequence);
-    if (isOperation) this.latest = { origin, sequence, at: performance.now() };
-    return true;
+    if (audience === undefined) return gap;
+    this.latest = { origin, sequence, at: performance.now() };
+    if (origin !== this.origin) this.log.add(this.latest, this.sent, audience);
+    return gap;
   }
 
-  private check(origin: string, sequence: number, ageMs: number): void {
-    const last = this.delivered.get(origin);
-    if (origin === this.origin || sequence <= Math.max(last ?? 0, this.reported.get(origin) ?? 0)) return;
-    this.reported.set(origin, sequence);
-    // This link passes the operation on, because it may outlive all the servers that have received it.
-    const at = performance.now() - ageMs;
-    if (at > (this.latest?.at ?? -Infinity)) this.latest = { origin, sequence, at };
-    this.missed(Math.min(last === undefined ? this.metAt : Infinity, Date.now() - ageMs));
+  private knownOf(origin: string): number {
+    if (origin === this.origin) return this.sent;
+    return Math.max(this.delivered.get(origin) ?? 0, this.reported.get(origin) ?? 0);
+  }
+
+  private gapOf(follows: Envelope['follows']): Gap {
+    const origins = new Set([this.origin, ...this.delivered.keys(), ...this.reported.keys()]);
+    const known = [...origins].map((origin) => [origin, this.knownOf(origin)] as const);
+    let time = -Infinity;
+    for (const [origin, sequence, ageMs] of follows) {
+      if (sequence <= this.knownOf(origin)) continue;
+      this.reported.set(origin, sequence);
+      // This link passes the operation on, because it may outlive all the servers that have received it.
+      const missed = { origin, sequence, at: performance.now() - ageMs };
+      if (missed.at > (this.latest?.at ?? -Infinity)) this.latest = missed;
+      this.log.add(missed, this.sent);
+      time = Math.max(time, Math.min(this.delivered.has(origin) ? Infinity : this.metAt, Date.now() - ageMs));
+    }
+    return { time, known };
   }
 }

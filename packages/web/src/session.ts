@@ -1,13 +1,13 @@
 /* oxlint-disable typescript/no-misused-promises -- a method returns a promise only to callers without a callback */
-import { invalidArgument } from '@coterie/sdk/portable';
+import { CoterieError } from '@coterie/sdk';
+import { invalidArgument, refuseUnknownOptions } from '@coterie/sdk/portable';
 import { Store, type Session, type SessionData } from 'express-session';
 import { clientOf, idOf, idsOf, removeAll, type Client, type Node } from './client.js';
-import { checkOptions, isSet, numberOf } from './options.js';
+import { MARKER_MS } from './engine/tables.js';
+import { isSet, numberOf } from './options.js';
 
 /** A session is stored for this share longer, so only a few requests have to extend it. */
 const TTL_SLACK = 0.01;
-/** The other nodes evict none that was in their ring so recently, so they cannot have answered a logout without it. */
-const LEASE_MS = 300;
 /** With `evictIdle`, the requests of a session within this time share one write of its last use. */
 const USE_PRECISION_MS = 1000;
 const ENDLESS_MS = 100 * 365 * 24 * 3_600_000;
@@ -43,19 +43,19 @@ type Identified = SessionData & { id: string };
 interface Origin {
   readonly id: string;
   readonly deadline: number;
+  /** The expiry of the cookie when the session was last saved. */
+  readonly savedExpiry?: Date | undefined;
 }
 
 /** A store for express-session. Each method returns a promise if you call it without a callback. */
 export class SessionStore extends Store {
   private readonly client: Client;
-  private readonly linearizable: Client;
   private readonly prefix: string;
   private readonly ttl: NonNullable<SessionOptions['ttl']>;
   private readonly serializer: NonNullable<SessionOptions['serializer']>;
   private readonly evictsIdle: boolean;
   /** These sessions are only ever updated, so that a request which began before a logout does not bring one back. */
   private readonly origins = new WeakMap<SessionData, Origin>();
-  private leaseEnd = 0;
 
   /** @param node a member, the promise that `join` returns, or the address of a daemon. Default: the local daemon. */
   constructor(
@@ -63,14 +63,13 @@ export class SessionStore extends Store {
     private readonly options: SessionOptions = {},
   ) {
     super();
-    checkOptions(options, ['prefix', 'ttl', 'evictIdle', 'disableTouch', 'disableTTL', 'serializer']);
+    refuseUnknownOptions(options, ['prefix', 'ttl', 'evictIdle', 'disableTouch', 'disableTTL', 'serializer']);
     const { prefix = '', ttl, serializer, evictIdle } = options;
     // As in connect-redis, 0 and the NaN of an unset variable select the default.
     this.ttl = typeof ttl === 'function' ? ttl : numberOf(ttl || 86_400);
     if (typeof this.ttl === 'number' && !(this.ttl > 0 && this.ttl < Infinity))
       throw invalidArgument(`ttl is a number of seconds, and not ${String(ttl)}`);
     this.client = clientOf(node);
-    this.linearizable = this.client.withOptions({ linearizable: true });
     this.prefix = prefix;
     this.serializer = serializer ?? JSON;
     this.evictsIdle = String(evictIdle) === 'true';
@@ -82,13 +81,13 @@ export class SessionStore extends Store {
     return settle(callback, async () => {
       const id = idOf(this.prefix, sid);
       const now = performance.now();
-      const row = await this.read(id);
+      const row = await this.client.session(id);
       if (row === undefined) return null;
       // The extension protects the session from eviction. If it fails, the next request tries again.
       if (row.isUnused || (this.evictsIdle && row.idleMs > USE_PRECISION_MS))
         this.client.extendSession(id, 0, false, this.evictsIdle).catch(() => undefined);
       const data = await this.serializer.parse(row.json);
-      this.origins.set(data, { id, deadline: now + row.ttl });
+      this.origins.set(data, { id, deadline: now + row.ttl, savedExpiry: this.renewCookie(data, row.ttl) });
       return data;
     });
   }
@@ -100,9 +99,14 @@ export class SessionStore extends Store {
       const id = idOf(this.prefix, sid);
       const ttl = withSlack(this.ttlOf(data));
       if (ttl <= 0) return this.remove(id);
-      const mustExist = this.origins.get(data)?.id === id;
+      const origin = this.origins.get(data);
       const text = this.serializer.stringify(data);
-      await this.renewing(() => this.client.saveSession(id, text, ttl, mustExist, true, this.evictsIdle));
+      const isSaved = await this.client.saveSession(id, text, ttl, origin?.id === id, true, this.evictsIdle);
+      if (isSaved === false && origin?.deadline && performance.now() > origin.deadline + MARKER_MS)
+        throw new CoterieError(
+          'COTERIE_E_CALL_FAILED',
+          `the session was not saved: its user has logged out, or it expired over ${MARKER_MS / 60_000} minutes ago`,
+        );
       if ('req' in data) this.origins.set(data, { id, deadline: performance.now() + ttl });
     });
   }
@@ -119,7 +123,7 @@ export class SessionStore extends Store {
       const remaining = origin?.id === id ? origin.deadline - performance.now() : Infinity;
       const isTooLong = remaining > ttl * (1 + 2 * TTL_SLACK);
       if (remaining < ttl || isTooLong)
-        await this.renewing(() => this.client.extendSession(id, withSlack(ttl), isTooLong, this.evictsIdle));
+        await this.client.extendSession(id, withSlack(ttl), isTooLong, this.evictsIdle);
     });
   }
 
@@ -147,7 +151,7 @@ export class SessionStore extends Store {
     return settle(callback, async () => {
       const prefix = idOf(this.prefix);
       const sids: string[] = [];
-      for await (const id of idsOf((after) => this.linearizable.sessionIds(prefix, after)))
+      for await (const id of idsOf((after) => this.client.sessionIds(prefix, after)))
         sids.push(id.slice(prefix.length));
       return sids;
     });
@@ -160,8 +164,11 @@ export class SessionStore extends Store {
       const sessions: Identified[] = [];
       for (const id of await this.ids()) {
         // A long id is abbreviated already, and `idOf` would abbreviate it a second time.
-        const row = await this.read(idOf(this.prefix) + id);
-        if (row !== undefined) sessions.push({ ...(await this.serializer.parse(row.json)), id });
+        const row = await this.client.session(idOf(this.prefix) + id);
+        if (row === undefined) continue;
+        const data = await this.serializer.parse(row.json);
+        this.renewCookie(data, row.ttl);
+        sessions.push({ ...data, id });
       }
       return sessions;
     });
@@ -169,27 +176,35 @@ export class SessionStore extends Store {
 
   /** Creates the session object for a request. express-session calls this method with the data that `get` returned. */
   override createSession(...args: Parameters<Store['createSession']>): Session & SessionData {
+    const origin = this.origins.get(args[1]);
+    // Without `rolling`, the browser's cookie still has the saved expiry, and `cookie.maxAge` has to agree with it.
+    if (origin?.savedExpiry && origin.savedExpiry.getTime() > Date.now())
+      args[1].cookie.expires = origin.savedExpiry;
     const data = super.createSession(...args);
-    this.origins.set(data, this.origins.get(args[1]) ?? { id: idOf(this.prefix, data.id), deadline: 0 });
+    this.origins.set(data, origin ?? { id: idOf(this.prefix, data.id), deadline: 0 });
     return data;
   }
 
-  private read(id: string): ReturnType<Client['session']> {
-    return performance.now() < this.leaseEnd
-      ? this.client.session(id)
-      : this.renewing(() => this.linearizable.session(id));
+  /**
+   * Updates the cookie's expiry after `touch`, which does not write the data. Otherwise `set` would end the session at
+   * the outdated time. Returns the expiry that it has replaced.
+   */
+  private renewCookie({ cookie }: Partial<SessionData>, ttl: number): Date | undefined {
+    if (!cookie?.expires || typeof this.ttl === 'function') return undefined;
+    const saved = new Date(cookie.expires);
+    const remaining = saved.getTime() - Date.now();
+    const maxAge = cookie.originalMaxAge ?? ttl;
+    const isEndless = isSet(this.options.disableTTL);
+    // The slack of a save is no extension.
+    if (!(isEndless ? remaining <= 0 : Math.abs(ttl - remaining) > 1.5 * TTL_SLACK * maxAge))
+      return undefined;
+    const expires = new Date(Date.now() + (isEndless ? maxAge : ttl / (1 + TTL_SLACK)));
+    cookie.expires = cookie.expires instanceof Date ? expires : (expires.toISOString() as never);
+    return saved;
   }
 
   private async remove(id: string): Promise<void> {
-    await this.renewing(() => this.client.remove('sessions', id));
-  }
-
-  /** An answer through the ring proves that this node was in it when the call began. */
-  private async renewing<T>(call: () => Promise<T>): Promise<T> {
-    const began = performance.now();
-    const result = await call();
-    this.leaseEnd = Math.max(this.leaseEnd, began + LEASE_MS);
-    return result;
+    await this.client.remove('sessions', id);
   }
 
   private ttlOf(data: SessionData): number {

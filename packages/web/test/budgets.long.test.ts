@@ -10,7 +10,7 @@ const NO_MAX = Number.MAX_SAFE_INTEGER;
 /** Only one node is small, and the limit of both follows it. */
 const small = (node: number): number => (node === 2 ? SMALLEST_HEAP_MIB : 4096);
 
-const visit = (client: Client, id: string): Promise<void> =>
+const visit = (client: Client, id: string): Promise<boolean> =>
   client.saveSession(id, JSON_OF_1_KB, HOUR_MS, false, true);
 const cache = (client: Client, key: string, bytes = 1000) =>
   client.setCached(key, [key, 'x'.repeat(bytes)], HOUR_MS, NO_MAX);

@@ -2,8 +2,9 @@ import assert from 'node:assert/strict';
 import { Duplex } from 'node:stream';
 import { mock } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
+import { refuseUnknownOptions } from '@coterie/sdk/portable';
 import { clientOf, idOf, idsOf, removeAll } from '../dist/client.js';
-import { checkOptions, isSet, numberOf } from '../dist/options.js';
+import { isSet, numberOf } from '../dist/options.js';
 import { failure, Replica, twoReplicas } from './replicas.js';
 import { times, web } from './running.js';
 
@@ -59,7 +60,10 @@ describe('The client of the stores', () => {
 
   it('fails a call after 5 s if the node does not answer', async () => {
     const open = (): Duplex => new Duplex({ read: () => undefined, write: () => undefined });
-    const client = clientOf({ ...site.here.node, open } as never);
+    const client = clientOf({
+      ...site.here.node,
+      open: Object.assign(open, { member: site.here.node }),
+    } as never);
     const outcomes: unknown[] = [];
     let code: unknown;
     mock.timers.enable({ apis: ['setTimeout'] });
@@ -110,10 +114,10 @@ describe('The id of a row', () => {
 
 describe('The options of the stores', () => {
   it('must have exactly a known name', () => {
-    checkOptions({ ttl: 1 }, ['prefix', 'ttl']);
+    refuseUnknownOptions({ ttl: 1 }, ['prefix', 'ttl']);
     for (const name of ['TTL', 'tt', 'ttls'])
       assert.throws(
-        () => checkOptions({ ttl: 1, [name]: 1 }, ['prefix', 'ttl']),
+        () => refuseUnknownOptions({ ttl: 1, [name]: 1 }, ['prefix', 'ttl']),
         /is not one of prefix, ttl/,
       );
   });

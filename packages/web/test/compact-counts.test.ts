@@ -6,6 +6,7 @@ import type { Entry } from '../dist/engine/tables.js';
 import { bytesOf } from '../dist/engine/usage.js';
 import { BUDGET, fill, flood, hit, used, WINDOW_MS } from './limiter.js';
 import { scratchTables } from './scratch-tables.js';
+import { ANN, storeSharedRows } from './shared-rows.js';
 
 describe('The compact counts of a full limiter', function () {
   this.timeout(120_000);
@@ -215,20 +216,18 @@ describe('The compact counts of a full limiter', function () {
   );
 
   it(
-    'are not written while a node cannot read them, and add to the counts of that time',
+    'add to the stored shared counters',
     test((s) => {
       fill(s);
-      s.earlierNodes = 1;
-      assert.deepEqual([hit(s, 'a ann'), hit(s, 'a ann'), s.compact.size], [1, 2, 0]);
-      s.earlierNodes = 0;
-      assert.deepEqual([hit(s, 'a ann'), s.compact.size], [3, 1]);
-      for (const expected of [2, 1]) {
-        returnHit(s, 'a ann');
-        assert.equal(used(s, 'a ann'), expected);
+      storeSharedRows(s);
+      assert.deepEqual([hit(s, ANN), s.compact.size], [4, 1]);
+      for (const expected of [3, 2]) {
+        returnHit(s, ANN);
+        assert.equal(used(s, ANN), expected);
       }
-      hit(s, 'a ann');
-      removeRow(s, 'hits', 'a ann');
-      assert.equal(used(s, 'a ann'), 0);
+      hit(s, ANN);
+      removeRow(s, 'hits', ANN);
+      assert.equal(used(s, ANN), 0);
     }),
   );
 
@@ -236,17 +235,11 @@ describe('The compact counts of a full limiter', function () {
     'last until the later window ends if a key has hits in both formats',
     test((s) => {
       fill(s);
-      s.earlierNodes = 1;
-      hit(s, 'a ann');
-      [s.earlierNodes, s.now] = [0, 10_100];
-      assert.equal(reserveHits(s, 'a ann', WINDOW_MS, 0).expires, 11_100);
+      storeSharedRows(s);
+      s.now = 10_100;
+      assert.equal(reserveHits(s, ANN, WINDOW_MS, 0).expires, 11_100);
       [s.limit, s.now] = [2 ** 30, 10_200];
-      assert.deepEqual(reserveHits(s, 'a ann', WINDOW_MS, 0), {
-        next: 3,
-        last: 3,
-        ttl: 900,
-        expires: 11_100,
-      });
+      assert.deepEqual(reserveHits(s, ANN, WINDOW_MS, 0), { next: 5, last: 5, ttl: 900, expires: 11_100 });
     }),
   );
 });

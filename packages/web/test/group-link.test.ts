@@ -1,13 +1,20 @@
 import assert from 'node:assert/strict';
+import { mock } from 'node:test';
 import { setImmediate as turn, setTimeout as sleep } from 'node:timers/promises';
+import { decode, encode } from '../dist/codec.js';
 import { GroupLink, type Groups, type Process } from '../dist/group-link.js';
+import { socketsThatMissed, recordDeparture } from '../dist/missed-clients.js';
+import type { Loss } from '../dist/operation-log.js';
 
 type Handlers = Parameters<Groups['join']>[1];
 
 /** A process with a link, whose connection to its node the test controls. */
 class Server {
   readonly heard: unknown[] = [];
+  /** The last time and the room of each loss. */
   readonly missed: number[] = [];
+  readonly missedRooms: (string | null)[] = [];
+  hasClients = true;
   /** What the node has taken. */
   readonly sent: Uint8Array[] = [];
   readonly link: GroupLink;
@@ -28,11 +35,19 @@ class Server {
       return Promise.resolve({ send: (data) => void this.sent.push(data), closed });
     };
     const ignore = (): void => undefined;
-    const options = { retriesFirstJoin: false, isOperation: (message: object) => 'text' in message };
+    const options = {
+      retriesFirstJoin: false,
+      audienceOf: (message: object) =>
+        'text' in message ? { nsp: '/', rooms: [message.text as string] } : undefined,
+      hadClients: () => this.hasClients,
+    };
     this.link = new GroupLink({ join }, 'group', options, {
-      ...{ left: ignore, joined: ignore, ended: ignore, confirmed: ignore },
+      ...{ left: ignore, joined: ignore, ended: ignore },
       message: (message) => this.heard.push((message as { text: unknown }).text),
-      missed: (time) => this.missed.push(time),
+      missed: (losses) => {
+        this.missed.push(...losses.map(([, , , last]) => last));
+        this.missedRooms.push(...losses.map(([, room]) => room));
+      },
     });
   }
 
@@ -98,6 +113,8 @@ describe("The link of Socket.IO's adapter to its group", () => {
       server.link.send({});
       server.deliver(late);
     }
+    late.deliver(busy);
+    busy.deliver(late);
     assert.deepEqual(late.missed.map(Number.isFinite), [true]);
   });
 
@@ -114,7 +131,69 @@ describe("The link of Socket.IO's adapter to its group", () => {
     assert.equal(paused.missed.length, 0);
     send(sender, { text: 'missed' }, witness);
     for (let count = 0; count < 2; count++) send(witness, {}, paused);
-    assert.deepEqual([paused.missed.length, witness.missed.length], [1, 0]);
+    paused.deliver(witness);
+    witness.deliver(paused);
+    assert.deepEqual([paused.missedRooms, witness.missedRooms], [['missed'], []]);
+  });
+
+  describe('after a gap', () => {
+    let sender: Server;
+    let cut: Server;
+    const send = (text: string, ...receivers: Server[]): void => {
+      sender.link.send({ text });
+      sender.deliver(sender, ...receivers);
+    };
+    const answer = (): void => (cut.deliver(sender), sender.deliver(cut));
+
+    beforeEach(async () => {
+      [sender, cut] = [new Server(1), new Server(2)];
+      await Promise.all([sender.link.starting, cut.link.starting]);
+      send('before', cut);
+      send('missed');
+    });
+    afterEach(() => mock.timers.reset());
+
+    it('holds later messages back until it has reported the rooms of exactly the missed operations', () => {
+      for (const text of ['next', 'last']) send(text, cut);
+      assert.deepEqual([cut.heard, cut.missedRooms], [['before'], []]);
+      answer();
+      assert.deepEqual([cut.heard, cut.missedRooms], [['before', 'next', 'last'], ['missed']]);
+    });
+
+    it('reports all rooms if no answer arrives in time, and ignores a late one', () => {
+      mock.timers.enable({ apis: ['setTimeout'] });
+      send('next', cut);
+      mock.timers.tick(3000);
+      answer();
+      assert.deepEqual([cut.heard, cut.missedRooms], [['before', 'next'], [null]]);
+    });
+
+    it('reports all rooms at once if the sender does not answer questions', () => {
+      sender.link.send({ text: 'next' });
+      sender.sent[0] = encode({ ...(decode(sender.sent[0]!) as object), answers: undefined });
+      sender.deliver(cut);
+      assert.deepEqual([cut.heard, cut.missedRooms, cut.sent], [['before', 'next'], [null], []]);
+    });
+
+    it('reports all rooms if the sender has dropped a missed operation from its log', () => {
+      for (let count = 0; count < 30; count++) send('x'.repeat(100_000));
+      send('next', cut);
+      answer();
+      assert.deepEqual(cut.missedRooms, [null, 'x'.repeat(100_000)]);
+    });
+
+    it('asks nothing if it has no client that may have missed something', () => {
+      cut.hasClients = false;
+      send('next', cut);
+      assert.deepEqual([cut.heard, cut.missedRooms, cut.sent], [['before', 'next'], [], []]);
+    });
+  });
+
+  it('passes on a message without an envelope', async () => {
+    const server = new Server(1);
+    await server.link.starting;
+    server.handlers!.onDeliver(encode({ text: 'plain' }), { nodeId: 2, pid: 1 });
+    assert.deepEqual([server.heard, server.missed], [['plain'], []]);
   });
 
   it('confirms a burst of messages without iterating over the ones that wait', async () => {
@@ -129,4 +208,38 @@ describe("The link of Socket.IO's adapter to its group", () => {
     server.deliver(server);
     assert.equal(unconfirmed.size, 0);
   });
+});
+
+describe('The clients that have missed an operation', () => {
+  afterEach(() => mock.timers.reset());
+  const losses: Loss[] = [
+    ['/', 'room', 100, 200],
+    ['/other', null, 100, 200],
+  ];
+  const cases: [
+    title: string,
+    issued: number,
+    rooms: string[],
+    left: Record<string, number>,
+    missed: boolean,
+  ][] = [
+    ['in its room', 200, ['room'], {}, true],
+    ['that connected afterwards', 201, ['room'], {}, false],
+    ['in another room', 0, ['hall'], {}, false],
+    ['that has left the room since', 0, [], { room: 100 }, true],
+    ['that had left the room before', 0, [], { room: 99 }, false],
+    ['that had left the room before, and has left another one since', 0, [], { room: 99, hall: 150 }, false],
+    ['that has left two rooms since', 0, [], { room: 100, hall: 150 }, true],
+    ['that connected afterwards and has left two rooms', 201, [], { room: 300, hall: 300 }, false],
+  ];
+  for (const [title, issued, rooms, left, missed] of cases)
+    it(`${missed ? 'include' : 'do not include'} a client ${title}`, () => {
+      const socket = { handshake: { issued }, rooms: new Set(rooms), conn: { close: () => undefined } };
+      mock.timers.enable({ apis: ['Date'] });
+      for (const [room, at] of Object.entries(left)) {
+        mock.timers.setTime(at);
+        recordDeparture(socket, room);
+      }
+      assert.equal(socketsThatMissed(losses, '/', [socket]).length, Number(missed));
+    });
 });

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
-import { createHash } from 'node:crypto';
 import { counted, removeRow, reserveHits, returnHit } from '../dist/engine/hits.js';
 import { expire, put, remove, removePage } from '../dist/engine/rows.js';
 import { extendSession, saveSession, session, sessionIds } from '../dist/engine/sessions.js';
-import { addSharedHit, returnSharedHits, sharedCount } from '../dist/engine/shared-counters.js';
-import type { Slot } from '../dist/engine/tables.js';
+import { returnSharedHits, sharedCount } from '../dist/engine/shared-counters.js';
+import { MARKER_MS, type Slot } from '../dist/engine/tables.js';
 import { bytesOf, PAGE_BYTES, PAGE_ROWS } from '../dist/engine/usage.js';
 import { scratchTables, type Scratch } from './scratch-tables.js';
+import { ANN, BOB, CID, SLOTS, storeSharedRows } from './shared-rows.js';
 
 const WINDOW_MS = 1000;
 
@@ -89,7 +89,7 @@ describe('The handlers of the engine web', () => {
     );
 
     it(
-      'sum up the bytes of the cache alone as earlier nodes do',
+      'sum up the bytes of the cache alone as nodes with @acme/web do',
       test((s) => {
         const sums: unknown[] = [];
         for (const [name, id, text] of [
@@ -112,20 +112,71 @@ describe('The handlers of the engine web', () => {
     /** A session with this value takes twice as much as one with a single character. */
     const DOUBLE = 'x'.repeat(BYTES);
     const setBudget = (s: Scratch, bytes: number): void => void (s.limit = (bytes + 0.5) / 0.55);
-    const saveEvicting = (s: Scratch, id: string, json: string = '1'): void =>
+    const saveEvicting = (s: Scratch, id: string, json: string = '1'): boolean =>
       saveSession(s, id, json, 5000, false, false, true);
 
     it(
-      'bring back no session that has ended',
+      'bring back no session that was removed, and extend none that has expired',
       test((s) => {
         saveSession(s, 'a', '1', 1000, false);
         s.now += 999;
         saveSession(s, 'a', '2', 1000, true);
         assert.deepEqual([session(s, 'a')?.json, session(s, 'a')?.ttl], ['2', 1000]);
         s.now += 1000;
-        saveSession(s, 'a', '3', 1000, true);
         extendSession(s, 'a', 1000);
         assert.equal(session(s, 'a'), undefined);
+        remove(s, 'sessions', 'a');
+        assert.deepEqual([saveSession(s, 'a', '3', 1000, true), session(s, 'a')], [false, undefined]);
+      }),
+    );
+
+    const markExpired = (s: Scratch, id: string): void => {
+      saveSession(s, id, DOUBLE, 1000, false, true);
+      s.now += 1000;
+      s.timers.clear();
+      expire(s, 'sessions', id);
+    };
+
+    it(
+      'keep a marker without the data of an expired session, until its own time is over',
+      test((s) => {
+        markExpired(s, 'a');
+        const found = [s.sessions.get('a')!.value, s.budgets.get('sessions')!.bytes, [...s.timers.values()]];
+        assert.deepEqual(found, ['', bytesOf('a', ''), [s.now + MARKER_MS]]);
+        s.now += MARKER_MS;
+        expire(s, 'sessions', 'a');
+        assert.deepEqual([s.budgets.get('sessions')!.bytes, saveSession(s, 'a', '1', 1, true)], [0, false]);
+      }),
+    );
+
+    it(
+      'save an expired session as one that is in use, with a timer for its new lifetime',
+      test((s) => {
+        markExpired(s, 'a');
+        assert.equal(saveSession(s, 'a', '1', 1000, true, true), true);
+        assert.deepEqual([session(s, 'a')!.isUnused, [...s.timers.values()]], [false, [s.now + 1000]]);
+      }),
+    );
+
+    for (const evictsIdle of [false, true])
+      it(
+        `evict a marker before any session and do not count it, ${evictsIdle ? 'with' : 'without'} evictIdle`,
+        test((s) => {
+          s.now += MARKER_MS;
+          saveSession(s, 's a', '1', 5000, false, true);
+          markExpired(s, 's b');
+          setBudget(s, 2 * BYTES);
+          saveSession(s, 's c', '1', 5000, false, true, evictsIdle);
+          assert.deepEqual([[...s.sessions.keys()], s.budgets.get('sessions')!.evicted], [['s a', 's c'], 0]);
+        }),
+      );
+
+    it(
+      'list no expired session, and end a page early after large sessions',
+      test((s) => {
+        for (const id of numbered(600, 'a')) put(s, 'sessions', id, { value: '', expires: s.now });
+        for (const id of 'bcd') saveSession(s, id, 'x'.repeat(PAGE_BYTES), 1000, false);
+        assert.deepEqual([sessionIds(s, '', null), sessionIds(s, '', 'c')], [['b', 'c'], ['d']]);
       }),
     );
 
@@ -181,10 +232,6 @@ describe('The handlers of the engine web', () => {
         assert.equal(s.reported.at(-1), 'sessions_full');
         saveSession(s, 's a', DOUBLE, 1000, true);
         assert.throws(() => saveSession(s, 's b', DOUBLE, 1000, true), /fill their budget/);
-        assert.throws(
-          () => saveSession({ ...s, refusals: undefined }, 's k', '1', 1000, false),
-          /fill their budget/,
-        );
       }),
     );
 
@@ -289,28 +336,28 @@ describe('The handlers of the engine web', () => {
         s.now += 10;
         assert.deepEqual(hit(s, ' b', 1e6), { next: 1, last: 1, ttl: 1000, expires: 11_010 });
         assert.deepEqual([s.hits.has(' b'), s.reported.at(-1)], [false, 'hits_full']);
-        assert.deepEqual([hit({ ...s, refusals: undefined }, ' b').next, hit(s, ' a').next], [2, 2]);
+        assert.deepEqual([hit(s, ' b').next, hit(s, ' a').next], [2, 2]);
       }),
     );
 
     it(
       "move a slot's count and window to a row when there is room again",
       test((s) => {
-        addSharedHit(s, ' a', WINDOW_MS);
+        storeSharedRows(s);
         s.now += 10;
-        assert.deepEqual(hit(s, ' a'), { next: 2, last: 2, ttl: 990, expires: 11_000 });
+        assert.deepEqual(hit(s, ANN), { next: 4, last: 4, ttl: 990, expires: 11_000 });
       }),
     );
 
     it(
       "reset a key's slot with its count, but not with a session of that id",
       test((s) => {
-        for (let hits = 0; hits < 3; hits++) addSharedHit(s, ' a', WINDOW_MS);
-        returnHit(s, ' a');
-        removeRow(s, 'sessions', ' a');
-        assert.equal(counted(s, ' a', WINDOW_MS)?.used, 2);
-        removeRow(s, 'hits', ' a');
-        assert.equal(counted(s, ' a', WINDOW_MS), undefined);
+        storeSharedRows(s);
+        returnHit(s, ANN);
+        removeRow(s, 'sessions', ANN);
+        assert.equal(counted(s, ANN, WINDOW_MS)?.used, 2);
+        removeRow(s, 'hits', ANN);
+        assert.equal(counted(s, ANN, WINDOW_MS), undefined);
       }),
     );
 
@@ -331,72 +378,46 @@ describe('The handlers of the engine web', () => {
     );
   });
 
-  describe('for shared counters', () => {
-    const SALT = 1;
-    const placeOf = (id: string): { bucket: number; counter: number } => {
-      const hash = createHash('sha256').update(`${SALT} ${id}`).digest();
-      return { bucket: hash.readUInt16BE(0) % 1024, counter: hash.readUInt32LE(2) % 64 };
-    };
-    /** Keys of one bucket, each with a counter of its own. */
-    const [A, B, C] = ['s 18', 's 21', 's 120'];
-    const { bucket, counter } = placeOf(A);
-    const add = (s: Scratch, ...ids: string[]): void => ids.forEach((id) => addSharedHit(s, id, WINDOW_MS));
+  describe('for stored shared counters', () => {
     const count = (s: Scratch, id: string): ReturnType<typeof sharedCount> => sharedCount(s, id, WINDOW_MS);
-    const setSlots = (s: Scratch, slots: number): void => void (s.limit = slots * 10 * 1024 * 40);
 
     it(
-      "keep a key's exact count in a slot until its window ends",
+      "read a key's exact count from its slot until its window ends",
       test((s) => {
-        assert.equal(count(s, A), undefined);
-        add(s, A, A);
+        assert.equal(count(s, ANN), undefined);
+        storeSharedRows(s);
         s.now = 10_999;
-        add(s, B, A);
         assert.deepEqual(
-          [count(s, A), count(s, C)],
+          [count(s, ANN), count(s, 's 19')],
           [{ used: 3, expires: 11_000, hasSlot: true }, undefined],
         );
         s.now = 11_000;
-        assert.deepEqual([count(s, A), count(s, B)?.used], [undefined, 1]);
+        assert.deepEqual([count(s, ANN), count(s, BOB)?.used], [undefined, 2]);
       }),
     );
 
     it(
-      'write each hit of a scope where nodes of 0.1.7 read it, for two periods',
+      'count a hit without a slot until the end of the next period',
       test((s) => {
-        add(s, A, A);
-        const { value, expires } = s.hits.get(`s#10 ${bucket}`)!;
-        const expected = Array.from({ length: 128 }, (_, at) => (at % 64 === counter ? 2 : 0));
-        assert.deepEqual([value, expires], [expected, 12_000]);
-      }),
-    );
-
-    it(
-      'move the lowest count of a full bucket to the counters, and the oldest of equal ones',
-      test((s) => {
-        setSlots(s, 2);
-        const haveSlots = (): unknown[] => [A, B, C].map((id) => count(s, id)?.hasSlot);
-        add(s, A, A, B, C);
-        assert.deepEqual(haveSlots(), [true, false, true]);
-        add(s, C, B);
-        assert.deepEqual(haveSlots(), [false, true, true]);
-        assert.deepEqual(
-          [A, B, C].map((id) => count(s, id)?.used),
-          [2, 2, 2],
-        );
-      }),
-    );
-
-    it(
-      'count a displaced hit until the end of the next period',
-      test((s) => {
-        setSlots(s, 0.1);
-        add(s, A, B);
-        const countAt = (now: number): ReturnType<typeof sharedCount> => count({ ...s, now }, A);
+        storeSharedRows(s);
+        const countAt = (now: number): ReturnType<typeof sharedCount> => count({ ...s, now }, CID);
         const displaced = { used: 1, expires: 12_000, hasSlot: false };
         assert.deepEqual([10_999, 11_999, 12_000].map(countAt), [displaced, displaced, undefined]);
         s.now = 11_500;
-        setSlots(s, 64);
-        assert.deepEqual(reserveHits(s, A, WINDOW_MS, 0), { next: 2, last: 2, ttl: 1000, expires: 12_500 });
+        assert.deepEqual(reserveHits(s, CID, WINDOW_MS, 0), { next: 2, last: 2, ttl: 1000, expires: 12_500 });
+      }),
+    );
+
+    it(
+      'read a row of counters that lacks its second half',
+      test((s) => {
+        s.usage.set('salt', 1);
+        const value = Array.from({ length: 64 }, (_, at) => (at === 27 ? 5 : 0));
+        put(s, 'hits', 's#10 89', { value, expires: 12_000 });
+        assert.deepEqual(
+          [count(s, ANN), count(s, BOB)],
+          [{ used: 5, expires: 12_000, hasSlot: false }, undefined],
+        );
       }),
     );
 
@@ -404,18 +425,16 @@ describe('The handlers of the engine web', () => {
       'keep the slots of a bucket until its last window ends, or its last hit is taken back',
       test((s) => {
         const slots = (): unknown => {
-          const row = s.hits.get(`s#slots ${bucket}`);
+          const row = s.hits.get(SLOTS);
           return row && [(row.value as Slot[]).map(([, hits]) => hits), row.expires];
         };
-        add(s, A);
-        s.now += 10;
-        add(s, B, B);
-        returnSharedHits(s, C, 1);
-        returnSharedHits(s, B, 1);
-        assert.deepEqual(slots(), [[1, 1], 11_010]);
-        returnSharedHits(s, B, 1);
-        assert.deepEqual(slots(), [[1], 11_000]);
-        returnSharedHits(s, A, 1);
+        storeSharedRows(s);
+        returnSharedHits(s, CID, 1);
+        returnSharedHits(s, BOB, 1);
+        assert.deepEqual(slots(), [[3, 1], 11_010]);
+        returnSharedHits(s, BOB, 1);
+        assert.deepEqual(slots(), [[3], 11_000]);
+        returnSharedHits(s, ANN, 3);
         assert.equal(slots(), undefined);
       }),
     );

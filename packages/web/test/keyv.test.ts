@@ -113,4 +113,61 @@ describe('KeyvStore', () => {
     site.here.intercept = (name) => name === 'renewCached' && failure('COTERIE_E_CALL_TIMEOUT');
     assert.deepEqual([await renews('a'), await renews('b')], [false, true]);
   });
+
+  describe('batches', () => {
+    const entriesFor = (...keys: string[]) => keys.map((key) => ({ key, value: key.toUpperCase() }));
+
+    it('sets, reads and deletes several entries, each with its own ttl and result', async () => {
+      const cache = new KeyvStore(site.here.node);
+      const entries = [
+        ...entriesFor('a', 'b'),
+        { key: 'a', value: 'last' },
+        { key: 'c', value: 'C', ttl: 100 },
+      ];
+      assert.deepEqual(await cache.setMany(entries), [true, true, true, true]);
+      await site.pass(200);
+      assert.deepEqual(await cache.getMany(['c', 'b', 'a']), [undefined, 'B', 'last']);
+      assert.deepEqual(await cache.hasMany(['c', 'b']), [false, true]);
+      assert.deepEqual(await cache.deleteMany(['c', 'b']), [false, true]);
+    });
+
+    it('tells keyv 5 only whether deleteMany has found all keys', async () => {
+      const cache = cacheWith();
+      await cache.setMany(entriesFor('a', 'b'));
+      assert.deepEqual([await cache.deleteMany(['a']), await cache.deleteMany(['a', 'b'])], [true, false]);
+    });
+
+    it('has no method has, with which keyv 6 would store its entries under other keys', () => {
+      assert.equal('has' in cacheWith(), false);
+    });
+
+    it('reports a refused entry, and stores the others', async () => {
+      const errors: unknown[] = [];
+      const cache = cacheWith({ maxBytes: 1000 }).on('error', ({ code }) => errors.push(code));
+      const entries = [{ key: 'a', value: 'x'.repeat(1000) }, ...entriesFor('b')];
+      assert.deepEqual([await cache.setMany(entries), errors], [[false, true], ['COTERIE_E_CALL_FULL']]);
+    });
+
+    it('makes a limited number of concurrent calls, and no more after a timeout', async () => {
+      site.here.intercept = () => failure('COTERIE_E_CALL_TIMEOUT');
+      for (const [length, calls] of [
+        [1, 2048],
+        [2 ** 20, 4],
+      ] as const) {
+        const entries = Array<{ key: string; value: string }>(5000).fill({
+          key: 'a',
+          value: 'x'.repeat(length),
+        });
+        await assert.rejects(cacheWith().setMany(entries), /TIMEOUT/);
+        assert.equal(site.here.takeCalls().length, calls);
+      }
+    });
+
+    it('reports a failed read as an event, because keyv 5 does not catch it', async () => {
+      const errors: unknown[] = [];
+      const cache = cacheWith().on('error', ({ code }) => errors.push(code));
+      site.here.intercept = () => failure('COTERIE_E_CALL_TIMEOUT');
+      assert.deepEqual([await cache.getMany(['a']), errors], [[undefined], ['COTERIE_E_CALL_TIMEOUT']]);
+    });
+  });
 });

@@ -161,6 +161,70 @@ describe('RateLimitStore', () => {
     });
   });
 
+  describe('with a second limiter', () => {
+    const MINUTES_15 = 900_000;
+    const storeWith = (windowMs: unknown, limit: unknown, options?: object, { node } = site.here) => {
+      const store = new RateLimitStore(node, options);
+      store.init({ windowMs, limit } as never);
+      return store;
+    };
+    /** Each of 20 logins passes both limiters, more than a second after the previous login. */
+    async function admittedLogins(general: RateLimitStore, login: RateLimitStore): Promise<number> {
+      let admitted = 0;
+      for (let attempt = 0; attempt < 20; attempt++) {
+        await general.increment('ann');
+        if ((await login.increment('ann')).totalHits <= 5) admitted++;
+        await site.pass(1100);
+      }
+      return admitted;
+    }
+
+    it('admits exactly its limit although the other limiter has a shorter window', async () => {
+      assert.equal(await admittedLogins(storeWith(1000, 100), storeWith(MINUTES_15, 5)), 5);
+    });
+
+    it('keeps its own counts if the window, the limit or the function for the limit differs', async () => {
+      const limits = [5, 50, 0, NaN, () => 5, () => 50];
+      for (const windowMs of [1000, 10_000])
+        for (const limit of limits) assert.deepEqual(await hits(storeWith(windowMs, limit), 1), [1]);
+      assert.deepEqual(await hits(storeWith(100, 5, { prefix: undefined }), 1), [1]);
+    });
+
+    it('shares the counts of an equal limiter on another replica', async () => {
+      const limitOfUser = () => () => 5;
+      for (const [here, there] of [
+        [5, '5'],
+        [limitOfUser(), limitOfUser()],
+      ]) {
+        const stores = [storeWith(1000, here), storeWith('1000', there, {}, site.there)];
+        assert.deepEqual([await hits(stores[0]!, 1), await hits(stores[1]!, 1)], [[1], [2]]);
+      }
+    });
+
+    it('keeps the counts of a given prefix when the limit changes, also if that prefix is empty', async () => {
+      for (const prefix of ['login', '']) {
+        const [before, after] = [storeWith(1000, 5, { prefix }), storeWith(1000, 6, { prefix })];
+        assert.deepEqual([await hits(before, 1), await hits(after, 1), after.prefix], [[1], [2], prefix]);
+      }
+    });
+
+    it('admits no more than its limit if both limiters were given the same store', async () => {
+      const [general, login] = [
+        { windowMs: 1000, limit: 1000 },
+        { windowMs: MINUTES_15, limit: 5 },
+      ];
+      for (const order of [
+        [general, login],
+        [login, general],
+      ]) {
+        const store = new RateLimitStore(site.here.node);
+        for (const options of order) store.init(options);
+        // Each login is two hits.
+        assert.equal(await admittedLogins(store, store), 2);
+      }
+    });
+  });
+
   it('reports the end of the window for reserved, counted and refused requests', async () => {
     const [large, small] = [limiter(1000), limiter(1, { prefix: 'small' })];
     for (const store of [large, large, small, small])
@@ -192,10 +256,10 @@ describe('RateLimitStore', () => {
     assert.deepEqual(prefixes, ['a ', 'a#']);
   });
 
-  it('has an empty prefix by default, and counts a key that is not a string under its text', async () => {
+  it('counts a key that is not a string under its text', async () => {
     const store = limiter(10);
     for (const key of [7, '7', undefined]) await store.increment(key as never);
-    assert.deepEqual([store.prefix, await counted(store, '7'), await counted(store, '')], ['', 2, undefined]);
+    assert.deepEqual([await counted(store, '7'), await counted(store, '')], [2, undefined]);
   });
 
   it('fails at the start and for each request if windowMs or limit is invalid', async () => {

@@ -23,6 +23,8 @@ export class Replica {
       throw new Error('a store has bypassed the simulated node');
     };
     this.node = Object.assign({ open }, { ready });
+    // A real member refers to itself in this way, so that its fields do not count as unknown options.
+    Object.assign(open, { member: this.node });
     Object.assign(clientOf(this.node), this.recorded(engine, ''));
   }
 

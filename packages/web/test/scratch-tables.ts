@@ -8,8 +8,6 @@ export type Scratch = Omit<Context, 'now'> & {
   now: number;
   /** The engine's limit in bytes, of which the tables get their shares. */
   limit: number;
-  /** The number of ring members that cannot read compact counts. */
-  earlierNodes: number;
   /** The time at which each running timer is due. */
   readonly timers: Map<number, number>;
   /** The names of the reported limits. */
@@ -20,12 +18,8 @@ function scratchOf({ sessions, hits, compact, cache, budgets, usage }: TablesOf<
   let [lastTimer, lastRandom] = [0, 0];
   const scratch: Scratch = {
     ...{ sessions, hits, compact, cache, budgets, usage },
-    ...{ now: 10_000, limit: 2 ** 30, earlierNodes: 0, timers: new Map(), reported: [] },
-    counters: {
-      counter: (name: string) => ({
-        value: name === 'data.limit_bytes' ? scratch.limit : scratch.earlierNodes,
-      }),
-    } as unknown as Counters,
+    ...{ now: 10_000, limit: 2 ** 30, timers: new Map(), reported: [] },
+    counters: { counter: () => ({ value: scratch.limit }) } as unknown as Counters,
     rng: { below: () => ++lastRandom } as unknown as Random,
     refusals: { report: ({ name }: Limit) => void scratch.reported.push(name) } as Refusals,
     after(ms) {

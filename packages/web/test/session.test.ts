@@ -156,32 +156,97 @@ describe('SessionStore', () => {
       assert.ok(await row());
     });
 
-    it('trusts its own copy for 300 ms from the start of a call that went through the ring', async () => {
+    it('reads a session with an ordinary query, also after a long time without calls', async () => {
       const store = storeWith();
-      site.here.intercept = () => (site.now += 100);
-      const calls = [() => store.get('b'), () => store.set('a', dataOf()), () => store.destroy('a')];
-      for (const call of calls) {
-        const began = (site.now += 1000);
-        await call();
-        site.here.takeCalls();
-        for (const ms of [299, 300]) {
-          site.now = began + ms;
-          assert.equal(await store.get('b'), null);
-        }
-        assert.deepEqual(site.here.takeCalls(), ['session', 'linearizable session']);
-      }
+      site.now += 60_000;
+      assert.equal(await store.get('a'), null);
+      assert.deepEqual(site.here.takeCalls(), ['session']);
     });
 
-    it('reports a failed call, and does not trust its own copy afterwards', async () => {
+    it('reports a failed call', async () => {
       const store = storeWith();
       site.here.intercept = () => failure('COTERIE_E_CALL_TIMEOUT');
       const [live, expired] = [dataOf(), expiringIn(0)];
       const calls = [store.get('a'), store.destroy('a'), store.clear(), store.length(), store.all()];
       for (const data of [live, expired]) calls.push(store.set('a', data), store.touch('a', data));
       await Promise.all(calls.map((call) => assert.rejects(call, /TIMEOUT/)));
-      site.here.takeCalls();
-      await assert.rejects(store.get('a'));
-      assert.deepEqual(site.here.takeCalls(), ['linearizable session']);
+    });
+  });
+
+  describe('requests that outlast their session', () => {
+    /** Returns a store, and the session of a request that has changed it and is still running after its expiry. */
+    async function outlasting(meanwhile?: () => Promise<void>): Promise<[SessionStore, SessionData]> {
+      const store = storeWith({ ttl: 1 });
+      await store.set('a', dataOf());
+      const data = Object.assign(await load(store), { user: 'bob' });
+      await meanwhile?.();
+      await site.pass(2000);
+      return [store, data];
+    }
+    const other = (): SessionStore => new SessionStore(site.there.node);
+
+    it('saves the session, which no other call has found in between', async () => {
+      const [store, data] = await outlasting();
+      await store.touch('a', data);
+      assert.deepEqual([await store.get('a'), await store.ids(), await store.all()], [null, [], []]);
+      await store.set('a', data);
+      assert.match((await row())!.json, /bob/);
+      await assertLasts(1000);
+    });
+
+    for (const [name, end] of Object.entries({
+      logout: () => other().destroy('a'),
+      clear: () => other().clear(),
+    }))
+      for (const time of ['before', 'after'])
+        it(`does not save it after a ${name} ${time} the expiry`, async () => {
+          const [store, data] = await outlasting(time === 'before' ? end : undefined);
+          if (time === 'after') await end();
+          await store.set('a', data);
+          assert.equal(await row(), undefined);
+        });
+
+    it('fails if the session has expired so long ago that a logout cannot be ruled out', async () => {
+      const [store, data] = await outlasting(() => other().destroy('a'));
+      site.now += 15 * 60_000;
+      await assert.rejects(store.set('a', data), /was not saved/);
+    });
+  });
+
+  describe('the expiry in the cookie', () => {
+    const cookie = { expires: new Date(START + 2000), originalMaxAge: 2000 };
+    const expiryOf = (data: SessionData | null): number => new Date(data!.cookie.expires!).getTime() - START;
+
+    async function extendedAfter(ms: number, options?: object): Promise<SessionStore> {
+      const store = storeWith(options);
+      await store.set('a', dataOf(cookie));
+      await site.pass(ms);
+      await store.touch('a', await load(store));
+      return store;
+    }
+
+    for (const options of [{}, { disableTTL: true }])
+      it(`lets set keep a rolling session that all or get has returned, with ${JSON.stringify(options)}`, async () => {
+        const store = await extendedAfter(1500, options);
+        await site.pass(1000);
+        for (const data of [(await store.all())[0]!, (await store.get('a'))!, await load(store)]) {
+          assert.ok(expiryOf(data) > site.now);
+          await store.set('a', { ...data });
+          assert.ok(await row());
+        }
+      });
+
+    it("follows an extension, except in a request that the browser's first cookie may have sent", async () => {
+      const store = await extendedAfter(1000);
+      assert.ok(Math.abs(expiryOf(await store.get('a')) - 3000) < 100);
+      assert.equal(expiryOf(await load(store)), 2000);
+    });
+
+    it('stays as it is without an extension, or if a function determines the lifetime', async () => {
+      for (const options of [{}, { ttl: () => 100 }, { disableTTL: true }]) {
+        await storeWith(options).set('a', expiringIn(100_000_000));
+        assert.equal(expiryOf(await storeWith(options).get('a')), 100_000_000);
+      }
     });
   });
 
@@ -225,7 +290,7 @@ describe('SessionStore', () => {
       for (const store of [own, ...others]) await store.set('a', dataOf());
       site.here.takeCalls();
       assert.deepEqual([await own.ids(), await own.length()], [['a'], 1]);
-      assert.deepEqual(new Set(site.here.takeCalls()), new Set(['linearizable sessionIds']));
+      assert.deepEqual(new Set(site.here.takeCalls()), new Set(['sessionIds']));
       assert.deepEqual(await own.all(), [{ ...dataOf(), id: 'a' }]);
       await times(60, (at) => own.set(`${at}`, dataOf()));
       await own.clear();

@@ -42,7 +42,7 @@ groups:
           description: '"coterie status" shows the evidence. Check that node for packet loss and pauses.'
 
       - alert: NodeMissing
-        expr: max by (job) (coterie_nodelist_nodes - coterie_ring_members) > 0
+        expr: max by (job) (count by (job, instance) (coterie_member == 0))
         for: 2m
         labels:
           severity: warning
@@ -59,8 +59,12 @@ groups:
           summary: 'The quorum device of cluster {{ $labels.job }} casts no vote on {{ $labels.instance }}.'
           description: 'The next failure may cost quorum. Check corosync-qdevice there, and corosync-qnetd.'
 
+      # After a restart, Prometheus still returns the series of earlier rings for five minutes, so only the newest counts.
       - alert: SplitBrain
-        expr: count by (job) (count by (job, representative, sequence) (coterie_ring_info)) > 1
+        expr: |
+          count by (job) (count by (job, representative, sequence) (
+            topk by (job, instance) (1, timestamp(coterie_ring_info))
+          )) > 1
         for: 1m
         labels:
           severity: critical
@@ -245,6 +249,32 @@ groups:
         annotations:
           summary: 'The program {{ $labels.program }} keeps failing on {{ $labels.instance }}.'
           description: '"coterie status" on the node shows the cause.'
+
+      - alert: ClockWrong
+        expr: max by (job, clock) (abs(coterie_clock_error_seconds))
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'The clock "{{ $labels.clock }}" of cluster {{ $labels.job }} is wrong by {{ $value }} s.'
+          description: '"coterie status" says what to do.'
+
+      # This rule raises every problem that no rule above raises, including the problems of your own plugins.
+      - alert: StatusProblem
+        expr: |
+          coterie_problem{kind!~"full|stranded|listener"} == 1
+            unless coterie_problem{source="sam", kind=~"singleton_down|singleton_conflict|no_standby"}
+            unless coterie_problem{source="web", kind=~"limit_(sessions|hits)_.+"}
+            unless (
+              coterie_problem{kind="failing"}
+                and on (job, source) label_replace(coterie_failing_actions > 0, "source", "$1", "engine", "(.+)")
+            )
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ $labels.instance }} of cluster {{ $labels.job }} reports a problem: {{ $labels.source }} {{ $labels.kind }}.'
+          description: '"coterie status" on the node describes the problem, and says what to do.'
 
       - alert: ClientsBehind
         expr: increase(coterie_clients_disconnected_total{reason="behind"}[5m]) > 0

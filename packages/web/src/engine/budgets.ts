@@ -63,8 +63,7 @@ function evictPage(context: Context, name: Evicting, usage: Usage, target: numbe
   for (const [id] of oldestFirst.range()) {
     if (id === spared) continue;
     if (rows++ === MAX_EVICTED_ROWS || usage.bytes < floor) return true;
-    remove(context, name, id);
-    usage.evicted++;
+    if (remove(context, name, id)) usage.evicted++;
     if (usage.bytes <= target) break;
   }
   return false;

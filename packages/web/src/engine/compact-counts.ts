@@ -13,6 +13,12 @@ import { sharedPrefix } from './shared-counters.js';
 import { live, type Context, type Count, type Entry, type Layout, type Reading } from './tables.js';
 import { bytesOf } from './usage.js';
 
+// With 1 MiB of compact counts, every 30,000 requests in a flood lower the limit of each affected key by about one
+// request. A hit stays in the base count for at most two windows, and neither `decrement` nor `resetKey` removes it. A
+// prefix that uses less than an equal share of the space keeps exact counts, so a flood through one limiter does not
+// affect it. Up to 32 prefixes have a base count of their own. Any further prefixes share one base count, and
+// `resetAll` does not reset their compact counts.
+
 /** Each hit rewrites a whole bucket, so buckets stay small. This size holds about 120 entries. */
 const BUCKET_BYTES = 4096;
 /** The base counts of this many lanes fit into a bucket. All further prefixes share one lane. */

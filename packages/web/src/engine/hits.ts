@@ -1,7 +1,7 @@
 import { rowBudgetOf } from './budgets.js';
 import { addCompactHit, compactCount, resetCompactCounts, returnCompactHits } from './compact-counts.js';
 import { put, remove, removePage } from './rows.js';
-import { addSharedHit, returnSharedHits, sharedCount } from './shared-counters.js';
+import { returnSharedHits, sharedCount } from './shared-counters.js';
 import { live, type Context, type Count, type Name, type Reading } from './tables.js';
 import { bytesOf, measure, PAGE_ROWS } from './usage.js';
 import { HITS_FULL, warnIfNearlyFull } from './warnings.js';
@@ -25,16 +25,14 @@ export function reserveHits(
   limit: number,
 ): WindowEnd & { next: number; last: number } {
   const { hits, now } = context;
-  // Programs of 0.1.7 pass on whatever they were given.
+  // A caller may pass a string, which would be appended to the time instead of added.
   windowMs = Number(windowMs);
   removeInvalidRows(context);
   warnIfNearlyFull(context, 'hits');
   const row = live(hits, id, now);
   if (row === undefined && measure(context, 'hits').bytes + bytesOf(id, 1) > rowBudgetOf(context, 'hits')) {
-    context.refusals?.report(HITS_FULL, 0);
-    // A node of an earlier release would miss a compact count, and admit the key's requests a second time.
-    const hasEarlierNode = context.counters.counter('table.compact.lacking_members').value > 0;
-    (hasEarlierNode ? addSharedHit : addCompactHit)(context, id, windowMs);
+    context.refusals.report(HITS_FULL, 0);
+    addCompactHit(context, id, windowMs);
     const { used = 1, expires = now } = countWithoutRow(context, id, windowMs) ?? {};
     return { next: used, last: used, ttl: expires - now, expires };
   }
@@ -70,12 +68,12 @@ export function removeRows(
   return removePage(context, name, prefix, after);
 }
 
-/** After an upgrade, a key can have hits in both formats. */
+/** A key can have hits in both compact counts and stored shared counters. */
 function countWithoutRow(context: Reading, id: string, windowMs: number): Count | undefined {
-  const [compact, earlier] = [compactCount(context, id), sharedCount(context, id, windowMs)];
-  if (compact === undefined || earlier === undefined) return compact ?? earlier;
-  const expires = Math.max(compact.expires, earlier.expires);
-  return { used: compact.used + earlier.used, expires, hasSlot: compact.hasSlot && earlier.hasSlot };
+  const [compact, shared] = [compactCount(context, id), sharedCount(context, id, windowMs)];
+  if (compact === undefined || shared === undefined) return compact ?? shared;
+  const expires = Math.max(compact.expires, shared.expires);
+  return { used: compact.used + shared.used, expires, hasSlot: compact.hasSlot && shared.hasSlot };
 }
 
 /** Removes the counts that 0.1.7 stored with a string as their expiry, which never expire. Each hit checks one page, once. */

@@ -30,9 +30,8 @@ export function evictIdleSessions(context: Context, id: string, target: number, 
     const count = Math.min(MAX_EVICTED_OF_SAMPLE, Math.ceil(rows.length / 2));
     for (const [victim] of oldestFirst.slice(0, count)) {
       if (usage.bytes <= target) break;
-      remove(context, 'sessions', victim);
-      usage.evicted++;
-      if (rows !== unused) context.refusals?.report(SESSIONS_EVICTED);
+      if (remove(context, 'sessions', victim)) usage.evicted++;
+      if (rows !== unused) context.refusals.report(SESSIONS_EVICTED);
     }
   }
 }

@@ -1,5 +1,14 @@
 /* All changes of the adapters' rows, which keep their timers and the usage up to date. */
-import { live, rowsOf, type Context, type Entry, type Name, type Row, type Slot } from './tables.js';
+import {
+  live,
+  MARKER_MS,
+  rowsOf,
+  type Context,
+  type Entry,
+  type Name,
+  type Row,
+  type Slot,
+} from './tables.js';
 import { account, bytesOf, PAGE_BYTES, PAGE_ROWS } from './usage.js';
 
 /** A row keeps its timer when it is extended, which makes the write smaller. */
@@ -8,7 +17,7 @@ export function put(context: Context, name: Name, id: string, row: Omit<Row, 'ti
   const old = rows.get(id);
   account(context, name, id, old === undefined ? 0 : bytesOf(id, old.value), bytesOf(id, row.value));
   if (name === 'cache') countAsBefore(context, id, old?.value, row.value);
-  const keepsTimer = old !== undefined && row.expires >= old.expires;
+  const keepsTimer = old !== undefined && old.expires > context.now && row.expires >= old.expires;
   if (old !== undefined && !keepsTimer) context.cancel(old.timer);
   const timer = keepsTimer ? old.timer : context.after(row.expires - context.now, 'expire', name, id);
   rows.set(id, { ...row, timer });
@@ -50,9 +59,18 @@ export function removePage(
 
 /** Runs when a row's timer is due. */
 export function expire(context: Context, name: Name, id: string): void {
-  const row = live(rowsOf(context, name), id, context.now);
-  if (row === undefined) remove(context, name, id);
-  else row.timer = context.after(row.expires - context.now, 'expire', name, id);
+  const { sessions, now } = context;
+  const row = live(rowsOf(context, name), id, now);
+  const expired = row === undefined && name === 'sessions' ? sessions.get(id) : undefined;
+  if (row !== undefined) row.timer = context.after(row.expires - now, 'expire', name, id);
+  else if (expired === undefined || expired.expires + MARKER_MS <= now) remove(context, name, id);
+  else {
+    const { value, expires } = expired;
+    account(context, name, id, bytesOf(id, value), bytesOf(id, ''));
+    const timer = context.after(expires + MARKER_MS - now, 'expire', name, id);
+    // A full budget evicts the markers before any session.
+    sessions.set(id, { value: '', expires, unusedSince: 0, timer });
+  }
 }
 
 /** Maintains the sum by which nodes with `@acme/web` limit the cache, with their formula. */

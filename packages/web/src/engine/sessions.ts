@@ -2,13 +2,14 @@ import { budgetOf, makeRoom, RESERVE } from './budgets.js';
 import { evictIdleSessions } from './idle-sessions.js';
 import { put } from './rows.js';
 import { live, type Context, type Reading } from './tables.js';
-import { bytesOf } from './usage.js';
+import { bytesOf, PAGE_BYTES } from './usage.js';
 import { SESSIONS_FULL, warnIfNearlyFull } from './warnings.js';
 
 /** So many of the longest ids fit into one answer. */
 const PAGE_IDS = 500;
 
 /**
+ * Returns whether the session was saved.
  * @param mustExist keeps a request that began before a logout from bringing the session back
  * @param reportsUse whether the caller reports the first use of a session, until which that may be evicted
  */
@@ -20,25 +21,26 @@ export function saveSession(
   mustExist: boolean,
   reportsUse = false,
   evictsIdle = false,
-): void {
+): boolean {
   const { sessions, now } = context;
+  if (mustExist && !sessions.has(id)) return false;
   const old = live(sessions, id, now);
-  if (old === undefined && mustExist) return;
   const growth = bytesOf(id, json) - (old === undefined ? 0 : bytesOf(id, old.value));
   warnIfNearlyFull(context, 'sessions');
   if (growth > 0 && !hasRoom(context, id, growth, old !== undefined, evictsIdle ? ttl : undefined)) {
-    context.refusals?.report(SESSIONS_FULL);
+    context.refusals.report(SESSIONS_FULL);
     throw new Error(
       'the sessions that are in use fill their budget: shorten maxAge, give the nodes more memory, or set evictIdle',
     );
   }
-  const unusedSince = old === undefined ? now : old.unusedSince;
+  const unusedSince = old === undefined && !mustExist ? now : old?.unusedSince;
   put(context, 'sessions', id, {
     value: json,
     expires: now + ttl,
     ...(reportsUse && unusedSince !== undefined && { unusedSince }),
     ...(evictsIdle && { usedAt: now }),
   });
+  return true;
 }
 
 /** @param idleTtl the session's lifetime, if idle sessions may be evicted for it */
@@ -78,6 +80,12 @@ export function session(
   return { json: value, ttl: expires - now, isUnused: unusedSince !== undefined, idleMs: now - usedAt };
 }
 
-export function sessionIds({ sessions }: Reading, prefix: string, after: string | null): string[] {
-  return [...sessions.keys({ prefix, gt: after, limit: PAGE_IDS })];
+/** Returns an empty page only at the end. */
+export function sessionIds({ sessions, now }: Reading, prefix: string, after: string | null): string[] {
+  const ids: string[] = [];
+  let chars = 0;
+  for (const [id, { value, expires }] of sessions.entries({ prefix, gt: after })) {
+    if (expires > now && (ids.push(id) === PAGE_IDS || (chars += value.length) > PAGE_BYTES)) break;
+  }
+  return ids;
 }

@@ -1,24 +1,18 @@
 /*
- * The counts of a full limiter in the format of 0.1.7 and 0.1.8. Each prefix has buckets of its own, so their total size
- * has no bound. They are always read, but written only while the ring has a node that cannot read compact counts.
+ * Reads the counts that a full limiter of 0.1.7 or 0.1.8 has stored. The engine adds no hits in this format.
  *
- * A bucket has slots, each with the exact count of one key, and shared counters. If it runs out of slots, the lowest
- * count moves to the counters, so a flood displaces its own keys first. The counters of one period, which is as long as
- * a window, also count during the next. So each hit counts for at least a window.
+ * Each prefix has buckets of its own. A bucket has slots, each with the exact count of one key, and a row of shared
+ * counters for each period, which is as long as a window. The counters of one period also count during the next.
  *
- * Nodes of 0.1.7 read only the counters, so a hit in a slot is added there too. A second array counts those hits,
- * and this release subtracts it.
+ * A counter's value in the first half of such a row, minus its value in the second half if there is one, is the number
+ * of hits that no slot holds.
  */
 import { createHash } from 'node:crypto';
-import { budgetOf } from './budgets.js';
-import { put, saveBucket } from './rows.js';
+import { saveBucket } from './rows.js';
 import { live, type Context, type Count, type Reading, type Slot } from './tables.js';
 
 const BUCKETS = 1024;
 const COUNTERS_IN_ROW = 64;
-const MAX_SLOTS = 64;
-/** An upper bound of a slot's size, so that the slots of one scope fit into the limiter's budget. */
-const SLOT_BYTES = 40;
 
 interface Place {
   readonly bucket: number;
@@ -46,30 +40,6 @@ export function sharedCount(context: Reading, id: string, windowMs: number): Cou
   const used = own + previous + current;
   const expires = end ?? (period + (current > 0 ? 2 : 1)) * windowMs;
   return used === 0 ? undefined : { used, expires, hasSlot: end !== undefined };
-}
-
-export function addSharedHit(context: Context, id: string, windowMs: number): void {
-  const { usage, rng, now } = context;
-  if (!usage.has('salt')) usage.set('salt', rng.below(2 ** 31));
-  const place = placeOf(context, id)!;
-  const period = Math.floor(now / windowMs);
-  const old = countersOf(context, place, period);
-  const counters = Array.from({ length: 2 * COUNTERS_IN_ROW }, (_, at) => old[at] ?? 0);
-  for (const half of [0, COUNTERS_IN_ROW]) counters[half + (place.fingerprint % COUNTERS_IN_ROW)]!++;
-  const slots = slotsOf(context, place);
-  const own = slots.find(([key]) => key === place.fingerprint);
-  if (own !== undefined) own[1]++;
-  else {
-    const capacity = Math.min(MAX_SLOTS, Math.max(1, budgetOf(context, 'hits') / BUCKETS / SLOT_BYTES));
-    if (slots.length >= capacity) {
-      const lowest = slots.reduce((a, b) => (b[1] < a[1] ? b : a));
-      slots.splice(slots.indexOf(lowest), 1);
-      counters[lowest[0] % COUNTERS_IN_ROW]! += lowest[1];
-    }
-    slots.push([place.fingerprint, 1, now + windowMs]);
-  }
-  put(context, 'hits', rowOf(place, period), { value: counters, expires: (period + 2) * windowMs });
-  saveBucket(context, rowOf(place, 'slots'), slots);
 }
 
 /** Takes hits from a key's slot. The shared counters keep theirs, which may belong to another key. */

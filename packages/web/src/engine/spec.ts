@@ -7,7 +7,6 @@ import { expire } from './rows.js';
 import { extendSession, saveSession, session, sessionIds } from './sessions.js';
 import { tables } from './tables.js';
 
-/** The engine without its durability. */
 export const spec = {
   name: 'web',
   tables,

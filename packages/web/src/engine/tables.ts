@@ -6,7 +6,7 @@ export interface Row<Value = unknown> {
   expires: number;
   /** The timer that removes the row. Timers are numbered in the order in which they were set. */
   timer: number;
-  /** When a session was created. Its first use removes this field. */
+  /** When a session was created. Its first use removes this field. It is 0 in the marker of an expired session. */
   unusedSince?: number;
   /** When a store with `evictIdle` last used a session. */
   usedAt?: number;
@@ -53,6 +53,12 @@ export interface Usage {
   checked?: string | true;
 }
 
+/**
+ * An expired session leaves a row without data, its marker, for this long, so that a request which is still running can
+ * save the session. A logout removes the row. Marking logouts instead would undo a logout whose marker is missing.
+ */
+export const MARKER_MS = 15 * 60_000;
+
 /** The tables of the adapters. */
 export type Name = 'sessions' | 'hits' | 'cache';
 
@@ -73,8 +79,7 @@ export type Context = TablesOf<typeof tables> & {
   readonly now: number;
   readonly counters: Counters;
   readonly rng: Random;
-  /** Earlier executives lack it. */
-  readonly refusals: Refusals | undefined;
+  readonly refusals: Refusals;
   after(ms: number, command: 'expire' | 'evict', name: Name, argument: string | number): number;
   cancel(timer: number): boolean;
 };

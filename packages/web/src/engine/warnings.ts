@@ -41,5 +41,5 @@ export const HITS_FULL: Limit = {
 
 export function warnIfNearlyFull(context: Context, name: keyof typeof NEARLY_FULL): void {
   if ((context.budgets.get(name)?.bytes ?? 0) >= rowBudgetOf(context, name) * WARNING_SHARE)
-    context.refusals?.report(NEARLY_FULL[name], 0);
+    context.refusals.report(NEARLY_FULL[name], 0);
 }
