@@ -1,8 +1,5 @@
 import mermaid from 'mermaid';
 
-/** On a narrow screen, a diagram scrolls rather than shrink below this scale. */
-const MIN_SCALE = 0.7;
-
 /**
  * Replaces the mermaid listings of a page with SVG. So a wrong diagram fails the build, and browsers need no library.
  *
@@ -11,13 +8,12 @@ const MIN_SCALE = 0.7;
  */
 export async function drawDiagrams(path, markdown) {
   for (const { 0: listing, 1: source, index } of markdown.matchAll(/^```mermaid\n([^]*?)^```$/gm)) {
-    const { svg, width } = await mermaid.render(`diagram-${index}`, source).catch((cause) => {
+    const { svg } = await mermaid.render(`diagram-${index}`, source).catch((cause) => {
       throw new Error(`${path} has a wrong diagram`, { cause });
     });
     // As a string, because Vue refuses a style element in a template.
     const html = JSON.stringify(svg).replace(/[&"<>]/g, (char) => `&#${char.charCodeAt(0)};`);
-    const style = `--min-width: ${Math.round(MIN_SCALE * width)}px`;
-    const figure = `<figure class="diagram" tabindex="0" style="${style}" v-html="${html}"></figure>`;
+    const figure = `<figure class="diagram" v-html="${html}"></figure>`;
     markdown = markdown.replace(listing, () => figure);
   }
   return markdown;

@@ -25,6 +25,8 @@ if (!values.build) {
   // The server of VitePress would listen on all interfaces.
   const { preview } = await import('vite');
   const address = { host: '127.0.0.1', port: Number(values.port) };
-  const { resolvedUrls } = await preview({ root: here, appType: 'mpa', preview: address });
+  const { staticHost } = await import('./static-host.mjs');
+  const plugins = [staticHost(join(here, 'dist'))];
+  const { resolvedUrls } = await preview({ root: here, appType: 'mpa', preview: address, plugins });
   console.log(`The manual is at ${resolvedUrls?.local[0]} until you press Ctrl-C.`);
 }

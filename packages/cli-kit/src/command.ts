@@ -115,6 +115,8 @@ export abstract class DaemonCommand extends Command {
   }
 
   protected override catch(error: Error): Promise<unknown> {
+    // The command line may have to ask this daemon why it has refused a request.
+    if (error instanceof CoterieError) Object.assign(error, { runDir: this.#runDir });
     return super.catch(this.#runDir === undefined ? error : withCause(error, this.#runDir));
   }
 }

@@ -41,11 +41,14 @@ export function runDirOf(
     return cluster === undefined ? daemonOrMember(from, writes) : firstRunning(cluster, skipped);
   const chosen = cluster?.nodes.find(({ nodeId }) => nodeId === node);
   if (chosen) return chosen.runDir;
+  const members = runningMembers();
+  const remedy =
+    members.length > 0 ? `choose a member with ${named(members)}` : 'start one with "coterie dev"';
   throw new CoterieError(
     'COTERIE_E_USAGE',
     cluster
       ? `the development cluster has no node ${node}, only ${cluster.nodes.map(({ nodeId }) => nodeId).join(', ')}`
-      : `--node chooses a node of a development cluster, but ${from} has none running: start one with "coterie dev"`,
+      : `--node chooses a node of a development cluster, but ${from} has none running: ${remedy}`,
   );
 }
 
@@ -70,21 +73,23 @@ function daemonOrMember(from: string, writes: boolean): string {
 
 /** @throws CoterieError COTERIE_E_USAGE if the command writes, and the nodes belong to several clusters */
 function choose(nodes: readonly LocalNode[], writes: boolean): string | undefined {
-  const [first, ...others] = nodes;
-  if (first === undefined || others.length === 0) return first?.runDir;
   const clusters = nodes.filter(
     (node, at) => nodes.findIndex(({ clusterId }) => clusterId === node.clusterId) === at,
   );
-  const named = (listed: readonly LocalNode[]): string =>
-    printable(listed.map(({ runDir, title }) => `--run-dir ${runDir} (${title})`).join(', '));
-  if (writes && clusters.length > 1)
+  const [first, ...others] = clusters;
+  if (first === undefined || others.length === 0) return first?.runDir;
+  if (writes)
     throw new CoterieError(
       'COTERIE_E_USAGE',
       `several clusters are running here, so this command has changed nothing. Choose one: ${named(clusters)}`,
     );
-  const note = `Several members are running here; using ${printable(first.title)}. The others: ${named(others)}`;
+  const note = `Several clusters are running here; using ${printable(first.title)}. The others: ${named(others)}`;
   process.stderr.write(`${paint.quiet(note)}\n`);
   return first.runDir;
+}
+
+function named(nodes: readonly LocalNode[]): string {
+  return printable(nodes.map(({ runDir, title }) => `--run-dir ${runDir} (${title})`).join(', '));
 }
 
 /** An administrator may have given the system's daemon another run folder in its unit. */

@@ -1,8 +1,8 @@
 import { existsSync, readFileSync, readdirSync, readlinkSync, realpathSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { membersRunDir } from '@coterie/sdk/client';
-import { attempt } from '@coterie/sdk/internal';
-import { isAlive, projectAt } from './running-cluster.js';
+import { attempt, processRuns } from '@coterie/sdk/internal';
+import { projectAt } from './running-cluster.js';
 
 /** A daemon or a member that runs on this machine. */
 export interface LocalNode {
@@ -45,14 +45,14 @@ export function runningMembers(): readonly LocalNode[] {
  */
 export function isRunning(runDir: string): boolean {
   const pid = pidOf(runDir);
-  return pid > 0 && isAlive(pid);
+  return pid > 0 && processRuns(pid);
 }
 
 export function realProjectAt(folder: string): string {
   return projectAt(attempt(() => realpathSync(folder)) ?? folder);
 }
 
-/** A member of an earlier release writes no origin, so its project has to stand for its cluster. */
+/** If a member could not write its origin, its project has to stand for its cluster. */
 function memberIn(runDir: string): LocalNode {
   const origin = attempt(() => JSON.parse(readFileSync(join(runDir, 'origin.json'), 'utf8')) as Origin);
   const projects = projectsOf(origin?.folders ?? cwdOf(runDir));

@@ -1,7 +1,7 @@
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { CoterieError } from '@coterie/sdk';
-import { makeFolderSync, attempt } from '@coterie/sdk/internal';
+import { attempt, makeFolderSync, processRuns } from '@coterie/sdk/internal';
 
 /** A running development cluster. Other commands read this description from the cluster's file `cluster.json`. */
 export interface RunningCluster {
@@ -68,19 +68,7 @@ export function claim(project: string, cluster: RunningCluster): () => void {
 }
 
 function isRunning({ pid, runs }: RunningCluster): boolean {
-  return existsSync(runs) && isAlive(pid);
-}
-
-/** Returns whether a process runs, even if it belongs to another user. */
-export function isAlive(pid: number): boolean {
-  // A killed process accepts signals until its parent collects its exit status, which a container's init may never do.
-  if (attempt(() => /^State:\s+Z/m.test(readFileSync(`/proc/${pid}/status`, 'latin1')))) return false;
-  try {
-    process.kill(pid, 0);
-    return true;
-  } catch (error) {
-    return (error as NodeJS.ErrnoException).code === 'EPERM';
-  }
+  return existsSync(runs) && processRuns(pid);
 }
 
 function read(path: string): RunningCluster | undefined {

@@ -2,9 +2,8 @@ import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { CoterieError } from '@coterie/sdk';
 import { SOCKET_NAME } from '@coterie/sdk/client';
-import { attempt } from '@coterie/sdk/internal';
+import { attempt, processRuns } from '@coterie/sdk/internal';
 import './errors.js';
-import { isAlive } from './running-cluster.js';
 
 const UNREACHED: readonly string[] = [
   'COTERIE_E_CLIENT_ABSENT',
@@ -22,7 +21,7 @@ const TRANSIENT_DESCRIPTORS = 8;
 export function withCause<E>(error: E, runDir: string): E | CoterieError {
   if (!(error instanceof CoterieError) || !UNREACHED.includes(error.code)) return error;
   const pid = Number(attempt(() => readFileSync(join(runDir, 'coteried.pid'), 'utf8')));
-  if (!Number.isInteger(pid) || pid <= 0 || !isAlive(pid)) return error;
+  if (!Number.isInteger(pid) || pid <= 0 || !processRuns(pid)) return error;
   const daemon = `the daemon at ${runDir} (process ${pid})`;
   // A daemon that was killed leaves both files, and one that has stopped leaves neither.
   if (error.code === 'COTERIE_E_CLIENT_ABSENT' && !existsSync(join(runDir, SOCKET_NAME))) {

@@ -1,89 +1,82 @@
-import { byId, setText } from './element.js';
-import { show } from './table.js';
+import { byId, replace, setText } from './element.js';
+import { Pager } from './pager.js';
+import { Reader } from './reader.js';
+import { Table } from './table.js';
 import type { EngineData } from './update.js';
 
-/** The rows, timers and failing actions of the engines with tables, read when the user asks for them. */
+/** The rows and jobs of the engines with tables. The URL says which of them the view shows. */
 export class DataView {
   private readonly engine = byId<HTMLSelectElement>('data-engine');
   private readonly view = byId<HTMLSelectElement>('data-view');
   private readonly by = byId<HTMLSelectElement>('data-by');
   private readonly value = byId<HTMLInputElement>('data-value');
-  private readonly previous = byId<HTMLButtonElement>('data-previous');
-  private readonly next = byId<HTMLButtonElement>('data-next');
-  /** Those that lead to this page, and the one behind it. */
-  private cursors: readonly string[] = [];
-  private following = '';
-  /** What the pages are for, whatever has been typed since. */
-  private search = { by: '', value: '' };
-  private reads = 0;
+  private readonly table = new Table('data-table');
+  private readonly pager = new Pager(byId('data-table'), (step) => this.turn(step));
+  readonly reader = new Reader<EngineData>(byId('data-status'), (data) => this.draw(data));
+  private query = new URLSearchParams();
+  /** The cursor of each page up to the one after the page that is shown. */
+  private cursors = [''];
+  private page = 0;
+  private wanted = 0;
 
   constructor() {
-    this.engine.addEventListener('change', () => this.begin('', ''));
-    this.view.addEventListener('change', () => this.begin(this.view.value, ''));
+    const { engine, view, by, value } = this;
+    engine.addEventListener('change', () => this.choose({ engine: engine.value }));
+    view.addEventListener('change', () => this.choose({ engine: engine.value, view: view.value }));
     byId('data-form').addEventListener('submit', (event) => {
       event.preventDefault();
-      this.begin(this.view.value, this.value.value);
+      this.choose({ engine: engine.value, view: view.value, by: by.value, value: value.value });
     });
-    this.previous.addEventListener('click', () => void this.read(this.view.value, this.cursors.slice(0, -1)));
-    this.next.addEventListener(
-      'click',
-      () => void this.read(this.view.value, [...this.cursors, this.following]),
-    );
-    byId('data-refresh').addEventListener('click', () => void this.read(this.view.value, this.cursors));
+    byId('data-refresh').addEventListener('click', () => void this.reader.read());
   }
 
-  open(): void {
-    if (this.reads === 0) void this.read('', []);
+  /** @param query what follows the question mark in the URL's fragment */
+  open(query: string): void {
+    this.query = new URLSearchParams(query);
+    this.value.value = this.query.get('value') ?? '';
+    this.page = this.wanted = 0;
+    byId<HTMLAnchorElement>('data-link').hash = location.hash;
+    // The rows of one table must never stand under the name of another.
+    this.table.show([], []);
+    this.pager.show('', false, false);
+    setText(byId('data-note'), '');
+    void this.reader.begin(`data?${this.query}`);
   }
 
-  private begin(view: string, value: string): void {
-    this.value.value = value;
-    this.search = { by: this.by.value, value };
-    void this.read(view, []);
+  private choose(choice: Record<string, string>): void {
+    const query = new URLSearchParams(Object.entries(choice).filter(([, text]) => text !== ''));
+    history.pushState(null, '', `#data?${query}`);
+    this.open(`${query}`);
   }
 
-  private async read(view: string, cursors: readonly string[]): Promise<void> {
-    const own = ++this.reads;
-    try {
-      const response = await fetch(
-        `data?${new URLSearchParams({ engine: this.engine.value, view, ...this.search, after: cursors.at(-1) ?? '' })}`,
-      );
-      if (!response.ok) throw new Error(await response.text());
-      const data = (await response.json()) as EngineData;
-      if (own === this.reads) this.draw(data, cursors);
-    } catch (error) {
-      setText(byId('data-note'), `Cannot read the data: ${(error as Error).message}`);
-    }
+  private turn(step: number): Promise<void> {
+    this.wanted = this.page + step;
+    return this.reader.read(`data?${this.query}&after=${encodeURIComponent(this.cursors[this.wanted]!)}`);
   }
 
-  private draw(
-    { engines, engine, views, view, fields, columns, cells, next }: EngineData,
-    cursors: readonly string[],
-  ): void {
-    this.cursors = cursors;
-    this.following = next ?? '';
-    this.engine.replaceChildren(...engines.map((name) => new Option(name, name, false, name === engine)));
-    this.view.replaceChildren(...views.map(({ id, title }) => new Option(title, id, false, id === view)));
-    const by = this.by.value;
-    this.by.replaceChildren(
-      new Option('Key', ''),
-      ...fields.map((field) => new Option(field, field, false, field === by)),
-    );
-    this.by.disabled =
-      this.value.disabled =
-      byId<HTMLButtonElement>('data-find').disabled =
-        !view.startsWith('table.');
-    this.previous.disabled = cursors.length === 0;
-    this.next.disabled = next === undefined;
-    show(
-      byId('data-table'),
+  private draw({ engines, engine, views, view, fields, columns, cells, next, missing }: EngineData): void {
+    const { query } = this;
+    this.page = this.wanted;
+    this.cursors[this.page + 1] = next ?? '';
+    const named = (id: string) => ({ id, title: id });
+    offer(this.engine, engines.map(named), engine);
+    offer(this.view, views, view);
+    offer(this.by, [{ id: '', title: 'Key' }, ...fields.map(named)], query.get('by') ?? '');
+    byId<HTMLFieldSetElement>('data-search').disabled = !view.startsWith('table.');
+    this.table.show(
       columns.map((name) => ({ name })),
       cells,
     );
-    const empty = engines.length === 0 ? 'No engine has data in tables.' : 'There are none.';
-    setText(
-      byId('data-note'),
-      cells.length === 0 ? empty : `Page ${cursors.length + 1}, as this node has it.`,
-    );
+    this.pager.show(`Page ${this.page + 1}`, this.page > 0, next !== undefined);
+    const none = query.has('value')
+      ? 'No row has exactly this value. Find needs the whole key or field, as the table shows it.'
+      : 'There are none.';
+    const empty = next === undefined ? none : 'There are none so far. Next continues the search.';
+    setText(byId('data-note'), cells.length === 0 && missing === undefined ? empty : '');
   }
+}
+
+function offer(select: HTMLSelectElement, options: EngineData['views'], chosen: string): void {
+  replace(select, ...options.map(({ id, title }) => new Option(title, id)));
+  select.value = chosen;
 }

@@ -4,9 +4,11 @@ const SVG = 'http://www.w3.org/2000/svg';
 const RADIUS = 118;
 /** Nodes that are not in the ring stand outside. */
 const OUTSIDE = 146;
-/** With more nodes than these there is no room for names. */
-const NAMED = 12;
-const LONGEST_NAME = 12;
+/** A name is broken into lines of up to 12 characters, if possible after a dot or a hyphen. */
+const LINE = /.{1,12}$|.{1,11}[.-]|.{1,12}/gu;
+const LINE_HEIGHT = 19;
+/** The lines of all names together for which there is room. */
+const MAX_LINES = 16;
 
 interface Place {
   readonly node: RingNode;
@@ -37,10 +39,8 @@ export function drawRing(svg: SVGSVGElement, state: State): void {
   });
   const center = places.find(({ node }) => node.nodeId === own);
   const members = nodes.filter(({ member }) => member).length;
-  const size = nodes.length > 24 ? 9 : nodes.length > NAMED ? 11 : 15;
-  const height = (members < nodes.length ? OUTSIDE : RADIUS) + (nodes.length > NAMED ? 20 : 46);
-  const width = nodes.length > NAMED ? height : 265;
-  svg.setAttribute('viewBox', `${-width} ${-height} ${2 * width} ${2 * height}`);
+  const size = nodes.length > 24 ? 9 : nodes.length > 12 ? 11 : 15;
+  const lines = Math.max(...nodes.map((node) => linesOf(node).length));
   svg.setAttribute(
     'aria-label',
     `${members} of ${nodes.length} nodes are in the ring. The node table has the details.`,
@@ -50,8 +50,11 @@ export function drawRing(svg: SVGSVGElement, state: State): void {
     ...arrows(places),
     ...(center === undefined ? [] : places.flatMap((place) => chords(center, place))),
     ...places.map((place) => dot(place, size, place === center)),
-    ...(nodes.length > NAMED ? [] : places.map(label)),
+    ...(lines * nodes.length > MAX_LINES ? [] : places.map(label)),
   );
+  const { x, y, width, height } = svg.getBBox();
+  const half = Math.max(200, -x, x + width) + 4;
+  svg.setAttribute('viewBox', `${-half} ${y - 4} ${2 * half} ${height + 8}`);
 }
 
 /** Between two nodes, the way of the token. */
@@ -112,15 +115,17 @@ function dot({ node, x, y }: Place, size: number, own: boolean): SVGElement {
 function label({ node, angle, x, y }: Place): SVGElement {
   const [cos, sin] = [Math.cos(angle), Math.sin(angle)];
   const side = Math.abs(cos) < 0.25 ? 'middle' : cos > 0 ? 'start' : 'end';
-  const text = make('text', {
-    class: 'name',
-    x: x + 23 * cos,
-    y: y + 29 * sin + 5,
-    'text-anchor': side,
-  });
-  const name = node.name ?? '';
-  text.textContent = name.length > LONGEST_NAME ? `${name.slice(0, LONGEST_NAME - 1)}…` : name;
+  const lines = linesOf(node);
+  // The lines grow away from the ring: upwards at its top, and downwards at its bottom.
+  const top = y + 29 * sin + 5 - ((lines.length - 1) * LINE_HEIGHT * (1 - sin)) / 2;
+  const text = make('text', { class: 'name', 'text-anchor': side });
+  for (const [i, line] of lines.entries())
+    text.appendChild(make('tspan', { x: x + 23 * cos, y: top + i * LINE_HEIGHT })).textContent = line;
   return text;
+}
+
+function linesOf({ name }: RingNode): string[] {
+  return name?.match(LINE) ?? [];
 }
 
 function nameOf({ nodeId, name }: RingNode): string {

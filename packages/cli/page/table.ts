@@ -1,4 +1,9 @@
-import { setText } from './element.js';
+import { byId, element } from './element.js';
+import { Pager } from './pager.js';
+
+const PAGE_ROWS = 100;
+/** A longer text shows only this many characters until the user expands it. */
+const FOLDED_CHARS = 300;
 
 export interface Cell {
   readonly text: string;
@@ -12,25 +17,46 @@ export interface Column {
   readonly number?: boolean;
 }
 
+type Rows = readonly (readonly (Cell | string)[])[];
+
+/** The whole text of each cell. */
+const texts = new WeakMap<Element, string>();
+
 /**
- * Shows rows in a table. It keeps the elements and only changes texts, so that a selection stays and a screen reader is not
- * disturbed each second. The first cell of a row is its header.
+ * Shows rows, a page at a time. It keeps the elements and only changes texts, so that a selection stays and a screen
+ * reader is not disturbed each second. The first cell of a row is its header.
  */
-export function show(
-  table: HTMLTableElement,
-  columns: readonly Column[],
-  rows: readonly (readonly (Cell | string)[])[],
-): void {
-  const head = table.tHead ?? table.createTHead();
-  const body = table.tBodies[0] ?? table.createTBody();
-  fill(head, columns, [columns.map(({ name }) => name)], () => 'col');
-  fill(body, columns, rows, (i) => (i === 0 ? 'row' : undefined));
+export class Table {
+  private readonly table: HTMLTableElement;
+  private readonly pager: Pager;
+  private columns: readonly Column[] = [];
+  private rows: Rows = [];
+  private page = 0;
+
+  constructor(id: string) {
+    this.table = byId(id);
+    this.pager = new Pager(this.table, (step) => this.show(this.columns, this.rows, this.page + step));
+  }
+
+  show(columns: readonly Column[], rows: Rows, page = this.page): void {
+    const { table } = this;
+    this.columns = columns;
+    this.rows = rows;
+    this.page = Math.max(0, Math.min(page, Math.ceil(rows.length / PAGE_ROWS) - 1));
+    const from = this.page * PAGE_ROWS;
+    const to = Math.min(from + PAGE_ROWS, rows.length);
+    const head = rows.length === 0 ? [] : [columns.map(({ name }) => name)];
+    fill(table.tHead ?? table.createTHead(), columns, head, () => 'col');
+    const body = table.tBodies[0] ?? table.createTBody();
+    fill(body, columns, rows.slice(from, to), (i) => (i === 0 ? 'row' : undefined));
+    this.pager.show(`${from + 1} to ${to} of ${rows.length}`, from > 0, to < rows.length);
+  }
 }
 
 function fill(
   section: HTMLTableSectionElement,
   columns: readonly Column[],
-  rows: readonly (readonly (Cell | string)[])[],
+  rows: Rows,
   scope: (column: number) => string | undefined,
 ): void {
   while (section.rows.length > rows.length) section.deleteRow(-1);
@@ -40,12 +66,26 @@ function fill(
     cells.forEach((given, j) => {
       const cell = row.cells[j] ?? row.appendChild(makeCell(scope(j)));
       const { text, tone = '', title = '' } = typeof given === 'string' ? { text: given } : given;
-      setText(cell, text);
+      if (texts.get(cell) !== text) cell.replaceChildren(...folded(text));
+      texts.set(cell, text);
       const className = [columns[j]?.number ? 'number' : '', tone].join(' ').trim();
       if (cell.className !== className) cell.className = className;
       if (cell.title !== title) cell.title = title;
     });
   });
+}
+
+function folded(text: string): (Node | string)[] {
+  if (text.length <= FOLDED_CHARS) return [text];
+  const shown = element('span');
+  const button = element('button', '', 'fold');
+  const expand = (whole: boolean): void => {
+    shown.textContent = whole ? text : `${text.slice(0, FOLDED_CHARS)}…`;
+    button.textContent = whole ? 'Show less' : 'Show all';
+    button.onclick = () => expand(!whole);
+  };
+  expand(false);
+  return [shown, button];
 }
 
 function makeCell(scope: string | undefined): HTMLTableCellElement {

@@ -1,4 +1,4 @@
-/** What the command tells the page: once a second, and at once when the page opens. */
+/** What the page asks the command for once a second. */
 export interface Update {
   /** Milliseconds since the Unix epoch. */
   readonly now: number;
@@ -41,9 +41,11 @@ export interface State {
   readonly nodes: readonly RingNode[];
   readonly changes: Changes;
   readonly engines: readonly Engine[];
-  readonly programs: Part<Program>;
+  readonly programs: readonly Program[];
   /** Undefined: the node has no process groups. */
-  readonly groups?: Part<Group> | undefined;
+  readonly groups?: readonly GroupMember[] | undefined;
+  /** Undefined: the node has no supervisor, or refuses to list its programs. */
+  readonly supervised?: Supervised | undefined;
 }
 
 export interface Finding {
@@ -111,27 +113,45 @@ export interface Program {
   readonly engines: readonly string[];
 }
 
-export interface Group {
-  readonly name: string;
-  readonly members: readonly { readonly nodeId: number; readonly pid: number }[];
+export interface GroupMember {
+  readonly group: string;
+  readonly nodeId: number;
+  readonly pid: number;
 }
 
-/** The first entries of a list that may be long. */
-export interface Part<T> {
-  readonly first: readonly T[];
-  readonly count: number;
+export interface Supervised {
+  readonly programs: readonly SupervisedProgram[];
+  /** The singletons that only other nodes have in their configuration. */
+  readonly elsewhere: readonly { readonly id: string; readonly node: number }[];
+}
+
+export interface SupervisedProgram {
+  readonly id: string;
+  readonly name: string;
+  readonly state: string;
+  readonly reason: string;
+  /** 0: the program is not running. */
+  readonly pid: number;
+  readonly restarts: number;
+  readonly recovery: string;
+  readonly supervisor: string;
+  /** The node to which a singleton is assigned. */
+  readonly node?: number;
+  /** The lines that it printed before its last failure. */
+  readonly output: readonly string[];
 }
 
 /** The database, as it was at one moment. */
 export interface Listing {
   readonly at: number;
   readonly keys: readonly { readonly key: string; readonly type: string; readonly value: string }[];
-  /** Whether there are more keys. */
-  readonly more: boolean;
 }
 
 /** A page of the data of an engine with tables, and what else can be shown. */
 export interface EngineData {
+  readonly at: number;
+  /** Says that the engine or the table does not exist. */
+  readonly missing?: string;
   readonly engines: readonly string[];
   readonly engine: string;
   readonly views: readonly { readonly id: string; readonly title: string }[];

@@ -1,12 +1,22 @@
 import { byId, element, replace, setText } from './element.js';
 import { megabytes, milliseconds, moment, rate } from './numbers.js';
 import { drawRing } from './picture.js';
-import { show, type Cell } from './table.js';
+import { Table, type Cell } from './table.js';
 import type { Change, Changes, Link, RingNode, State } from './update.js';
+
+const nodeTable = new Table('nodes');
+const engineTable = new Table('engine-table');
+const groupTable = new Table('groups');
 
 /** The node that tells the state. Without a nodelist, it has no id there. */
 export function here({ node }: State): string {
   return node === undefined ? 'this node' : `node ${node}`;
+}
+
+export function votesText({ votes }: State): string {
+  return votes === undefined
+    ? 'votes are not counted'
+    : `${votes.total} of ${votes.expected} votes, ${votes.needed} needed`;
 }
 
 export function showRing(state: State): void {
@@ -18,7 +28,7 @@ export function showRing(state: State): void {
   const linked = nodes.some(({ links }) => links.length > 0);
   setText(
     byId('legend'),
-    nodes.length === 1
+    nodes.filter(({ member }) => member).length === 1
       ? 'The node is alone in its ring.'
       : `The token circulates in the direction of the arrows.${linked ? ` The lines are the links of ${from}.` : ''}`,
   );
@@ -61,17 +71,10 @@ function changeItem({ at, title, text, evidence = [], advice, further = [], more
 }
 
 function showSummary(state: State): void {
-  const { nodes, quorate, votes, ring, ringAge, uptime, transport, encryption } = state;
+  const { nodes, quorate, ring, ringAge, uptime, transport, encryption } = state;
   const members = nodes.filter(({ member }) => member).length;
   const tiles: [name: string, value: string, more: string, tone?: string][] = [
-    [
-      'Quorum',
-      quorate ? 'Quorate' : 'Not quorate',
-      votes === undefined
-        ? 'votes are not counted'
-        : `${votes.total} of ${votes.expected} votes, ${votes.needed} needed`,
-      quorate ? 'good' : 'bad',
-    ],
+    ['Quorum', quorate ? 'Quorate' : 'Not quorate', votesText(state), quorate ? 'good' : 'bad'],
     ['Nodes', `${members} of ${nodes.length}`, 'in the ring', members === nodes.length ? 'good' : 'warn'],
     ['Ring', ring, ringAge === undefined ? '' : `for ${ringAge}`],
     ['Network', transport, encryption === 'none' ? 'not encrypted' : encryption],
@@ -101,8 +104,7 @@ function showNodes({ nodes, node: own }: State): void {
   const links = [...new Set(nodes.flatMap((node) => node.links.map(({ link }) => link)))].sort(
     (a, b) => a - b,
   );
-  show(
-    byId('nodes'),
+  nodeTable.show(
     [
       { name: 'Node' },
       { name: 'State' },
@@ -142,9 +144,8 @@ function linkCell(link: Link | undefined): Cell {
 }
 
 export function showEngines(state: State): void {
-  const { engines, programs, groups } = state;
-  show(
-    byId('engines'),
+  const { engines, groups } = state;
+  engineTable.show(
     [
       { name: 'Engine' },
       { name: 'Sent/s', number: true },
@@ -160,33 +161,13 @@ export function showEngines(state: State): void {
       `${connected}`,
     ]),
   );
-  show(
-    byId('programs'),
-    [{ name: 'Program' }, { name: 'PID', number: true }, { name: 'Engines' }],
-    programs.first.map(({ name, process, engines: used }) => [name, `${process}`, used.join(', ')]),
+  groupTable.show(
+    [{ name: 'Group' }, { name: 'Node', number: true }, { name: 'PID', number: true }],
+    (groups ?? []).map(({ group, nodeId, pid }) => [group, `${nodeId}`, `${pid}`]),
   );
-  setText(byId('programs-note'), listed(programs, `No program is connected to ${here(state)}.`, 'programs'));
-  show(
-    byId('groups'),
-    [{ name: 'Group' }, { name: 'Members' }],
-    (groups?.first ?? []).map(({ name, members }) => [
-      name,
-      members.map((member) => `${member.nodeId}:${member.pid}`).join(', '),
-    ]),
-  );
+  const none = groups?.length === 0 ? 'There are no process groups.' : '';
   setText(
     byId('groups-note'),
-    groups === undefined
-      ? `There is no engine for process groups on ${here(state)}.`
-      : listed(groups, 'There are no process groups.', 'groups') || 'A member is shown as node:PID.',
+    groups === undefined ? `There is no engine for process groups on ${here(state)}.` : none,
   );
-}
-
-function listed(
-  { first, count }: { first: readonly unknown[]; count: number },
-  none: string,
-  what: string,
-): string {
-  if (count === 0) return none;
-  return count > first.length ? `Showing the first ${first.length} of ${count} ${what}.` : '';
 }

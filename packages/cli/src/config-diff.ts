@@ -2,6 +2,8 @@ import { type ConfSection, parseConf } from '@coterie/sdk/host';
 import { structuredPatch } from 'diff';
 
 const HIDDEN = '(hidden)';
+/** The beginning of a line that assigns an environment variable, whose value may be a password. */
+const ASSIGNMENT = /^(\W*environment\b[^=]*|.*?\b[A-Z][A-Z\d_]*)=/;
 
 /**
  * The lines of a unified diff of two configuration files. In a section that may have secrets it shows only names: a
@@ -45,6 +47,7 @@ function maskedLines(text: string, secretSections: readonly string[]): Map<numbe
       end++;
     if (number <= end && !/^([\w-]+ ?\{|\})?$/.test(line.trim()))
       masked.set(number, /^\s*(#|[\w.-]+: )?/.exec(line)![0] + HIDDEN);
+    else if (ASSIGNMENT.test(line)) masked.set(number, ASSIGNMENT.exec(line)![0] + HIDDEN);
   }
   return masked;
 }

@@ -3,10 +3,12 @@ import { paint } from '@coterie/cli-kit';
 import { errorCode, outputWritten, runningCluster } from '@coterie/cli-kit/internal';
 import { CoterieError, CsError } from '@coterie/sdk';
 import { ServiceError } from '@coterie/sdk/client';
+import { decodeText } from '@coterie/sdk/host';
 import { attempt, removalIn } from '@coterie/sdk/internal';
 import { run, settings, type Errors } from '@oclif/core';
 import { discovery } from './discovery.js';
 import { configurationOf } from './doctor/configuration-file.js';
+import { oldDaemonNotice } from './old-daemon.js';
 
 /** Runs the command line; the exit code is 0, 1 for an error, or that of the command (2: not quorate). */
 export async function main(given: string[]): Promise<void> {
@@ -21,7 +23,7 @@ export async function main(given: string[]): Promise<void> {
     const { code, oclif } = Object(error) as Partial<Errors.ExitError>;
     if (code === 'EEXIT') process.exitCode = oclif?.exit ?? 0;
     else {
-      process.stderr.write(`${describe(error)}\n`);
+      process.stderr.write(`${await describe(error)}\n`);
       process.exitCode ??= 1;
     }
   }
@@ -29,17 +31,21 @@ export async function main(given: string[]): Promise<void> {
 }
 
 /** The user can act on an error with a code. Any other error is a defect, and its stack says where it came from. */
-function describe(error: unknown): string {
+async function describe(error: unknown): Promise<string> {
   if (!(error instanceof Error)) return String(error);
   const code = errorCode(error);
   if (code === undefined) return error.stack ?? error.message;
-  const hint = hintFor(error);
+  const hint = await hintFor(error);
   return `${paint.bad(code)}: ${error.message}${hint === undefined ? '' : `\n${hint}`}`;
 }
 
-function hintFor(error: Error): string | undefined {
+async function hintFor(error: Error): Promise<string | undefined> {
   if (error instanceof CoterieError && error.code === 'COTERIE_E_CLIENT_ABSENT') return hintForNoDaemon();
   const refused = error instanceof ServiceError && error.code === 'COTERIE_E_CLIENT_REQUEST';
+  // `DaemonCommand` adds the run folder to its errors.
+  const { runDir } = error as { runDir?: string };
+  if (refused && error.csError === CsError.INVALID_PARAM && runDir !== undefined)
+    return oldDaemonNotice(runDir);
   return refused && error.csError === CsError.ACCESS
     ? 'A call hook has refused, or this user has read-only access: see the readers section of corosync.conf.'
     : undefined;
@@ -49,7 +55,7 @@ function hintFor(error: Error): string | undefined {
 function hintForNoDaemon(): string {
   const { file, node } = configurationOf(process.cwd());
   // The nodes of a development cluster share their file.
-  const removal = node === undefined ? attempt(() => removalIn(readFileSync(file, 'utf8'))) : undefined;
+  const removal = node === undefined ? attempt(() => removalIn(decodeText(readFileSync(file)))) : undefined;
   if (removal !== undefined) return `${file}: ${removal.message}`;
   return runningCluster(process.cwd()) === undefined
     ? 'To try Coterie, run a cluster on this machine with "coterie dev".'

@@ -12,6 +12,18 @@ describe('The diff of two configurations', () => {
     );
   });
 
+  it('hides the values of environment variables, but not their names', () => {
+    const shown = (line: string): string => configDiff('', `sam {\n${line}\n}\n`, [])[2]!;
+    for (const start of [
+      'environment: DB_URL=',
+      'environment: db_url=',
+      '# environment: A=',
+      'enviroment: PW=',
+    ])
+      assert.equal(shown(`${start}hunter2=x`), `+${start}(hidden)`);
+    assert.equal(shown('command: serve --port=80'), '+command: serve --port=80');
+  });
+
   it('hides a secret in a comment, a misspelt setting and a broken line', () => {
     for (const line of ['# was hunter3', 'pasword: hunter3', 'password=hunter:3', 'a}\npassword: hunter3'])
       assert.doesNotMatch(diff(file(line)), /hunter/);

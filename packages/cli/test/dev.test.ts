@@ -80,18 +80,14 @@ describe('The ports of a development cluster', () => {
   describeWith([program('python3')], 'beside a cluster on another Node.js', () => {
     const BIND = `import socket, sys
 lock = socket.socket(socket.AF_UNIX)
-try: lock.bind(('\\0' + sys.argv[1]).ljust(int(sys.argv[2]), '\\0'))
+try: lock.bind(('\\0' + sys.argv[1]).ljust(108, '\\0'))
 except OSError: sys.exit(print('taken'))
 print('bound', flush=True)
 sys.stdin.read()`;
 
-    /** Tries to take a port's lock as a release up to 0.1.7 does, and calls `meanwhile` with the result. */
-    async function withLock(
-      number: number,
-      length: number,
-      meanwhile: (result: string) => unknown,
-    ): Promise<void> {
-      const child = spawn('python3', ['-c', BIND, `coterie-dev/${ADDRESS}/${number}`, `${length}`]);
+    /** Tries to take a port's lock under the name that Node.js 20 binds, and calls `meanwhile` with the result. */
+    async function withLock(number: number, meanwhile: (result: string) => unknown): Promise<void> {
+      const child = spawn('python3', ['-c', BIND, `coterie-dev/${ADDRESS}/${number}`]);
       const closed = once(child, 'close');
       try {
         await meanwhile(String(await once(child.stdout, 'data')).trim());
@@ -101,34 +97,18 @@ sys.stdin.read()`;
       }
     }
 
-    for (const [name, length] of [
-      ['padded, as by Node.js 20', 108],
-      ['not padded, as by Node.js 24', 0],
-    ] as const) {
-      it(`are refused while it holds a lock whose name is ${name}`, async () => {
-        const free = await freeUdpPort();
-        await withLock(free, length, async (result) => {
-          assert.equal(result, 'bound');
-          await assert.rejects(reservePorts(ADDRESS, 1, free), hasCode('COTERIE_E_DEV_PORTS'));
-        });
-        (await reservePorts(ADDRESS, 1, free)).release();
+    it('are refused while it holds their lock', async () => {
+      const free = await freeUdpPort();
+      await withLock(free, async (result) => {
+        assert.equal(result, 'bound');
+        await assert.rejects(reservePorts(ADDRESS, 1, free), hasCode('COTERIE_E_DEV_PORTS'));
       });
-    }
+      (await reservePorts(ADDRESS, 1, free)).release();
+    });
 
-    it('are locked under the padded name, and under the one that earlier releases bind on this Node.js', async () => {
-      const {
-        numbers: [first = 0],
-        release,
-      } = await reservePorts(ADDRESS, 1);
-      const earlier = createServer();
-      try {
-        await withLock(first, 108, (result) => assert.equal(result, 'taken'));
-        earlier.listen(`\0coterie-dev/${ADDRESS}/${first}`);
-        await assert.rejects(once(earlier, 'listening'), { code: 'EADDRINUSE' });
-      } finally {
-        earlier.close();
-        release();
-      }
+    it('are locked under the padded name', async () => {
+      const { numbers, release } = await reservePorts(ADDRESS, 1);
+      await withLock(numbers[0]!, (result) => assert.equal(result, 'taken')).finally(release);
     });
   });
 });

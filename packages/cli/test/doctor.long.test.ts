@@ -91,7 +91,7 @@ describe('The checks of doctor', () => {
   });
 
   it('find links without an interface, or with the same one', () => {
-    const settings = (knet: object = {}): NetworkSettings => {
+    const settings = (mtu = 0): NetworkSettings => {
       const links = [0, 1, 2].map((link) => ({ link, address: `192.0.${link}.1`, port: 0 }));
       const ports = links.map(({ link }) => ({ link, port: 5405 + link }));
       return {
@@ -102,7 +102,7 @@ describe('The checks of doctor', () => {
           port: 0,
           links: [...links, { link: 3, address: 'a.example', port: 0 }],
         },
-        transportSettings: { netmtu: 65_536, declared: { links: ports }, knet: { mtu: 0, ...knet } },
+        transportSettings: { netmtu: 65_536, declared: { links: ports, totem: { knet_mtu: mtu } } },
       } as unknown as NetworkSettings;
     };
     const wired = (...devices: readonly (string | undefined)[]): Machine =>
@@ -118,7 +118,7 @@ describe('The checks of doctor', () => {
       'Links 0, 2 use the same interface, eth0: if it fails, all of them fail.',
     ]);
     assert.match(
-      what(...checkLinks(settings({ mtu: 9000 }), wired('eth0', 'eth1', 'eth2'))).join(),
+      what(...checkLinks(settings(9000), wired('eth0', 'eth1', 'eth2'))).join(),
       /^totem\.knet_mtu is 9000, but eth0 with link 0 carries only 1500 bytes/,
     );
     assert.deepEqual(checkMtu(settings(), wired('eth0')), []);

@@ -194,7 +194,7 @@ describe('The findings of status about links', () => {
   });
 
   it('name a node without an address', () => {
-    const path = only(1, [2], { reason: 'has no address for link 1' });
+    const path = only(1, [2], { reason: 'has no address for link 1', code: 'noAddress' });
     assert.deepEqual(wrong({ path }), ['Node 2 has no address for link 1.']);
   });
 
@@ -216,7 +216,7 @@ describe('The findings of status about links', () => {
   it('name nodes with another key, and point to the key first', () => {
     const reason = 'decryption failed: its key, cipher or hash differs';
     const other = (nodes: readonly number[]): World => ({
-      path: (_, node) => (nodes.includes(node) ? { reason } : {}),
+      path: (_, node) => (nodes.includes(node) ? { reason, code: 'keyMismatch' } : {}),
       absent: nodes,
     });
     const differ = "they cannot decrypt each other's packets.";

@@ -118,10 +118,17 @@ describe('a file of rows', () => {
       '{"$numberDouble":"-Infinity"}': -Infinity,
       '{"$numberDecimal":"19.90"}': 19.9,
       '{"$binary":{"base64":"YQ==","subType":"00"}}': Buffer.from('a'),
+      '{"$binary":{"base64":"PyuMHnpETQucVQ5vGis8TQ==","subType":"04"}}':
+        '3f2b8c1e-7a44-4d0b-9c55-0e6f1a2b3c4d',
+      '{"$binary":{"base64":"PyuMHnpETQucVQ5vGis8TQ==","subType":"03"}}': Buffer.from(
+        '3f2b8c1e7a444d0b9c550e6f1a2b3c4d',
+        'hex',
+      ),
       '{"$ref":"users"}': { $ref: 'users' },
     }))
       assert.deepEqual(await valueOf(json), value);
     await assert.rejects(valueOf('{"$numberLong":"9007199254740993"}'), /would be rounded/);
+    await assert.rejects(valueOf('{"$binary":{"base64":"YQ==","subType":"04"}}'), /UUID .* 16 bytes/);
     await assert.rejects(valueOf('{"$timestamp":{"t":1,"i":1}}'), /\$timestamp in Extended JSON/);
   });
 
@@ -136,6 +143,9 @@ describe('a file of rows', () => {
     assert.deepEqual(await warned('C:\\\\new', 'C:\\\\Users'), []);
     assert.deepEqual(await warned('C:\\\\new', 'two\\nlines'), []);
   });
+
+  it('may contain a replacement character that was saved as such', async () =>
+    assert.equal((await read('{"key":1,"row":"\ufffd"}'))[0]!.row, '\ufffd'));
 
   it('may be empty', async () => {
     for (const file of ['', '\ufeff\n', '[]']) assert.deepEqual(await read(file), []);
@@ -175,8 +185,12 @@ describe('a file of rows', () => {
       ),
       [`[\n${ONE},\n${TWO}`, 3, /before its array does/],
       [`${ONE}\n${TWO.slice(0, -1)}`, 2, /before this object does/],
-      [Buffer.from(`${TWO}\n{"key":"é","row":1}`, 'latin1'), 2, /not UTF-8/],
-      [gzipSync(ONE), 1, /gunzip/],
+      [Buffer.from(`${TWO}\n{"key":"é","row":1}`, 'latin1'), 2, /not text in UTF-8/],
+      [Buffer.from(ONE, 'utf16le'), 1, /not text in UTF-8/],
+      [Buffer.concat([utf16, Buffer.of(0x7b)]), 3, /not text in UTF-8/],
+      [Buffer.concat([Buffer.from(`${TWO}\n`), utf16]), 2, /not text in UTF-8/],
+      [third('{"key":1,"row":hunter2}'), 3, /^it is no JSON: Unexpected text outside double quotes$/],
+      [gzipSync(ONE), 1, /compressed file/],
     ];
     for (const [file, line, message] of faults)
       await assert.rejects(read(file), (error: LineError) => {

@@ -166,6 +166,7 @@ describe('The findings of status', () => {
       const troubled = new Map(keys)
         .set('runtime.services.board.held', value.string('the cause'))
         .set(`runtime.state.problem.board.${kind}`, value.string('is suspended: the cause'))
+        .set(`runtime.state.serves.board.${kind}`, value.string('no'))
         .set('runtime.state.waiting', value.string('board is suspended: the cause'));
       const found = findings(snapshot(troubled, ring([1, 2, 3], 4)));
       assert.deepEqual(
@@ -363,10 +364,12 @@ describe('The live screen of status', () => {
       joined: '3',
       left: '',
       reason: 'merge during join',
+      code: 'joinWithNews',
     }),
     ...change(10, 7000, {
       ...{ ring: '1.2c', members: '1 3', joined: '', left: '2' },
       reason: 'the token was lost in the operational state',
+      code: 'tokenLost',
     }),
   ] as [string, DatabaseValue][]);
   const now = snapshot(told, ring([1, 3], 3));
@@ -393,7 +396,7 @@ describe('The live screen of status', () => {
     );
   });
 
-  it('needs no keys that an older daemon does not have', () => {
+  it('omits ages and changes that the database does not contain', () => {
     const lines = liveScreen(seen([1, 2, 3], 4), began);
     assert.match(lines.join('\n'), /member +1 vote/);
     assert.ok(!lines.some((line) => /old|Changes/.test(line)));

@@ -12,8 +12,20 @@ function reported(versions: readonly string[], members: number[]): string[] {
 describe('The releases in status', () => {
   it('are named with their nodes if they differ', () => {
     assert.deepEqual(reported(['0.1.2', '0.1.1', '0.1.2', 'unknown'], [1, 2, 3, 4]), [
-      '0.1.2 on nodes 1, 3; 0.1.1 on node 2; an earlier one on node 4.',
+      '0.1.2 on nodes 1, 3; 0.1.1 on node 2; an unknown one on node 4.',
     ]);
+  });
+
+  it('cause one warning if the daemon is older than 0.1.9, whatever the other nodes run', () => {
+    const warnings = (...versions: string[]): string[] => {
+      const keys = new Map(versions.map((text, i) => [`runtime.ring.versions.${i + 1}`, value.string(text)]));
+      const now = snapshot(keys, { ring: '1.4', members: [1, 2], quorate: true, votes: undefined });
+      return findings({ ...now, node: 1 }).flatMap(
+        ({ what }) => /^The daemon runs Coterie ([\d.]+),/.exec(what)?.[1] ?? [],
+      );
+    };
+    assert.deepEqual([warnings('0.1.8', '0.1.8'), warnings('0.1.1', '0.1.9')], [['0.1.8'], ['0.1.1']]);
+    for (const release of ['0.1.9', '0.1.10', '0.1.80']) assert.deepEqual(warnings(release, '0.1.8'), []);
   });
 
   it('leave out absent nodes, and corosync', () => {

@@ -1,6 +1,8 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join, relative, resolve } from 'node:path';
 import { CoterieError } from '@coterie/sdk';
+import { decodeText, isMisdecoded, NOT_TEXT } from '@coterie/sdk/host';
+import { parseJson } from '@coterie/sdk/internal';
 
 export type Dependencies = Record<string, string>;
 
@@ -24,11 +26,15 @@ export interface PackageJson {
 export function readPackageJson(folder: string): PackageJson {
   const file = join(folder, 'package.json');
   try {
-    return JSON.parse(readFileSync(file, 'utf8').replace(/^\uFEFF/, '')) as PackageJson;
+    return parseJson(decodeText(readFileSync(file))) as PackageJson;
   } catch (cause) {
-    throw new CoterieError('COTERIE_E_PROJECT', `${file} cannot be read: ${(cause as Error).message}`, {
-      cause,
-    });
+    throw new CoterieError(
+      'COTERIE_E_PROJECT',
+      `${file} ${cause instanceof SyntaxError ? '' : 'cannot be read: '}${(cause as Error).message}`,
+      {
+        cause,
+      },
+    );
   }
 }
 
@@ -45,7 +51,9 @@ export function editPackageJson(folder: string, edit: (json: PackageJson) => voi
   for (const key of ['overrides', 'resolutions'] as const)
     if (Object.keys(json[key] ?? {}).length === 0) delete json[key];
   if (JSON.stringify(json) === before) return;
-  const text = readFileSync(file, 'utf8');
+  const text = decodeText(readFileSync(file));
+  if (isMisdecoded(text))
+    throw new CoterieError('COTERIE_E_PROJECT', `${file} ${NOT_TEXT}, so an edit would damage it`);
   const indentation = /^[ \t]+/m.exec(text)?.[0] ?? 2;
   writeFileSync(file, withLineEndsOf(text, `${JSON.stringify(json, undefined, indentation)}\n`));
 }

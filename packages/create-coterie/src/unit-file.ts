@@ -1,6 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { attempt } from '@coterie/sdk';
+import { decodeText } from '@coterie/sdk/host';
 import { TEMPLATES } from './templates.js';
 
 /** Their values depend on the project. */
@@ -31,7 +32,7 @@ export function reviewUnitFiles(folder: string): string[] {
 
 /** Returns each setting as `[Section] Key=value`. See systemd.syntax(7). */
 function settingsIn(file: string): string[] {
-  const lines = readFileSync(file, 'utf8')
+  const lines = decodeText(readFileSync(file))
     .split('\n')
     // In a workspace, the program is in the root.
     .map((line) => line.trim().replace(/ (\.\.\/)+node_modules\//, ' ./node_modules/'))

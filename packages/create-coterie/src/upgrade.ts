@@ -2,6 +2,7 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
 import { CoterieError } from '@coterie/sdk';
 import { makeFolderSync } from '@coterie/sdk/client';
+import { decodeText } from '@coterie/sdk/host';
 import { changeProject, type ChangeOptions } from './install/change.js';
 import { isWithin, remove } from './install/files.js';
 import { HOST, OWN_NAME } from './install/own-packages.js';
@@ -65,7 +66,7 @@ function forget({ root, packages }: Workspace, names: readonly string[]): void {
   for (const path of [...paths, join(root, 'node_modules/.package-lock.json')]) remove(path);
   const file = join(root, 'package-lock.json');
   if (!existsSync(file)) return;
-  const lock = JSON.parse(readFileSync(file, 'utf8')) as { packages?: Record<string, unknown> };
+  const lock = JSON.parse(decodeText(readFileSync(file))) as { packages?: Record<string, unknown> };
   for (const path of paths) delete lock.packages?.[relative(root, path)];
   writeFileSync(file, textOfJson(lock));
 }

@@ -1,11 +1,12 @@
 import { Args, DaemonCommand, Flags, printable } from '@coterie/cli-kit';
 import { CoterieError } from '@coterie/sdk';
+import { withTypes } from '@coterie/sdk/portable';
 import { administering, definedEngine, textOf, usage } from '../engines/defined-engine.js';
 
 export default class Call extends DaemonCommand {
   static override summary = 'Call a command or a query of an engine, and print the result';
   static override description =
-    'Works with engines that were created with defineEngine. Each argument is parsed as JSON if it is valid JSON, and is otherwise passed as a string. To pass the string 7, write \'"7"\'. The command refuses an integer that a JavaScript number cannot represent exactly. With --json, a Map in the result is printed as a list of pairs, a Set as a list, a bigint as a string, and bytes as base64.';
+    'Works with engines that were created with defineEngine. Each argument is parsed as JSON if it is valid JSON, and is otherwise passed as a string. To pass the string 7, write \'"7"\'. For a Date, use the notation of "coterie export": \'{"$":"Date","v":"2030-01-31T12:00Z"}\'. The command refuses an integer that a JavaScript number cannot represent exactly. With --json, a Map in the result is printed as a list of pairs, a Set as a list, a bigint as a string, and bytes as base64.';
   static override usage =
     'call ENGINE METHOD [VALUES...] [--internal] [--node ID | --run-dir FOLDER] [--json]';
   static override examples = ['<%= config.bin %> call limiter take client-7 100 60000'];
@@ -66,9 +67,9 @@ export default class Call extends DaemonCommand {
 
 function valueOf(word: string, parse: (text: string) => unknown): unknown {
   try {
-    return parse(word);
+    return withTypes(parse(word));
   } catch (error) {
-    if (error instanceof RangeError) throw usage(error.message);
+    if (!(error instanceof SyntaxError)) throw usage((error as Error).message);
     return word === 'undefined' ? undefined : word;
   }
 }

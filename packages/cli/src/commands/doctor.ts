@@ -99,7 +99,7 @@ export default class Doctor extends DaemonCommand {
     examine(file, found, shown);
     if (configuration !== undefined) {
       examine('MTU', checks.checkMtu(configuration, thisMachine));
-      if (configuration.transportSettings.knet !== undefined)
+      if (checks.isKnet(configuration.transportSettings))
         examine('links', checkLinks(configuration, thisMachine));
     }
     const distrust = flags.project === undefined ? distrustOf(project) : undefined;

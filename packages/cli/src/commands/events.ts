@@ -44,7 +44,7 @@ function print(type: string, event: object): void {
 
 async function quorum(options: Source): Promise<void> {
   await using client = await QuorumClient.connect(options);
-  for await (const state of client.watch(options))
+  for await (const state of client.watch({ signal: options.signal }))
     print('quorum', { ...state, ring: formatRing(state.ring) });
 }
 
@@ -59,7 +59,7 @@ async function database(options: Source): Promise<void> {
 
 async function shutdowns(options: Source): Promise<void> {
   await using client = await CfgClient.connect(options);
-  for await (const { how, answer } of client.shutdowns(options)) {
+  for await (const { how, answer } of client.shutdowns({ signal: options.signal })) {
     print('shutdown', { how });
     await answer(false);
   }

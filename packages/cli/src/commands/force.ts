@@ -42,10 +42,9 @@ export default class Force extends DaemonCommand {
       this.log('No replicated state is blocked on this node: nothing was changed.');
       return this.adviseRemoval(absent);
     }
-    if (code === '')
+    if (code === '' || effect === '')
       return this.refuse(`A force does not help here, so nothing was changed: ${printable(before)}.`);
-    // A daemon of an earlier release does not tell the effect.
-    for (const line of (effect || before).split('\n')) this.log(`The engine ${printable(line)}.`);
+    for (const line of effect.split('\n')) this.log(`The engine ${printable(line)}.`);
     if (flags['dry-run']) return this.log('Nothing was changed.');
     if (!flags.yes && !(await confirmed())) return this.refuse('Nothing was changed.');
     if ((await read(EFFECT)) !== effect)

@@ -12,7 +12,7 @@ import { TABLE_ARGS, administering, inspecting } from '../engines/defined-engine
 export default class Import extends DaemonCommand {
   static override summary = 'Add the rows from a file to a table while the engine is running';
   static override description =
-    'The file must contain objects of the form {"key": KEY, "row": ROW}, as "coterie export" writes them, either one after another or in a single array. To import data from other tools, use --key. Each object is then a row, and Extended JSON from mongoexport is converted. Rows with an earlier "shape" are migrated. The command writes the rows in many transactions, so if it fails or is interrupted, run the same command again.';
+    'The file must contain objects of the form {"key": KEY, "row": ROW}, as "coterie export" writes them, either one after another or in a single array. To import data from other tools, use --key. Each object is then a row, and Extended JSON from mongoexport is converted. Rows with an earlier "shape" are migrated. The command writes the rows in many transactions, so if it fails or is interrupted, run the same command again. With --replace, rows that exchange unique values are written together in the last transaction.\n\nConvert other formats to JSON first. Use "mlr --icsv --ojsonl cat" for CSV, also for a spreadsheet that you have saved as CSV. Use "sqlite3 -json" for SQLite, and "psql -At" with row_to_json for PostgreSQL. Pipe a compressed file through gunzip or a similar program.';
   static override examples = [
     'shop orders orders.jsonl --dry-run',
     'shop users users.jsonl --key _id',
@@ -88,9 +88,7 @@ export default class Import extends DaemonCommand {
 }
 
 async function checkRoom(engine: string, runDir: string, growthBytes: number): Promise<void> {
-  const { bytes, limitBytes = Infinity } = await inspecting(engine, runDir, (inspector) =>
-    inspector.overview(),
-  );
+  const { bytes, limitBytes } = await inspecting(engine, runDir, (inspector) => inspector.overview());
   if (bytes + growthBytes <= limitBytes) return;
   const room = Math.max(0, limitBytes - bytes);
   throw new CoterieError(

@@ -1,11 +1,12 @@
 import { Args, DaemonCommand, paint, printable } from '@coterie/cli-kit';
-import type { EngineInspector, PageRequest } from '@coterie/sdk/define';
+import type { Condition, EngineInspector, PageRequest } from '@coterie/sdk/define';
 import { Flags } from '@oclif/core';
 import { VALUES_HELP } from '../data/words.js';
 import { administering, inspecting, usage } from '../engines/defined-engine.js';
 import {
   listFailing,
   listFound,
+  listHandlers,
   listRows,
   listTimers,
   type Listing,
@@ -16,13 +17,14 @@ import {
 const MAX_PADDING = 50;
 
 export default class Inspect extends DaemonCommand {
-  static override summary = 'Show the tables, rows, timers, backlog and failing actions of an engine';
-  static override description = `Works with engines that use tables. The command shows one node's copy of the data, even if that node has no quorum. If you list a whole table, the rows appear as they are stored. If you search with --key or --where, the command first applies any pending migrations to the rows that it shows. ${VALUES_HELP} With --json, values are printed in the same way as by "coterie call".`;
+  static override summary =
+    'Show the tables, rows, handlers, timers, backlog and failing actions of an engine';
+  static override description = `Works with engines that use tables. The command shows one node's copy of the data, even if that node has no quorum. Without a table, it also shows the calls of each handler on that node. The time of a query is how long it has run, and that of a command includes its wait for the other nodes. If you list a whole table, the rows appear as they are stored. If you search with --key or --where, the command first applies any pending migrations to the rows that it shows. ${VALUES_HELP} With --json, values are printed in the same way as by "coterie call".`;
   static override examples = [
     'shop',
     'shop orders --limit 10',
     'shop orders --key 17',
-    'shop orders --where item=tea',
+    `shop orders --where address.city=Oslo --where 'total>100'`,
     'shop --failing',
   ].map((words) => `<%= config.bin %> inspect ${words}`);
   static override enableJsonFlag = true;
@@ -33,7 +35,8 @@ export default class Inspect extends DaemonCommand {
   static override flags = {
     key: Flags.string({ summary: 'Find the row with this key', exclusive: ['where'] }),
     where: Flags.string({
-      summary: "Find rows by the values of an index's leading fields",
+      summary:
+        'Find rows by a field, also with <, <=, > or >= in place of =. A missing field equals null. The node scans the table unless an index fits',
       helpValue: 'FIELD=VALUE',
       multiple: true,
       multipleNonGreedy: true,
@@ -63,7 +66,7 @@ export default class Inspect extends DaemonCommand {
           if (flags.timers) return this.list(await listTimers(inspector, page));
           return flags.failing
             ? this.list(await listFailing(inspector, page))
-            : this.overview(engine, inspector);
+            : this.overview(engine, inspector, runDir);
         })
       : administering(engine, runDir, async (admin) =>
           this.list(await listFound(admin, table!, search, page)),
@@ -72,28 +75,31 @@ export default class Inspect extends DaemonCommand {
     return JSON.parse(toPlainJson(found));
   }
 
-  private async overview(engine: string, inspector: EngineInspector): Promise<object> {
+  private async overview(engine: string, inspector: EngineInspector, runDir: string): Promise<object> {
     const overview = await inspector.overview();
-    const { tables, bytes, limitBytes, bookkeeping, failingActions, backlog = [] } = overview;
+    const { tables, bytes, limitBytes, bookkeeping, failingActions, backlog } = overview;
     this.list({
       items: tables,
       columns: ['Table', 'Rows'],
       cells: tables.map(({ name, rows }) => [name, `${rows}`]),
     });
-    this.log(`\n${bytes} bytes in all${limitBytes === undefined ? '' : `, of at most ${limitBytes}`}.`);
-    if (bookkeeping !== undefined) {
-      const { keys, keyLimit, failures, callers } = bookkeeping;
-      this.log(
-        `Bookkeeping in bytes: idempotency keys ${keys} of ${keyLimit}, failures ${failures}, callers ${callers}.`,
-      );
-    }
+    this.log(`\n${bytes} bytes in all, of at most ${limitBytes}.`);
+    const { keys, keyLimit, failures, callers } = bookkeeping;
+    this.log(
+      `Bookkeeping in bytes: idempotency keys ${keys} of ${keyLimit}, failures ${failures}, callers ${callers}.`,
+    );
     for (const { name, due, oldestMs } of backlog.filter((each) => each.due > 0))
       this.log(
         `Due jobs of ${printable(name)}: ${due}. The oldest has waited for ${Math.round(oldestMs / 1000)} s.`,
       );
     if (failingActions > 0)
       this.log(paint.bad(`Failing actions: ${failingActions}. See "coterie inspect ${engine} --failing".`));
-    return overview;
+    const handlers = await listHandlers(engine, runDir);
+    if (handlers.items.length > 0) {
+      this.log('');
+      this.list(handlers);
+    }
+    return { ...overview, handlers: handlers.items };
   }
 
   private list({ columns, cells, items, next }: Listing): object {
@@ -115,12 +121,16 @@ export default class Inspect extends DaemonCommand {
 
 function searchOf(key: string | undefined, conditions: readonly string[] | undefined): Search | undefined {
   if (conditions === undefined) return key === undefined ? undefined : { key };
-  const where = new Map<string, string>();
-  for (const condition of conditions) {
-    const [, field, word] = /^([^=]+)=(.*)$/s.exec(condition) ?? [];
-    if (field === undefined || where.has(field))
-      throw usage(`--where takes FIELD=VALUE, once for each field, not "${condition}"`);
-    where.set(field, word!);
-  }
+  const where = conditions.map((condition) => {
+    const [, field, operator, word] = /^([^=<>]*[^=<>!\s])\s*([<>]=?|=)(.*)$/s.exec(condition) ?? [];
+    if (field === undefined)
+      throw usage(`--where takes FIELD=VALUE, or the same in quotes with <, <=, > or >=, not "${condition}"`);
+    // A space after the operator is layout only if there is one before it too.
+    return [
+      field,
+      /\s/.test(condition[field.length]!) ? word!.trimStart() : word!,
+      operator as Condition[1],
+    ] as const;
+  });
   return { where };
 }

@@ -84,11 +84,11 @@ export default class Report extends DaemonCommand {
 
   private async configuration(file: string) {
     // "--help" imports every command, and would be slow with the executive.
-    const { parseCorosyncConf } = await import('@coterie/config');
+    const { parseCorosyncConf, textOf } = await import('@coterie/config');
     let text: string;
     try {
-      // As if it were not UTF-16 if it is.
-      text = readFileSync(file, 'latin1').replaceAll('\0', '');
+      // The parser skips lines with NUL characters, but the secrets in those lines have to be found too.
+      text = textOf(readFileSync(file)).text.replaceAll('\0', '');
     } catch (error) {
       return { text: `cannot be read: ${(error as Error).message}\n`, secrets: [] };
     }

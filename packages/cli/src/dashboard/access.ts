@@ -21,7 +21,7 @@ export class Access {
   private readonly verdicts = new Map<number, Promise<string | undefined>>();
 
   constructor(
-    private readonly runDir: string,
+    private readonly runDir: () => string,
     private readonly read: typeof readKeys = readKeys,
   ) {}
 
@@ -55,13 +55,13 @@ export class Access {
   }
 
   private async daemonAdmits(uid: number): Promise<boolean> {
-    const socket = await stat(join(this.runDir, SOCKET_NAME));
+    const socket = await stat(join(this.runDir(), SOCKET_NAME));
     if (uid === socket.uid) return true;
     const gid = await primaryGroup(uid);
     // A daemon that cannot identify its clients leaves the decision to the permissions of its socket.
     if ((socket.mode & OTHERS_MAY_WRITE) === 0) return gid === socket.gid;
     if (gid === 0) return true;
-    const keys = await this.read(this.runDir, ['uidgid.', 'readers.']);
+    const keys = await this.read(this.runDir(), ['uidgid.', 'readers.']);
     const names = gid === undefined ? [`uid.${uid}`] : [`uid.${uid}`, `gid.${gid}`];
     return LISTS.some((list) => names.some((name) => keys.get(`${list}.${name}`)?.value === 1));
   }

@@ -2,11 +2,10 @@ import type { HistoryClient } from '@coterie/engine-history/client';
 import type { NodeHistory } from '@coterie/engine-history/internal';
 import {
   NONE,
-  alignClocks,
   askNodes,
   beginOfIncident,
   changesOf,
-  explain,
+  explainEach,
   missingText,
   type Histories,
 } from '@coterie/engine-history/internal/cli';
@@ -26,18 +25,22 @@ const FURTHER = 5;
 
 /** Explains the last changes of the ring from what all nodes have noted. */
 export class ChangeReader {
-  /** Undefined if the nodes have not answered yet, or keep no history. */
-  explained: Changes | undefined;
+  private last: { readonly ring: string; readonly changes: Changes } | undefined;
   private reading = false;
 
   constructor(private readonly client: HistoryClient | undefined) {}
 
+  /** Returns undefined if the nodes have not answered since this ring formed, or keep no history. */
+  upTo(ring: string): Changes | undefined {
+    return this.last?.ring === ring ? this.last.changes : undefined;
+  }
+
   /** Reads anew. Nodes that do not answer take some seconds. */
-  async refresh(): Promise<void> {
+  async refresh(ring: string): Promise<void> {
     if (this.client === undefined || this.reading) return;
     this.reading = true;
     try {
-      this.explained = explainAll(await askNodes(this.client, begin));
+      this.last = { ring, changes: explainAll(await askNodes(this.client, begin)) };
     } catch (error) {
       // The ring may change meanwhile, and the daemon may end or keep no history.
       if (!(error instanceof CoterieError)) throw error;
@@ -56,36 +59,23 @@ function begin(own: NodeHistory): number {
 
 /** Explains one incident after the other, from the last one back. */
 export function explainAll({ own, others, missing }: Histories): Changes {
-  const aligned = alignClocks(own, others).slice(1);
   const list: Change[] = [];
-  for (let records = own.records; list.length < INCIDENTS;) {
-    const before = { ...own, records };
-    const verdict = explain(before, aligned);
-    if (verdict === undefined) break;
-    const { change, changes, first, title } = verdict;
+  for (const [verdict, changes] of explainEach(own, others)) {
+    const { change, title } = verdict;
     const faults = [verdict, ...verdict.also];
     const text = faults.map(({ summary }) => summary).join(' Also: ');
     const advice = [...new Set(faults.map((fault) => fault.advice))].join(' ');
-    const further = changesOf(before)
-      .slice(-changes)
-      .filter(({ at }) => at !== change.at);
+    const further = changes.filter(({ at }) => at !== change.at);
     list.push({
       ...{ at: change.at, title, text, evidence: faults.flatMap(({ evidence }) => evidence), advice },
       further: further.slice(-FURTHER).map((each) => ({ at: each.at, text: changeText(each, own.names) })),
       more: Math.max(0, further.length - FURTHER),
     });
-    records = recordsBefore(records, first.at);
+    if (list.length === INCIDENTS) break;
   }
-  const without = missingText('the history', missing, own.names);
-  return { list, note: `From the history of the nodes. ${without ?? ''}`.trim() };
-}
-
-/** Without what belongs to the change at that time: the node left its old ring shortly before. */
-function recordsBefore(records: NodeHistory['records'], time: number): NodeHistory['records'] {
-  const earlier = records.filter(({ at }) => at < time);
-  const ring = earlier.findLastIndex(({ kind }) => kind === 'ring');
-  const left = earlier.findIndex(({ kind }, i) => i > ring && kind === 'left');
-  return left < 0 ? earlier : earlier.slice(0, left);
+  const without = missingText('the history', missing, own.names) ?? '';
+  const note = `The latest incidents, from the history of the nodes. "coterie history" lists all changes.`;
+  return { list, note: `${note} ${without}`.trim() };
 }
 
 /** A change of the ring in words. */

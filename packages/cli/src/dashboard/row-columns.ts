@@ -1,26 +1,25 @@
 import { printable } from '@coterie/cli-kit';
 import type { TableRow } from '@coterie/sdk/define';
+import type { EngineData } from '../../page/update.js';
 import { textOf } from '../engines/defined-engine.js';
-import type { Listing } from '../engines/listings.js';
 
 /** Rows with more fields than this, such as those that are used as maps, are easier to read whole. */
 const MAX_FIELDS = 24;
 
 type Fields = Readonly<Record<string, unknown>>;
 
-/** Gives each field of a page of rows its own column. A page with other rows than plain objects stays as it is. */
-export function withFieldColumns(listing: Listing): Listing {
-  const items = listing.items as readonly TableRow[];
+/** Gives each field of a page of rows its own column, if all rows are plain objects. */
+export function rowColumns(items: readonly TableRow[]): Pick<EngineData, 'columns' | 'cells'> {
   const rows = items.map(({ row }) => row);
-  if (!rows.every(isPlainObject)) return listing;
-  const fields = [...new Set(rows.flatMap(Object.keys))];
-  if (fields.length === 0 || fields.length > MAX_FIELDS) return listing;
+  const fields = rows.every(isPlainObject) ? [...new Set(rows.flatMap(Object.keys))] : [];
+  const isWhole = fields.length === 0 || fields.length > MAX_FIELDS;
+  const fieldsOf = (row: Fields): string[] =>
+    fields.map((field) => (Object.hasOwn(row, field) ? textOf(row[field], true) : ''));
   return {
-    ...listing,
-    columns: ['Key', ...fields.map(printable)],
-    cells: rows.map((row, at) => [
-      textOf(items[at]!.key, true),
-      ...fields.map((field) => (Object.hasOwn(row, field) ? textOf(row[field], true) : '')),
+    columns: ['Key', ...(isWhole ? ['Row'] : fields.map(printable))],
+    cells: items.map(({ key, row }) => [
+      textOf(key, true),
+      ...(isWhole ? [textOf(row, true)] : fieldsOf(row as Fields)),
     ]),
   };
 }

@@ -9,11 +9,9 @@ import { pageFiles } from './files.js';
 // An import would load all of undici, also for `coterie --help`.
 const { createServer } = process.getBuiltinModule('node:http');
 
-/** Browsers that get news. Each keeps one connection for it. */
-const MAX_READERS = 32;
 const MAX_CONNECTIONS = 128;
-/** Bytes of a request with its headers. */
-const MAX_HEADERS = 16_384;
+/** Bytes of a request with its headers. Its URL may contain the longest key of a table. */
+const MAX_HEADERS = 131_072;
 
 const headers = {
   'Content-Security-Policy': [
@@ -38,9 +36,7 @@ export interface DashboardPlace {
 
 /** What the server tells the page. */
 export interface Source {
-  /** Calls `listener` when there is news, until the function that this returns is called. */
-  listen(listener: () => void): () => void;
-  since(time: number): Update;
+  since(time: number): Promise<Update>;
   database(): Promise<Listing>;
   /** @throws Error also if the peer of the socket may not see it */
   engineData(query: URLSearchParams, socket: Socket): Promise<EngineData>;
@@ -50,7 +46,6 @@ export interface Source {
 export class DashboardServer implements AsyncDisposable {
   private readonly files = pageFiles();
   private readonly server: Server;
-  private readers = 0;
 
   private constructor(
     private readonly source: Source,
@@ -97,8 +92,6 @@ export class DashboardServer implements AsyncDisposable {
     if (this.refusal === undefined) return this.answer(request, response);
     this.refusal(request.socket).then(
       (reason) => {
-        // A reader that has gone meanwhile would never be released.
-        if (request.socket.destroyed) return;
         if (reason === undefined) return this.answer(request, response);
         response.setHeader('Connection', 'close');
         this.refuse(response, 403, reason);
@@ -108,7 +101,8 @@ export class DashboardServer implements AsyncDisposable {
   }
 
   private answer(request: IncomingMessage, response: ServerResponse): void {
-    const [path = '', query] = (request.url ?? '').split('?');
+    const [path = '', search] = (request.url ?? '').split('?');
+    const query = new URLSearchParams(search);
     const file = this.files.get(path);
     if (!this.isOwn(request.headers.host)) {
       this.refuse(response, 403, 'Use the IP address of this machine, or localhost, in the URL.');
@@ -119,10 +113,9 @@ export class DashboardServer implements AsyncDisposable {
       this.refuse(response, 403, 'Cross-site requests are not allowed.');
     } else if (file !== undefined) {
       this.send(response, 200, file.type, file.body);
-    } else if (path === '/updates') this.tell(request, response);
+    } else if (path === '/updates') void this.list(response, this.source.since(Number(query.get('after'))));
     else if (path === '/database') void this.list(response, this.source.database());
-    else if (path === '/data')
-      void this.list(response, this.source.engineData(new URLSearchParams(query), request.socket));
+    else if (path === '/data') void this.list(response, this.source.engineData(query, request.socket));
     else this.refuse(response, 404, 'Page not found.');
   }
 
@@ -135,34 +128,6 @@ export class DashboardServer implements AsyncDisposable {
       .replace(/:\d*$/, '')
       .replace(/^\[(.*)\]$/, '$1');
     return name === 'localhost' || isIP(name) !== 0 || name === this.host;
-  }
-
-  /** Sends news while the browser reads it. What it misses in between comes with the next news. */
-  private tell({ method }: IncomingMessage, response: ServerResponse): void {
-    if (this.readers >= MAX_READERS)
-      return this.refuse(response, 503, `${this.readers} pages are already open: that is the limit.`);
-    response.writeHead(200, { 'Content-Type': 'text/event-stream' });
-    if (method === 'HEAD') return void response.end();
-    this.readers++;
-    let last = 0;
-    let waiting: number | undefined;
-    const send = () => {
-      if (response.writableNeedDrain) {
-        waiting ??= performance.now();
-        if (performance.now() - waiting > this.patience) response.destroy();
-        return;
-      }
-      waiting = undefined;
-      const update = this.source.since(last);
-      last = update.points.at(-1)?.at ?? last;
-      response.write(`data: ${json(update)}\n\n`);
-    };
-    const leave = this.source.listen(send);
-    response.once('close', () => {
-      this.readers--;
-      leave();
-    });
-    send();
   }
 
   private async list(response: ServerResponse, listing: Promise<object>): Promise<void> {

@@ -1,27 +1,23 @@
 import { duration } from '../live/duration.js';
 import { findings } from '../status/findings.js';
 import { ratesBetween, type EngineRates, type Sample } from '../top/rates.js';
-import type { Changes, Group, Part, Point, Program, RingNode, State } from '../../page/update.js';
+import type { Changes, Point, RingNode, State } from '../../page/update.js';
 import { changeText } from './changes.js';
 
-/** Entries of a long list that the page gets. */
-const MAX_ENTRIES = 200;
 /** Lower service numbers belong to corosync and to Coterie's own engines. */
 const FIRST_FREE_SERVICE = 1024;
 
-export interface Seen {
+export interface Seen extends Pick<State, 'programs' | 'groups' | 'supervised'> {
   /** Milliseconds since the Unix epoch. */
   readonly at: number;
   readonly before: Sample | undefined;
   readonly after: Sample;
-  readonly programs: readonly Program[];
-  readonly groups: readonly Group[] | undefined;
   /** Undefined if only this node's history is available. */
   readonly changes: Changes | undefined;
 }
 
 /** What the page shows. */
-export function stateOf({ at, before, after, programs, groups, changes }: Seen): State {
+export function stateOf({ at, before, after, programs, groups, supervised, changes }: Seen): State {
   const now = after.node;
   const { node, cluster, transport, encryption, ring, quorate, votes } = now;
   const measured = before !== undefined;
@@ -59,8 +55,9 @@ export function stateOf({ at, before, after, programs, groups, changes }: Seen):
         programs: connected,
         ...(measured && { sent, received, slow }),
       })),
-    programs: partOf(programs),
-    groups: groups && partOf(groups),
+    programs,
+    groups,
+    supervised,
   };
 }
 
@@ -68,10 +65,6 @@ export function stateOf({ at, before, after, programs, groups, changes }: Seen):
 export function pointOf(at: number, before: Sample, after: Sample): Point {
   const { token, messages, bytes, resent, queue } = ratesBetween(before, after);
   return { at, token, messages, bytes, resent, queue };
-}
-
-function partOf<T>(all: readonly T[]): Part<T> {
-  return { first: all.slice(0, MAX_ENTRIES), count: all.length };
 }
 
 function usersFirst(a: EngineRates, b: EngineRates): number {

@@ -1,58 +1,55 @@
+import { EventEmitter, once } from 'node:events';
 import { CpgClient } from '@coterie/engine-cpg/client';
 import { HistoryClient } from '@coterie/engine-history/client';
-import { CoterieError } from '@coterie/sdk';
+import { SamClient } from '@coterie/engine-sam/client';
+import { CoterieError, CsError } from '@coterie/sdk';
+import { ServiceError } from '@coterie/sdk/client';
 import { keepConnected } from '../live/keep-connected.js';
 import type { LiveNode } from '../live/node.js';
 import { sample } from '../top/sample.js';
 import type { Sample } from '../top/rates.js';
-import type { Group, Point, State, Update } from '../../page/update.js';
+import type { Point, State, Update } from '../../page/update.js';
 import { ChangeReader } from './changes.js';
 import { readGroups } from './groups.js';
 import { programsOf } from './programs.js';
 import { pointOf, stateOf } from './state.js';
+import { readSupervised } from './supervised.js';
 
 /** Milliseconds that the daemon needs at most from one refresh of its statistics to the next. */
 const REFRESH = 1500;
 /** Process groups are read only once in this many refreshes, because each member costs a request. */
 const GROUPS_EVERY = 5;
-/** Refreshes after a change of the ring with which the nodes are asked for the cause. They note some of it later. */
-const ASKED_AFTER: readonly number[] = [1, 10];
+/** Refreshes after a change of the ring with which the nodes are asked for the cause again. They note some of it late. */
+const ASKED_AGAIN = 10;
 /** Milliseconds that the charts cover. */
 const SPAN = 600_000;
 /**
- * Milliseconds after which the connection to the daemon ends when nobody looks any more: a page that is loaded again
- * needs it.
+ * Milliseconds after the last request at which the connection to the daemon ends. A browser wakes a page in the
+ * background only once a minute.
  */
-const LINGER = 3000;
+const LINGER = 70_000;
 
 /** Watches a node while somebody looks, with one connection for all who do. */
 export class Watcher {
-  private readonly listeners = new Set<() => void>();
   private points: Point[] = [];
   private state: State | undefined;
   private trouble: string | undefined;
   private watch: AbortController | undefined;
   private leaving: NodeJS.Timeout | undefined;
+  private readonly news = new EventEmitter().setMaxListeners(0);
 
   /** @param failed is told of a defect that ends the watch */
   constructor(
-    private readonly runDir: string,
+    private readonly runDir: () => string,
     private readonly failed: (error: unknown) => void,
   ) {}
 
-  /** Calls `listener` when there is news, until the function that this returns is called. */
-  listen(listener: () => void): () => void {
-    this.listeners.add(listener);
+  /** The state, with the points after a time. The first call waits until the daemon has answered, or failed to. */
+  async since(time: number): Promise<Update> {
     clearTimeout(this.leaving);
+    this.leaving = setTimeout(() => this.end(), LINGER).unref();
     this.watch ??= this.begin();
-    return () => {
-      this.listeners.delete(listener);
-      if (this.listeners.size === 0) this.leaving = setTimeout(() => this.end(), LINGER);
-    };
-  }
-
-  /** The state, with the points after a time. */
-  since(time: number): Update {
+    if (this.state === undefined && this.trouble === undefined) await once(this.news, 'news');
     const { trouble, state, points } = this;
     const now = Date.now();
     // A time in the future is from before the clock was set back.
@@ -77,24 +74,28 @@ export class Watcher {
   }
 
   private async follow(node: LiveNode, signal: AbortSignal): Promise<void> {
-    const options = { runDir: this.runDir, signal };
+    const options = { runDir: this.runDir(), signal };
     await using cpg = await CpgClient.connect(options).catch(unlessRefused);
+    await using sam = await SamClient.connect(options).catch(unlessRefused);
     await using history = await HistoryClient.connect(options).catch(unlessRefused);
     const causes = new ChangeReader(history);
-    let groups: Group[] | undefined;
+    let groups: State['groups'];
     let ring = { id: '', refreshes: 0 };
     let before: Sample | undefined;
     for (let i = 0; !signal.aborted; i++) {
       if (i % GROUPS_EVERY === 0) groups = cpg && (await readGroups(cpg));
+      const supervised = sam && (await readSupervised(sam).catch(unlessRefused));
       const after = await sample(node);
       const at = Date.now();
       const { ring: id } = after.node;
       ring = id === ring.id ? { id, refreshes: ring.refreshes + 1 } : { id, refreshes: 0 };
-      if (ASKED_AFTER.includes(ring.refreshes)) causes.refresh().catch(this.failed);
+      const changes = causes.upTo(id);
+      if (ring.refreshes === ASKED_AGAIN || (changes === undefined && ring.refreshes % ASKED_AGAIN === 1))
+        causes.refresh(id).catch(this.failed);
       this.tell(signal, () => {
         this.trouble = undefined;
         const programs = programsOf(node.keys, process.pid);
-        this.state = stateOf({ at, before, after, programs, groups, changes: causes.explained });
+        this.state = stateOf({ at, before, after, programs, groups, supervised, changes });
         if (before !== undefined) this.points.push(pointOf(at, before, after));
         this.points = this.points.filter((point) => point.at > at - SPAN && point.at <= at);
       });
@@ -107,11 +108,12 @@ export class Watcher {
   private tell(signal: AbortSignal, change: () => void): void {
     if (signal.aborted) return;
     change();
-    for (const listener of this.listeners) listener();
+    this.news.emit('news');
   }
 }
 
-/** A node refuses the client of an engine that it does not have. */
+/** A node refuses the client of an engine that it does not have, and a call hook may refuse a request. */
 function unlessRefused(error: unknown): undefined {
+  if (error instanceof ServiceError && error.csError === CsError.ACCESS) return;
   if (!(error instanceof CoterieError && error.code === 'COTERIE_E_CLIENT_REFUSED')) throw error;
 }

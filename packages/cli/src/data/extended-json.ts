@@ -30,7 +30,7 @@ export function fromExtendedJson(value: unknown, depth = 0): unknown {
 
 /** Returns undefined if the field is ordinary data, such as `$ref`. */
 function typedValueOf(type: string, content: unknown): unknown {
-  const { $numberLong: milliseconds, base64 } = Object(content) as Record<string, unknown>;
+  const { $numberLong: milliseconds, base64, subType } = Object(content) as Record<string, unknown>;
   switch (type) {
     case '$oid':
     case '$uuid':
@@ -38,7 +38,7 @@ function typedValueOf(type: string, content: unknown): unknown {
     case '$date':
       return { $: 'Date', v: String(milliseconds ?? content) };
     case '$binary':
-      return { $: 'Buffer', v: base64 ?? content };
+      return /^0?4$/.test(String(subType)) ? uuidOf(base64) : { $: 'Buffer', v: base64 ?? content };
     case '$undefined':
       return { $: 'undefined' };
     case '$numberInt':
@@ -50,6 +50,15 @@ function typedValueOf(type: string, content: unknown): unknown {
       if (UNSUPPORTED.has(type)) throw unsupported(type);
       return undefined;
   }
+}
+
+/** Only subtype 4 is converted: in the older subtype 3, the order of the bytes depends on the driver. */
+function uuidOf(base64: unknown): string {
+  if (typeof base64 !== 'string' || !/^[A-Za-z\d+/]{22}(==)?$/.test(base64))
+    throw new TypeError('it has a UUID in Extended JSON that does not have 16 bytes');
+  return Buffer.from(base64, 'base64')
+    .toString('hex')
+    .replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-');
 }
 
 function numberOf(type: string, text: string): unknown {

@@ -2,11 +2,13 @@
  * Splits a file into JSON values without holding it in memory: JSON Lines, values over several lines, or the items of
  * one array.
  */
-import { COPY_ADVICE, adviceForBinary, adviceForText } from './file-kinds.js';
+import { NOT_TEXT } from '@coterie/sdk/host';
+import { attempt, decoderFor } from '@coterie/sdk/internal';
+import { BINARY_ADVICE, COPY_ADVICE, adviceForText } from './file-kinds.js';
 
 /** Above any row, even with its types and its indentation. */
 const MAX_VALUE_CHARS = 16 * 1024 * 1024;
-/** Enough to tell the encoding, and the kind of a file that is no JSON. */
+/** Enough for the byte order mark, and to recognise a text that is not JSON. */
 const HEAD_BYTES = 256;
 
 /** The text of a JSON object, which may yet be invalid. */
@@ -38,25 +40,20 @@ export function syntaxError(line: number, text: string, message: string): LineEr
     : new LineError(line, message);
 }
 
-/** Reads UTF-8, and UTF-16 as Windows writes it. @throws LineError */
+/** @throws LineError */
 export async function* jsonTexts(chunks: AsyncIterable<Buffer>): AsyncGenerator<JsonText, void> {
   const splitter = new Splitter();
-  let decoder: InstanceType<typeof TextDecoder> | undefined;
+  let decoder: ReturnType<typeof decoderFor> | undefined;
   const decode = (bytes: Buffer, stream: boolean): string => {
-    decoder ??= new TextDecoder(encodingOf(bytes), { fatal: true });
-    try {
-      return decoder.decode(bytes, { stream });
-    } catch {
-      // The chunk may begin with the rest of a character.
-      const [valid] = new TextDecoder(decoder.encoding)
-        .decode(bytes)
-        .replace(/^\ufffd{1,3}/, '')
-        .split('\ufffd');
-      throw new LineError(
-        splitter.line + valid!.split('\n').length - 1,
-        `it is not ${decoder.encoding.toUpperCase()}: save the file as UTF-8`,
-      );
-    }
+    // A row may contain U+FFFD, so only a fatal decoder can tell invalid bytes from that character.
+    const text = attempt(() => (decoder ??= decoderFor(head, true)).decode(bytes, { stream }));
+    if (text !== undefined && !text.includes('\0')) return text;
+    // The chunk may begin with the rest of a character.
+    const [valid = ''] = decoderFor(head, false)
+      .decode(bytes)
+      .replace(/^\ufffd{1,3}/, '')
+      .split(/[\0\ufffd]/, 1);
+    throw new LineError(splitter.line + valid.split('\n').length - 1, `it ${NOT_TEXT}. ${BINARY_ADVICE}`);
   };
   let head = Buffer.alloc(0);
   for await (const chunk of chunks) {
@@ -66,16 +63,6 @@ export async function* jsonTexts(chunks: AsyncIterable<Buffer>): AsyncGenerator<
   }
   yield* splitter.split(decode(decoder === undefined ? head : Buffer.alloc(0), false));
   splitter.end();
-}
-
-function encodingOf(head: Buffer): string {
-  const [first, second, third, fourth] = head;
-  const advice = adviceForBinary(head);
-  if (advice !== undefined) throw new LineError(1, advice);
-  if ((first === 0 && second === 0) || (third === 0 && fourth === 0))
-    throw new LineError(1, 'it is neither UTF-8 nor UTF-16');
-  if (first === 0xfe || first === 0) return 'utf-16be';
-  return first === 0xff || second === 0 ? 'utf-16le' : 'utf-8';
 }
 
 class Splitter {

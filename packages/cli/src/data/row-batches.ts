@@ -1,4 +1,5 @@
 import { parsePlainJson, type TableRow } from '@coterie/sdk/define';
+import { jsonFault } from '@coterie/sdk/internal';
 import { withTypes } from '@coterie/sdk/portable';
 import { fromExtendedJson } from './extended-json.js';
 import { COPY_ADVICE } from './file-kinds.js';
@@ -70,7 +71,7 @@ function rowOf({ line, text, fields }: JsonText, keyFields: readonly string[] | 
   } catch (error) {
     const { message } = error as Error;
     throw error instanceof SyntaxError
-      ? syntaxError(line, text, `it is no JSON: ${message}`)
+      ? syntaxError(line, text, `it is no JSON: ${jsonFault(error)}`)
       : new LineError(line, message);
   }
 }

@@ -9,6 +9,11 @@ const WINDOW = 4;
 /** Fewer rows at a time may pass these. An argument beyond the limits has a cause, and never reaches the node. */
 const SIZE_LIMITS = ['COTERIE_E_CALL_TIME_LIMIT', 'COTERIE_E_CALL_TOO_LARGE'];
 const OUT_OF_ROOM = ['COTERIE_E_CALL_FULL', 'COTERIE_E_CALL_MEMORY'];
+/** About as many rows as one transaction can hold. */
+const MAX_CONFLICTS = 2000;
+const COUNTED = ['added', 'replaced', 'unchanged', 'kept'] as const;
+
+type RowError = CoterieError & { readonly at?: number; readonly unique?: unknown };
 
 export interface ImportOptions {
   readonly replace: boolean;
@@ -23,6 +28,10 @@ export class TableImport {
   growthBytes = 0;
   /** The node tries each batch alone, so a dry run compares the batches here. */
   private readonly uniqueValues = new SeenValues();
+  /** The rows that need a unique value which another line of the file may give up. */
+  private readonly conflicts: (NumberedRow & { readonly message: string })[] = [];
+  /** In a dry run: the rows that would have given up a unique value before the last transaction. */
+  private readonly releasing: NumberedRow[] = [];
 
   constructor(
     private readonly admin: EngineAdmin,
@@ -52,22 +61,54 @@ export class TableImport {
     await Promise.all(underway);
     const lineOf = (error: unknown): number => (error instanceof LineError ? error.line : 0);
     if (errors.length > 0) throw errors.sort((a, b) => lineOf(a) - lineOf(b))[0];
+    if (this.conflicts.length > 0) await this.resolveConflicts();
+  }
+
+  /** Rows that exchange unique values have to change in one transaction. */
+  private async resolveConflicts(): Promise<void> {
+    const { admin, table, conflicts, releasing } = this;
+    conflicts.sort((a, b) => a.line - b.line);
+    if (conflicts.length + releasing.length > MAX_CONFLICTS) throw this.tooManyConflicts();
+    const rows = [...releasing, ...conflicts];
+    try {
+      if (!this.options.dryRun) return this.count(await admin.load(table, rows, { replace: true }));
+      const counted = await admin.tryLoad(table, releasing, { replace: true });
+      this.count(await this.attempt(rows));
+      this.counts.replaced -= counted.replaced;
+      this.growthBytes -= counted.growthBytes;
+    } catch (error) {
+      const { at, message } = error as RowError;
+      if (at !== undefined) throw new LineError(rows[at]!.line, message);
+      throw isTooLarge(error) ? this.tooManyConflicts() : error;
+    }
+  }
+
+  private tooManyConflicts(): LineError {
+    const { line, message } = this.conflicts[0]!;
+    return new LineError(
+      line,
+      `${message}. Too many rows change unique values to try them in one transaction`,
+    );
+  }
+
+  private count(counts: LoadCounts): void {
+    for (const name of COUNTED) this.counts[name] += counts[name];
   }
 
   private async send(rows: readonly NumberedRow[]): Promise<void> {
     try {
-      const counts = await (this.options.dryRun
-        ? this.attempt(rows)
-        : this.admin.load(this.table, rows, this.options));
-      for (const name of ['added', 'replaced', 'unchanged', 'kept'] as const)
-        this.counts[name] += counts[name];
+      const { dryRun, replace } = this.options;
+      this.count(await (dryRun ? this.attempt(rows) : this.admin.load(this.table, rows, { replace })));
     } catch (error) {
-      const { at, code, cause, message } = error as CoterieError & { at?: number };
+      const { at, unique, code, cause, message } = error as RowError;
+      if (at !== undefined && unique !== undefined && this.options.replace) {
+        if (this.conflicts.push({ ...rows[at]!, message }) > MAX_CONFLICTS) throw this.tooManyConflicts();
+        return this.send(rows.toSpliced(at, 1));
+      }
       if (at !== undefined) throw new LineError(rows[at]!.line, message);
       if (OUT_OF_ROOM.includes(code))
         throw new CoterieError(code, `from line ${rows[0]!.line} on: ${message}`);
-      if (!(error instanceof RangeError || cause instanceof RangeError || SIZE_LIMITS.includes(code)))
-        throw error;
+      if (!isTooLarge(error)) throw error;
       if (rows.length === 1)
         throw new LineError(rows[0]!.line, cause instanceof RangeError ? cause.message : message);
       await this.send(rows.slice(0, rows.length >> 1));
@@ -76,15 +117,22 @@ export class TableImport {
   }
 
   private async attempt(rows: readonly NumberedRow[]): Promise<LoadCounts> {
-    const trial = await this.admin.tryLoad(this.table, rows, this.options);
+    const trial = await this.admin.tryLoad(this.table, rows, { replace: this.options.replace });
     this.growthBytes += trial.growthBytes;
     rows.forEach(({ line }, at) => {
       for (const [fields, values] of trial.uniqueValues[at]!) {
         const earlier = this.uniqueValues.add(`${fields}\n${values}`, line);
-        if (earlier !== undefined)
+        if (earlier !== undefined && earlier !== line)
           throw new LineError(line, `it has the same ${fields} as line ${earlier}, which must be unique`);
       }
     });
+    for (const at of trial.releasing ?? [])
+      if (this.releasing.length <= MAX_CONFLICTS) this.releasing.push(rows[at]!);
     return trial;
   }
+}
+
+function isTooLarge(error: unknown): boolean {
+  const { code, cause } = error as CoterieError;
+  return error instanceof RangeError || cause instanceof RangeError || SIZE_LIMITS.includes(code);
 }

@@ -1,11 +1,14 @@
 import { CoterieError } from '@coterie/sdk';
-import { withTimeout } from '../timeout.js';
+import { unlessAborted } from '@coterie/sdk/portable';
 
 /** Waits at most `milliseconds` for `work`, which `what` describes. @throws CoterieError COTERIE_E_DEV_TIMEOUT */
 export async function within<T>(milliseconds: number, what: string, work: Promise<T>): Promise<T> {
   const message = `timeout after ${milliseconds / 1000} s waiting for ${what}`;
-  // A step that is abandoned, because a node has died, must not delay the exit.
-  return withTimeout(work, milliseconds, () => new CoterieError('COTERIE_E_DEV_TIMEOUT', message), false);
+  // This timer does not keep the process alive, so a step that is abandoned after a node has died does not delay the exit.
+  const signal = AbortSignal.timeout(milliseconds);
+  return unlessAborted(work, signal).catch((error: unknown) => {
+    throw signal.aborted ? new CoterieError('COTERIE_E_DEV_TIMEOUT', message) : error;
+  });
 }
 
 /** A value that others can observe while it changes. */

@@ -109,7 +109,7 @@ export class DevCluster {
       hasQuorum: has('quorum@1'),
       sections,
     };
-    writeFileSync(this.configuration, corosyncConf(places, options, storedEngines(places)));
+    writeFileSync(this.configuration, corosyncConf(places, options, storedEngines(places)), { mode: 0o600 });
     for (const node of this.nodes) node.start();
   }
 

@@ -20,7 +20,7 @@ export class LogTail {
     private readonly place: NodePlace,
     private readonly isOwn: (plugin: string) => boolean,
   ) {
-    this.file = openSync(place.log, 'a+');
+    this.file = openSync(place.log, 'a+', 0o600);
   }
 
   /** What the node has written since the last call. */

@@ -46,7 +46,7 @@ export class NodeProcess {
     const { nodeId, cwd, runDir, stateDir, log } = this.place;
     makeFolderSync(runDir, 0o700);
     makeFolderSync(stateDir, 0o700);
-    const out = openSync(log, 'a');
+    const out = openSync(log, 'a', 0o600);
     const options = ['-f', '-c', this.configuration, '--node', `${nodeId}`];
     options.push('--run-dir', runDir, '--state-dir', stateDir);
     // In a folder without a project, the daemon runs the plugins that are installed with it.

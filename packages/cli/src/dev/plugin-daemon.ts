@@ -61,11 +61,19 @@ export function composeDaemon(folder: string, project: string, plugins?: Readonl
       findPackage(name, folder, packageFiles) ?? findPackage(name, import.meta.dirname, packageFiles);
     if (found !== undefined) packages.set(name, found);
   }
-  for (const [name, found] of dependenciesOf(folder))
-    if (found !== undefined && (isPlugin(found) || (plugins && packageJsonIn(found).coterie?.plugins)))
-      packages.set(name, found);
   const { name = 'plugin', coterie: { replace, providers } = {} } = packageJsonIn(folder);
-  for (const [each, found] of plugins ?? [[name, folder] as const]) packages.set(each, found);
+  const own = plugins ?? new Map([[name, folder]]);
+  const ownNames = Array.from(own.values(), (found) => packageJsonIn(found).coterie?.name);
+  const installed = dependenciesOf(folder);
+  for (const [each, found] of installed) {
+    if (found === undefined) continue;
+    const { name: original = each, coterie } = packageJsonIn(found);
+    if (!isPlugin(found) && !(plugins && coterie?.plugins)) continue;
+    // The tests of an upgrade install an earlier release, usually under an alias.
+    const isSecondRelease = original !== each && [own, installed, packages].some((all) => all.has(original));
+    if (!isSecondRelease && !ownNames.includes(coterie?.name)) packages.set(each, found);
+  }
+  for (const [each, found] of own) packages.set(each, found);
 
   rmSync(project, { recursive: true, force: true });
   for (const [packageName, found] of packages) {

@@ -1,8 +1,7 @@
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
-import { readFileSync } from 'node:fs';
 import { createServer, type ListenOptions, type Server } from 'node:net';
-import { attempt, CoterieError } from '@coterie/sdk';
+import { CoterieError } from '@coterie/sdk';
 
 /** The first port of development clusters, which must not disturb a real one on corosync's default port, 5405. */
 const FIRST = 5505;
@@ -26,7 +25,8 @@ export async function reservePorts(address: string, count: number, base?: number
   const starts = base === undefined ? blocks : [base];
   for (const start of starts) {
     const numbers = Array.from({ length: count }, (_, i) => start + i);
-    const locks = (await Promise.all(numbers.map((port) => lock(address, port)))).flat();
+    const locks =
+      process.platform === 'linux' ? await Promise.all(numbers.map((port) => lock(address, port))) : [];
     const release = (): void => locks.forEach((server) => server?.close());
     // Without the locks, a probe could take a port from another cluster's daemon.
     const free = locks.every(Boolean) && (await Promise.all(numbers.map((port) => isFree(address, port))));
@@ -44,17 +44,12 @@ export async function reservePorts(address: string, count: number, base?: number
 }
 
 /**
- * Locks a port with abstract Unix sockets, which only Linux has. They end with the process, belong to the network
- * namespace as ports do, and are in no transport's way. An undefined item means that another process has the lock.
+ * Locks a port with an abstract Unix socket, which only Linux has. It ends with the process, belongs to the network
+ * namespace as ports do, and is in no transport's way. Resolves with undefined if another process has the lock.
  */
-async function lock(address: string, port: number): Promise<(Server | undefined)[]> {
-  if (process.platform !== 'linux') return [];
-  const name = `coterie-dev/${address}/${port}`;
-  const padded = await listen({ path: `\0${name}`.padEnd(PADDED_LENGTH, '\0') });
-  // 0.1.7 on Node.js 24 binds the name without padding. Node.js 20 cannot, and finds that lock only in the kernel's list.
-  const plain = padded && (await listen({ path: `\0${name}` }));
-  const isTaken = !plain && attempt(() => readFileSync('/proc/net/unix', 'latin1'))?.includes(` @${name}\n`);
-  return plain || isTaken ? [padded, plain] : [padded];
+function lock(address: string, port: number): Promise<Server | undefined> {
+  // Later versions of Node.js do not pad the name by themselves, and would bind another one than Node.js 20.
+  return listen({ path: `\0coterie-dev/${address}/${port}`.padEnd(PADDED_LENGTH, '\0') });
 }
 
 async function listen(where: ListenOptions): Promise<Server | undefined> {

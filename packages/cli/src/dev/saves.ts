@@ -2,6 +2,7 @@ import { once } from 'node:events';
 import { existsSync, readFileSync } from 'node:fs';
 import { join, normalize, relative, sep } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
+import { decodeText } from '@coterie/sdk/host';
 import { attempt } from '@coterie/sdk/internal';
 import { watch, type FSWatcher } from 'chokidar';
 import { Observable } from './deadline.js';
@@ -62,7 +63,7 @@ export class Saves {
 /** The top folders that the build writes, which must not start the next build. */
 function outputsOf(folder: string): readonly string[] {
   const { scripts, coterie } = packageJsonIn(folder);
-  const tsconfig = attempt(() => readFileSync(join(folder, 'tsconfig.json'), 'utf8'));
+  const tsconfig = attempt(() => decodeText(readFileSync(join(folder, 'tsconfig.json'))));
   if (scripts?.['build'] === undefined && tsconfig === undefined) return [];
   // The file may have comments.
   const outDir = /^[^/\n]*"outDir"\s*:\s*"([^"]+)"/m.exec(tsconfig ?? '')?.[1];

@@ -31,12 +31,17 @@ export function checkAddons(plugins: readonly PluginStatus[], machine: Machine):
     }));
 }
 
+/** Returns whether the transport is knet or a fork of it. */
+export function isKnet({ declared }: Configuration['transportSettings']): boolean {
+  return declared !== undefined && 'knet_mtu' in declared.totem;
+}
+
 export function checkMtu(
   { local, capabilities, transportSettings }: NetworkSettings,
   machine: Machine,
 ): Finding[] {
   // knet and TCP divide packets that are too long by themselves.
-  if (transportSettings.knet !== undefined || capabilities.protocol === 'tcp') return [];
+  if (isKnet(transportSettings) || capabilities.protocol === 'tcp') return [];
   const device = machine.interfaceOf(local.address);
   const mtu = Number(device && machine.read(`/sys/class/net/${device}/mtu`));
   const { netmtu } = transportSettings;

@@ -1,7 +1,6 @@
 import type { Finding } from '@coterie/cli-kit';
 import { HistoryClient } from '@coterie/engine-history/client';
-import { CsError, type NodeId } from '@coterie/sdk';
-import { unless } from '@coterie/sdk/client';
+import type { NodeId } from '@coterie/sdk';
 import { oneWarning } from '../one-finding.js';
 import { namedNodes } from '../status/link-findings.js';
 import type { Snapshot } from '../status/snapshot.js';
@@ -17,14 +16,11 @@ export async function checkClusterPlugins(
   const ring = nodes.flatMap(({ member, nodeId }) => (member && !corosync.includes(nodeId) ? nodeId : []));
   if (ring.length < 2) return [];
   const known = new Map<NodeId, Plugins>();
-  let why = 'it needs a later release than 0.1.4';
+  let why = '';
   try {
     await using history = await HistoryClient.connect({ runDir, wait: 0 });
-    for (const node of ring) {
-      // Any other error may have taken a timeout, as would each further node.
-      const plugins = await unless(undefined, [CsError.INVALID_PARAM], history.plugins(node));
-      if (plugins !== undefined) known.set(node, plugins);
-    }
+    // The first error ends the loop: it may have taken a timeout, as would each further node.
+    for (const node of ring) known.set(node, await history.plugins(node));
   } catch (error) {
     why = (error as Error).message;
   }

@@ -17,9 +17,10 @@ export function checkLinks({ local, transportSettings }: NetworkSettings, machin
       ...whyAbsent(link, address, machine),
     }));
   const devices = new Set(links.flatMap(({ device }) => device ?? []));
+  const mtu = Number(transportSettings.declared?.totem['knet_mtu'] ?? 0);
   const found = [...devices].flatMap((device) => {
     const here = links.filter((link) => link.device === device).map(({ link }) => link);
-    return [...shared(device, here), ...tooLong(device, here, transportSettings.knet?.mtu ?? 0, machine)];
+    return [...shared(device, here), ...tooLong(device, here, mtu, machine)];
   });
   return [...absent, ...found];
 }

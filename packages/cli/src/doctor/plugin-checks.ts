@@ -6,9 +6,9 @@ import type { PluginPlan } from '@coterie/core';
 import { exportOf } from '@coterie/core/project';
 import type { CoterieError } from '@coterie/sdk';
 import { describeError } from '@coterie/sdk/host';
+import { unlessAborted } from '@coterie/sdk/portable';
 import { load } from '../discovery.js';
 import { commandSources, unusable } from '../plugins/commands.js';
-import { withTimeout } from '../timeout.js';
 
 const CHECK_TIMEOUT_MS = 10_000;
 
@@ -34,15 +34,22 @@ export async function* pluginChecks(
         setting: (key) => configuration.keys.get(key)?.value,
       },
     };
+    // Unlike `AbortSignal.timeout`, this timer keeps the process alive while a check waits for nothing.
+    const late = new AbortController();
+    const timer = setTimeout(
+      () => late.abort(new Error(`timeout after ${CHECK_TIMEOUT_MS / 1000} s`)),
+      CHECK_TIMEOUT_MS,
+    );
     try {
       if (distrust !== undefined) throw new Error(`${distrust}; --project runs it anyway`);
-      const late = () => new Error(`timeout after ${CHECK_TIMEOUT_MS / 1000} s`);
-      yield* await withTimeout(runCheck(join(directory, manifest.doctor), context), CHECK_TIMEOUT_MS, late);
+      yield* await unlessAborted(runCheck(join(directory, manifest.doctor), context), late.signal);
     } catch (error) {
       yield {
         area: manifest.name,
         findings: [warning(unusable(packageName, 'its doctor check did not finish', error))],
       };
+    } finally {
+      clearTimeout(timer);
     }
   }
 }

@@ -13,7 +13,7 @@ export function clockLines(engine: string, { now, clocks, absent }: ClockReport)
 }
 
 /** What a reset would do. */
-export function resetLines({ reset, absent }: ClockReport): string[] {
+export function resetLines({ reset }: ClockReport): string[] {
   if ('refusal' in reset) return [`No reset is possible: ${printable(reset.refusal)}.`];
   const { byMs } = reset;
   if (Math.abs(byMs) < 1000) return ['The time of the engine agrees with the clocks.'];
@@ -25,11 +25,6 @@ export function resetLines({ reset, absent }: ClockReport): string[] {
       ? '- Cron jobs continue from the new time, so they may repeat runs.'
       : '- Each cron job that is due in between runs once.',
     '- Times that your commands have stored stay as they are, and timers that have fired do not come back.',
-    ...(isBack && absent.length > 0
-      ? [
-          `- If node ${absent.join(', ')} runs an earlier release, stop it first: it would bring the old time back.`,
-        ]
-      : []),
   ];
 }
 

@@ -1,3 +1,4 @@
+import buffer from 'node:buffer';
 import { inspect } from 'node:util';
 import { Args, printable } from '@coterie/cli-kit';
 import { readKeys } from '@coterie/engine-confdb/internal';
@@ -15,7 +16,6 @@ export const TABLE_ARGS = {
 const REFUSALS: Readonly<Record<number, string>> = {
   [CsError.ACCESS]: 'this user may only read, which allows queries but not a look at the rows',
   [CsError.NOT_SUPPORTED]: 'its data is a "state", and not in tables',
-  [CsError.INVALID_PARAM]: 'it runs with an earlier release of Coterie',
   [CsError.TRY_AGAIN]: 'this node is still loading its data, or building an index',
 };
 
@@ -69,6 +69,8 @@ function explained(name: string): (error: unknown) => never {
 
 /** A whole value, which cannot control a terminal. */
 export function textOf(value: unknown, oneLine = false): string {
+  // A Buffer ignores `maxArrayLength`, and would show 50 bytes.
+  buffer.INSPECT_MAX_BYTES = Infinity;
   const layout = oneLine ? { breakLength: Infinity, compact: true } : {};
   const text = inspect(value, { depth: null, maxArrayLength: null, maxStringLength: null, ...layout });
   return text.split('\n').map(printable).join('\n');

@@ -1,5 +1,7 @@
 import { printable } from '@coterie/cli-kit';
+import { readKeys } from '@coterie/engine-confdb/internal';
 import type {
+  Condition,
   EngineAdmin,
   EngineInspector,
   InspectedPage,
@@ -27,30 +29,50 @@ export async function listRows(
   return rowListing(await inspector.rows(table, request));
 }
 
-/** The words of a key, or of indexed fields by their names. */
-export type Search = { readonly key: string } | { readonly where: ReadonlyMap<string, string> };
+/** The word of a key, or conditions with words for their values. The default operator is `=`. */
+export type Search =
+  | { readonly key: string }
+  | { readonly where: Iterable<readonly [field: string, word: string, operator?: Condition[1]]> };
 
-/** Words are read as JSON first. If that finds nothing, they may be strings, such as a postal code. */
+/** Words are read as JSON first. If no row equals that value, they may be strings, such as a postal code. */
 export async function listFound(
   admin: EngineAdmin,
   table: string,
   search: Search,
   request: PageRequest,
 ): Promise<Listing> {
-  const find = async (read: (word: string) => unknown): Promise<InspectedPage<TableRow>> => {
-    if ('key' in search) return { items: [(await admin.get(table, await read(search.key))) ?? []].flat() };
-    const where = await Promise.all(
-      Array.from(search.where, async ([field, word]) => [field, await read(word)] as const),
-    );
-    return admin.find(table, Object.fromEntries(where), request);
-  };
-  // No key is null, and none is a number that would be rounded.
-  const page = await find(async (word) =>
-    /^-?\d{16,}$/.test(word) && !Number.isSafeInteger(Number(word))
-      ? word
-      : ((await valueOfWord(word)) ?? word),
-  );
-  return rowListing(page.items.length > 0 ? page : await find((word) => word));
+  if ('key' in search) {
+    const key = (await soughtValue(search.key)) ?? search.key;
+    return rowListing({
+      items: [(await admin.get(table, key)) ?? (await admin.get(table, search.key)) ?? []].flat(),
+    });
+  }
+  const exists = async (...condition: Condition): Promise<boolean> =>
+    (await admin.find(table, [condition], { limit: 1 })).items.length > 0;
+  const conditions: Condition[] = [];
+  for (const [field, word, operator = '='] of search.where) {
+    const value = await soughtValue(word);
+    // A misspelt field is missing from every row.
+    if (value === null && !(await exists(field, '!=', null)) && (await exists(field, '=', null)))
+      throw usage(`no row of ${table} has a value in ${field}`);
+    if (operator !== '=' || (await exists(field, '=', value))) conditions.push([field, operator, value]);
+    else if (value !== word && (await exists(field, '=', word))) conditions.push([field, '=', word]);
+    else {
+      // A comparison fails if the field is misspelt, or has another type.
+      if (value instanceof Date) await exists(field, '>=', value);
+      else if (typeof value !== 'object')
+        await exists(field, '>=', value).catch((error: unknown) =>
+          exists(field, '>=', word).catch(() => Promise.reject(error as Error)),
+        );
+      return rowListing({ items: [] });
+    }
+  }
+  return rowListing(await admin.find(table, conditions, request));
+}
+
+/** No row has a number that would be rounded. */
+async function soughtValue(word: string): Promise<unknown> {
+  return /^-?\d{16,}$/.test(word) && !Number.isSafeInteger(Number(word)) ? word : valueOfWord(word);
 }
 
 function rowListing(page: InspectedPage<TableRow>): Listing {
@@ -65,8 +87,8 @@ export async function listTimers(inspector: EngineInspector, request: PageReques
   const page = await inspector.timers(request);
   return {
     ...page,
-    columns: ['Timer', 'Due', 'Call'],
-    cells: page.items.map((each) => [`${each.timer}`, timeOf(each.due), callOf(each)]),
+    columns: ['Timer', 'State', 'Due', 'Call'],
+    cells: page.items.map((each) => [`${each.timer}`, stateOf(each), dueOf(each), callOf(each)]),
   };
 }
 
@@ -74,16 +96,57 @@ export async function listFailing(inspector: EngineInspector, request: PageReque
   const page = await inspector.failingActions(request);
   return {
     ...page,
-    columns: ['Timer', 'Attempts', 'Failing since', 'Next attempt', 'Action', 'Error'],
+    columns: ['Timer', 'State', 'Attempts', 'Failing since', 'Next attempt', 'Action', 'Error'],
     cells: page.items.map((each) => [
       `${each.timer}`,
+      stateOf(each),
       `${each.attempts}`,
       timeOf(each.since),
-      timeOf(each.due),
+      dueOf(each),
       callOf(each),
       printable(each.error),
     ]),
   };
+}
+
+/** The handlers that this node has run, with those that have taken the most time first. */
+export async function listHandlers(engine: string, runDir: string): Promise<Listing> {
+  const prefix = `stats.${engine}.`;
+  const keys = await readKeys(runDir, [`${prefix}call.`, `${prefix}query.`]);
+  const items = [...keys.keys()].flatMap((key) => {
+    const [kind, name, what] = key.slice(prefix.length).split('.');
+    if (what !== 'count') return [];
+    const numberOf = (last: string): number =>
+      Number(keys.get(`${prefix}${kind}.${name}.${last}`)?.value ?? 0);
+    const [calls, errors, milliseconds] = [
+      numberOf('count'),
+      numberOf('errors'),
+      numberOf('microseconds') / 1000,
+    ];
+    return calls === 0 ? [] : { name: name!, isQuery: kind === 'query', calls, errors, milliseconds };
+  });
+  items.sort((a, b) => b.milliseconds - a.milliseconds);
+  return {
+    items,
+    columns: ['Handler', 'Calls', 'Errors', 'Mean ms', 'Total s'],
+    cells: items.map(({ name, isQuery, calls, errors, milliseconds }) => [
+      `${printable(name)}${isQuery ? ' (query)' : ''}`,
+      `${calls}`,
+      `${errors}`,
+      (milliseconds / calls).toFixed(2),
+      (milliseconds / 1000).toFixed(1),
+    ]),
+  };
+}
+
+function stateOf({ state, runningMs }: InspectedTimer): string {
+  if (runningMs !== undefined) return `running for ${Math.floor(runningMs / 1000)} s`;
+  return state === 'givenUp' ? 'given up' : state;
+}
+
+/** The time of a running job is only the end of its lease. */
+function dueOf({ state, due }: InspectedTimer): string {
+  return state === 'running' ? '-' : timeOf(due);
 }
 
 function callOf({ name, args }: InspectedTimer): string {

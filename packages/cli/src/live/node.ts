@@ -45,7 +45,7 @@ export class LiveNode implements AsyncDisposable {
     const options = { runDir, signal };
     const clients: AsyncDisposable[] = [];
     try {
-      const database = await ConfdbClient.connect(options);
+      const database = await ConfdbClient.connect({ ...options, stale: true });
       clients.push(database);
       const statistics = await ConfdbClient.connect({ ...options, map: 'stats' });
       clients.push(statistics);

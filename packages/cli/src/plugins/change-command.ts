@@ -1,11 +1,13 @@
 import { existsSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { Command, Flags, paint, printable } from '@coterie/cli-kit';
+import { Command, Flags, paint, printable, unlessHung } from '@coterie/cli-kit';
 import { addedProject, packageFiles, readPackageJson } from '@coterie/core/project';
+import { readKeys } from '@coterie/engine-confdb/internal';
 import { CoterieError } from '@coterie/sdk';
+import { defaultRunDir } from '@coterie/sdk/client';
 import type { Interfaces } from '@oclif/core';
 import type { Candidate, ChangeOptions } from 'create-coterie';
-import { configurationOf } from '../doctor/configuration-file.js';
+import { runsProject, startConfigurations } from '../doctor/configuration-file.js';
 import { usage } from '../usage.js';
 import type { InstalledProblem } from './installed.js';
 import { checkPackageJson } from './package-json.js';
@@ -20,7 +22,7 @@ export const changeFlags = {
   project: projectFlag(),
   config: Flags.file({
     summary:
-      "Configuration file against which the plugins are checked; default: the project's file, or else this machine's file",
+      "Configuration file against which the plugins are checked; default: the running daemon's file, or else the project's and this machine's files",
     helpValue: 'FILE',
     exists: true,
   }),
@@ -33,10 +35,10 @@ export abstract class ChangeCommand extends Command {
   protected abstract readonly isRepair: boolean;
 
   /** Returns the plugins that the project has afterwards. */
-  protected change(
+  protected async change(
     flags: Interfaces.InferredFlags<typeof changeFlags>,
     apply: (folder: string, options: ChangeOptions) => void,
-  ): Probed['plugins'] {
+  ): Promise<Probed['plugins']> {
     const project = pluginProject(flags.project);
     const folder = addedProject(project, packageFiles) ?? project;
     if (!existsSync(join(folder, 'package.json')) || folder.includes('/node_modules/'))
@@ -44,7 +46,7 @@ export abstract class ChangeCommand extends Command {
         'there is no package.json at or above this folder: run this in a project, or name one with --project',
       );
     checkPackageJson(folder);
-    const file = flags.config === undefined ? configurationFor(project) : resolve(flags.config);
+    const files = flags.config === undefined ? await configurationsFor(project) : [resolve(flags.config)];
     let plugins: Probed['plugins'] = [];
     apply(folder, {
       ignoreScripts: flags['ignore-scripts'],
@@ -53,7 +55,9 @@ export abstract class ChangeCommand extends Command {
         const probed = probePlugins(changed);
         plugins = probed.plugins;
         if (
-          !this.accepts(project, changed, probed.problems, file, (line) => this.log(candidate.unstaged(line)))
+          !this.accepts(project, changed, probed.problems, files, (line) =>
+            this.log(candidate.unstaged(line)),
+          )
         )
           throw new CoterieError('COTERIE_E_CHANGE_REFUSED', 'a daemon would not start after this change');
       },
@@ -66,13 +70,16 @@ export abstract class ChangeCommand extends Command {
     before: string,
     after: string,
     problems: readonly InstalledProblem[],
-    file: string | undefined,
+    files: readonly string[],
     print: (line: string) => void,
   ): boolean {
     showProblems(problems, print);
     if (hasError(problems))
       return this.isRepair && hasError(probePlugins(before).problems) && this.warnOfErrors();
-    if (file === undefined) return true;
+    return files.every((file) => this.startsWith(file, before, after, print));
+  }
+
+  private startsWith(file: string, before: string, after: string, print: (line: string) => void): boolean {
     const { status, output } = testDaemon(after, file);
     if (status === 0) return true;
     for (const line of output.split('\n')) print(printable(line));
@@ -101,10 +108,15 @@ function hasError(problems: readonly InstalledProblem[]): boolean {
 }
 
 /** The configuration of the machine says nothing about a program with a member. */
-function configurationFor(project: string): string | undefined {
+async function configurationsFor(project: string): Promise<string[]> {
   const isDaemon = '@coterie/core' in Object(readPackageJson(project, packageFiles)?.dependencies);
-  const file = isDaemon ? configurationOf(project).file : join(project, 'corosync.conf');
-  return existsSync(file) ? file : undefined;
+  const runDir = defaultRunDir();
+  const keys = await unlessHung(runDir, () => readKeys(runDir, ['runtime.daemon.'])).catch(() => undefined);
+  const files =
+    isDaemon || runsProject(keys, project)
+      ? startConfigurations(project, keys)
+      : [join(project, 'corosync.conf')];
+  return files.filter((file) => existsSync(file));
 }
 
 /** Returns a stand-in for the project of a system package, to which the candidate is added. */

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { findPackage, packageFiles, readPackageJson } from '@coterie/core/project';
-import { describeError } from '@coterie/sdk/host';
+import { decodeText, describeError } from '@coterie/sdk/host';
 import { settledPath } from 'create-coterie';
 import type { InstalledProblem } from './installed.js';
 
@@ -46,7 +46,7 @@ export function testDaemon(project: string, file: string): { status: number | nu
   };
   const result = test();
   if (!result.output.includes('[COTERIE_E_CONFIG_LOCAL_NODE]')) return result;
-  return test('--node', /^[ \t]*nodeid:[ \t]*(\d+)/m.exec(readFileSync(file, 'utf8'))?.[1] ?? '1');
+  return test('--node', /^[ \t]*nodeid:[ \t]*(\d+)/m.exec(decodeText(readFileSync(file)))?.[1] ?? '1');
 }
 
 /** The executive that would run the project's plugins: its own, or else that of this command. */

@@ -1,4 +1,3 @@
-import { legacyGatherCode, legacyLinkCode } from '@coterie/engine-history/internal';
 import type { GatherReason, LinkDownReason } from '@coterie/sdk';
 import { clockErrors } from './clock-errors.js';
 import { number, positions, text, time, words, type Keys } from './keys.js';
@@ -130,7 +129,7 @@ function changes(keys: Keys): RingChange[] {
         joined: list('joined'),
         left: list('left'),
         reason,
-        code: (text(keys, `${prefix}.code`) as GatherReason | undefined) || legacyGatherCode(reason),
+        code: (text(keys, `${prefix}.code`) as GatherReason | undefined) || undefined,
       };
     });
 }
@@ -192,7 +191,7 @@ function linkAt(keys: Keys, prefix: string, link: number, peer: number | undefin
     address: text(keys, `${prefix}.address`) ?? '',
     up: number(keys.get(`${prefix}.up`)) === 1,
     reason,
-    code: (text(keys, `${prefix}.code`) as LinkDownReason | undefined) ?? legacyLinkCode(reason),
+    code: text(keys, `${prefix}.code`) as LinkDownReason | undefined,
     peer,
     latency: latency === undefined ? undefined : latency / 1000,
     mtu: number(keys.get(`${prefix}.mtu`)),
@@ -263,13 +262,8 @@ function stateProblems(keys: Keys): StateProblem[] {
   return [...keys.keys()].flatMap((key) => {
     const [engine, kind] = key.startsWith(prefix) ? key.slice(prefix.length).split('.') : [];
     if (!engine || !kind) return [];
-    const serves = text(keys, `runtime.state.serves.${engine}.${kind}`);
-    return {
-      engine,
-      kind,
-      text: text(keys, key) ?? '',
-      serves: serves === undefined ? serves : serves === 'yes',
-    };
+    const serves = text(keys, `runtime.state.serves.${engine}.${kind}`) === 'yes';
+    return { engine, kind, text: text(keys, key) ?? '', serves };
   });
 }
 

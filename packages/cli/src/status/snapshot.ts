@@ -134,8 +134,8 @@ export interface StateProblem {
   readonly engine: string;
   readonly kind: string;
   readonly text: string;
-  /** Whether the engine accepts requests despite this problem. Undefined for daemons up to 0.1.7. */
-  readonly serves?: boolean | undefined;
+  /** Whether the engine accepts requests despite this problem. */
+  readonly serves: boolean;
 }
 
 /** The state of a node and its ring, as `coterie status --json` prints it. */
@@ -150,7 +150,7 @@ export interface Snapshot {
   readonly exposed: boolean;
   /** `representative.sequence`, with the sequence in hexadecimal. */
   readonly ring: string;
-  /** When the daemon was started. Undefined if it is of an older version. */
+  /** When the daemon was started. Undefined if the daemon's database cannot be read. */
   readonly started: string | undefined;
   /** The last changes of the ring, the newest first. */
   readonly changes: readonly RingChange[];
@@ -164,7 +164,7 @@ export interface Snapshot {
   readonly nodes: readonly NodeStatus[];
   /** The members that run corosync. */
   readonly corosync?: readonly number[];
-  /** The release of each member that runs Coterie, by node id; `unknown` for releases that do not tell. */
+  /** The release of each member that runs Coterie, by node id; `unknown` if the member does not announce it. */
   readonly versions?: Readonly<Record<string, string>>;
   readonly plugins: readonly PluginStatus[];
   readonly links: readonly LinkStatus[];
@@ -194,8 +194,8 @@ export interface Snapshot {
   /** Why this node stays away from the others; undefined if it does not. */
   readonly withdrawn: string | undefined;
   /**
-   * Whether the ring has quorum, and all replicated state is complete and writable. Undefined if the daemon is of an
-   * older version.
+   * Whether the ring has quorum, and all replicated state is complete and writable. Undefined if the daemon's
+   * database cannot be read.
    */
   readonly ready: boolean | undefined;
   /** Why the node is not ready. */

@@ -26,23 +26,15 @@ export function explainsSuspension({ problems = [] }: Snapshot, name: string): b
   return problems.some(({ engine, kind }) => engine === name && kind in REMEDIES);
 }
 
-/** Why the node is not ready, apart from its problems. Daemons up to 0.1.7 publish only the whole text. */
-function otherWaits({ problems = [], waiting = '', otherWaits: published = '' }: Snapshot): string {
-  if (problems.some(({ serves }) => serves !== undefined)) return published;
-  return problems
-    .reduce((rest, { engine, text }) => rest.replace(`; ${engine} ${text}`, ''), `; ${waiting}`)
-    .slice(2);
-}
-
 /** Finds replicated state that needs an operator, that is not ready although the ring has quorum, or that was lost. */
 export function stateFindings(now: Snapshot): Finding[] {
   const { quorate, waitingCode = '', discarded, stall, problems = [] } = now;
   const found: Finding[] = problems.flatMap(({ engine, kind, text, serves }) => {
     const hint = REMEDIES[kind];
-    const severity = (serves ?? !now.waiting?.includes(text)) ? 'warning' : 'error';
+    const severity = serves ? 'warning' : 'error';
     return hint === undefined ? [] : { severity, what: `The engine ${engine} ${text}.`, hint };
   });
-  const waiting = otherWaits(now);
+  const waiting = (problems.length > 0 ? now.otherWaits : now.waiting) ?? '';
   if (quorate && waiting !== '' && stall === undefined) {
     found.push({
       severity: waitingCode in WAITS ? 'error' : 'warning',

@@ -19,8 +19,10 @@ describe('Access to the dashboard', () => {
   afterEach(() => machine.restore());
 
   function open(): Access {
-    return new Access(RUN_DIR, (_, prefixes) =>
-      Promise.resolve(new Map([...keys].filter(([key]) => prefixes.some((each) => key.startsWith(each))))),
+    return new Access(
+      () => RUN_DIR,
+      (_, prefixes) =>
+        Promise.resolve(new Map([...keys].filter(([key]) => prefixes.some((each) => key.startsWith(each))))),
     );
   }
 
@@ -105,10 +107,13 @@ describe('Access to the dashboard', () => {
   it('is decided once for simultaneous requests of a user, and ends soon after it is revoked', async () => {
     let questions = 0;
     keys.set(`readers.uid.${USER}`, value.u8(1));
-    const access = new Access(RUN_DIR, () => {
-      questions++;
-      return Promise.resolve(keys);
-    });
+    const access = new Access(
+      () => RUN_DIR,
+      () => {
+        questions++;
+        return Promise.resolve(keys);
+      },
+    );
     const socket = machine.connect(USER);
     assert.deepEqual(await Promise.all([access.refusal(socket), access.refusal(socket)]), [
       undefined,

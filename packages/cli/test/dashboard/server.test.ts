@@ -16,32 +16,22 @@ function sockets(): number {
 
 /** Tells browsers what a test says. */
 class Told implements Source {
-  readonly listeners = new Set<() => void>();
   points: Point[] = [];
   trouble = '';
   asked = 0;
 
-  listen(listener: () => void): () => void {
-    this.listeners.add(listener);
-    return () => this.listeners.delete(listener);
-  }
-
-  since(time: number): Update {
+  async since(time: number): Promise<Update> {
     this.asked++;
     return { now: 0, trouble: this.trouble, points: this.points.filter(({ at }) => at > time) };
   }
 
   async database(): Promise<Listing> {
     if (this.trouble === '') throw new Error('the daemon has gone');
-    return { at: 0, keys: [{ key: 'note', type: 'str', value: this.trouble }], more: false };
+    return { at: 0, keys: [{ key: 'note', type: 'str', value: this.trouble }] };
   }
 
   engineData(): Promise<never> {
     return Promise.reject(new Error('there is none'));
-  }
-
-  tell(): void {
-    for (const listener of this.listeners) listener();
   }
 }
 
@@ -69,10 +59,8 @@ describe('The server of the dashboard', () => {
     return (await response.setEncoding('utf8').toArray()).join('');
   }
 
-  /** The next update that a browser gets. */
-  async function next(response: IncomingMessage): Promise<Update> {
-    const [data] = (await once(response, 'data')) as [Buffer];
-    return JSON.parse(`${data}`.replace(/^data: /, '')) as Update;
+  async function update(path: string): Promise<Update> {
+    return JSON.parse(await textOf(await ask(path))) as Update;
   }
 
   it('gives the page with all its files, and lets it load nothing else', async () => {
@@ -106,8 +94,8 @@ describe('The server of the dashboard', () => {
     for (const path of ['/updates', '/database'])
       assert.equal((await ask(path, { 'sec-fetch-site': 'cross-site' })).statusCode, 403);
     assert.equal((await ask('/../package.json')).statusCode, 404);
+    assert.equal(told.asked, 0);
     assert.equal(await textOf(await ask('/updates', {}, 'HEAD')), '');
-    assert.equal(told.listeners.size, 0);
   });
 
   it('refuses another Origin, also from browsers that send no Sec-Fetch-Site', async () => {
@@ -116,7 +104,7 @@ describe('The server of the dashboard', () => {
       for (const origin of ['http://example.com', 'null', 'http://127.0.0.1:1', `${own}.example.com`])
         assert.equal((await ask(path, { origin })).statusCode, 403, `${path} from ${origin}`);
     }
-    assert.equal(told.listeners.size, 0);
+    assert.equal(told.asked, 0);
     told.trouble = 'none';
     for (const path of ['/', '/database']) assert.equal((await ask(path, { origin: own })).statusCode, 200);
     const proxied = { origin: 'https://proxy.example', 'sec-fetch-site': 'same-origin' };
@@ -131,50 +119,28 @@ describe('The server of the dashboard', () => {
   it('tells each browser what is new to it, without control characters', async () => {
     const point = (at: number): Point => ({ at, messages: 0, bytes: 0, resent: 0, queue: 0 });
     told.points = [point(1), point(2)];
-    const first = await ask('/updates');
-    assert.equal((await next(first)).points.length, 2);
-    told.points.push(point(3));
+    assert.equal((await update('/updates')).points.length, 2);
     told.trouble = '\u001b[2J\u202e<b>';
-    const second = await ask('/updates');
-    assert.equal((await next(second)).points.length, 3);
-    const update = next(first);
-    told.tell();
-    assert.deepEqual(await update, { now: 0, trouble: '\\x1b[2J\\u202e<b>', points: [point(3)] });
-    first.destroy();
-    second.destroy();
-    await until(() => told.listeners.size === 0, 'the end of both');
+    assert.deepEqual(await update('/updates?after=1'), {
+      now: 0,
+      trouble: '\\x1b[2J\\u202e<b>',
+      points: [point(2)],
+    });
   });
 
-  it('keeps nothing for a browser that does not read, and ends its connection', async () => {
+  it('ends the connection of a browser that does not read', async () => {
     told.trouble = MUCH;
-    const slow = await ask('/updates');
-    const asked = told.asked;
-    await until(() => {
-      told.tell();
-      return told.listeners.size === 0;
-    }, 'the end of the connection');
-    // The system takes some, but not one for each piece of news.
-    assert.ok(told.asked - asked < 3, `${told.asked - asked} answers were made`);
-    slow.destroy();
     const database = await ask('/database');
     const before = sockets();
     await until(() => sockets() < before, 'the end of the answer');
     database.destroy();
   });
 
-  it('has a limit for browsers, and for how long a request may take', async () => {
-    const browsers = [];
-    for (let i = 0; i < 32; i++) browsers.push(await ask('/updates'));
-    assert.equal((await ask('/updates')).statusCode, 503);
-    browsers.pop()!.destroy();
-    await until(() => told.listeners.size === 31, 'the end of one');
-    browsers.push(await ask('/updates'));
-    assert.equal(browsers.at(-1)!.statusCode, 200);
+  it('has a limit for how long a request may take', async () => {
     const silent = connect(Number(new URL(server.url).port), '127.0.0.1');
     silent.write('GET / HTTP/1.1\r\n');
     // The server ends it.
     await once(silent.resume(), 'close');
-    for (const browser of browsers) browser.destroy();
   });
 
   it('names a port that is taken', async () => {

@@ -82,10 +82,4 @@ describe('The state that the dashboard shows', () => {
       { name: 'shop', process: 4711, engines: ['cpg', 'quorum'] },
     ]);
   });
-
-  it('has the first entries of a long list, and their number', () => {
-    const programs = Array.from({ length: 1000 }, (_, i) => ({ name: 'a', process: i, engines: [] }));
-    const part = stateOf({ ...seen, before: undefined, programs }).programs;
-    assert.deepEqual([part.first.length, part.count], [200, 1000]);
-  });
 });

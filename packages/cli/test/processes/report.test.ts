@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { parseCorosyncConf } from '@coterie/core';
+import { parseCorosyncConf } from '@coterie/config';
 import { cleaned, withoutSecrets } from '../../dist/report/configuration.js';
 import { Coterie } from '../coterie.js';
 
@@ -78,6 +78,11 @@ describe('A report', function () {
     const files = {
       'a valid configuration': configuration(spellings['as it should be']!),
       'all these spellings': Object.values(spellings).map(configuration).join(''),
+      'the encoding UTF-16': Buffer.from(`\ufeff${configuration(spellings['as it should be']!)}`, 'utf16le'),
+      'the encoding Latin-1': Buffer.from(
+        `# \u00e4\n${configuration(spellings['as it should be']!)}`,
+        'latin1',
+      ),
     };
     for (const [what, text] of Object.entries(files)) {
       it(`has what a bug report needs, and no secret of a file with ${what}`, async () => {

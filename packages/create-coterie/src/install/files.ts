@@ -19,6 +19,7 @@ import {
   type Stats,
 } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
+import { decodeText } from '@coterie/sdk/host';
 import { attempt } from '@coterie/sdk/internal';
 
 /** pnpm shares these files with its store, and so never writes to them. */
@@ -31,7 +32,7 @@ export function lstat(path: string): Stats | undefined {
 /** A missing file counts as empty. */
 export function textOf(file: string): string {
   try {
-    return readFileSync(file, 'utf8');
+    return decodeText(readFileSync(file));
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return '';
     throw error;

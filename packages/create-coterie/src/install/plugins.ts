@@ -11,6 +11,7 @@ import { changeProject, type ChangeOptions } from './change.js';
 import { ancestors, isWithin } from './files.js';
 import { HOST, OWN_NAME, sourcesOf, usesRegistry } from './own-packages.js';
 import { requestOf, type Request } from './requests.js';
+import { vendorTarball } from './vendor-tarball.js';
 import type { Workspace } from './workspace.js';
 
 export interface AddOptions extends ChangeOptions {
@@ -42,7 +43,7 @@ export function addPlugins(folder: string, plugins: readonly string[], options: 
         vendorOwn(copy, name!);
         moveOwn(copy, name!, 'dependencies');
       }
-      const args = requests.filter((each) => !own.includes(each)).map(({ arg }) => arg);
+      const args = requests.filter((each) => !own.includes(each)).map((each) => vendorTarball(each, project));
       run(args.length > 0 ? 'add' : 'install', args);
 
       const after = dependenciesOf(readPackageJson(project));

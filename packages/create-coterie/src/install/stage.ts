@@ -26,6 +26,7 @@ import {
   remove,
   textOf,
 } from './files.js';
+import { TARBALL_EXTENSION } from './vendor-tarball.js';
 import type { Workspace } from './workspace.js';
 
 /** What a change may write in the folder of a package. */
@@ -40,7 +41,6 @@ const FILES = [
   '.yarnrc.yml',
 ];
 const FOLDERS = ['node_modules', '.yarn'];
-const TARBALL = /^(alias|coterie|create-coterie)-[\w.-]+\.tgz$/;
 /** The files in node_modules in which package managers record paths. */
 const RECORDS =
   /\/(\.bin\/[^/]+|\.package-lock\.json|\.modules\.yaml|\.pnpm-workspace-state[^/]*|\.yarn-integrity)$/;
@@ -183,7 +183,7 @@ export class Stage {
   private files(): string[] {
     const tarballs = this.inPackages(['vendor']).flatMap((folder) =>
       [...namesIn(folder), ...namesIn(this.of(folder))]
-        .filter((name) => TARBALL.test(name))
+        .filter((name) => TARBALL_EXTENSION.test(name))
         .map((name) => join(folder, name)),
     );
     return [...new Set([...this.inPackages(FILES), ...tarballs])];

@@ -6,7 +6,8 @@ import { projectAt } from '@coterie/cli-kit/internal';
 import type { SectionSchema } from '@coterie/config';
 import { exportOf, packageFiles, readPackageJson } from '@coterie/core/project';
 import type { Plugin } from '@coterie/sdk';
-import { attempt } from '@coterie/sdk/internal';
+import { decodeText } from '@coterie/sdk/host';
+import { attempt, parseJson } from '@coterie/sdk/internal';
 import { checkPackageJson } from '../../plugins/package-json.js';
 import { usage } from '../../usage.js';
 
@@ -53,7 +54,7 @@ export default class GenerateManifest extends Command {
       if (path !== undefined && engines.length > 0)
         update(
           join(folder, path),
-          withEngineSettings({ name, services }, await schemaIn(join(folder, path)), engines),
+          withEngineSettings({ name, services }, schemaIn(join(folder, path)), engines),
         );
       return update(file, {
         ...json,
@@ -81,13 +82,13 @@ async function servicesOf(plugin: unknown, written: readonly Service[]): Promise
   });
 }
 
-async function schemaIn(file: string): Promise<SectionSchema | undefined> {
-  // `--help` loads every command, and must not load the executive.
-  const { parseJson } = await import('@coterie/core/internal');
+function schemaIn(file: string): SectionSchema | undefined {
   try {
-    return existsSync(file) ? (parseJson(readFileSync(file, 'utf8')) as SectionSchema) : undefined;
+    return existsSync(file) ? (parseJson(decodeText(readFileSync(file))) as SectionSchema) : undefined;
   } catch (error) {
-    throw usage(`${file} cannot be read: ${(error as Error).message}`);
+    throw usage(
+      `${file} ${error instanceof SyntaxError ? '' : 'cannot be read: '}${(error as Error).message}`,
+    );
   }
 }
 

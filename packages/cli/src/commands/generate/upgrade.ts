@@ -8,7 +8,7 @@ export default class GenerateUpgrade extends Command {
   static override summary = "Upgrade a generated project to this command's release of Coterie";
   static override description =
     "Replaces Coterie's tarballs in vendor/, updates their entries in package.json, and installs them. Other dependencies keep their locked versions. Run the coterie command from the new release, not the command that is installed in the project.";
-  static override examples = ['npx --package ./coterie-0.1.4.tgz <%= config.bin %> generate upgrade'];
+  static override examples = ['npx --package ./coterie-VERSION.tgz <%= config.bin %> generate upgrade'];
   static override args = {
     folder: Args.string({ description: 'Folder of the project; default: the current project' }),
   };

@@ -17,7 +17,7 @@ export default class RemovePlugins extends ChangeCommand {
   async run(): Promise<void> {
     const { argv, flags } = await this.parse(RemovePlugins);
     const names = argv as string[];
-    const remaining = this.change(flags, (folder, options) => removePlugins(folder, names, options));
+    const remaining = await this.change(flags, (folder, options) => removePlugins(folder, names, options));
     const warn = (text: string): void => this.log(paint.warn(`warning: ${text}`));
     for (const { packageName } of remaining)
       if (names.includes(packageName))
@@ -25,7 +25,7 @@ export default class RemovePlugins extends ChangeCommand {
     // No manifest says whether its engine is durable.
     if (names.includes(STORE) && !remaining.some(({ provides }) => provides.includes('store@1')))
       warn(
-        `without a store, the node suspends each engine that has durable data. "coterie plugins add ${STORE}" undoes this`,
+        `without a store, the node does not start with an engine that is durable, and suspends the checkpoints if they have durable tables. "coterie plugins add ${STORE}" undoes this`,
       );
   }
 }
