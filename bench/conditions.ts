@@ -1,26 +1,31 @@
 /*
- * Durable writes under the conditions of real deployments: network delay, little load, and little CPU time. Members,
- * daemons and etcd run at the same time, each node in a network namespace, and take turns. Needs root, gcc and etcd.
+ * Durable writes under the conditions of real deployments: network delay, packet loss, little load, and little CPU
+ * time. Members, daemons and etcd run at the same time, each node in a network namespace, and take turns. Needs root,
+ * gcc, iptables and etcd.
  *
- * usage: npm run bench -- conditions [--parts delay,rest,starved --only members,daemons,etcd --seconds 3
- *   --folder /var/tmp]
+ * usage: npm run bench -- conditions [--parts delay,loss,rest,starved --only members,daemons,etcd --seconds 3
+ *   --losses 0,1,2,5,10 --folder /var/tmp]
  */
 import { cpus } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { killAll, launch } from '@coterie/test-support';
+import { atRandomTimes } from './arrivals.js';
+import { loseEverywhere } from './conditions/faults.js';
 import { PRODUCTS } from './conditions/products.js';
 import { Site } from './conditions/site.js';
 import { versionOf } from './locks/etcd.js';
 
 const WRITERS = 64;
 const BUSY_LOOPS = 40;
+const WRITES_PER_SECOND_UNDER_LOSS = 25;
 /** V8 compiles and collects garbage for a while after a load. */
 const SETTLE_MS = 15_000;
 
 const { values: options } = parseArgs({
   options: {
-    parts: { type: 'string', default: 'delay,rest,starved' },
+    parts: { type: 'string', default: 'delay,loss,rest,starved' },
+    losses: { type: 'string', default: '0,1,2,5,10' },
     only: { type: 'string', default: Object.keys(PRODUCTS).join() },
     seconds: { type: 'string', default: '3' },
     folder: { type: 'string', default: '/var/tmp' },
@@ -66,6 +71,16 @@ async function throttledMedianMs(site: Site): Promise<number> {
   return medianMs(site, 100).finally(() => clearInterval(timer));
 }
 
+/** Returns the sorted durations of writes that begin with the packet loss. A write that fails counts as endless. */
+async function timesUnderLoss(site: Site, percent: number): Promise<number[]> {
+  await loseEverywhere(site, percent);
+  const times: number[] = [];
+  await atRandomTimes(WRITES_PER_SECOND_UNDER_LOSS, 10 * turnMs, async () =>
+    times.push(await site.write().catch(() => Infinity)),
+  );
+  return times.sort((a, b) => a - b);
+}
+
 function print(title: string, figures: readonly number[]): void {
   console.log(`| ${title} | ${figures.map((each) => Number(each.toPrecision(3))).join(' | ')} |`);
 }
@@ -105,6 +120,17 @@ if (parts.includes('delay'))
       print(`${title}: median in ms, back to back`, await inTurns(sites, medianMs));
       print(`${title}: median in ms, with pauses`, await inTurns(sites, (site) => medianMs(site, 60)));
       print(`${title}: writes a second, ${WRITERS} writers`, await inTurns(sites, writesPerSecond));
+    });
+if (parts.includes('loss'))
+  for (const percent of options.losses.split(',').map(Number))
+    await withSites(5, 20, async (sites) => {
+      // This load leaves the cores mostly idle, so the products need not take turns.
+      const times = await Promise.all(sites.map((site) => timesUnderLoss(site, percent)));
+      for (const [name, share] of Object.entries({ median: 0.5, p99: 0.99, slowest: 1 }))
+        print(
+          `${percent} % loss, 20 ms round trip, 5 nodes: ${name} in ms`,
+          times.map((each) => each[Math.ceil(share * each.length) - 1]!),
+        );
     });
 if (parts.includes('rest') || parts.includes('starved'))
   await withSites(3, 0, async (sites) => {

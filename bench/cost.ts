@@ -12,7 +12,8 @@ import { cpus } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { temporaryFolder } from '@coterie/test-support';
-import { releasedProject, RELEASES } from '@coterie/test-support/projects/released';
+import { releasedProject } from '@coterie/test-support/projects/released';
+import { releases } from '@coterie/test-support/projects/releases';
 import { atRandomTimes } from './arrivals.js';
 import { Cluster } from './durable/cluster.js';
 import { copyMember, httpProducts } from './http/products.js';
@@ -115,9 +116,8 @@ async function inTurns(
     );
 }
 
-const release = RELEASES.at(-1)!;
 // The first build of a release needs the network, which the namespaces lack.
-const checkout = await releasedProject(release.commit);
+const checkout = await releasedProject();
 if (process.pid !== 1) {
   const namespaces = ['--map-root-user', '--net', '--pid', '--fork', '--mount-proc'];
   execFileSync('unshare', [...namespaces, ...process.argv], { stdio: 'inherit' });
@@ -126,7 +126,10 @@ if (process.pid !== 1) {
 execFileSync('ip', ['link', 'set', 'lo', 'up']);
 const released = temporaryFolder('coterie-bench-');
 copyMember(released, checkout);
-const products = { [release.name]: (await httpProducts(released)).Coterie, ...(await httpProducts()) };
+const products = {
+  [releases.at(-1)!.name]: (await httpProducts(released)).Coterie,
+  ...(await httpProducts()),
+};
 const table: Record<string, Figures> = {};
 const clusters = new Map<string, Cluster>();
 try {

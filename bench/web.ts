@@ -1,8 +1,13 @@
-/** Three replicas of an Express application on members, beside the same on one Redis. */
-import { readFileSync } from 'node:fs';
+/*
+ * Three replicas of an Express application on members, compared with the same application on one Redis. The columns
+ * `durable` and `Redis-durable` sync each write to a disk. All others keep their data in memory.
+ *
+ * usage: npm run bench -- web [--only Redis,adapters,Redis-durable,durable --seconds 10 --rounds 1 --folder /var/tmp]
+ */
+import { readFileSync, rmSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { companionsOf, freeTcpPort, killAll, launch } from '@coterie/test-support';
+import { companionsOf, freeTcpPort, killAll, launch, temporaryFolder } from '@coterie/test-support';
 import { ADAPTERS, REPLICAS, Site } from '@coterie/test-support/web/site';
 import { median, percentiles, printTable } from './report.js';
 import { Load } from './web/load.js';
@@ -10,9 +15,12 @@ import { Load } from './web/load.js';
 const RATE = 140;
 /** No user reaches it, even at full load. */
 const LIMIT = 100_000;
+const REDIS = new URL('web/redis.js', import.meta.url).href;
 const BACKENDS: Readonly<Record<string, string>> = {
-  Redis: new URL('web/redis.js', import.meta.url).href,
+  Redis: REDIS,
   adapters: ADAPTERS,
+  'Redis-durable': REDIS,
+  durable: ADAPTERS,
   exact: `${ADAPTERS}?exact`,
   plain: new URL('web/plain.js', import.meta.url).href,
 };
@@ -22,6 +30,8 @@ const { values } = parseArgs({
     only: { type: 'string', default: Object.keys(BACKENDS).join() },
     seconds: { type: 'string', default: '10' },
     rounds: { type: 'string', default: '1' },
+    // /tmp is often in memory, where fsync costs nothing.
+    folder: { type: 'string', default: '/var/tmp' },
   },
 });
 const ms = Number(values.seconds) * 1000;
@@ -49,12 +59,14 @@ async function rollingRestart(site: Site): Promise<void> {
 
 async function measure(column: string): Promise<Record<string, number>> {
   const port = await freeTcpPort();
-  const servers =
-    column === 'Redis'
-      ? [launch(['redis-server', '--bind', '127.0.0.1', '--port', `${port}`, '--save', ''])]
-      : [];
+  const folder = temporaryFolder('coterie-bench-', values.folder);
+  using _folder = { [Symbol.dispose]: () => rmSync(folder, { recursive: true, force: true }) };
+  const redis = ['redis-server', '--bind', '127.0.0.1', '--port', `${port}`, '--dir', folder, '--save', ''];
+  if (column === 'Redis-durable') redis.push('--appendonly', 'yes', '--appendfsync', 'always');
+  const servers = BACKENDS[column] === REDIS ? [launch(redis)] : [];
   await using _ = { [Symbol.asyncDispose]: () => killAll(servers) };
-  await using site = await Site.start(BACKENDS[column]!, LIMIT, servers[0] && [`127.0.0.1:${port}`]);
+  const backend = BACKENDS[column]! + (column === 'durable' ? `?folder=${folder}` : '');
+  await using site = await Site.start(backend, LIMIT, servers[0] && [`127.0.0.1:${port}`]);
   const pids = [...servers, ...site.programs].flatMap(({ pid }) => [pid!, ...companionsOf(pid!)]);
   const total = (of: (pid: number) => number): number => pids.reduce((sum, pid) => sum + of(pid), 0);
   const load = new Load(site);

@@ -20,6 +20,11 @@ export class DelayedNetwork {
     return this.roundTripMs === 0 ? this.hosts.address(node) : `10.99.0.${node}`;
   }
 
+  /** The network device on which a host receives the packets of the others. */
+  get device(): string {
+    return this.roundTripMs === 0 ? 'eth0' : 'delay0';
+  }
+
   /** @param folder for the compiled relay */
   async build(folder: string): Promise<void> {
     const { hosts, nodes, roundTripMs } = this;

@@ -15,14 +15,23 @@ async function iptables({ network }: Site, node: number, ...rule: string[]): Pro
     '-A',
     'INPUT',
     '-i',
-    'eth0',
+    network.device,
     ...rule,
   );
 }
 
+function dropShare(percent: number): string[] {
+  return ['-m', 'statistic', '--mode', 'random', '--probability', `${percent / 100}`, '-j', 'DROP'];
+}
+
+/** Makes every node lose this share of the packets that it receives. */
+export async function loseEverywhere(site: Site, percent: number): Promise<void> {
+  await Promise.all(site.network.nodes.map((node) => iptables(site, node, ...dropShare(percent))));
+}
+
 /** The receivers drop the packets, so that the sender gets no error. */
 export function lossy(percent: number): Fault {
-  const drop = ['-m', 'statistic', '--mode', 'random', '--probability', `${percent / 100}`, '-j', 'DROP'];
+  const drop = dropShare(percent);
   return async (site, node) => {
     const { network } = site;
     const sourceAt = (each: number): string[] => (each === node ? [] : ['-s', network.address(node)]);

@@ -9,8 +9,10 @@ import { NAME } from '@coterie/test-support/members/deployment';
 const [, , pem] = process.argv;
 const engine = defineEngine({
   name: NAME,
+  durable: false,
   tables: { rows: table<number>() },
   expose: { calls: ['get'] },
+  schemas: { get: [{ type: 'string' }] },
   commands: {},
   queries: { get: ({ rows }, key: string) => rows.get(key) ?? 0 },
 });

@@ -8,6 +8,7 @@ import { defineEngine, table } from 'coterie';
 const loop = () => { for (;;); };
 export const engine = defineEngine({
   name: 'engine-${number}',
+  durable: false,
   tables: { rows: table() },
   commands: { fill({ rows }) { for (let key = 0; key < 10; key++) rows.set(key, { key }); } },
   queries: {

@@ -4,6 +4,7 @@ const IDLE_MS = 15 * 60_000;
 
 export const limiter = defineEngine({
   name: 'limiter',
+  durable: false,
   tables: { counts: table<number>() },
   internal: { forget: ({ counts }, key: string) => counts.delete(key) },
   commands: {
@@ -19,6 +20,7 @@ export const limiter = defineEngine({
 
 export const sessions = defineEngine({
   name: 'sessions',
+  durable: false,
   tables: { open: table<{ json: string; timer: number }>() },
   internal: { expire: ({ open }, id: string) => open.delete(id) },
   commands: {
@@ -40,6 +42,7 @@ export const sessions = defineEngine({
 
 export const cache = defineEngine({
   name: 'cache',
+  durable: false,
   tables: { pages: table<string>() },
   commands: {
     set: ({ pages }, key: string, text: string) => void pages.set(key, text),

@@ -14,8 +14,9 @@ const PLAIN = [
     'http',
     'jobs',
     'locks',
+    'operations',
   ],
-  ...['query-threads', 'reads', 'sam', 'sick', 'start', 'steps', 'transactions', 'web', 'write'],
+  ...['query-threads', 'reads', 'rows', 'sam', 'sick', 'start', 'steps', 'transactions', 'web', 'write'],
 ];
 
 process.exitCode = await runNamed({
