@@ -78,12 +78,11 @@ function settings() {
 }
 
 function metrics() {
-  const rows = catalogue.map(({ name, labels, help }) => [
-    `\`${name}\``,
-    labels.map((label) => `\`${label}\``).join(', '),
-    help,
-  ]);
-  return table(['Metric', 'Labels', 'Meaning'], rows);
+  const labelled = (labels) =>
+    labels.length === 0 ? '' : ` (${labels.map((label) => `\`${label}\``).join(', ')})`;
+  return catalogue
+    .map(({ name, labels, help }) => wrapped(`- \`${name}\`${labelled(labels)}: ${help}`))
+    .join('');
 }
 
 function jsonOutput() {
@@ -101,12 +100,19 @@ function readJson(path) {
   return JSON.parse(text(path));
 }
 
+/** The sections whose settings belong to corosync-qdevice, and are explained in its manual. */
+const QDEVICE_SECTIONS = ['quorum.device.net', 'quorum.device.heuristics'];
+
 /** Prints a heading, the description of the section, and a list of its settings. */
 function section({ path, description, settings }) {
+  const keys = settings.map(({ key }) => `\`${key}\``).join(', ');
+  const body = QDEVICE_SECTIONS.includes(path.join('.'))
+    ? wrapped(`- See corosync-qdevice(8) for ${keys}.`)
+    : list(settings);
   return [
     `${'#'.repeat(path.length + 1)} ${path.join('.')}\n`,
     ...(description === undefined ? [] : [`${description}\n`]),
-    ...(settings.length === 0 ? [] : [list(settings)]),
+    ...(settings.length === 0 ? [] : [body]),
   ];
 }
 

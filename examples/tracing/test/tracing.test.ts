@@ -14,6 +14,7 @@ const seats = defineEngine({
   name: 'seats',
   tables: { taken: table<boolean>() },
   expose: { calls: ['take'] },
+  schemas: { take: [{ type: 'string' }] },
   commands: {
     take({ taken }, seat: string) {
       if (taken.has(seat)) throw new Error('taken');
