@@ -31,7 +31,23 @@ const CHUNKS = {
   core: { project: ['adapters/project.js'], core: ['index.js', 'internal.js'] },
   define: { internal: ['internal.js'], define: ['index.js'] },
   http: {},
-  member: { member: ['index.js'] },
+  member: {
+    // The member's thread needs these too, but not the HTTP API, which the program's side imports.
+    shared: [
+      'ended.js',
+      'engine-digest.js',
+      'health.js',
+      'local-engines.js',
+      'local-services.js',
+      'log.js',
+      'nodelist.js',
+      'port-stream.js',
+      'refused.js',
+      'token-timeout.js',
+      'wire.js',
+    ],
+    member: ['index.js'],
+  },
   web: {},
 };
 const CLIENT = { client: ['client.js', 'client/index.js'] };

@@ -8,7 +8,7 @@ const INLINED = {
   cli: ['string-width', 'wrap-ansi'],
   'cli-kit': ['@oclif/core', 'string-width'],
   config: ['fastest-levenshtein'],
-  contract: ['reflect-metadata'],
+  contract: ['@exodus/bytes', 'reflect-metadata'],
   core: ['semver', 'tsyringe'],
   define: ['devalue'],
   platform: ['es-module-lexer', 'import-meta-resolve'],

@@ -1,6 +1,6 @@
 /**
  * The hooks of `npm version`, which changes the root's version, commits and tags. `--before` runs before that change:
- * it checks the version, and pins what the release exports and stores. Without it, this gives the new version to all
+ * it checks the version, and pins what the release stores. Without it, this gives the new version to all
  * packages, their dependencies and manifests, the lock file and the changelog.
  */
 import { execFileSync } from 'node:child_process';
@@ -30,7 +30,10 @@ function check() {
 async function pin() {
   if (!(await install({ tools: true }))) refuse('The installation has failed.');
   if (!(await build())) refuse('The build has failed.');
-  execFileSync(process.execPath, ['test/dist-test/released/pinning/pin.js', version], { stdio: 'inherit' });
+  for (const program of ['pin', 'pin-web'])
+    execFileSync(process.execPath, [`test/dist-test/released/pinning/${program}.js`, version], {
+      stdio: 'inherit',
+    });
   const files = ['test/released/releases.json', `test/released/pins/${version}`];
   execFileSync('node_modules/.bin/oxfmt', files);
   execFileSync('git', ['add', ...files]);

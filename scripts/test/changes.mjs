@@ -57,7 +57,5 @@ export function concernedTests(root, files, changes) {
     add(related, ({ named }) => named.some((prefix) => packages.some((folder) => folder.startsWith(prefix))));
     add(related, ({ file }) => listed.some((start) => file.startsWith(start)));
   }
-  // The previous release's tests guard compatibility. They build that release first, so the latest part must begin early.
-  const released = [...related].filter((file) => file.startsWith('test/e2e/released-tests/')).slice(0, 1);
-  return { changed: [...new Set([...changed].toSpliced(1, 0, ...released))], related: [...related] };
+  return { changed: [...changed], related: [...related] };
 }

@@ -22,8 +22,11 @@ export const MUTATED = {
   // The store's writes
   'packages/contract/src/replication/store-writer.ts': ['store-writer'],
   'packages/store-leveldb/src/database.ts': ['database'],
+  'packages/define/src/ring/durability.ts': ['durability'],
+  // The recovery of checkpoint tables in memory
+  'packages/engine-checkpoints/src/entry-stream.ts': ['entry-stream'],
   // Leases
-  'packages/totem/src/ring/failure/lease.ts': ['lease-boundaries'],
+  'packages/totem/src/ring/failure/lease.ts': ['lease-boundaries', 'remaining-lease'],
   'packages/totem/src/ring/failure/renewals.ts': ['renewals', 'lease-boundaries'],
   'packages/totem/src/ring/failure/restarts.ts': ['lease-boundaries'],
   'packages/totem/src/ring/failure/disk-wait.ts': ['disk-wait', 'hung-disk'],
@@ -90,6 +93,8 @@ export const MUTATED = {
   'packages/config/src/privileged-settings.ts': ['privileged-settings'],
   'packages/cli/src/dashboard/access.ts': ['dashboard/access'],
   'packages/cli/src/dashboard/socket-owner.ts': ['dashboard/socket-owner'],
+  // Settings that would silently return to their defaults
+  'packages/config/src/misspelt-section.ts': ['evident-mistakes'],
   // Old and repeated packets of knet
   'packages/transport-knet/src/frame-window.ts': ['reception', 'frames'],
   'packages/transport-knet/src/incoming-frames.ts': ['reception', 'frames'],
@@ -104,6 +109,7 @@ export const MUTATED = {
   'packages/store-leveldb/src/backup-reader.ts': ['backup-file'],
   'packages/store-leveldb/src/backup-entries.ts': ['backup-file', 'backup-limits.long'],
   'packages/store-leveldb/src/client.ts': ['backup'],
+  'packages/store-leveldb/src/take-backup.ts': ['backup'],
   'packages/store-leveldb/src/omissions.ts': ['backup'],
   'packages/store-leveldb/src/restore.ts': ['restore'],
   'packages/store-leveldb/src/folders.ts': ['folders', 'backup-file', 'restore'],
@@ -149,7 +155,6 @@ export const MUTATED = {
   'packages/engine-confdb/src/cluster-map.ts': ['cluster-map', 'map-merge', 'map-readiness'],
   'packages/engine-confdb/src/cluster-map-service.ts': ['cluster-map'],
   'packages/engine-confdb/src/key-map.ts': ['config-version', 'key-map', 'cmap'],
-  'packages/engine-confdb/src/legacy-transfer.ts': ['map-merge', 'legacy-transfer'],
   'packages/engine-confdb/src/config-version.ts': ['config-version'],
   // Jobs
   'packages/define/src/ring/actions/action-scheduler.ts': ['job-scheduling', 'job-runner'],
@@ -163,7 +168,7 @@ export const MUTATED = {
   'packages/define/src/storage/action-rows.ts': ['job-scheduling', 'job-operations'],
   'packages/define/src/definition/action.ts': ['action-options'],
   'packages/define/src/workers/actions/attempt.ts': ['action-attempt'],
-  'packages/define/src/workers/actions/attempt-clocks.ts': ['action-attempt'],
+  'packages/define/src/workers/actions/timeouts.ts': ['action-attempt'],
   'packages/define/src/workers/actions/frames.ts': ['action-process', 'action-links'],
   'packages/define/src/workers/actions/links.ts': ['action-links'],
 };

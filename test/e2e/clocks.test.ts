@@ -6,14 +6,11 @@ import { pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
 import { use, type EngineClient, type EngineDefinition } from '@coterie/sdk/define';
 import { freeUdpPorts, killAll, launch, ROOT, temporaryFolder, until } from '@coterie/test-support';
-import { releasedProject } from '@coterie/test-support/projects/released';
 
 const NODES = [1, 2, 3];
 const PATIENCE = 60_000;
 const DAY = 24 * 3_600_000;
 const MONTH = 30 * DAY;
-/** The last release whose engines started at the clock of one node. */
-const EARLIER_RELEASE = '64c61d9d';
 
 /** Threads inherit `--require`, so a member's thread has the wrong clock too. A test steps it by writing the file. */
 const WRONG_CLOCK = `
@@ -26,8 +23,8 @@ Date.now = () => {
   return now() + error;
 };`;
 
-const engineOf = (root: string): string => `
-import { defineEngine, table } from '${pathToFileURL(join(root, 'packages/sdk/dist/define/index.js')).href}';
+const ENGINES = `
+import { defineEngine, table } from '${pathToFileURL(join(ROOT, 'packages/sdk/dist/define/index.js')).href}';
 export const reminders = defineEngine({
   name: 'reminders',
   durable: true,
@@ -47,9 +44,9 @@ export const tally = defineEngine({
   queries: { times: ({ state }) => state.times },
 });`;
 
-const memberOf = (root: string, engines: string): string => `
-import { join } from '${pathToFileURL(join(root, 'packages/member/dist/index.js')).href}';
-import { reminders, tally } from './${engines}';
+const MEMBER = `
+import { join } from '${pathToFileURL(join(ROOT, 'packages/member/dist/index.js')).href}';
+import { reminders, tally } from './engines.mjs';
 await join({ cluster: 'clocks', key: false, engines: [reminders, tally], ...JSON.parse(process.argv[2]) });
 setInterval(() => undefined, 60_000);`;
 
@@ -65,8 +62,9 @@ describe('engines in real processes with wrong clocks', function () {
     folder = temporaryFolder('coterie-clocks-');
     ports = await freeUdpPorts(NODES.length);
     writeFileSync(join(folder, 'clock.cjs'), WRONG_CLOCK);
-    install('current', ROOT);
-    engines = (await import(pathToFileURL(join(folder, 'current-engines.mjs')).href)) as typeof engines;
+    writeFileSync(join(folder, 'engines.mjs'), ENGINES);
+    writeFileSync(join(folder, 'member.mjs'), MEMBER);
+    engines = (await import(pathToFileURL(join(folder, 'engines.mjs')).href)) as typeof engines;
     setClocks([0, 0, 0]);
   });
 
@@ -75,11 +73,6 @@ describe('engines in real processes with wrong clocks', function () {
     rmSync(folder, { recursive: true });
   });
 
-  function install(name: string, root: string): void {
-    writeFileSync(join(folder, `${name}-engines.mjs`), engineOf(root));
-    writeFileSync(join(folder, `${name}.mjs`), memberOf(root, `${name}-engines.mjs`));
-  }
-
   function setClocks(errors: readonly number[]): void {
     errors.forEach((error, at) => {
       writeFileSync(join(folder, 'draft'), `${error}`);
@@ -87,13 +80,13 @@ describe('engines in real processes with wrong clocks', function () {
     });
   }
 
-  function start(nodes: readonly number[], code = 'current'): void {
+  function start(nodes: readonly number[]): void {
     const members = Object.fromEntries(
       NODES.map((node) => [node, { ring0_addr: '127.0.0.1', ring0_port: ports[node - 1] }]),
     );
     for (const node of nodes) {
       const options = { node, members, runDir: runDir(node), folder: join(folder, `state${node}`) };
-      const program = [join(folder, `${code}.mjs`), JSON.stringify(options)];
+      const program = [join(folder, 'member.mjs'), JSON.stringify(options)];
       const env = { ...process.env, CLOCK_ERROR_FILE: join(folder, `clock${node}`) };
       children.set(
         node,
@@ -174,39 +167,5 @@ describe('engines in real processes with wrong clocks', function () {
     assert.deepEqual([withTwo, await daysAhead()], [[0], [0]]);
     await intact();
     await shows(2, ['status'], /The clock of node 1 is 30 d ahead of the time of the cluster/);
-  });
-
-  it('works beside the earlier release, shifts when that has gone, and can go back to it', async () => {
-    install('earlier', await releasedProject(EARLIER_RELEASE));
-    const assertSameTallies = async (): Promise<void> => {
-      const tallies = [];
-      for (const node of NODES)
-        tallies.push(
-          await on(node, 'tally', (client) => client.withOptions({ linearizable: true }).call('times')),
-        );
-      assert.deepEqual(tallies.slice(1), [tallies[0], tallies[0]]);
-    };
-    const replace = async (node: number, code: string): Promise<void> => {
-      await kill([node]);
-      start([node], code);
-      await daysAhead([node]);
-    };
-    start(NODES, 'earlier');
-    const intact = await plant();
-    setClocks([MONTH, MONTH, 0]);
-    for (const node of [1, 2]) await replace(node, 'current');
-    await shows(1, ['status'], /The time of the engine reminders is 30 d behind/);
-    assert.deepEqual(await daysAhead(), [0]);
-    const refused = await coterie(1, 'clock', 'reminders', '--reset');
-    assert.deepEqual([refused.code, /earlier release: 3\./.test(refused.stdout)], [2, true]);
-    await assertSameTallies();
-    await replace(3, 'current');
-    await shifts();
-    for (const node of NODES) {
-      await replace(node, 'earlier');
-      assert.deepEqual(await daysAhead(), [30]);
-      await assertSameTallies();
-    }
-    await intact();
   });
 });

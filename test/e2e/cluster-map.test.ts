@@ -120,7 +120,11 @@ describeWith([program('setpriv')], 'the map that three coteried share', function
     for (const key of ['kept', 'changed', 'deleted'])
       await change(1, (map) => map.set(`cluster.${key}`, value.string('before')));
     await same({ 'cluster.changed': 'before', 'cluster.deleted': 'before', 'cluster.kept': 'before' });
-    await using apart = await open(3);
+    await using apart = await ConfdbClient.connect({
+      runDir: cluster.node(3).runDir,
+      map: 'cluster',
+      stale: true,
+    });
     const heard: string[] = [];
     const stop = new AbortController();
     const changes = await apart.track('cluster.', { prefix: true, signal: stop.signal });
@@ -135,7 +139,7 @@ describeWith([program('setpriv')], 'the map that three coteried share', function
       await change(1, (map) => map.set('cluster.changed', value.string('after')));
       await change(2, (map) => map.delete('cluster.deleted'));
       await change(2, (map) => map.set('cluster.added', value.u64(2n ** 63n)));
-      // A node without quorum keeps its old values.
+      // A node without quorum shows its old values to a client that accepts them.
       assert.equal((await apart.get('cluster.changed'))?.value, 'before');
     } finally {
       await network.heal();

@@ -97,7 +97,7 @@ describeWith([root, program('setpriv')], 'a program of another user', function (
       // This follows the database and the quorum.
       assert.match(await say(USER, USER, 'top', '--once'), /1 of 1 nodes, quorate[^]*Token every/);
       const { ring, database } = await lookAt(runDir, USER);
-      assert.match(ring, /"quorate":true.*"groups":\{"first":\[\{/);
+      assert.match(ring, /"quorate":true.*"groups":\[\{/);
       assert.equal(database, 200);
       const refusals = [
         ['db', 'set', 'my.key', '1'],

@@ -1,46 +1,81 @@
 import assert from 'node:assert/strict';
-import { join } from 'node:path';
 import { ConfdbClient } from '@coterie/engine-confdb/client';
 import { CpgClient } from '@coterie/engine-cpg/client';
 import { value } from '@coterie/sdk';
-import { describeWith, program, ROOT } from '@coterie/test-support';
+import { EngineAdmin, EngineInspector, use } from '@coterie/sdk/define';
+import { describeWith, program, temporaryFolder, until } from '@coterie/test-support';
+import { browser, openBrowser } from '@coterie/test-support/browser';
 import type { Cluster } from '@coterie/test-support/cluster/cluster';
 import { endRing, startRing } from '@coterie/test-support/cluster/with-ring';
-import { RunningProgram } from '@coterie/test-support/members/running-program';
+import {
+  COTERIE,
+  DashboardTab,
+  PATIENCE,
+  serve,
+  SHOP,
+  shopProject,
+  type Served,
+} from '@coterie/test-support/dashboard';
 import type { Browser, Page } from 'playwright-core';
-import { browser, openBrowser } from './browser.js';
 
-const coterie = join(ROOT, 'packages/cli/bin/coterie.js');
 /** What a page would run if it read the texts of users as HTML. */
 const HOSTILE = '<img src=x onerror="document.title=1"><script>document.title=1</script>\u001b[2J\u202e';
 const SHOWN = HOSTILE.replace('\u001b', '\\x1b').replace('\u202e', '\\u202e');
-const PATIENCE = 60_000;
+
+const NOTE = { text: `a   b${'x'.repeat(4995)}`, bytes: Buffer.alloc(1024, 0xab) };
+const DAY = new Date('2030-01-31T12:00:00Z');
+const ODD = 'keys_of_every_kind_that_a_table_can_have';
+const ODD_KEYS = [
+  7,
+  '7',
+  true,
+  '',
+  'two  spaces',
+  `it's "so"\n`,
+  HOSTILE,
+  DAY,
+  ['a, b', DAY, -1.5],
+  1e16,
+  '007',
+];
+const PROGRAMS = `sam {
+process {\nname: web\ncommand: sleep 3600\n}
+process {\nname: mail\ncommand: echo 'no   <b>relay</b>'; exit 3\npolicy: quit\n}
+}`;
+const numbers = (from: number, to: number): number[] => Array.from({ length: to - from }, (_, i) => from + i);
 
 describeWith([browser, program('setpriv')], 'the dashboard in a browser', function () {
   this.timeout(180_000);
   let cluster: Cluster;
-  let dashboard: RunningProgram;
+  let runDir: string;
+  let dashboard: Served;
   let chromium: Browser;
+  let tab: DashboardTab;
   let page: Page;
-  let url: string;
-  /** Errors of the page, and what its policy forbids. */
-  const errors: string[] = [];
   let failed = false;
 
   before(async () => {
-    cluster = await startRing({ nodes: 3, token: 1000 });
-    const { runDir } = cluster.node(1);
-    dashboard = new RunningProgram(coterie, ['dashboard', '--run-dir', runDir, '--port', '0'], {});
-    await dashboard.says(/http/);
-    url = /http\S+/.exec(dashboard.lines(/http/)[0]!)![0];
+    const project = shopProject(temporaryFolder('coterie-dashboard-'));
+    const sections = (node: number) => (node === 1 ? PROGRAMS : '');
+    cluster = await startRing({ nodes: 3, token: 1000, project: () => project, sections });
+    ({ runDir } = cluster.node(1));
+    await using admin = await EngineAdmin.connect(SHOP, { runDir });
+    await admin.load('notes', [{ key: 'long', row: NOTE }]);
+    await admin.load(
+      'orders',
+      numbers(0, 120).map((key) => ({
+        key,
+        row: { item: `item ${key % 60}`, placed: new Date(+DAY + key) },
+      })),
+    );
+    await admin.load(
+      ODD,
+      ODD_KEYS.map((key, row) => ({ key, row })),
+    );
+    dashboard = await serve([...COTERIE, 'dashboard', '--run-dir', runDir, '--port', '0']);
     chromium = await openBrowser();
-    page = await chromium.newPage();
-    page.setDefaultTimeout(PATIENCE);
-    page.on('pageerror', ({ message }) => errors.push(message));
-    page.on('console', (message) => {
-      if (message.type() === 'error') errors.push(message.text());
-    });
-    await page.goto(url);
+    tab = await DashboardTab.open(chromium, dashboard.said);
+    ({ page } = tab);
   });
 
   afterEach(function () {
@@ -49,12 +84,21 @@ describeWith([browser, program('setpriv')], 'the dashboard in a browser', functi
 
   after(async () => {
     await chromium?.close();
-    dashboard?.interrupt();
-    await dashboard?.ended();
-    await endRing(cluster, failed);
+    await dashboard?.[Symbol.asyncDispose]();
+    if (cluster !== undefined) await endRing(cluster, failed);
+    assert.deepEqual(tab?.errors, []);
   });
 
-  const rows = (table: string) => page.getByRole('region', { name: table }).locator('tbody tr');
+  const rows = (table: string) => tab.rows(table);
+  const button = (name: string) => page.getByRole('button', { name, exact: true });
+  const choose = async (view: string): Promise<void> => {
+    await tab.show('Data');
+    await page.getByLabel('Show').selectOption(view);
+  };
+  const find = async (text: string): Promise<void> => {
+    await page.getByRole('searchbox').fill(text);
+    await button('Find').click();
+  };
 
   it('shows the ring and what the nodes send', async () => {
     await page.getByText('3 of 3 votes, 2 needed').waitFor();
@@ -71,19 +115,20 @@ describeWith([browser, program('setpriv')], 'the dashboard in a browser', functi
       .getByRole('figure')
       .filter({ hasText: /Messages per second [1-9]/ })
       .waitFor();
+    await tab.fits('ring');
     await cluster.quiet();
   });
 
   it('shows what users name as text, and finds it in the database', async () => {
-    const { runDir } = cluster.node(1);
     await using groups = await CpgClient.connect({ runDir });
     await groups.join(HOSTILE);
     await using database = await ConfdbClient.connect({ runDir });
     await database.set('shop.note', value.string(HOSTILE));
     await page.getByRole('link', { name: 'Engines' }).click();
     await rows('Process groups').filter({ hasText: SHOWN }).waitFor();
+    await tab.fits('engines');
     await page.getByRole('link', { name: 'Database' }).click();
-    await page.getByRole('searchbox').fill('SHOP note');
+    await page.getByRole('searchbox').fill('SHOP.note onerror');
     const found = rows('Database').filter({ hasText: 'shop.note' });
     await found.waitFor();
     assert.equal(await rows('Database').count(), 1);
@@ -91,28 +136,211 @@ describeWith([browser, program('setpriv')], 'the dashboard in a browser', functi
     assert.notEqual(await page.title(), '1');
   });
 
-  it('fits a telephone', async () => {
-    await page.setViewportSize({ width: 390, height: 800 });
-    for (const view of ['Ring', 'Engines', 'Database']) {
-      await page.getByRole('link', { name: view }).click();
-      // As a text, because these tests are not compiled for browsers.
-      const beyond = await page.evaluate('document.documentElement.scrollWidth - innerWidth');
-      assert.equal(beyond, 0, view);
+  it('expands a long value to all that is stored', async () => {
+    await choose('table.notes');
+    await tab.lists('Data', ["'long'"]);
+    await tab.fits('data');
+    for (const _ of Object.keys(NOTE)) await button('Show all').first().click();
+    // Unlike the text content, the inner text loses the spaces that the browser collapses.
+    assert.deepEqual(await rows('Data').locator('td span').allInnerTexts(), [
+      `'${NOTE.text}'`,
+      `<Buffer${' ab'.repeat(1024)}>`,
+    ]);
+    await tab.fits('data-expanded');
+
+    await using database = await ConfdbClient.connect({ runDir });
+    await database.set('shop.long', value.string(NOTE.text));
+    await tab.show('Database');
+    await page.getByRole('searchbox').fill('shop.long');
+    await button('Show all').click();
+    assert.equal(await rows('Database').locator('td span').innerText(), NOTE.text);
+  });
+
+  it('pages long lists, and shows each new page from its top', async () => {
+    const next = async (table: string, place: string): Promise<void> => {
+      await button('Next').click();
+      await tab.says(place);
+      const { y } = (await rows(table).first().boundingBox())!;
+      assert.ok(y > 0 && y < 600, `the first row of ${table} is at ${y}`);
+    };
+    await choose('table.orders');
+    await next('Data', 'Page 2');
+    await tab.lists('Data', numbers(50, 100).map(String));
+    await next('Data', 'Page 3');
+    assert.ok(await button('Next').isDisabled());
+    await tab.fits('data-pages');
+    await button('Previous').click();
+    await tab.lists('Data', numbers(50, 100).map(String));
+
+    await tab.show('Database');
+    await page.getByRole('searchbox').fill('');
+    await next('Database', '101 to 200 of');
+    await tab.fits('database');
+
+    await using groups = await CpgClient.connect({ runDir });
+    for (const i of numbers(100, 610)) await groups.join(`room ${i}`);
+    await tab.show('Engines');
+    // The traffic clients of the three nodes are in a group too.
+    await tab.says('1 to 100 of 513');
+    for (const i of numbers(1, 6)) await next('Process groups', `${i}01 to`);
+    await tab.lists(
+      'Process groups',
+      numbers(597, 610).map((i) => `room ${i}`),
+    );
+  });
+
+  it('finds every key and indexed value as it shows them', async () => {
+    await choose(`table.${ODD}`);
+    await rows('Data')
+      .nth(ODD_KEYS.length - 1)
+      .waitFor();
+    await tab.fits('data-keys');
+    for (const key of await rows('Data').locator('th').allInnerTexts()) {
+      await find(key);
+      await tab.lists('Data', [key]);
+    }
+    for (const [typed, key] of [
+      ['007', "'007'"],
+      ['"7"', "'7'"],
+      [`{"$":"Date","v":"2030-01-31T12:00Z"}`, DAY.toISOString()],
+    ] as const) {
+      await find(typed);
+      await tab.lists('Data', [key]);
+    }
+    await find("'8'");
+    await tab.says('No row has exactly this value.');
+    await choose('table.orders');
+    for (const [field, text, keys] of [
+      ['item', "'item 3'", ['3', '63']],
+      ['placed', '2030-01-31T12:00:00.005Z', ['5']],
+    ] as const) {
+      await page.getByLabel('Find by').selectOption(field);
+      await find(text);
+      await tab.lists('Data', keys);
     }
   });
 
-  it('says that a node or the daemon has gone, and continues when it is back', async () => {
-    await page.getByRole('link', { name: 'Ring' }).click();
+  it('returns to its view after a reload, the skip link and the back button', async () => {
+    await choose('table.orders');
+    await find('17');
+    await page.reload();
+    await tab.lists('Data', ['17']);
+    await page.keyboard.press('Tab');
+    await page.getByRole('link', { name: 'Skip to content' }).press('Enter');
+    assert.equal(await page.locator(':focus').getAttribute('id'), 'content');
+    assert.match(page.url(), /#data\?engine=shop&view=table.orders&value=17$/);
+    await choose('table.notes');
+    await tab.lists('Data', ["'long'"]);
+    await page.goBack();
+    await tab.lists('Data', ['17']);
+    assert.equal(await page.getByLabel('Show').inputValue(), 'table.orders');
+    await page.goto(`${dashboard.said}#data?engine=shop&view=table.dropped`);
+    await tab.says('The engine has no table "dropped".');
+    await choose('table.notes');
+    await tab.lists('Data', ["'long'"]);
+  });
+
+  it('shows the supervised programs, and the settings of each', async () => {
+    await tab.show('Programs');
+    await rows('Supervised')
+      .filter({ hasText: /^webrunning/ })
+      .waitFor();
+    await rows('Supervised')
+      .filter({ hasText: /^mailfailed.*quit.*3/ })
+      .waitFor();
+    assert.equal(await page.locator('pre').innerText(), 'no   <b>relay</b>');
+    await tab.fits('programs');
+    await tab.show('Database');
+    await page.getByRole('searchbox').fill('sam.process. command');
+    await tab.lists('Database', ['sam.process.mail.command', 'sam.process.web.command']);
+  });
+
+  it('shows the jobs that wait, run and have failed', async () => {
+    await using shop = use({ ...SHOP, commands: [], queries: [], events: [], arity: {} }, { runDir });
+    await shop.call('schedule', 'remind', 86_400_000, 300);
+    for (const action of ['ship', 'charge']) await shop.call('schedule', action, 0, 1);
+    await using inspector = await EngineInspector.connect(SHOP, { runDir });
+    const states = async () =>
+      new Set((await inspector.timers({ limit: 1000 })).items.map(({ state }) => state));
+    await until(async () => (await states()).size === 3, 'a job in each state', PATIENCE, 200);
+    for (const [view, count, row] of [
+      ['waiting', 99, /waiting.*remind\(0\)/],
+      ['running', 1, /running.*ship\(0\)/],
+      ['failing', 1, /given up.*charge\(0\).*the card was declined/],
+    ] as const) {
+      await choose(view);
+      await rows('Data').filter({ hasText: row }).waitFor();
+      assert.equal(await rows('Data').count(), count, view);
+      await tab.fits(`jobs-${view}`);
+    }
+    await inspector.dropAll('ship', { pending: true });
+  });
+
+  it('works in more tabs than a browser has connections to one server', async () => {
+    await using context = await chromium.newContext();
+    for (const _ of numbers(0, 7))
+      await (await DashboardTab.open(context, `${dashboard.said}#engines`)).says('Seen from node 1');
+    await (
+      await DashboardTab.open(context, `${dashboard.said}#data?view=table.notes`)
+    ).lists('Data', ["'long'"]);
+  });
+
+  it('says that a node has gone, and keeps that incident when its own node is killed and starts again', async () => {
+    await tab.show('Ring');
     await cluster.node(3).die();
-    await page.getByText('A node is not in the ring').waitFor();
-    await page.getByRole('listitem').filter({ hasText: 'node3 left' }).waitFor();
-    await page.getByText('Without the history of node3').waitFor();
+    await tab.says('A node is not in the ring');
+    await tab.says('Without the history of node3');
+    await cluster.start(3);
+    const incidents = page.locator('#changes > li');
+    const earlier = incidents.filter({ hasText: /node3 left the ring.*node3 vanished.*node3 joined \(ring/ });
+    const title = await earlier.locator('strong').innerText();
+    assert.match(title, /node1, node2, quorate\)$/);
     await cluster.node(1).kill();
     const alert = page.getByRole('alert');
     await alert.filter({ hasText: 'The daemon is not responding' }).waitFor();
-    await cluster.start(1, 3);
+    await cluster.start(1);
     await alert.waitFor({ state: 'hidden' });
-    await page.getByText('3 of 3 votes').waitFor();
-    assert.deepEqual(errors, []);
+    await incidents
+      .filter({ hasText: /node1, node2, node3, quorate\)The daemon of node1 crashed/ })
+      .waitFor();
+    assert.equal(await earlier.locator('strong').innerText(), title);
+    assert.doesNotMatch((await earlier.textContent())!, /node1 crashed/);
+    await tab.fits('ring-incidents');
+  });
+
+  it('marks the rows that it cannot refresh, shows none under a wrong name, and recovers by itself', async () => {
+    const other = await DashboardTab.open(chromium, `${dashboard.said}#database`);
+    await other.says('Read at');
+    await choose('table.notes');
+    await tab.lists('Data', ["'long'"]);
+    await cluster.node(1).kill();
+    for (const each of [tab, other]) await each.says(/These rows are from .*, and cannot be refreshed/);
+    await tab.fits('data-stale');
+    await choose('table.orders');
+    await tab.says('Cannot read this');
+    assert.equal(await rows('Data').count(), 0);
+    await cluster.start(1);
+    await tab.lists('Data', numbers(0, 50).map(String));
+    for (const each of [tab, other]) await each.says('Read at');
+    await other.page.close();
+    await cluster.agree([1, 2, 3], PATIENCE);
+  });
+
+  it('follows its node when a development cluster starts again', async () => {
+    const project = shopProject(temporaryFolder('coterie-dashboard-'));
+    const start = () => serve([...COTERIE, 'dev', '--nodes', '2', '--no-demo'], project, /stays up/);
+    await using first = await start();
+    await using follower = await serve([...COTERIE, 'dashboard', '--node', '2', '--port', '0'], project);
+    const other = await DashboardTab.open(chromium, `${follower.said}#data`);
+    await other.says('There are none.');
+    await first[Symbol.asyncDispose]();
+    await other.says('cannot be refreshed');
+    await using _second = await start();
+    await other.page.getByRole('alert').waitFor({ state: 'hidden' });
+    await other.says('Read at');
+    await other.says('Seen from node 2');
+    await other.show('Database');
+    await other.says(/\d+ of \d+ keys/);
+    await other.page.close();
   });
 });

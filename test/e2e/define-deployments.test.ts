@@ -1,8 +1,6 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { rotate } from '@coterie/test-support';
-import { MemberProject } from '@coterie/test-support/members/member-program';
-import { releasedProject } from '@coterie/test-support/projects/released';
 import { RollingMembers, NODES } from './rolling-members.js';
 
 /** Both forms keep their data in `rows`, so that they can share handlers. */
@@ -124,28 +122,4 @@ describe('deployments of defined engines in real processes', function () {
       await restart;
       assert.equal(await (await app.client(3)).withOptions({ linearizable: true }).call('size'), orders);
     });
-
-  it('a state of release 64e02ad5 is upgraded node by node, and then migrates to tables', async () => {
-    const released = new MemberProject(await releasedProject('64e02ad5'));
-    try {
-      const old = FORMS.state(hotel(7));
-      await app.start(old, NODES, released);
-      await app.call(1, 'book', 'a', { guest: new Set([1n]), nights: 0 });
-      const next = `upgrade: { from: defineEngine({ name: 'app', durable: true, ${old} }), migrate: (rows) => ({ rows }) }, ${FORMS.tables(hotel(7))}`;
-      let nights = 0;
-      for (const upgraded of NODES) {
-        for (const node of NODES) assert.equal(await app.call(node, 'extend', 'a'), ++nights);
-        await app.rollOut(next, [upgraded]);
-        // The released code reads the snapshot of this one.
-        if (upgraded === 2) await app.start(old, [3], released);
-      }
-      // A node describes its engine before it has joined the others.
-      assert.equal(await app.call(3, 'extend', 'a'), ++nights);
-      assert.equal(await app.call(2, 'migrate'), 'done');
-      await app.start(`version: 2, ${FORMS.tables(hotel(7))}`);
-      assert.deepEqual(await app.call(3, 'get', 'a'), { guest: new Set([1n]), nights });
-    } finally {
-      await released.remove();
-    }
-  });
 });

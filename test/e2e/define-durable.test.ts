@@ -70,7 +70,7 @@ describe('a durable engine of defineEngine in real processes', function () {
         node,
         members,
         runDir: at(node).runDir,
-        ...(folders && { folder: join(folder, `state${node}`) }),
+        folder: folders && join(folder, `state${node}`),
       };
       return spawn(process.execPath, [join(folder, 'member.mjs'), JSON.stringify(options)], {
         stdio: ['pipe', 'ignore', 'ignore'],

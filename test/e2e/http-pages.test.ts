@@ -18,7 +18,7 @@ import {
 } from '@coterie/test-support';
 import { RunningProgram } from '@coterie/test-support/members/running-program';
 import type { Browser, Page } from 'playwright-core';
-import { browser, openBrowser } from './browser.js';
+import { browser, openBrowser } from '@coterie/test-support/browser';
 
 const TOKEN = 'token-of-the-test-shop';
 const PATIENCE_MS = 60_000;

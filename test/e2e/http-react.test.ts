@@ -9,7 +9,7 @@ import { join } from '@coterie/member';
 import { describeWith, ROOT, temporaryFolder } from '@coterie/test-support';
 import { listings } from '@coterie/test-support/manual/manual';
 import { build } from 'rolldown';
-import { browser, openBrowser } from './browser.js';
+import { browser, openBrowser } from '@coterie/test-support/browser';
 
 /** `show(name)` renders the result of that query. Strict mode runs each effect twice. */
 const APP = `import { Component, StrictMode, createElement as h } from 'react';

@@ -22,10 +22,10 @@ import { startRing } from '@coterie/test-support/cluster/with-ring';
 import { RunningProgram } from '@coterie/test-support/members/running-program';
 import { DaemonFolder } from '@coterie/test-support/projects/daemon-folder';
 import { SignJWT } from 'jose';
-import { browser, openBrowser } from './browser.js';
+import { browser, openBrowser } from '@coterie/test-support/browser';
 
 const CLI = join(ROOT, 'packages/cli/bin/coterie.js');
-const TOKEN = 'token-of-the-test-daemon';
+const TOKEN = 'token-of-the-test-daemon-1';
 const SECRET = 'a-secret-for-the-jwts-of-the-test';
 const PAGE = 'https://shop.example';
 const READER = 65_534;
@@ -74,8 +74,8 @@ describeWith(
       const paymentPort = await freeTcpPort();
       payments.listen(paymentPort, '127.0.0.1');
       // As an editor on Windows saves it.
-      writeFileSync(file('tokens'), `\ufeff# the test\r\n${TOKEN}\r\n`);
-      writeFileSync(file('jwt'), `\ufeff${SECRET}\r\n`);
+      writeFileSync(file('tokens'), `\ufeff# the test\r\n${TOKEN}\r\n`, { mode: 0o600 });
+      writeFileSync(file('jwt'), `\ufeff${SECRET}\r\n`, { mode: 0o600 });
       const certificate = [
         '-subj',
         '/CN=test',
@@ -95,9 +95,9 @@ describeWith(
         [
           `shop {\npayment_url: http://127.0.0.1:${paymentPort}/\n}`,
           node === 1 ? `metrics {\nlisten: 127.0.0.1:${ports.metrics}\n}` : '',
-          `readers {\nuid: ${READER}\n}`,
+          `readers {\nuid: ${READER}\nengines: shop\n}`,
           `http {\nengines: shop\nlisten: 127.0.0.1:${ports.http[node - 1]}\ntoken_file: ${file(node === 2 ? 'later' : 'tokens')}`,
-          `jwt_key_file: ${file('jwt')}\njwt_issuer: login\njwt_audience: shop\norigins: ${PAGE}`,
+          `jwt_secret_file: ${file('jwt')}\njwt_issuer: login\njwt_audience: shop\norigins: ${PAGE}`,
           node === 3 ? `tls_cert_file: ${file('cert')}\ntls_key_file: ${file('key')}\n}` : '}',
         ].join('\n');
       cluster = await startRing({ nodes: 3, project: () => daemon.folder, sections });
@@ -184,9 +184,9 @@ describeWith(
     it('accepts commas between grants, and warns about a grant that matches nothing', async () => {
       writeFileSync(
         file('tokens'),
-        `${TOKEN}\n${TOKEN}-3 operator=billing shop.stock, shop.ordr\n${TOKEN}-4, shop.stock\n`,
+        `${TOKEN}-4, shop.stock\n${TOKEN}\n${TOKEN}-3 operator=billing shop.stock, shop.ordr\n`,
       );
-      await logged(1, /COTERIE_W_HTTP_CREDENTIALS.*line 3: .* includes a comma/);
+      await logged(1, /COTERIE_W_HTTP_CREDENTIALS.*line 1: it does not begin with a token/);
       await logged(1, /COTERIE_W_HTTP_GRANT.*billing names shop\.ordr/);
       assert.equal((await post(1, 'stock', '', `${TOKEN}-3`)).status, 200);
       assert.equal((await post(1, 'latest', '', `${TOKEN}-3`)).status, 403);
@@ -195,7 +195,7 @@ describeWith(
 
     it('names a missing token file, starts when it is there, and follows its changes', async () => {
       await logged(2, /COTERIE_W_HTTP_START.*token_file: ENOENT/);
-      writeFileSync(file('later'), TOKEN);
+      writeFileSync(file('later'), TOKEN, { mode: 0o600 });
       await logged(2, /serves shop at/);
       assert.equal((await post(2, 'stock', '')).status, 200);
       const becomes = (status: number, token: string): Promise<void> =>
@@ -289,7 +289,10 @@ describeWith(
         (JSON.parse(rest) as { items: { key: string }[] }).items.map(({ key }) => key),
         ['flood', 'tea'],
       );
-      assert.match(await coterie('inspect', 'shop', '--timers'), /^\d+ +20\S+Z +expire\('[\da-f-]{36}'\)$/m);
+      assert.match(
+        await coterie('inspect', 'shop', '--timers'),
+        /^\d+ +waiting +20\S+Z +expire\('[\da-f-]{36}'\)$/m,
+      );
       assert.match(await coterie('inspect', 'shop', 'nothing'), /no table "nothing", only stock, orders/);
       assert.match(
         await coterie('call', 'shop', 'restock', 'tea', '1234567890123456789'),
@@ -333,6 +336,7 @@ describeWith(
         await page.getByRole('searchbox', { name: 'Value' }).fill('tea');
         await page.getByRole('button', { name: 'Find' }).click();
         await page.getByRole('rowheader', { name: '<img src=x' }).waitFor({ state: 'detached' });
+        await page.getByRole('rowheader', { name: "'tea'" }).waitFor();
         assert.deepEqual(await page.locator('#data-table').getByRole('rowheader').allTextContents(), [
           "'tea'",
         ]);

@@ -305,6 +305,27 @@ describeWith([program('setpriv')], 'The client of engine-locks', function () {
       }
     });
 
+    it('ends the program before the next holder starts, if the daemon is killed', async () => {
+      try {
+        await handOver('killed', () => void cluster.node(1).die());
+      } finally {
+        await cluster.start(1);
+        await cluster.agree(NODES, PATIENCE);
+      }
+    });
+
+    it('ends the program before the next holder starts, if the daemon is stopped', async () => {
+      let stopped: Promise<void> | undefined;
+      try {
+        const holder = await handOver('stopped', () => void (stopped = cluster.node(1).stop()));
+        assert.match(holder.out, /its node is stopping/);
+      } finally {
+        await stopped;
+        await cluster.start(1);
+        await cluster.agree(NODES, PATIENCE);
+      }
+    });
+
     it('does not run it if another program has the lock', async () => {
       const client = await connect(2);
       const lock = await client.acquire('job', { mode: 'shared' });

@@ -34,7 +34,7 @@ describe('The clients, called from JavaScript with loosely typed arguments', fun
     );
     assert.deepEqual([...(entry as { value: Uint8Array }).value], [1]);
     await c.checkpoints.open('kept', { keepFor: '1000' as never });
-    await (await CpgClient.connect({ ...c.daemon, wait: '1000', other: true } as never)).close();
+    await (await CpgClient.connect({ ...c.daemon, wait: '1000' } as never)).close();
     await c.confdb.set('app.flag', value.u8(true as never));
     assert.deepEqual(await c.confdb.get('app.flag'), value.u8(1));
     assert.equal(

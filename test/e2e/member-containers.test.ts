@@ -183,12 +183,27 @@ describeWith(CONTAINER_NEEDS, 'Members in containers', function () {
     await all[first!]!.ended();
   });
 
-  it('warn of one name with several replicas behind it', async () => {
+  it('refuse one name with several replicas behind it, at their start and afterwards', async () => {
+    const shared = /shop\.test is one of the "members".* 10\.98\.0\.1, 10\.98\.0\.2.*discover/;
+    const code = `${joining({ members: ['shop.test'] })}
+      member.closed.then((reason) => console.log('closed', reason?.message));${LEAD}`;
     site.publish({ 'shop.test': [1] });
-    const replica = await site.start(1, 'random', joining({ members: { 1: 'shop.test' } }) + LEAD);
-    await replica.says(/^leads$/m);
+    const first = await site.start(1, 'random', code);
+    await first.says(/^leads$/m);
     site.publish({ 'shop.test': [1, 2] });
-    await replica.says(/COTERIE_W_MEMBER_NAME: shop\.test .* 10\.98\.0\.1, 10\.98\.0\.2.*"discover"/);
+    const second = await site.start(2, 'other', code);
+    assert.equal(await second.ended(), 1);
+    assert.match(second.said, shared);
+    assert.doesNotMatch(second.said, /^leads$/m);
+    await first.says(new RegExp(`^closed .*${shared.source}`, 'm'));
+    await first.says(/^stops$/m);
+  });
+
+  it("accept several addresses behind another member's name", async () => {
+    site.publish({ 'shop-0.test': [1], 'shop-1.test': [2], 'shop-2.test': [3, 4] });
+    const code = joining({ members: ['shop-0.test', 'shop-1.test', 'shop-2.test'] }) + RINGS;
+    const replicas = await Promise.all([1, 2].map((host) => site.start(host, `shop-${host - 1}`, code)));
+    for (const replica of replicas) await replica.says(/^ring 1 2$/m);
   });
 
   it('join without a vote beyond the list, and make no quorum with a minority of the voters', async () => {

@@ -15,7 +15,7 @@ import { queue } from '@acme/queue';
 `;
 /** An engine in plain JavaScript. */
 const TALLY = `import { defineEngine } from '@coterie/sdk/define';
-export const tally = defineEngine({ name: 'tally', state: () => ({ sum: 0 }), commands: { add: ({ state }, n) => (state.sum += n) } });
+export const tally = defineEngine({ name: 'tally', durable: false, state: () => ({ sum: 0 }), commands: { add: ({ state }, n) => (state.sum += n) } });
 `;
 /** Evaluates each line of the standard input, and prints its number and its result. */
 const PROMPT = `console.log('joined');

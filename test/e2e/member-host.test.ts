@@ -52,7 +52,6 @@ describe('Programs with members on one host', function () {
     await stranger.says(/waits for quorum|ring 1/);
     await stranger.says(/^ring .*\n/m);
     assert.deepEqual([...new Set(stranger.all(/^ring (.*)$/gm))], ['3']);
-    assert.match(first.said, /COTERIE_W_MEMBER_KEY/);
   });
 
   it('share a member among the workers of node:cluster, whichever of them is killed', async () => {
@@ -123,7 +122,10 @@ describe('Programs with members on one host', function () {
     await second.says(/^leads$/m);
     // By then it has its handler of the signal.
     await first.says(/^ring 1 2$/m);
-    assert.match((await app.coterie('status')).said, /Several members are running here.*--run-dir /);
+    assert.doesNotMatch((await app.coterie('status')).said, /running here|--run-dir/);
+    const { said: choices } = await app.coterie('status', '--node', '1');
+    assert.equal(choices.match(/--run-dir \S+/g)?.length, 2, choices);
+    assert.doesNotMatch(choices, /coterie dev/);
     first.child.kill('SIGUSR2');
     await first.says(/^coterie_\w*quorate\S* 1$[^]*ready: true/m);
 
@@ -181,9 +183,32 @@ describe('Programs with members on one host', function () {
       const file = join(folders, name, 'coteried.pid');
       if (Number(readFileSync(file, 'utf8')) === dead.child.pid) writeFileSync(file, `${alive.child.pid}\n`);
     }
-    const { said } = await app.coterie('status');
-    assert.doesNotMatch(said, /Several members/);
-    assert.match(said, /seen from node 1/);
+    assert.match((await app.coterie('status')).said, /seen from node 1/);
+    assert.equal((await app.coterie('status', '--node', '1')).said.match(/--run-dir \S+/g)?.length, 1);
+  });
+
+  it('are told the steps that work for members by the commands for daemons', async () => {
+    const options = { members: onPorts(await freeUdpPorts(1)), runDir: 'own-run' };
+    await app.start(joining(options) + LEAD).says(/^leads$/m);
+    const restore = `${process.execPath} node_modules/@coterie/cli/bin/coterie.js cluster restore monday.backup`;
+    for (const line of [restore, `COTERIE_RUN_DIR=own-run ${restore}`]) {
+      const command = app.run('bash', '-c', line);
+      assert.equal(await command.ended(), 1);
+      assert.match(command.said, /For members, stop all .* run "coterie restore FILE FOLDER"/);
+      assert.doesNotMatch(command.said, /coterie dev|no daemon listens/);
+    }
+    for (const args of [['invite'], ['remove', '2']]) {
+      const { said } = await app.coterie('cluster', ...args, '--run-dir', 'own-run');
+      assert.match(said, /For members, change the option "members"/);
+    }
+  });
+
+  it('do not warn of the engines that their program has never used', async () => {
+    const members = onPorts(await freeUdpPorts(3));
+    const ready = "await member.ready; console.log('ready'); setInterval(() => 0, 1e6);";
+    const two = [1, 2].map((node) => app.start(joining({ members, node }) + ready));
+    for (const each of two) await each.says(/^ready$/m);
+    for (const { said } of two) assert.doesNotMatch(said, /accepts no writes/);
   });
 
   it('have a doctor that needs no corosync.conf, and a backup for the standard output', async () => {

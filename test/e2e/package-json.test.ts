@@ -79,11 +79,11 @@ describe('The package.json of a real project with CommonJS plugins', function ()
       assert.match(program.said, warning);
   });
 
-  it('gets the line of a trailing comma, and no other error', async () => {
+  it('gets the position of a trailing comma, and no other error', async () => {
     write('package.json', `{\n"dependencies": ${JSON.stringify(dependencies)},\n}`);
-    assert.match(await check(4), /^error: .*line 2, .*trailing comma. \[COTERIE_E_PROJECT\]\n$/);
+    assert.match(await check(4), /^error: .*not valid JSON: .* at position \d+.* \[COTERIE_E_PROJECT\]\n$/);
     for (const command of [['generate', 'upgrade'], ['dev']])
-      assert.match((await outer.coterie(...command, app)).said, /trailing\W+comma/);
+      assert.match((await outer.coterie(...command, app)).said, /not\W+valid\W+JSON/);
   });
 
   it('gets its choices from the build arguments of the image', async () => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
-import { existsSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { EngineAdmin, type Watchable } from '@coterie/sdk/define';
@@ -17,7 +17,7 @@ import { defineEngine, table } from '@coterie/sdk/define';
 export const plugin = defineEngine({
   name: '${NAME}',
   durable: true,
-  tables: { ${users}: table({ unique: ['${field}'], indexes: [['team', 'joined']], ${options} }), ${others} },
+  tables: { ${users}: table({ unique: ['${field}'], indexes: [['team', 'joined', { nulls: 'omit' }]], ${options} }), ${others} },
   internal: { move: ({ ${users}: users }, id, team) => (users.get(id).team = team) },
   commands: {
     add({ ${users}: users, now }, from, count) {
@@ -29,6 +29,7 @@ export const plugin = defineEngine({
     },
   },
   queries: {
+    yearOf: (_, date) => date.getUTCFullYear(),
     hundred: ({ ${users}: users }, gte) => [...users.entries({ gte, limit: 100 })],
     idsOf: ({ ${users}: users }, address) => Array.from(users.by('${field}').all(address), ([id]) => id),
     team: ({ ${users}: users }, team, after) => users.by('team', 'joined').page({ prefix: [team], after, limit: 16 }),
@@ -45,7 +46,8 @@ function shell(deployment: Deployment, line: string): Promise<string> {
   const env = { ...process.env, NODE: process.execPath, CLI, COTERIE_RUN_DIR: deployment.runDir(1) };
   return new Promise((resolve) =>
     execFile('bash', ['-c', coterie], { cwd: deployment.folder, env }, (error, out, err) =>
-      resolve(`${error ? 'failed: ' : ''}${out}${err}`),
+      // A slow command also prints its progress.
+      resolve(`${error ? 'failed: ' : ''}${out}${err.replaceAll(/^\d+ rows( \(\d+%\))?\n/gm, '')}`),
     ),
   );
 }
@@ -83,10 +85,26 @@ describeWith([program('setpriv')], 'the data of a running service', function () 
 
       await says('coterie inspect app users --key 7', /^7 +{ mail: '7@example.org'/m);
       await says('coterie inspect app users --where team=desk --limit 2', /^1 .*\nThere are more/m);
+      await says('coterie inspect app users --where visits=1', /^There are none/);
       await says(
-        'coterie inspect app users --where visits=1',
-        /^failed: .*no index of users begins with visits/,
+        `coterie inspect app users --where 'visits>1' --where 'mail >= 98' --where 'mail<99'`,
+        /^failed: .*no row of users has a number in mail, whose type is string/,
       );
+      await says(
+        `coterie inspect app users --where 'visits>1' --where 'mail>=99@' --where 'joined>{"$":"Date","v":"2016-01-01"}' --limit 3`,
+        /^Key +Row\n(9|99) .*\n(9|99) .*\n$/,
+      );
+      for (const operator of '<=')
+        await says(
+          `coterie inspect app users --where 'joined${operator}2016-01-01'`,
+          /^failed: .*no row of users has a string in joined, whose type is Date/,
+        );
+      await says(
+        'coterie inspect app users --where taem=desk',
+        /^failed: .*no row of users has a value in taem/,
+      );
+      await says(`coterie call app yearOf '{"$":"Date","v":"2030-01-31T12:00Z"}'`, /^2030\n$/);
+      await says(`coterie call app yearOf '{"$":"Date","v":"2030-01-31 12:00"}'`, /^failed: .*with its zone/);
       const watch = (Reflect.get(client, 'idsOf') as Watchable).watch('ada@example.org');
       assert.deepEqual((await watch.next()).value, []);
       await says(
@@ -134,6 +152,29 @@ describeWith([program('setpriv')], 'the data of a running service', function () 
         /^failed: .*line 1101: .*must be unique. 1000 rows written/,
       );
       await says('head -1100 new.jsonl | coterie import app users', /^Added 100 rows. Equal already: 1000\./);
+      // Two rows of different transactions have swapped their addresses, and a third has passed its own on.
+      await says('coterie export app users all.jsonl', /^Exported 1199 rows/);
+      await using admin = await EngineAdmin.connect({ name: NAME }, { runDir: deployment.runDir(1) });
+      const changed = Object.entries({ 1000: '1099', 2099: '0', 1001: 'new', 2098: '1' });
+      await admin.load(
+        'users',
+        changed.map(([key, mail]) => ({ key: Number(key), row: { mail } })),
+        { replace: true },
+      );
+      await says(
+        'coterie import app users all.jsonl --replace --dry-run',
+        /^Would add 0 rows, and replace 4\. Equal already: 1195\./,
+      );
+      await says(
+        'coterie import app users all.jsonl --replace',
+        /^Added 0 rows, and replaced 4\. Equal already: 1195\./,
+      );
+      await says('coterie export app users 2> /dev/null | cmp - all.jsonl', /^$/);
+      for (const flag of ['--dry-run', ''])
+        await says(
+          `head -1101 new.jsonl | coterie import app users --replace ${flag}`,
+          /^failed: .*line 1101: .*must be unique/,
+        );
       await says('coterie import app users .', /^failed: .*cannot read \.: /);
       await says(
         'coterie export app users | head -1',
@@ -156,6 +197,63 @@ describeWith([program('setpriv')], 'the data of a running service', function () 
         assert.ok(deployment.log(1).includes(`an administrator has ${what}`), what);
       await deployment.status(1, /All is well\./);
     }));
+
+  it('is absent from a new backup once it has been deleted', () =>
+    Deployment.of('member', FIRST, { size: 1 }, async (deployment) => {
+      const client = deployment.client(1);
+      for (let from = 0; from < 3000; from += 100) await client.call('add', from, 100);
+      for (let from = 100; from < 3000; from += 100) await client.call('remove', from, from + 100);
+      const before = await client.call('hundred');
+      await deployment.coterie(1, 'backup', join(deployment.folder, 'new.backup'));
+      const addresses = readFileSync(join(deployment.folder, 'new.backup'), 'latin1').match(/\d+@example/g);
+      assert.deepEqual(new Set(addresses), new Set(Array.from({ length: 100 }, (_, id) => `${id}@example`)));
+      await deployment.stop(1);
+      assert.doesNotMatch(
+        await shell(deployment, 'rm -r state1 && coterie restore new.backup state1'),
+        /^failed/,
+      );
+      deployment.start(1);
+      const restored = deployment.client(1);
+      assert.deepEqual(
+        [await restored.call('hundred'), await restored.call('idsOf', '7@example.org')],
+        [before, [7]],
+      );
+    }));
+
+  it('has its slow query found, whichever thread runs it', () => {
+    const source = `import { defineEngine, table } from '@coterie/sdk/define';
+export const plugin = defineEngine({
+  name: '${NAME}',
+  tables: { rows: table() },
+  commands: { put: ({ rows }) => void rows.set(1, 1) },
+  queries: {
+    slow() { for (const until = performance.now() + 30; performance.now() < until; ); },
+    direct: ({ rows }) => rows.get(1),
+    broken() { throw new Error('no'); },
+  },
+});`;
+    const program = `const client = member.use(plugin);
+await client.put();
+for (let n = 0; n < 10; n++) await client.withOptions({ inline: true }).direct();`;
+    return Deployment.of('member', source, { size: 1, program }, async (deployment) => {
+      const client = deployment.client(1);
+      await Promise.allSettled(['slow', 'slow', 'broken'].map((name) => client.call(name)));
+      const patterns = [
+        /slow \(query\) 2 0 ([3-9]\d|\d{3,})\./,
+        /direct \(query\) 10 0 /,
+        /broken \(query\) 1 1 /,
+        / put 1 0 /,
+      ];
+      let shown = '';
+      await deployment.until(
+        async () => (
+          (shown = await deployment.coterie(1, 'inspect', NAME)),
+          patterns.every((each) => each.test(shown))
+        ),
+        () => shown,
+      );
+    });
+  });
 
   it('has a table and a unique field renamed under traffic, and gets deleted rows back from an earlier backup', () =>
     Deployment.of('member', FIRST, async (deployment) => {

@@ -14,7 +14,7 @@ import {
 import { parts } from '@coterie/test-support/manual/manual';
 import { text } from '@coterie/test-support/sources';
 import type { Browser, Page } from 'playwright-core';
-import { browser, openBrowser } from './browser.js';
+import { browser, openBrowser } from '@coterie/test-support/browser';
 
 const BUILD_MS = 600_000;
 const PHONE = { width: 375, height: 667 };
@@ -100,6 +100,36 @@ describeWith([browser], 'The site of the manual', function () {
     await page.locator('.VPLocalSearchBox .result').first().click();
     await page.waitForURL('/docs/reference/errors.html#coterie_e_plugin_reserved');
     await page.locator('.VPDoc #coterie_e_plugin_reserved').waitFor();
+  });
+
+  it('finds the guide to background jobs', async () => {
+    await open('/');
+    await page.getByRole('button', { name: 'Search' }).click();
+    await page.getByRole('searchbox').fill('background job');
+    await page.locator('.VPLocalSearchBox .result').first().click();
+    await page.waitForURL('/docs/building/recipes.html#background-jobs');
+  });
+
+  it('opens a folder without its slash, and has a page for an unknown path', async () => {
+    await open('/docs');
+    assert.equal(page.url(), `${origin}/docs/`);
+    assert.equal((await page.request.get('/docs/start/tutorial')).status(), 200);
+    const unknown = await page.request.get('/docs/nothing');
+    assert.equal(unknown.status(), 404);
+    assert.match(await unknown.text(), /<title>404/);
+  });
+
+  it('shows the whole of each diagram on a phone', async () => {
+    await page.setViewportSize(PHONE);
+    for (const path of ['/', '/docs/concepts/concepts.html', '/docs/internals/transactions.html']) {
+      await open(path);
+      const diagrams = await page.locator('.diagram > svg').all();
+      assert.ok(diagrams.length > 0, path);
+      for (const diagram of diagrams) {
+        const { x, width } = (await diagram.boundingBox())!;
+        assert.ok(x >= 0 && x + width <= PHONE.width, `${path} has a diagram of ${width} px`);
+      }
+    }
   });
 
   it('draws diagrams', async () => {

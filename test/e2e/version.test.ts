@@ -20,7 +20,7 @@ const OLD_PLUGIN = {
   }),
   'engine.js': `import { defineEngine } from '@coterie/sdk/define';
 export const { plugin } = defineEngine({
-  name: 'tally', service: 2000, state: () => ({ sum: 0 }), commands: { add: ({ state }, n) => (state.sum += n) },
+  name: 'tally', service: 2000, durable: false, state: () => ({ sum: 0 }), commands: { add: ({ state }, n) => (state.sum += n) },
 });`,
 };
 
@@ -42,9 +42,7 @@ describe('npm version patch, with npm run release,', function () {
 
   it('pins the release in that commit, and the new version opens the pins', async () => {
     const changed = await release.type(release.clone, 'git show --format= --name-only -- test');
-    const pins = ['cpg-client.mjs.gz', 'exports.json', 'stored.gz', 'stored.json'].map(
-      (file) => `pins/${NEXT}/${file}`,
-    );
+    const pins = ['stored.gz', 'stored.json', 'web.gz'].map((file) => `pins/${NEXT}/${file}`);
     assert.deepEqual(
       changed.trim().split('\n'),
       [...pins, 'releases.json'].map((path) => `test/released/${path}`),
@@ -96,6 +94,7 @@ describe('npm version patch, with npm run release,', function () {
         cluster: 'one',
         members: [`127.0.0.1:${await freeUdpPort()}`],
         key: false,
+        folder: false,
         runDir: false,
         engines: ['limiter'],
       };

@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict';
-import { releasedProject } from '@coterie/test-support/projects/released';
 import {
   CLI,
   CONF,
@@ -178,7 +177,7 @@ describeScenarios('Forming a cluster', [
 
       const [token, spare] = tokensIn(await cluster(one, 'invite', '--count', '2')) as [string, string];
       const wrong = `${token.slice(0, 20)}${token[20] === 'A' ? 'B' : 'A'}${token.slice(21)}`;
-      await refused(join(wrong), /refuses the invitation/);
+      await refused(join(wrong), /a character has changed/);
       const edited = `${SAMPLE}logging {\n  debug: on\n}\n`;
       two.machine.write(CONF, edited);
       await refused(two.coterie('cluster', 'join', token), /corosync.conf exists, and nothing was changed/);
@@ -240,29 +239,6 @@ describeScenarios('Forming a cluster', [
       await site.formed();
       await refused(one.coterie('cluster', 'invite'), /node 2.*corosync/);
       assert.equal(await listeners(one), undefined);
-    },
-  },
-  {
-    title: 'a ring with a node of release 8205474 reloads, and refuses config apply and rotate-key',
-    nodes: 2,
-    corosync: 'cannot',
-    async run(site) {
-      const [one, two] = site.nodes as [Node, Node];
-      const released = await releasedProject('8205474');
-      const old = (program: string, ...args: string[]): Promise<string> =>
-        two.machine.must(process.execPath, `${released}/packages/${program}`, ...args);
-      one.start();
-      await old('core/bin/coteried.js', '--project', released);
-      two.startClient();
-      await site.formed();
-      assert.match((await one.coterie('reload')).output, /Not compared: the file of node 2/);
-      assert.match(await old('cli/bin/coterie.js', 'reload'), /All nodes use the new configuration/);
-      await refused(
-        one.coterie('config', 'apply', COROSYNC_CONF),
-        /node 2 runs corosync, or Coterie without/,
-      );
-      await refused(one.coterie('rotate-key'), /node 2 does not answer.*upgrade it.*Nothing has changed/);
-      await site.delivers();
     },
   },
 ]);

@@ -3,7 +3,6 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { childrenOf, companionsOf, now, ROOT, rotate } from '@coterie/test-support';
 import { newKey } from '@coterie/test-support/cluster/keys';
-import { releasedProject } from '@coterie/test-support/projects/released';
 import { describeScenarios, type Scenario } from './scenario.js';
 import type { Site } from './site.js';
 
@@ -52,24 +51,6 @@ function beside(transport: 'knet' | 'udpu' | 'udp'): Scenario {
 
 describeScenarios('The goodbye for a killed daemon', [
   ...rotate(0, ['knet', 'udpu', 'udp'] as const).map(beside),
-  {
-    title: 'a node of release 8205474 goes on at once without a killed daemon',
-    nodes: 2,
-    totem: [...TOKEN, ...QUICK_LINK],
-    corosync: 'cannot',
-    async run(site) {
-      const released = await releasedProject('8205474');
-      const coteried = join(released, 'packages/core/bin/coteried.js');
-      site.node(1).start({ daemon: [process.execPath, coteried, '--project', released] });
-      site.node(2).start();
-      await site.formed();
-      site.load();
-      await goOnWithout2(site);
-      site.node(2).start();
-      await site.formed();
-      await site.delivers();
-    },
-  },
   {
     title: 'a pause sends no goodbye, and a kill after a change of the key does',
     nodes: 2,

@@ -17,6 +17,7 @@ const ENGINE = `
 import { defineEngine, table } from '@coterie/sdk/define';
 export const counter = defineEngine({
   name: 'counter',
+  durable: false,
   tables: { counts: table(), blobs: table() },
   commands: {
     add: ({ counts }) => void counts.set('all', (counts.get('all') ?? 0) + 1),

@@ -5,7 +5,7 @@ import { pathToFileURL } from 'node:url';
 
 const { join } = (await import(pathToFileURL(process.argv[2]!).href)) as typeof import('@coterie/member');
 const members = Object.fromEntries([1, 2, 3, 4, 5].map((id) => [id, `node${id}`]));
-const member = await join({ cluster: 'pool', members });
+const member = await join({ cluster: 'pool', members, key: false });
 let longest = 0;
 for (let i = 0; i < 6; i++) {
   const began = performance.now();

@@ -2,15 +2,13 @@ import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { gunzipSync } from 'node:zlib';
 import * as Cpg from '@coterie/engine-cpg/client';
-import { freeUdpPort, ROOT, rotate, temporaryFolder } from '@coterie/test-support';
-import { releasedProject, RELEASES } from '@coterie/test-support/projects/released';
-import { pinsOf, type Release, releases } from '@coterie/test-support/projects/releases';
+import { freeUdpPort, ROOT } from '@coterie/test-support';
+import { releasedProject } from '@coterie/test-support/projects/released';
 
 /** About 26 MB, in sizes below and above those of the buffers on the way. The last size is sent in fragments. */
 const SIZES = [1, 3000, 16_200, 40_000, 40_000, 200_000, 1_000_000, 1_300_000];
@@ -40,21 +38,10 @@ async function withDaemon(root: string, test: (runDir: string) => Promise<void>)
   }
 }
 
-async function pinnedClient(release: Release): Promise<typeof Cpg> {
-  const folder = temporaryFolder('coterie-client-');
-  const module = join(folder, 'client.mjs');
-  try {
-    writeFileSync(module, gunzipSync(readFileSync(join(pinsOf(release), 'cpg-client.mjs.gz'))));
-    return (await import(pathToFileURL(module).href)) as typeof Cpg;
-  } finally {
-    rmSync(folder, { recursive: true });
-  }
-}
-
 /** The release's client and today's send at once, and keep all that they get until the end. */
-async function exchange(release: Release, runDir: string): Promise<void> {
-  // Today's comes first, because the oldest client cannot wait for its daemon.
-  const modules = [Cpg, await pinnedClient(release)];
+async function exchange(released: string, runDir: string): Promise<void> {
+  const client = pathToFileURL(join(released, 'packages/engine-cpg/dist/client/index.js'));
+  const modules = [Cpg, (await import(client.href)) as typeof Cpg];
   const sent = modules.map(() =>
     Array.from({ length: ROUNDS }, () => SIZES.map((size) => randomBytes(size))).flat(),
   );
@@ -88,10 +75,10 @@ describe("A released client and today's in one group get all messages intact", f
   // The first test that needs a release builds it.
   this.timeout(900_000);
 
-  for (const release of [...rotate(0, releases.slice(0, -1)), releases.at(-1)!])
-    it(`from today's daemon: ${release.name}`, () => withDaemon(ROOT, (runDir) => exchange(release, runDir)));
+  let released: string;
+  before(async () => (released = await releasedProject()));
 
-  for (const release of RELEASES)
-    it(`from the released daemon: ${release.name}`, async () =>
-      withDaemon(await releasedProject(release.commit), (runDir) => exchange(release, runDir)));
+  it("from today's daemon", () => withDaemon(ROOT, (runDir) => exchange(released, runDir)));
+
+  it('from the released daemon', () => withDaemon(released, (runDir) => exchange(released, runDir)));
 });

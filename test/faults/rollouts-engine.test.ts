@@ -3,7 +3,7 @@ import { describeWith, oneIn } from '@coterie/test-support';
 import { shareCompileCache } from '@coterie/test-support/cluster/compile-cache';
 import { CONTAINER_NEEDS } from '@coterie/test-support/members/containers';
 import { runDeploy, type Deploy } from '@coterie/test-support/members/deploys';
-import { commitOf, releasedProject } from '@coterie/test-support/projects/released';
+import { releasedProject } from '@coterie/test-support/projects/released';
 
 /** Six replicas share the processors, so the token and each turn take longer than on machines of their own. */
 const SETTINGS = { totem: { token: 2000 }, quorum: { handover_timeout: 60_000 } };
@@ -15,10 +15,10 @@ const USUAL = {
   interfaces: 1,
 } as const;
 
-/** With the name of the release that the old replicas run. Up to 0.1.6, voters leave without taking turns. */
-const TABLE: Readonly<Record<string, readonly [Partial<Deploy>, string?]>> = {
+/** With `true` if the old replicas run the previous release. */
+const TABLE: Readonly<Record<string, readonly [Partial<Deploy>, boolean?]>> = {
   'start first': [{}],
-  'blue-green from 0.1.6': [{ order: 'blue-green' }, '0.1.6'],
+  'blue-green from the previous release': [{ order: 'blue-green' }, true],
   'blue-green, and the old voters are killed': [{ order: 'blue-green', signal: 'SIGKILL' }],
   'after an aborted attempt': [{ attempt: 'aborted' }],
   'after a canary has died': [{ attempt: 'killed' }],
@@ -32,9 +32,9 @@ describeWith(
     this.timeout(600_000);
     before(shareCompileCache);
 
-    for (const [title, [row, name]] of oneIn(3, Object.entries(TABLE)))
+    for (const [title, [row, isUpgrade]] of oneIn(3, Object.entries(TABLE)))
       it(`ends, keeps all writes, and gives no lock two holders: ${title}`, async () => {
-        const from = name && { from: await releasedProject(commitOf({ name })) };
+        const from = isUpgrade && { from: await releasedProject() };
         const deploy = { ...USUAL, ...row, ...from, features: { added: true, locks: true } };
         const { lost, lockGapsMs, logs } = await runDeploy(deploy, SETTINGS);
         assert.deepEqual(lost, [], logs);

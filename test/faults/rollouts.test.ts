@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { setTimeout as delay } from 'node:timers/promises';
 import { rotate } from '@coterie/test-support';
-import { releasedProject, RELEASES } from '@coterie/test-support/projects/released';
+import { releasedProject } from '@coterie/test-support/projects/released';
 import { ReplicaSet, range, type Start } from './replicas/replica-set.js';
 import { describeScenarios, type Scenario } from './scenario.js';
 import type { Site } from './site.js';
@@ -150,10 +150,9 @@ function fullRestarts(size: number): Scenario {
   );
 }
 
-function upgrade(release: (typeof RELEASES)[number]): Scenario {
-  const hasEngineTables = release.features.includes('tables');
+function upgrade(): Scenario {
   const run = async (members: ReplicaSet): Promise<void> => {
-    const project = await releasedProject(release.commit);
+    const project = await releasedProject();
     // A holder loses its lock if its node is paused for the consensus timeout, and no step waits for a timeout.
     const token = 5000;
     const replace = async (id: number, how: Start = {}): Promise<void> => {
@@ -165,11 +164,9 @@ function upgrade(release: (typeof RELEASES)[number]): Scenario {
     await members.boot(() => ({ project, token }));
     await members.fill(5);
     assert.equal(await hold(3), true);
-    if (hasEngineTables) {
-      // The release reads what today's code has stored.
-      await replace(1);
-      await replace(1, { project });
-    }
+    // The release reads what today's code has stored.
+    await replace(1);
+    await replace(1, { project });
     for (const id of [1, 2]) {
       await replace(id);
       assert.equal(await hold(id), false, 'the old member still has its lock');
@@ -178,16 +175,21 @@ function upgrade(release: (typeof RELEASES)[number]): Scenario {
     await replace(3);
     assert.equal(await hold(1), true, 'the lock has ended with its holder');
   };
-  const which = `${release === RELEASES.at(-1) ? 'the previous ' : ''}release ${release.commit}`;
-  const title = `${which} is upgraded node by node with its tables and locks`;
-  return scenario(title, 3, 3, run, hasEngineTables, hasEngineTables);
+  return scenario(
+    'the previous release is upgraded node by node with its tables and locks',
+    3,
+    3,
+    run,
+    true,
+    true,
+  );
 }
 
 // A single member has no peer to pause, and its second process cannot know of the first.
 describeScenarios(
   'Deployments of members keep acknowledged writes, linearizability and growing fencing tokens',
   [
-    ...RELEASES.map(upgrade),
+    upgrade(),
     ...[rollingRestart, growth, newAddresses, fullRestarts].flatMap((shape, i) =>
       rotate(i, [3, 5, 2, 1]).map(shape),
     ),

@@ -87,7 +87,12 @@ describeWith(needs, 'a setting has the value that corosync reads', function () {
       const node = (id: number): string => `nodeid: ${id}\nring0_addr: ${hosts.address(id, 0)}`;
       const keyFile = `keyfile: ${join(cluster.folder, '1', 'etc', 'authkey')}`;
       const sections = [
-        section('totem', 'version: 2', keyFile, section('interface', 'linknumber: 0')),
+        section(
+          'totem',
+          'version: 2',
+          ...(settings['totem'] ? [keyFile] : []),
+          section('interface', 'linknumber: 0'),
+        ),
         `nodelist {\n${section('node', node(1))}\nnode {\n${node(2)}\nname: two\n}\n}`,
         section('quorum', 'provider: corosync_votequorum'),
         section('logging', 'to_stderr: yes', 'to_syslog: no'),
@@ -109,7 +114,10 @@ describeWith(needs, 'a setting has the value that corosync reads', function () {
       let settings: Settings = {};
       for (const [section, all] of Object.entries(SETTINGS))
         for (const [name, value] of all.map((line) => line.split(': '))) {
-          const added = [mistake(value!)].flat().map((each) => `${name}: ${each}`);
+          // Unlike corosync, Coterie refuses a file that asks for encryption in vain.
+          const added = [name === 'secauth' ? value : mistake(value!)]
+            .flat()
+            .map((each) => `${name}: ${each}`);
           // corosync checks this one only at its start.
           if (name === 'priority' && !added.every((line) => /: \+?\d*$/.test(line))) continue;
           const tried = { ...settings, [section]: [...(settings[section] ?? []), ...added] };

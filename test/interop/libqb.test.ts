@@ -67,6 +67,18 @@ describeWith(needs, 'coteried and programs of corosync', function () {
     assert.match(execFileSync(file, args).toString(), /cluster\.colour \(str\) = green/);
   });
 
+  it('answers a read of the cluster map through libcmap without quorum', async () => {
+    assert.equal((await run('corosync-cmapctl', '-s', 'cluster.shade', 'str', 'dark')).code, 0);
+    try {
+      for (const node of [2, 3]) await cluster.node(node).kill();
+      await cluster.agree([1], PATIENCE);
+      assert.match((await run('corosync-cmapctl', '-g', 'cluster.shade')).output, /= dark$/m);
+    } finally {
+      await cluster.start(2, 3);
+      await cluster.agree([1, 2, 3], PATIENCE);
+    }
+  });
+
   it('says why it has refused a reload, in the key from which corosync-cfgtool 3.1.9 takes its exit code', async () => {
     const message = async () => (await run('corosync-cmapctl', '-g', 'config.reload_error_message')).output;
     const file = join(cluster.folder, '1', 'corosync.conf');

@@ -82,16 +82,15 @@ describe("CI's shard", () => {
   it('runs changed tests, and then those of changed packages, whatever the seed', () => {
     for (const seed of [1, 2, 3]) {
       const [first, second] = plan([[KEEPER], ['test/e2e/why.test.ts']], seed);
-      assert.deepEqual(first, ['test/e2e/why.test.ts', 'test/e2e/released-tests/engines.test.ts']);
+      assert.deepEqual(first, ['test/e2e/why.test.ts']);
       assert.match(second![0]!, /^packages\/engine-sam\/test\//);
     }
   });
 
-  it("counts a test's helpers, and the previous release's tests of a package", () => {
-    const paths = ['test/e2e/shop-deployment.ts', 'packages/http/src/index.ts'];
-    const { changed, related } = concernedTests(ROOT, slow, [paths]);
+  it("counts a test's helpers", () => {
+    const paths = ['test/e2e/shop-deployment.ts'];
+    const { changed } = concernedTests(ROOT, slow, [paths]);
     assert.ok(changed.includes('test/e2e/shop-deployment.test.ts'));
-    assert.ok(related.includes('test/e2e/released-tests/http.test.ts'));
   });
 
   it('runs the fault scenarios of a changed package, whatever the seed', () => {

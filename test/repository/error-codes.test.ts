@@ -14,7 +14,7 @@ const MISTAKES: Readonly<Record<string, readonly [typeof TypeError, () => unknow
   'a definition without a name': [TypeError, () => defineEngine({} as never)],
   'an invalid first state': [
     TypeError,
-    () => defineEngine({ name: 'a', state: () => 1 as never, commands: {} }),
+    () => defineEngine({ name: 'a', durable: false, state: () => 1 as never, commands: {} }),
   ],
   'a misspelt call option': [TypeError, () => use(tally).withOptions({ timout: 1 } as never)],
   'an identity without an id': [TypeError, () => use(tally).withOptions({ auth: {} as never })],

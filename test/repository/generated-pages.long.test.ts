@@ -10,9 +10,6 @@ interface PagesScript {
   allErrors(): Promise<Record<string, unknown>>;
 }
 
-/** Codes that only earlier versions use. The documentation still explains them. */
-const retired: readonly string[] = ['COTERIE_E_CONFIG_CRYPTO_MISSING'];
-
 describe('The repository', function () {
   this.timeout(60_000);
 
@@ -23,7 +20,7 @@ describe('The repository', function () {
 
   it('uses every error code of the tables', async () => {
     const { allErrors } = await pagesScript();
-    assert.deepEqual(difference(Object.keys(await allErrors()), [...codesInUse(), ...retired]), []);
+    assert.deepEqual(difference(Object.keys(await allErrors()), [...codesInUse()]), []);
   });
 
   it('has up-to-date generated pages', async () => {

@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { test } from 'node:test';
 import { join } from 'coterie';
 import { cluster } from 'coterie/testkit';
+import { billing } from './dist/billing.js';
 import { caches, keepFresh } from './dist/caches.js';
 import { checkout } from './dist/checkout.js';
 import { feed } from './dist/feed.js';
@@ -31,6 +32,23 @@ await test('a basket is ordered once', async () => {
   assert.equal(await checkout(one, 'basket'), await checkout(two, 'basket'));
   await assert.rejects(two.order('tea', -5), { code: 'COTERIE_E_CALL_INVALID' });
   assert.equal(await two.left('tea'), 8);
+});
+
+await test('the invoices of a large tenant are listed, and erased although a node crashes', async () => {
+  const [c, one, two] = await running(billing);
+  const customer = { name: 'A customer', email: 'customer@example.org' };
+  const issue = (tenant, number, id = `${number}`) =>
+    one.issue(id, { tenant, number, customer, cents: 100, due: '2030-01-01T00:00:00Z' });
+  await Promise.all(Array.from({ length: 2100 }, (_, number) => issue('acme', number)));
+  await issue('acme2', 1);
+  await assert.rejects(issue('acme2', 1, 'another id'), { unique: ['tenant', 'number'] });
+  await one.pay('acme', '7');
+  assert.equal(await two.countPaidSince('acme', new Date(0)), 1);
+  assert.equal((await two.list('acme', (await two.list('acme')).next)).items.length, 50);
+  await one.closeAccount('acme');
+  c.crash(1);
+  await c.run(MINUTE_MS);
+  assert.deepEqual([(await two.list('acme')).items.length, (await two.list('acme2')).items.length], [0, 1]);
 });
 
 await test('a rate limit and its window outlive a node', async () => {

@@ -19,7 +19,7 @@ describe('The project of the manual', function () {
   it('has recipes that do what their page says', () => {
     project.compile();
     copyFileSync(join(ROOT, 'test/simulation/manual-recipes.mjs'), project.path('recipes.mjs'));
-    assert.equal(passes('recipes.mjs'), 8);
+    assert.equal(passes('recipes.mjs'), 9);
     assert.equal(passes('dist/news.test.js'), 1);
     assert.equal(passes('dist/limiter.test.js'), 1);
   });

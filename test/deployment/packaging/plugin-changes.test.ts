@@ -1,8 +1,16 @@
 import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import {
+  copyFileSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  writeFileSync,
+} from 'node:fs';
+import { dirname, join } from 'node:path';
 import { describeWith, freeUdpPort, oneOf, root, ROOT, rotate, until } from '@coterie/test-support';
 import { minimalConf } from '@coterie/test-support/cluster/corosync-conf';
 import { MemberProgram } from '@coterie/test-support/members/member-program';
@@ -157,6 +165,93 @@ describe("A change of a system package's plugins with npm 9.2", function () {
         assert.deepEqual(overridden(), []);
       },
     );
+  });
+
+  it('copies a tarball into vendor/ unless it is refused, and overwrites no other tarball', async () => {
+    await install(join(registry.folder, 'vendoring'));
+    const vendored = (): string[] => readdirSync(join(plugins, 'vendor')).sort();
+    const before = await checksums();
+    await assert.rejects(change(`add ${registry.publish('local', '0.1.0', {}, '{')}`), /CHANGE_REFUSED/);
+    assert.equal(await checksums(), before);
+
+    const first = registry.publish('local', '1.0.0');
+    const content = readFileSync(first);
+    await change(`add ${first}`);
+    await change(`add ${plugins}/vendor/local-1.0.0.tgz`);
+    assert.deepEqual(vendored(), ['local-1.0.0.tgz']);
+
+    // An author often packs again without changing the version.
+    const second = registry.publish('local', '1.0.0', {}, `${pluginCode('local')} // repacked`);
+    await change(`add ${second}`);
+    assert.match(vendored().join(' '), /^local-1\.0\.0-\w{8}\.tgz local-1\.0\.0\.tgz$/);
+    assert.deepEqual(readFileSync(join(plugins, 'vendor/local-1.0.0.tgz')), content);
+    await type(
+      `rm ${second}`,
+      `cd ${plugins}`,
+      'npm ci --no-audit',
+      'grep repacked node_modules/@acme/local/index.js',
+    );
+  });
+
+  describe('if the node runs with another file than that of its project', () => {
+    const REFUSED = /cannot serve this cluster[^]*COTERIE_E_CHANGE_REFUSED/;
+    let real: string;
+
+    before(() => {
+      const provider = `inject: { database: token('Database') }, useFactory({ database }) {
+        if (database.get('totem.cluster_name')?.value === 'real') throw new Error('cannot serve this cluster');
+      }`;
+      registry.publish('choosy', '1.0.0', {}, pluginCode('choosy', provider));
+    });
+
+    beforeEach(async () => {
+      await install(join(mkdtempSync(join(registry.folder, 'formed-')), 'plugins'));
+      real = join(host, 'etc/coterie/corosync.conf');
+      mkdirSync(dirname(real), { recursive: true });
+      writeFileSync(real, minimalConf(await freeUdpPort()).replace('{', '{\n  cluster_name: real'));
+    });
+
+    it("checks the file of the project's running daemon, but not that of another project's", async () => {
+      const run = join(host, 'run');
+      const project = mkdtempSync(join(registry.folder, 'running-'));
+      writeSystem(project, join(project, 'plugins'));
+      writeFileSync(
+        join(project, 'package.json'),
+        readFileSync(join(project, 'package.json'), 'utf8').replace(
+          '"@coterie/core"',
+          '"@coterie/engine-confdb":"*",$&',
+        ),
+      );
+      copyFileSync(join(host, 'corosync.conf'), join(project, 'corosync.conf'));
+      const args = ['-f', '-c', real, '--project', project, '--run-dir', run, '--state-dir', 'state'];
+      const daemon = new MemberProgram(spawn(process.execPath, [COTERIED, ...args], { cwd: host }));
+      const add = `COTERIE_RUN_DIR=${run} ${COTERIE} plugins add @acme/choosy`;
+      try {
+        await daemon.says(/ring \S+: members 1/);
+        await assert.rejects(type(`cd ${project}`, add), REFUSED);
+        await type(add);
+      } finally {
+        daemon.child.kill();
+      }
+      assert.equal(await daemon.ended(), 0, daemon.said);
+    });
+
+    describeWith([root], 'and is stopped', () => {
+      const addWithEtc = (): Promise<string> =>
+        type(
+          `unshare --mount sh -ec 'mount -t overlay -o lowerdir=${host}/etc:/etc overlay /etc; COTERIE_RUN_DIR=${host}/run ${COTERIE} plugins add @acme/choosy'`,
+        );
+
+      it('checks the file that "cluster create" has written, unless the system package uses it', async () => {
+        await assert.rejects(addWithEtc(), REFUSED);
+        mkdirSync(join(host, 'etc/systemd/system'), { recursive: true });
+        copyFileSync(
+          join(ROOT, 'packaging/coterie.service'),
+          join(host, 'etc/systemd/system/coterie.service'),
+        );
+        await addWithEtc();
+      });
+    });
   });
 
   it('leaves the old or the new set after SIGKILL in each phase, and the next one cleans up', async () => {

@@ -76,6 +76,7 @@ for (const host of rotate('published plugins', ['daemon', 'member'] as const))
         cluster: 'one',
         members: [`127.0.0.1:${await freeUdpPort()}`],
         key: false,
+        folder: false,
         runDir: false,
         ...options,
       };

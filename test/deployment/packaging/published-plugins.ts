@@ -13,6 +13,7 @@ export const plugin = defineEngine({
   inject: { greeter: GreeterService, locks: Locks },
   tables: { fences: table<string>() },
   expose: { calls: ['arrive'] },
+  schemas: { arrive: [{ type: 'string' }] },
   internal: { note: ({ fences }, name: string, fence: string) => void fences.set(name, fence) },
   actions: {
     async register({ locks, call }, name: string) {

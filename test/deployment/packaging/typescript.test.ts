@@ -19,7 +19,7 @@ export const shop = defineEngine({
   queries: { page: ({ rows }) => rows.page({ limit: 1 }) },
 });
 export const tally = defineEngine({
-  name: 'tally', state: () => ({ sum: 0 }), commands: { add: ({ state }) => ++state.sum }, queries: { sum: ({ state }) => state.sum },
+  name: 'tally', durable: false, state: () => ({ sum: 0 }), commands: { add: ({ state }) => ++state.sum }, queries: { sum: ({ state }) => state.sum },
 });
 export const member = await join({ cluster: 'a', members: ['a'], engines: [shop] });
 export const clients = { local: use(shop), own: member.use(tally), far: remote<typeof shop>({ engine: 'shop', urls: [] }) };

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { freeTcpPort, freeUdpPorts, ROOT, temporaryFolder, until } from '@coterie/test-support';
 import { listingsOf } from '@coterie/test-support/manual/manual';
@@ -29,6 +29,7 @@ describe('Applications with only the tarball', function () {
   let folder: string;
   let registry: LocalRegistry;
   let MEMBERS: string;
+  let DATA: string;
 
   before(async () => {
     folder = temporaryFolder('coterie-applications-');
@@ -36,6 +37,7 @@ describe('Applications with only the tarball', function () {
     await registry.type(folder, `npm init -y && npm install ${releaseTarball()} ${PACKAGES}`);
   });
   beforeEach(async () => (MEMBERS = (await freeUdpPorts(3)).map((port) => `127.0.0.1:${port}`).join(' ')));
+  beforeEach(() => void (DATA = mkdtempSync(join(folder, 'data-'))));
   afterEach(async () => {
     for (const program of programs) program.kill();
     for (const program of programs.splice(0)) await program.ended();
@@ -53,8 +55,8 @@ describe('Applications with only the tarball', function () {
     return join(folder, name);
   }
 
-  function start(file: string, port: number): RunningProgram {
-    const env = { MEMBERS, KEY, PORT: `${port}`, COTERIE_RUN_DIR: join(folder, 'run') };
+  function start(file: string, port: number, NODE_ENV = 'production'): RunningProgram {
+    const env = { MEMBERS, KEY, DATA, NODE_ENV, PORT: `${port}`, COTERIE_RUN_DIR: join(folder, 'run') };
     programs.push(new RunningProgram(file, [], env));
     return programs.at(-1)!;
   }
@@ -248,13 +250,16 @@ describe('Applications with only the tarball', function () {
       assert.equal((await get(1, '/', cookie)).visits, 1);
     });
 
-    it('runs as one replica without MEMBERS, and without a warning', async () => {
+    it('runs as one replica without MEMBERS only in development, and without a warning', async () => {
       const [port] = await freeUdpPorts(1);
       const replica = join(dirname(main), 'replica.js');
       writeFileSync(replica, readFileSync(replica, 'utf8').replace(':5405', `:${port}`));
       MEMBERS = '';
       const http = await freeTcpPort();
-      const program = start(main, http);
+      const refused = start(main, http);
+      await refused.ended();
+      assert.notDeepEqual(refused.lines(/^Error: set MEMBERS/), []);
+      const program = start(main, http, 'development');
       await program.says(/^ready$/);
       assert.deepEqual(await (await fetch(`http://127.0.0.1:${http}`)).json(), { visits: 1 });
       assert.deepEqual(program.lines(WARNING), []);

@@ -160,6 +160,7 @@ test("takes the objects of Jest's context as plain data", async () => {
 test('simulates a cluster, and transfers a state', async () => {
   const tags = defineEngine({
     name: 'tags',
+    durable: false,
     state: () => ({ all: new Map<string, Set<number>>() }),
     commands: { add: ({ state }, tag: string) => void state.all.set(tag, new Set([1])) },
     queries: { of: ({ state }, tag: string) => [...state.all.get(tag)!] },

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { ChildProcess } from 'node:child_process';
-import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { appendFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import {
   freeTcpPort,
@@ -131,7 +131,7 @@ describe('The web adapters in a new project with the tarball', function () {
     ];
     for (const expected of ['1\n', '2\n']) {
       const log = join(folder, `daemon-${expected.trim()}`);
-      replicas.push(launch(command, { cwd, env: { ...process.env, COTERIE_WEB_DURABLE: 'yes' }, log }));
+      replicas.push(launch(command, { cwd, log }));
       await until(
         () => readFileSync(log, 'utf8').includes('ready for clients'),
         () => readFileSync(log, 'utf8'),
@@ -139,17 +139,17 @@ describe('The web adapters in a new project with the tarball', function () {
       );
       assert.equal(await registry.type(cwd, 'node count.mjs'), expected);
       await killAll(replicas.splice(0));
-      assert.doesNotMatch(readFileSync(log, 'utf8'), /COTERIE_WEB_DURABLE/);
     }
+    appendFileSync(join(cwd, 'corosync.conf'), 'system {\n  memory_engines: web\n}\n');
     replicas.push(launch(command, { cwd, log }));
     await until(
-      () => /COTERIE_WEB_DURABLE=yes[^]*would be ignored/.test(readFileSync(log, 'utf8')),
+      () => /would be ignored.*system\.memory_engines/.test(readFileSync(log, 'utf8')),
       () => readFileSync(log, 'utf8'),
       60_000,
     );
     assert.match(
       await registry.type(cwd, 'COTERIE_RUN_DIR=run npx coterie status || true'),
-      /COTERIE_WEB_DURABLE=yes/,
+      /system\.memory_engines/,
     );
   });
 });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
-import { cpSync, writeFileSync } from 'node:fs';
+import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { freeUdpPort, ROOT } from '@coterie/test-support';
 import { minimalConf } from '@coterie/test-support/cluster/corosync-conf';
@@ -89,16 +89,44 @@ describe('The tools, for a daemon of your own', function () {
     assert.match(await run('coterie', 'status'), /^All is well[^]*2 of 2 nodes[^]*exit 0$/);
   });
 
-  it('offer under -t what the daemon injects, and warn of two providers as the daemon does', async () => {
+  it('offer under -t what the daemon injects, and refuse two providers unless one is chosen', async () => {
     const mail = `sdk.provide(sdk.token('Mail'), { useFactory: () => 1,
       inject: { a: sdk.ConfigurationFile, b: sdk.ConfigurationEditor, c: sdk.RecentLog, d: sdk.LocalSocket } })`;
-    const warning = /smtp.* provides Mail in place of ses.*COTERIE_W_PLUGIN_PROVIDERS/;
+    const refusal = /smtp.* provides Mail, as does ses[^]*COTERIE_E_PLUGIN_PROVIDERS[^]*exit [1-9]\d*$/;
     await compose([], { smtp: mail, ses: mail });
-    assert.match(
-      await run('coteried', '-t', ...daemonFlags),
-      new RegExp(`${warning.source}[^]*no errors\nexit 0$`),
-    );
-    await start('coteried', '-f', ...daemonFlags).says(new RegExp(`${warning.source}[^]*members 1`));
+    for (const mode of ['-t', '-f']) assert.match(await run('coteried', mode, ...daemonFlags), refusal);
+    const file = join(project, 'package.json');
+    const json = JSON.parse(readFileSync(file, 'utf8')) as object;
+    writeFileSync(file, JSON.stringify({ ...json, coterie: { providers: { Mail: 'ses' } } }));
+    assert.match(await run('coteried', '-t', ...daemonFlags), /no errors\nexit 0$/);
+    await start('coteried', '-f', ...daemonFlags).says(/members 1/);
+  });
+
+  it('refuse a misspelt section of a plugin, and keep the section of another program', async () => {
+    await compose(['engine-confdb'], { singer: `sdk.provide(sdk.token('Singer'), { useValue: 1 })` });
+    const file = join(project, 'corosync.conf');
+    const bare = readFileSync(file, 'utf8');
+    for (const name of ['singers', 'voice']) {
+      writeFileSync(file, `${bare}${name} {\n  word: ahoy\n}\n`);
+      const refusal = /Rename the section to "singer"[^]*exit [1-9]\d*$/;
+      assert.match(await run('coteried', '-f', ...daemonFlags), refusal);
+    }
+    writeFileSync(file, `${bare}voice {\n  pitch: low\n}\n`);
+    await start('coteried', '-f', ...daemonFlags).says(/members 1/);
+    assert.equal(await run('coterie', 'db', 'get', 'voice.pitch', '--run-dir', 'run'), 'low\nexit 0');
+  });
+
+  it('refuse a file that asks for encryption in vain, and start with one that chooses plaintext', async () => {
+    await compose(['transport-knet']);
+    const file = join(project, 'corosync.conf');
+    const plain = readFileSync(file, 'utf8').replace('udpu', 'knet');
+    for (const line of ['secauth: yes', 'keyfile: /etc/corosync/authkey']) {
+      writeFileSync(file, plain.replace('crypto_cipher: none', line));
+      const refusal = /"crypto_cipher: aes256".*"crypto_cipher: none"[^]*exit [1-9]\d*$/;
+      assert.match(await run('coteried', '-f', ...daemonFlags), refusal);
+    }
+    writeFileSync(file, plain.replace('crypto_cipher: none', '$&\nkeyfile: /etc/corosync/authkey'));
+    await start('coteried', '-f', ...daemonFlags).says(/members 1/);
   });
 
   it('test a fork as a daemon would take it', async () => {

@@ -75,6 +75,7 @@ export const plugin = defineEngine({
   name: 'short',
   service: ${SHORT_SERVICE},
   handlerTimeout: 1000,
+  durable: false,
   state: () => ({ rolls: [] }),
   commands: {
     count: ({ state }) => state.rolls.length,

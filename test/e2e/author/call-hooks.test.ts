@@ -11,14 +11,15 @@ import { joining, MemberProject, onPorts, PATIENCE } from '@coterie/test-support
 import { DaemonFolder } from '@coterie/test-support/projects/daemon-folder';
 import { coterieOn, writePlugin, type SmallPlugin } from './small-plugins.js';
 
-const ADA = 'the-token-that-ada-holds';
-const UNNAMED = 'a-token-without-a-name';
+const ADA = 'the-token-that-ada-holds-1';
+const UNNAMED = 'a-token-without-a-name-1';
 
 const TILL: SmallPlugin = {
   name: 'till',
   manifest: { kind: 'engine', service: { number: 2001, wire: { min: 1, max: 1 } } },
   code: `export const plugin = define.defineEngine({
       name: 'till', service: 2001, tables: { paid: define.table() }, expose: { calls: ['pay'] },
+      schemas: { pay: true },
       commands: { pay: ({ paid }, cents) => (paid.set('last', cents), cents), wipe: ({ paid }) => paid.clear() },
       queries: { hello: () => 'hello' },
     });`,
@@ -85,7 +86,7 @@ describe('The call hooks of daemons, of which node 3 lacks the allow-list,', fun
       );
       for (const plugin of [...plugins, join(ROOT, 'examples/tracing')]) daemon.install(plugin);
     }
-    writeFileSync(join(folder, 'tokens'), `${ADA} operator=ada\n${UNNAMED}\n`);
+    writeFileSync(join(folder, 'tokens'), `${ADA} operator=ada\n${UNNAMED}\n`, { mode: 0o600 });
     while (ports.length < 3) ports.push({ http: await freeTcpPort(), metrics: await freeTcpPort() });
     cluster = await startRing({
       nodes: 3,

@@ -16,6 +16,7 @@ const FIRST = `import { defineEngine } from '@coterie/sdk/define';
 
 export const plugin = defineEngine({
   name: 'limiter',
+  durable: false,
   state: () => new Map(),
   commands: {
     take({ state, after }, key, limit, ms) {
@@ -35,6 +36,7 @@ import { plugin as limiter } from './first.js';
 
 export const plugin = defineEngine({
   name: 'limiter',
+  durable: false,
   state: () => ({ keys: new Map() }),
   upgrade: {
     from: limiter,

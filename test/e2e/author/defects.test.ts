@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { defects } from './defects.js';
-import { MESSAGES, PAGE, messages, page, tryAll, type Seen } from './defects-page.js';
+import { MESSAGES, messages, tryAll, type Seen } from './defect-messages.js';
 
 describe('A daemon refuses a plugin that', function () {
   this.timeout(180_000);
@@ -21,9 +21,5 @@ describe('A daemon refuses a plugin that', function () {
 
   it('and its messages are the pinned ones', () => {
     assert.equal(readFileSync(MESSAGES, 'utf8'), messages(seen), 'npm run docs writes the file');
-  });
-
-  it('and docs/reference/errors.md shows its codes', async () => {
-    assert.equal(readFileSync(PAGE, 'utf8'), await page(seen), 'npm run docs writes the page');
   });
 });

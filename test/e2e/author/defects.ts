@@ -75,6 +75,13 @@ export const defects: readonly Defect[] = [
     code: 'COTERIE_E_SDK_DUPLICATE',
   },
   {
+    title: 'brings an SDK of a release before 0.1.9',
+    odd: {
+      files: { 'node_modules/@coterie/sdk/package.json': '{ "name": "@coterie/sdk", "version": "0.1.8" }' },
+    },
+    code: 'COTERIE_E_RELEASE_TOO_OLD',
+  },
+  {
     title: 'was not built, so its entry module is missing',
     odd: { files: { 'dist/plugin.js': null } },
     code: 'COTERIE_E_PLUGIN_ENTRY',

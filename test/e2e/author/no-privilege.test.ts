@@ -50,6 +50,13 @@ describeWith([program('setpriv')], 'engine-cpg as a package of a third party', f
   it('passes the scenarios of the original beside the original, on three nodes', async () => {
     const daemon = new DaemonFolder(join(workshop.folder, 'daemon'));
     const installed = daemon.install(groups.folder);
+    // The original and its copy both provide this token.
+    const file = join(daemon.folder, 'package.json');
+    const providers = { '@coterie/ProcessGroups': 'acme-groups' };
+    writeFileSync(
+      file,
+      JSON.stringify({ ...(JSON.parse(readFileSync(file, 'utf8')) as object), coterie: { providers } }),
+    );
     const cpg = pathToFileURL(join(installed, 'dist/client/index.js')).href;
     const plan = { nodes: 3, token: 1000, project: () => daemon.folder, cpg };
     await withRing(plan, async (cluster) => {

@@ -6,9 +6,6 @@ import { rotate, until } from '@coterie/test-support';
 import { Deployment, HOSTS, NAME, PATIENCE_MS } from '@coterie/test-support/members/deployment';
 import { releasedProject } from '@coterie/test-support/projects/released';
 
-/** 0.1.3, the last release whose SDK was one package. */
-const RELEASE = '69897d69';
-
 const SOURCE = `
 import { defineEngine, table } from '@coterie/sdk/define';
 const sdk = import.meta.resolve('@coterie/sdk/define');
@@ -27,12 +24,12 @@ export const plugin = defineEngine({
   queries: { seen: ({ seen }) => ({ ...Object.fromEntries(seen), query: sdk }) },
 });`;
 
-describe('a plugin that brings the SDK of an earlier release', function () {
+describe('a plugin that brings the SDK of the previous release', function () {
   this.timeout(600_000);
 
   for (const host of rotate(0, HOSTS))
     it(`runs its commands, queries and actions with that SDK in a ${host}`, async () => {
-      const ownSdk = realpathSync(join(await releasedProject(RELEASE), 'packages/sdk'));
+      const ownSdk = realpathSync(join(await releasedProject(), 'packages/sdk'));
       const test = async (deployment: Deployment): Promise<void> => {
         await deployment.client(1).call('begin');
         const reader = deployment.client(2);

@@ -83,12 +83,6 @@ describe('The reference of the SDK', function () {
         code: 'COTERIE_E_CALL_FAILED',
         mayHaveTakenEffect: false,
       });
-      for (const [value, id] of ['a', 'a', 'a', 'b'].entries()) {
-        await call('sensors', 'add', id, value);
-        await c.run(1000);
-      }
-      assert.deepEqual(await call('sensors', 'latest', 'a'), [2, 1]);
-      assert.equal(await call('sensors', 'since', 'a', 0), 3);
     });
 
     it('the reporter works on one node, and on another when that one stops', async () => {

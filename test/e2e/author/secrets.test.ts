@@ -116,12 +116,20 @@ describe('A secret setting of a daemon', function () {
     }
   });
 
-  it('is not changed by "db set", which warns about that only for the section of a plugin', async () => {
-    assert.match(await coterie('db', 'set', 'vault.password', 'other'), /does not change a setting of vault/);
-    assert.equal(await coterie('db', 'get', 'vault.password'), 'other\n');
-    await coterie('db', 'delete', 'vault.password');
-    for (const key of ['notes.colour', 'cluster.vault.colour', 'quorum.cancel_wait_for_all'])
-      assert.doesNotMatch(await coterie('db', 'set', key, '1', '--type', 'u8'), /does not change/);
+  it('is refused by "db set", which still sets the keys that no plugin declares', async () => {
+    assert.match(
+      await coterie('db', 'set', 'vault.password', 'other'),
+      /COTERIE_E_DB_REFUSED: vault.password is a setting/,
+    );
+    assert.match(await coterie('db', 'get', 'vault.password'), /COTERIE_E_DB_MISSING/);
+    for (const key of [
+      'notes.colour',
+      'vault.colour',
+      'quorum.founding_timeout',
+      'cluster.vault.colour',
+      'quorum.cancel_wait_for_all',
+    ])
+      assert.doesNotMatch(await coterie('db', 'set', key, '1', '--type', 'u8'), /COTERIE_E_/);
   });
 
   it('is not in the output of config apply, doctor or report', async () => {

@@ -1,11 +1,9 @@
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
-import { cpSync, writeFileSync } from 'node:fs';
+import { cpSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Member } from '@coterie/sdk';
 import { describeWith, freeUdpPorts, program, ROOT } from '@coterie/test-support';
-import { commitOf } from '@coterie/test-support/projects/released';
-import { releases } from '@coterie/test-support/projects/releases';
+import { releasedProject } from '@coterie/test-support/projects/released';
 import { Workshop } from '@coterie/test-support/projects/workshop';
 import { transportConformance, type Demand } from '@coterie/testkit';
 import { LEAKS, PLANTED_BUGS, type PlantedBug } from './transport-bugs.js';
@@ -66,25 +64,20 @@ describeWith([program('git')], 'The conformance kit for transports', function ()
     );
   });
 
-  it('passes the generated transport of each release', async () => {
-    const git = (...args: string[]): string => execFileSync('git', args, { cwd: ROOT, encoding: 'utf8' });
-    const trees = new Set(
-      releases.map((release) => git('rev-parse', `${commitOf(release)}:templates/transport/src`).trim()),
-    );
-    const kits = [...trees].map((tree, i) => {
-      const name = `old${i}`;
-      const folder = workshop.generate('transport', name);
-      for (const file of git('ls-tree', '--name-only', tree).trim().split('\n')) {
-        const source = git('show', `${tree}:${file}`)
-          .replaceAll('__name__', name)
-          .replaceAll('__Name__', 'Old');
-        writeFileSync(join(folder, 'src', file), source);
-      }
-      workshop.run(folder, 'tsc', '-b');
-      return transportConformance({ folder, name, members });
-    });
-    assert.ok(kits.length > 0);
-    await Promise.all(kits.flat().map(({ run }) => run()));
+  it('passes the generated transport of the previous release', async function () {
+    // The first test that needs the release builds it.
+    this.timeout(900_000);
+    const template = join(await releasedProject(), 'templates/transport/src');
+    const folder = workshop.generate('transport', 'old');
+    for (const file of readdirSync(template)) {
+      const source = readFileSync(join(template, file), 'utf8');
+      writeFileSync(
+        join(folder, 'src', file),
+        source.replaceAll('__name__', 'old').replaceAll('__Name__', 'Old'),
+      );
+    }
+    workshop.run(folder, 'tsc', '-b');
+    await Promise.all(transportConformance({ folder, name: 'old', members }).map(({ run }) => run()));
   });
 });
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ConfdbClient } from '@coterie/engine-confdb/client';
 import { describeWith, freeUdpPorts, program, ROOT, untilNone } from '@coterie/test-support';
@@ -9,11 +9,12 @@ import { withRing } from '@coterie/test-support/cluster/with-ring';
 import { joining, MemberProject, onPorts, RINGS } from '@coterie/test-support/members/member-program';
 import { Workshop } from '@coterie/test-support/projects/workshop';
 
-const PAGE = join(ROOT, 'docs/reference/writing-a-transport.md');
+/** Makes the generated transport lose, delay and reorder packets. */
+const PATCH = join(ROOT, 'test/e2e/author/lossy-transport.patch');
 /** Engines of this repository that the daemon runs over the transport. */
 const ENGINES = ['engine-confdb', 'engine-cpg', 'engine-quorum'];
 
-describeWith([program('setpriv'), program('git')], 'docs/reference/writing-a-transport.md', function () {
+describeWith([program('setpriv'), program('git')], 'A generated transport', function () {
   this.timeout(120_000);
   let workshop: Workshop;
   let transport: string;
@@ -21,18 +22,18 @@ describeWith([program('setpriv'), program('git')], 'docs/reference/writing-a-tra
   before(() => {
     workshop = new Workshop();
     transport = workshop.generate('transport', 'my-loop');
-    change(transport);
+    execFileSync('git', ['apply', PATCH], { cwd: transport });
     workshop.run(transport, 'tsc', '-b', '.', 'test');
   });
 
   after(() => workshop.remove());
 
-  it('has changes with which the transport lints and passes its tests', () => {
+  it('lints and passes its tests with the patch', () => {
     workshop.run(transport, 'oxlint');
     assert.match(workshop.run(transport, 'mocha', 'dist-test/**/*.test.js'), / 22 passing /);
   });
 
-  it('makes a transport that loses and delays packets while process groups keep their order', async () => {
+  it('loses and delays packets while process groups keep their order', async () => {
     const daemon = daemonWith(transport);
     await withRing(
       { nodes: 3, token: 1000, transport: 'my-loop', project: () => daemon },
@@ -66,7 +67,7 @@ describeWith([program('setpriv'), program('git')], 'docs/reference/writing-a-tra
     );
   });
 
-  it('makes a transport that members can use', async () => {
+  it('can be used by members', async () => {
     const app = new MemberProject(daemonWith(transport, 'program'));
     try {
       const members = onPorts(await freeUdpPorts(2));
@@ -95,18 +96,6 @@ describeWith([program('setpriv'), program('git')], 'docs/reference/writing-a-tra
     return daemon;
   }
 });
-
-/** Writes the files that the page shows, and applies its patches. */
-function change(folder: string): void {
-  const blocks = readFileSync(PAGE, 'utf8').matchAll(/^```(ts|diff)\n([^]*?)^```$/gm);
-  for (const [, language, block] of blocks) {
-    if (language === 'diff') execFileSync('git', ['apply'], { cwd: folder, input: block });
-    else {
-      const [, path] = /^\/\/ (\S+)\n/.exec(block!)!;
-      writeFileSync(join(folder, path!), block!);
-    }
-  }
-}
 
 async function counted(cluster: Cluster, node: number, name: string): Promise<number> {
   await using confdb = await ConfdbClient.connect({ runDir: cluster.node(node).runDir, map: 'stats' });

@@ -1,6 +1,5 @@
 import { writeFileSync } from 'node:fs';
-import { MESSAGES, PAGE, messages, page, tryAll } from './defects-page.js';
+import { MESSAGES, messages, tryAll } from './defect-messages.js';
 
 const seen = await tryAll();
-writeFileSync(PAGE, await page(seen));
 writeFileSync(MESSAGES, messages(seen));

@@ -188,9 +188,9 @@ describeWith([program('setpriv')], 'The services of an action, in a daemon', fun
 
     it('release the lock of an attempt that outlasts its timeout', async () => {
       await resultOf('values');
-      await fail('outlast');
+      await jobs.call('after', 'outlast');
+      await logged('the holder was told');
       await acquire('outlast');
-      assert.match(log(), /the holder was told/);
     });
 
     it('release the locks of an attempt that dies while it waits for one and holds another', async () => {

@@ -21,8 +21,10 @@ const SOURCE = `
 import { defineEngine, table } from '@coterie/sdk/define';
 export const plugin = defineEngine({
   name: '${NAME}',
+  durable: false,
   tables: { rows: table() },
   expose: { calls: ['get'] },
+  schemas: { get: true },
   commands: { put: ({ rows }, key) => void rows.set(key, 1) },
   queries: { get: ({ rows }, key) => rows.get(key) ?? 0 },
 });`;
@@ -31,7 +33,7 @@ export const plugin = defineEngine({
 async function inContainer(host: Host, mebibytes: number, size: number, test: DeploymentTest): Promise<void> {
   await using cgroup = new MemoryCgroup(mebibytes);
   const file = join(temporaryFolder('coterie-secret-'), 'secret');
-  writeFileSync(file, SECRET);
+  writeFileSync(file, SECRET, { mode: 0o600 });
   const prefix = (node: number): string[] => (node === 1 ? cgroup.prefix : []);
   await Deployment.of(host, SOURCE, { prefix, jwt: { key: SECRET, file }, size }, async (deployment) => {
     await test(deployment);

@@ -142,7 +142,8 @@ export const TIMEOUT_MS = 10 * PATIENCE_MS;
 
 /** Makes each of these mistakes in each kind of handler. */
 export function exercise(host: Host, names: readonly string[], flags: readonly string[]): Promise<void> {
-  return Deployment.of(host, sourceOf(names), { flags }, async (deployment) => {
+  // A node waits for a minute before it ends an action that ignores its timeout.
+  return Deployment.of(host, sourceOf(names), { flags, patience: 2 * PATIENCE_MS }, async (deployment) => {
     const each = new Exercise(deployment, await freeTcpPort(), { flags });
     for (const name of names) for (const kind of KINDS) await each.run(name, kind);
   });

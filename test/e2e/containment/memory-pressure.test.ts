@@ -10,6 +10,7 @@ const SOURCE = `
 import { defineEngine, table } from '@coterie/sdk/define';
 export const plugin = defineEngine({
   name: '${NAME}',
+  durable: false,
   tables: { rows: table() },
   commands: { put: ({ rows }, key) => void rows.set(key, true) },
 });`;

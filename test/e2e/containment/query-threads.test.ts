@@ -6,7 +6,7 @@ import { pathToFileURL } from 'node:url';
 import { describeWith } from '@coterie/test-support';
 import { MemoryCgroup, memoryCgroups } from '@coterie/test-support/memory-cgroup';
 import { MemberProject, PATIENCE } from '@coterie/test-support/members/member-program';
-import { RELEASES, releasedProject } from '@coterie/test-support/projects/released';
+import { releasedProject } from '@coterie/test-support/projects/released';
 
 const SDK = '@coterie/sdk/define';
 
@@ -106,7 +106,7 @@ describe('the query threads of a program', function () {
     ));
 
   it('leave queries to the node if the engine or the client has the SDK of the last release', async () => {
-    const release = await releasedProject(RELEASES.at(-1)!.commit);
+    const release = await releasedProject();
     await run(
       `const copies = [await import('./own.mjs?current'), await import('./old.mjs?released')];
       const member = await start(copies.map(({ engine }) => engine));

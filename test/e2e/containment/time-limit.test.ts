@@ -6,6 +6,8 @@ import { Deployment, HOSTS, NAME, PATIENCE_MS } from '@coterie/test-support/memb
 const SOURCE = `import { defineEngine, table } from '@coterie/sdk/define';
 export const plugin = defineEngine({
   name: '${NAME}',
+  // The store cannot load its native part if the test claims that the machine has musl.
+  durable: false,
   tables: { rows: table() },
   commands: {
     loop({ rows }) { rows.set('lost', 1); for (;;); },

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { rotate } from '@coterie/test-support';
+import { ROOT, rotate } from '@coterie/test-support';
 import { Deployment, HOSTS, NODES } from '@coterie/test-support/members/deployment';
+import { releasedProject } from '@coterie/test-support/projects/released';
 import { Prng } from '@coterie/testkit';
 import { eventsIn, Jobs, jobsEngine, type Job, type JobEvent, type Kind } from './jobs.js';
 
@@ -16,16 +17,34 @@ const HEALTHY: readonly (readonly [Kind, number, number])[] = [
   ['blocks', 100, 1200],
   ['ignores', OPTIONS.timeout + 200, OPTIONS.timeout + 2500],
 ];
-const FAULTY: readonly Kind[] = ['throws', 'crashes', 'crashes', 'hangs'];
+/** Release 0.1.9 loses these kinds of jobs. */
+const DELICATE: typeof HEALTHY = [
+  ['derives', 0, 1500],
+  ['locks', 0, 1500],
+  ['forgets', 0, 500],
+];
+/** The kinds of jobs that can never do their work, with the milliseconds that they need. */
+const FAULTY: readonly (readonly [Kind, number])[] = [
+  ['throws', 0],
+  ['crashes', 100],
+  ['crashes', 400],
+  ['hangs', 300],
+];
+const DELICATE_FAULTY: typeof FAULTY = [
+  ['derives', 1e6],
+  ['locks', 1e6],
+  ['forgetsWrongCall', 0],
+];
 
-function draw(random: Prng): Job[] {
+/** @param isMixed whether some nodes run release 0.1.9, and so would lose the delicate jobs */
+function draw(random: Prng, isMixed: boolean): Job[] {
+  const healthy = isMixed ? HEALTHY : [...HEALTHY, ...DELICATE];
   const jobs = Array.from({ length: 36 }, (_, at): Job => {
-    const [kind, least, most] = HEALTHY[random.below(HEALTHY.length)]!;
+    const [kind, least, most] = healthy[random.below(healthy.length)]!;
     return { name: `${kind} ${at}`, kind, ms: least + random.below(most - least) };
   });
-  FAULTY.forEach((kind, at) =>
-    jobs.splice(random.below(jobs.length), 0, { name: `faulty ${at}`, kind, ms: random.below(500) }),
-  );
+  for (const [at, [kind, ms]] of (isMixed ? FAULTY : [...FAULTY, ...DELICATE_FAULTY]).entries())
+    jobs.splice(random.below(jobs.length), 0, { name: `faulty ${at} ${kind}`, kind, ms });
   return jobs;
 }
 
@@ -45,46 +64,53 @@ function mostAtOnce(events: readonly JobEvent[]): number {
   return most;
 }
 
+/** Returns what contradicts the guarantees, judged by the journal, which is a ledger outside the cluster. */
+async function violationsOf(jobs: Jobs, all: readonly Job[], killed: number | undefined): Promise<string[]> {
+  const givenUp = await jobs.settled();
+  // A node that is killed cannot report its attempts, and they may outlive it for a moment.
+  const events = eventsIn(jobs.journal).filter(({ parent }) => parent !== killed);
+  const violations: string[] = [];
+  for (const { name, kind } of all) {
+    const own = events.filter(({ job }) => job === name);
+    const completed = own.findIndex(({ what }) => what === 'complete');
+    const failures = givenUp.get(name)?.attempts ?? 0;
+    if (failures === 0 && jobs.events('complete', name).length === 0) violations.push(`${name} was lost`);
+    else if (failures !== (name.startsWith('faulty') ? OPTIONS.maxAttempts : 0))
+      violations.push(`${name} was given up after ${failures} failures: ${givenUp.get(name)?.error}`);
+    // A job that has a signal, or waits for a call, is repeated if an abort crosses its return.
+    const isFinal = kind === 'blocks' || kind === 'ignores';
+    if (isFinal && completed >= 0 && own.slice(completed).some(({ what }) => what === 'start'))
+      violations.push(`${name} started again after it had completed`);
+  }
+  const most = mostAtOnce(events);
+  return most > OPTIONS.concurrency ? [...violations, `${most} attempts ran at once`] : violations;
+}
+
 describe('the job campaign', () => {
   for (const host of rotate(1, HOSTS))
     for (const seed of SEEDS)
-      it(`jobs on ${host}s keep their guarantees through restarts and a kill, with seed ${seed}`, function () {
-        this.timeout(2 * patience);
-        return Deployment.of(host, jobsEngine(OPTIONS), { patience }, async (deployment) => {
-          const random = new Prng(seed);
-          const jobs = new Jobs(deployment);
-          const all = draw(random);
-          await jobs.add(all);
-          const faults = ['stop', 'stop'];
-          faults.splice(random.below(3), 0, 'kill');
-          let killed: number | undefined;
-          for (const fault of faults) {
-            await sleep(500 + random.below(2500));
-            const busy = jobs.events('start').at(-1)?.parent;
-            const node = NODES.find((each) => deployment.process(each).pid === busy) ?? 1 + random.below(3);
-            if (fault === 'kill') killed = deployment.process(node).pid;
-            await (fault === 'kill' ? deployment.kill(node) : deployment.stop(node));
-            deployment.start(node);
-            await deployment.ready(node);
-          }
-          const givenUp = await jobs.settled();
-          // A node that is killed cannot report its attempts, and they may outlive it for a moment.
-          const events = eventsIn(jobs.journal).filter(({ parent }) => parent !== killed);
-          const violations: string[] = [];
-          for (const { name } of all) {
-            const own = events.filter(({ job }) => job === name);
-            const completed = own.findIndex(({ what }) => what === 'complete');
-            const failures = givenUp.get(name)?.attempts ?? 0;
-            if (failures !== (name.startsWith('faulty') ? OPTIONS.maxAttempts : 0))
-              violations.push(`${name} was given up after ${failures} failures: ${givenUp.get(name)?.error}`);
-            if (failures === 0 && jobs.events('complete', name).length === 0)
-              violations.push(`${name} was lost`);
-            if (completed >= 0 && own.slice(completed).some(({ what }) => what === 'start'))
-              violations.push(`${name} started again after it had completed`);
-          }
-          const most = mostAtOnce(events);
-          if (most > OPTIONS.concurrency) violations.push(`${most} attempts ran at once`);
-          assert.deepEqual(violations, []);
+      for (const isMixed of [false, true])
+        it(`jobs on ${host}s keep their guarantees through ${isMixed ? 'an upgrade, a rollback' : 'restarts'} and a kill, with seed ${seed}`, async function () {
+          this.timeout(4 * patience);
+          const earlier = isMixed ? { checkout: await releasedProject() } : {};
+          await Deployment.of(host, jobsEngine(OPTIONS), { patience, ...earlier }, async (deployment) => {
+            const random = new Prng(seed);
+            const jobs = new Jobs(deployment);
+            const all = draw(random, isMixed);
+            await jobs.add(all);
+            const faults = ['stop', 'stop', 'stop'];
+            faults.splice(random.below(4), 0, 'kill');
+            let killed: number | undefined;
+            for (const [at, fault] of faults.entries()) {
+              await sleep(500 + random.below(2500));
+              const busy = jobs.events('start').at(-1)?.parent;
+              const node = NODES.find((each) => deployment.process(each).pid === busy) ?? 1 + random.below(3);
+              if (fault === 'kill') killed = deployment.process(node).pid;
+              await (fault === 'kill' ? deployment.kill(node) : deployment.stop(node));
+              deployment.start(node, isMixed && at !== 2 ? { checkout: ROOT } : {});
+              await deployment.ready(node);
+            }
+            assert.deepEqual(await violationsOf(jobs, all, killed), []);
+          });
         });
-      });
 });

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { EngineInspector } from '@coterie/sdk/define';
 import { NAME, type Deployment } from '@coterie/test-support/members/deployment';
 
-/** What a job does. A job that `ignores` its signal waits like one that `awaits`, but does not pass the signal on. */
+/** What a job does. The source of {@link jobsEngine} explains each kind. */
 export type Kind =
   | 'awaits'
   | 'blocks'
@@ -12,12 +12,25 @@ export type Kind =
   | 'throws'
   | 'crashes'
   | 'hangs'
-  | 'fillsHeap';
+  | 'fillsHeap'
+  | 'neverSettles'
+  | 'derives'
+  | 'locks'
+  | 'queues'
+  | 'forgets'
+  | 'forgetsWrongCall'
+  | 'stores'
+  | 'logs'
+  | 'blocksAndStores'
+  | 'launches'
+  | 'describes';
 
 export interface Job {
   readonly name: string;
   readonly kind: Kind;
   readonly ms?: number;
+  /** Default: `work`. */
+  readonly action?: 'work' | 'other';
 }
 
 export interface JobEvent {
@@ -28,12 +41,19 @@ export interface JobEvent {
   /** The process of the node. */
   readonly parent: number;
   readonly at: number;
+  /** What the job's function has returned. */
+  readonly result?: unknown;
 }
 
 export interface JobOptions {
   readonly timeout?: number;
   readonly concurrency?: number;
   readonly maxAttempts?: number;
+  readonly onGiveUp?: 'lost';
+  /** The options of the second action, `other`. */
+  readonly other?: object;
+  /** The memory that the engine's module occupies, as the imports of a real program do. */
+  readonly importMib?: number;
 }
 
 /**
@@ -41,35 +61,67 @@ export interface JobOptions {
  * @param cron a job that also runs every second, as the action `tick`, and writes to this journal
  */
 export function jobsEngine(
-  { maxAttempts, ...options }: JobOptions = {},
+  { maxAttempts, other = {}, importMib = 0, ...options }: JobOptions = {},
   cron?: Job & { readonly journal: string },
 ): string {
   return `
+import { executionAsyncId } from 'node:async_hooks';
+import { spawn } from 'node:child_process';
+import { getDefaultResultOrder } from 'node:dns';
 import { appendFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { defineEngine } from '@coterie/sdk/define';
+import tls from 'node:tls';
+import { Locks, Logger } from '@coterie/sdk';
+import { defineEngine, table } from '@coterie/sdk/define';
+globalThis.imports = Buffer.alloc(${importMib} * 2 ** 20, 1);
 // An orphan gets another parent.
 const parent = process.ppid;
+// A kind returns false if it has not done the job's work.
+const unlessAborted = (ms, signal) => sleep(ms, true, { signal }).catch(() => false);
 const KINDS = {
-  awaits: (ms, signal) => sleep(ms, undefined, { signal }),
+  awaits: (ms, { signal }) => sleep(ms, undefined, { signal }),
   // Waiting blocks the event loop as computing does, and leaves the CPU to the other tests.
   blocks: (ms) => void Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms),
   ignores: (ms) => sleep(ms),
-  cleansUp: (ms, signal, note) => sleep(ms, undefined, { signal }).finally(() => sleep(500).then(() => note('cleanUp'))),
+  cleansUp: (ms, { signal }, { note }) => sleep(ms, undefined, { signal }).finally(() => sleep(500).then(() => note('cleanUp'))),
   throws() { throw new AggregateError([new Error('first cause'), { status: 503 }]); },
   crashes: (ms) => sleep(ms).then(() => process.kill(process.pid, 'SIGKILL')),
   hangs: (ms) => sleep(ms).then(() => KINDS.blocks(Infinity)),
   fillsHeap: (ms) => sleep(ms).then(() => { for (const all = []; ; ) all.push(new Array(1e6).fill(1.5)); }),
+  neverSettles: (ms, { signal }) => new Promise(() => undefined),
+  derives: (ms, { signal }) => unlessAborted(ms, AbortSignal.any([signal, new AbortController().signal])),
+  locks: (ms, { locks }, { name }) => locks.request(name, ({ signal }) => unlessAborted(ms, signal)),
+  // It waits for a lock that it holds itself.
+  queues: (ms, { locks }, { name }) => locks.request(name, () => locks.request(name, () => true)),
+  // The call that nobody awaits schedules the job that does the work.
+  forgets: (ms, { call }, { name, journal }) => (call('add', journal, [{ name, kind: 'ignores', ms }]), false),
+  forgetsWrongCall: (ms, { call }) => (call('no such command'), false),
+  stores: (ms, { call }, { name }) => sleep(ms).then(() => call('store', name)),
+  logs: (ms, { call, log }, { name }) => sleep(ms).then(() => (log.warn('late ' + name), call('store', name))),
+  // After a first command, it computes in the phase of the event loop in which the process reads its messages.
+  blocksAndStores: (ms, { call }, { name, note, journal }) => call('add', journal, []).then(() => (note('cleanUp'), KINDS.blocks(ms), call('store', name))),
+  // Like Puppeteer, it starts a program outside its process group, and ends that program at its own exit.
+  launches() {
+    const child = spawn('sleep', ['600'], { detached: true, stdio: 'ignore' });
+    process.on('exit', () => child.kill());
+    return child.pid;
+  },
+  async describes() {
+    await null;
+    const { execArgv, env: { NOTIFY_SOCKET, WATCHDOG_USEC, WATCHDOG_PID, OF_PROGRAM } } = process;
+    const env = { NOTIFY_SOCKET, WATCHDOG_USEC, WATCHDOG_PID, OF_PROGRAM };
+    return { execArgv, env, tls: tls.DEFAULT_MIN_VERSION, dns: getDefaultResultOrder(), tracksPromises: executionAsyncId() !== 0 };
+  },
 };
-async function work({ attempt, signal, id }, journal, { name = id, kind, ms = 0 }) {
-  const note = (what) => appendFileSync(journal,
-    JSON.stringify({ what, job: name, attempt, pid: process.pid, parent, at: Date.now() }) + '\\n');
+async function work(context, journal, { name = context.id, kind, ms = 0 }) {
+  const note = (what, result) => appendFileSync(journal,
+    JSON.stringify({ what, job: name, attempt: context.attempt, pid: process.pid, parent, at: Date.now(), result }) + '\\n');
   note('start');
   try {
     // Real jobs fetch their input first, so several have begun before one of them blocks.
     await sleep(20);
-    await KINDS[kind](ms, signal, note);
-    note('complete');
+    const result = await KINDS[kind](ms, context, { name, journal, note });
+    if (result !== false) note('complete', result);
   } finally {
     note('end');
   }
@@ -78,20 +130,31 @@ const cron = ${JSON.stringify(cron)};
 export const plugin = defineEngine({
   name: '${NAME}',
   durable: true,
-  tables: {},
-  actions: { work, tick: (context) => work(context, cron.journal, { kind: cron.kind, ms: cron.ms }) },
-  actionOptions: ${JSON.stringify({ work: options, tick: options })},
+  inject: { locks: Locks, log: Logger },
+  tables: { rows: table() },
+  internal: {
+    store: ({ rows }, text) => void rows.set(rows.size, text),
+    lost: ({ rows }, error, journal, { name }) => void rows.set(rows.size, name + ': ' + error),
+  },
+  actions: { work, other: work, tick: (context) => work(context, cron.journal, { kind: cron.kind, ms: cron.ms }) },
+  actionOptions: ${JSON.stringify({ work: options, tick: options, other })},
   maxAttempts: ${JSON.stringify({ work: maxAttempts })},
   cron: cron && { tick: '* * * * * *' },
   commands: {
-    add: ({ after }, journal, jobs) => jobs.map((job) => after(0, 'work', journal, job)),
+    add: ({ after }, journal, jobs) => jobs.map((job) => after(0, job.action ?? 'work', journal, job)),
     abort: ({ cancel }, timer) => cancel(timer, { abort: true }),
   },
+  queries: { stored: ({ rows }) => [...rows.values()] },
 });`;
 }
 
-export function many(count: number, kind: Kind, ms: number): Job[] {
-  return Array.from({ length: count }, (_, at) => ({ name: `${kind} ${at}`, kind, ms }));
+export function many(count: number, kind: Kind, ms: number, action?: Job['action']): Job[] {
+  return Array.from({ length: count }, (_, at) => ({
+    name: `${kind} ${at}`,
+    kind,
+    ms,
+    ...(action && { action }),
+  }));
 }
 
 export function eventsIn(journal: string): JobEvent[] {
@@ -111,6 +174,12 @@ export class Jobs {
   async add(jobs: readonly Job[]): Promise<number[]> {
     const { deployment } = this;
     return (await deployment.client(deployment.running[0]!).call('add', this.journal, jobs)) as number[];
+  }
+
+  /** Returns what the jobs and `onGiveUp` have stored in the engine. */
+  async stored(): Promise<string[]> {
+    const client = this.deployment.client(this.deployment.running[0]!);
+    return (await client.withOptions({ linearizable: true }).call('stored')) as string[];
   }
 
   events(what: JobEvent['what'], job?: string): JobEvent[] {
@@ -135,7 +204,7 @@ export class Jobs {
     const runDir = deployment.runDir(deployment.running[0]!);
     await using inspector = await EngineInspector.connect({ name: NAME }, { runDir });
     const pending = async (): Promise<unknown[]> =>
-      (await inspector.timers({ limit: 1000 })).items.filter(({ due }) => !Number.isNaN(due.getTime()));
+      (await inspector.timers({ limit: 1000 })).items.filter(({ state }) => state !== 'givenUp');
     await deployment.until(async () => (await pending()).length === 0, 'the end of all jobs');
     const { items } = await inspector.failingActions({ limit: 1000 });
     return new Map(items.map(({ args, attempts, error }) => [(args[1] as Job).name, { attempts, error }]));

@@ -58,8 +58,11 @@ for (const host of rotate(0, HOSTS))
           const jobs = new Jobs(deployment);
           const long = many(6, 'cleansUp', NEVER_MS);
           const timers = await jobs.add(long);
-          for (const round of [1, 2]) {
-            await deployment.until(() => jobs.events('start').length >= round * long.length, 'the attempts');
+          // The jobs may be spread over the nodes, so a stop interrupts only some of them.
+          const allRun = (): boolean =>
+            jobs.events('start').length - jobs.events('end').length === long.length;
+          for (const round of ['first', 'second']) {
+            await deployment.until(allRun, `the attempts before the ${round} stop`);
             const { parent } = jobs.events('start').at(-1)!;
             const node = NODES.find((each) => deployment.process(each).pid === parent)!;
             await deployment.stop(node);
@@ -70,10 +73,7 @@ for (const host of rotate(0, HOSTS))
             await deployment.ready(node);
           }
           assert.equal(JSON.parse(await deployment.coterie(1, 'inspect', NAME, '--json')).failingActions, 0);
-          await deployment.until(
-            () => jobs.events('start').length - jobs.events('end').length === 6,
-            'six attempts',
-          );
+          await deployment.until(allRun, 'six attempts');
           const cleanUps = jobs.events('cleanUp').length;
           const client = deployment.client(1);
           assert.equal(await deployment.coterie(1, 'action', 'drop', NAME, `${timers.pop()}`), '');

@@ -23,7 +23,7 @@ describe('config check without the variables of the daemon', function () {
 
   it('passes although a plugin exits at its import', async () => assert.match(await check(EXITS), /^0 /));
 
-  it('warns of that plugin, and lets the others find their errors (after 0.1.6)', async () => {
+  it('warns of that plugin, and lets the others find their errors', async () => {
     const said = await check(THROWS, 'sam {\nprocess {\nname: web\ncommand: true\nafter: typo\n}\n}\n');
     assert.match(said, /^1 warning: .*db.*Invalid URL.*COTERIE_E_SAM_ORDER/s);
   });
@@ -39,12 +39,12 @@ describe('config check without the variables of the daemon', function () {
     'lacks a package that it requires': `import './requires.cjs';`,
     'defines an engine wrongly': `(await import('coterie')).defineEngine({ name: 'db', tables: {}, commands: { add: 1 } });`,
   }))
-    it(`fails for a plugin that ${what} (in 0.1.6, and after 0.1.7)`, async () => {
+    it(`fails for a plugin that ${what}`, async () => {
       project.write('node_modules/db/broken.cjs', 'const const = 1;');
       project.write('node_modules/db/requires.cjs', `require('absent-package');`);
       assert.match(await check(`${code}\n${PLUGIN}`), /^1 .*error: .*COTERIE_E_PLUGIN_IMPORT/s);
     });
 
-  it('fails for a module that exports no plugin (since 0.1.6)', async () =>
+  it('fails for a module that exports no plugin', async () =>
     assert.match(await check(''), /^1 error: .*COTERIE_E_PLUGIN_EXPORT/));
 });

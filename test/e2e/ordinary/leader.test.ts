@@ -17,7 +17,7 @@ describe('a leader that writes', function () {
   before(() => void (project = new Project()));
   after(() => project.remove());
 
-  it('stands again after a stop and after a kill of its daemon (after 0.1.7)', async () => {
+  it('stands again after a stop and after a kill of its daemon', async () => {
     let daemon = await project.daemon();
     const leaders = Object.entries(WRITERS).map(([name, [client, write]]) =>
       project.start(`

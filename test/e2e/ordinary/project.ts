@@ -19,13 +19,12 @@ import {
   KEY,
   MemberProject,
   onPorts,
+  withoutFolder,
   type MemberProgram,
 } from '@coterie/test-support/members/member-program';
 
 /** The built checkout that is tested. */
 const RELEASE = resolve(process.env['SCENARIO_PROJECT'] ?? ROOT);
-/** The version of the release that $SCENARIO_PROJECT names. */
-export const SCENARIO_VERSION = process.env['SCENARIO_PROJECT'] && packageJson(RELEASE).version;
 const NOT_AT_RUN_TIME = /\/packages\/[^/]+\/(src|test|dist-test)$|\.(map|d\.ts|tsbuildinfo)$/;
 
 interface PackageJson {
@@ -78,7 +77,13 @@ export class Project extends MemberProject {
    * @returns its output
    */
   async member(code: string, runtime: readonly string[] = [process.execPath]): Promise<string> {
-    const options = { cluster: 'test', key: KEY, members: onPorts([await freeUdpPort()]), node: 1 };
+    const options = {
+      cluster: 'test',
+      key: KEY,
+      members: onPorts([await freeUdpPort()]),
+      node: 1,
+      ...withoutFolder(),
+    };
     const source = `import assert from 'node:assert/strict';
       import { join } from 'coterie';
       import * as engines from './engines.mjs';

@@ -44,7 +44,7 @@ describe('ordinary programs under sam', function () {
     });
   });
 
-  it('keep passing their health checks during "npm ci" (since 0.1.5)', async () => {
+  it('keep passing their health checks during "npm ci"', async () => {
     await start(server('web', `health_command: echo >>${project.folder}/checks`, 'health_interval: 1000'));
     await project.until(() => linesOf('checks').length > 0, 'a check');
     await project.duringInstall(async () => {
@@ -61,7 +61,7 @@ describe('ordinary programs under sam', function () {
     'health script': (volume: string) => [`health_command: ${volume}/check`],
     directory: (volume: string) => ['health_command: ./check', `directory: ${volume}`],
   }))
-    it(`fail when the volume with their ${what} goes away (since 0.1.5)`, async () => {
+    it(`fail when the volume with their ${what} goes away`, async () => {
       const volume = join(project.folder, 'volume');
       chmodSync(project.write('volume/check', `#!/bin/sh\necho >>${project.folder}/checks\n`), 0o755);
       await start(server('web', ...settings(volume), 'health_interval: 1000'));
@@ -97,12 +97,12 @@ describe('ordinary programs under sam', function () {
       timeout: `trap 'echo trapped >>log; exit' TERM; timeout 30 JOB`,
       'job control': `set -m; trap 'echo trapped >>log; exit' TERM; JOB`,
     })) {
-      it(`leave a job under ${how} all of kill_timeout (since 0.1.5)`, async () => {
+      it(`leave a job under ${how} all of kill_timeout`, async () => {
         await start(section('backup', `exec bash ${script(text)}`));
         assert.deepEqual(await stop(daemon), ['works', 'saved', 'trapped']);
       });
 
-      it(`end with a job under ${how} when "coterie lock" gets SIGTERM (since 0.1.5)`, async () => {
+      it(`end with a job under ${how} when "coterie lock" gets SIGTERM`, async () => {
         await start();
         const lock = project.run(process.execPath, CLI, 'lock', 'backup', '--', 'bash', script(text));
         assert.deepEqual(await stop(lock), ['works', 'saved', 'trapped']);
@@ -130,10 +130,10 @@ describe('ordinary programs under sam', function () {
     assert.deepEqual(linesOf('log'), ['works', 'drained']);
   });
 
-  it('get the text of an environment_file with one value, and the variables of others (after 0.1.7)', async () => {
+  it('get the variables of an environment_file, also with quoted values of several lines', async () => {
     const line = 'aB3/'.repeat(19);
     const values = ['[db]\nhost=x\n\n[cache]\nsize=5', `${line}\n${line}\nQQ==`];
-    const files = [...values.map((value) => `V=${value}\n`), 'A=1\nDEBUG\nV=2\n', ''];
+    const files = [...values.map((value) => `V="${value}"\n`), 'A=1\nDEBUG\nV=2\n', ''];
     await start(
       ...files.map((text, i) =>
         section(
@@ -196,7 +196,7 @@ describe('ordinary programs under sam', function () {
       await queryDuringStop(project.run(process.execPath, CLI, 'lock', 'db', '--', 'sh', '-c', script));
     });
 
-    it('end an idle connection before SIGKILL (since 0.1.5)', async () => {
+    it('end an idle connection before SIGKILL', async () => {
       await start(section('db', `exec ${command()}`, 'user: postgres'));
       await serves();
       await postgres.connect();

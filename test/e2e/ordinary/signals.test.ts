@@ -7,7 +7,7 @@ import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { isAlive, now, until } from '@coterie/test-support';
-import { Project, SCENARIO_VERSION } from './project.js';
+import { Project } from './project.js';
 
 const CLI = 'node_modules/@coterie/cli/bin/coterie.js';
 const KILL_TIMEOUT_MS = 40_000;
@@ -46,60 +46,55 @@ const SHAPES = {
   'the job of a script with a trap under setsid': `trap : HUP TERM; setsid -w sh job; echo over`,
 };
 
-/** `never`: the process can finish its work. `escapes`: it outlives its program. `-`: the release lacks the option. */
-type Outcome = 'at once' | 'late' | 'never' | 'escapes' | '-';
-const RELEASES = ['0.1.4', '0.1.5', '0.1.6', '0.1.7'];
+/** `never`: the process can finish its work. `escapes`: it outlives its program. */
+type Outcome = 'at once' | 'late' | 'never' | 'escapes';
 type Row = readonly [
   shape: keyof typeof SHAPES,
   supervisor: 'sam' | 'sam run' | 'lock',
   signal: NodeJS.Signals,
   workerDelaySeconds: number | undefined,
-  ...outcomes: Outcome[],
+  outcome: Outcome,
 ];
 const _ = undefined;
 
 // prettier-ignore
 const TABLE: readonly Row[] = [
-  // The process                                      under      signal    delay 0.1.4      0.1.5      0.1.6      0.1.7      now
-  ['a child',                                         'sam',     'SIGTERM', _,  'at once', 'at once', 'at once', 'at once', 'at once'],
-  ['a child',                                         'lock',    'SIGTERM', _,  'at once', 'at once', 'at once', 'at once', 'at once'],
-  ['a child',                                         'lock',    'SIGHUP',  _,  'at once', 'at once', 'at once', 'at once', 'at once'],
-  ['a detached worker',                               'sam',     'SIGTERM', _,  'never',   'at once', 'late',    'late',    'late'],
-  ['a detached worker',                               'sam',     'SIGTERM', 0,  '-',       '-',       '-',       '-',       'at once'],
-  ['a detached worker',                               'sam',     'SIGTERM', 40, '-',       '-',       '-',       '-',       'never'],
-  ['a detached worker',                               'sam run', 'SIGTERM', 0,  '-',       '-',       '-',       '-',       'at once'],
-  ['a detached worker',                               'lock',    'SIGTERM', _,  'never',   'at once', 'never',   'late',    'never'],
-  ['a detached worker',                               'lock',    'SIGINT',  _,  'never',   'at once', 'never',   'late',    'never'],
-  ['a detached worker',                               'lock',    'SIGTERM', 30, '-',       '-',       '-',       '-',       'late'],
-  ['a detached worker',                               'lock',    'SIGHUP',  _,  'never',   'at once', 'never',   'late',    'never'],
-  ['a detached worker',                               'lock',    'SIGHUP',  1,  '-',       '-',       '-',       '-',       'never'],
-  ['a detached worker',                               'lock',    'SIGHUP',  0,  '-',       '-',       '-',       '-',       'at once'],
-  ['the detached worker of a program that ends',      'sam',     'SIGTERM', _,  'escapes', 'at once', 'at once', 'at once', 'at once'],
-  ['the detached worker of a program that ends',      'lock',    'SIGTERM', _,  'escapes', 'at once', 'at once', 'at once', 'at once'],
-  ['the detached worker of a program that ends',      'lock',    'SIGHUP',  _,  'escapes', 'at once', 'at once', 'at once', 'at once'],
-  ['an orphan',                                       'sam',     'SIGTERM', _,  'never',   'at once', 'at once', 'at once', 'at once'],
-  ['an orphan',                                       'lock',    'SIGTERM', _,  'never',   'at once', 'at once', 'at once', 'at once'],
-  ['an orphan',                                       'lock',    'SIGHUP',  _,  'never',   'at once', 'at once', 'at once', 'never'],
-  ['the job of Node.js under timeout',                'sam',     'SIGTERM', _,  'never',   'at once', 'late',    'at once', 'late'],
-  ['the job of Node.js under timeout',                'lock',    'SIGTERM', _,  'never',   'at once', 'never',   'at once', 'never'],
-  ['the job of Node.js under timeout',                'lock',    'SIGTERM', 0,  '-',       '-',       '-',       '-',       'at once'],
-  ['the job of Node.js under sh -c and timeout',      'sam',     'SIGTERM', _,  'never',   'at once', 'late',    'at once', 'late'],
-  ['the job of Node.js under sh -c and timeout',      'lock',    'SIGTERM', _,  'never',   'at once', 'never',   'at once', 'never'],
-  ['the job of a script under timeout',               'sam',     'SIGTERM', _,  'escapes', 'at once', 'at once', 'at once', 'at once'],
-  ['the job of a script under timeout',               'lock',    'SIGTERM', _,  'escapes', 'at once', 'at once', 'at once', 'at once'],
+  // The process                                      under      signal    delay outcome
+  ['a child',                                         'sam',     'SIGTERM', _,  'at once'],
+  ['a child',                                         'lock',    'SIGTERM', _,  'at once'],
+  ['a child',                                         'lock',    'SIGHUP',  _,  'at once'],
+  ['a detached worker',                               'sam',     'SIGTERM', _,  'late'],
+  ['a detached worker',                               'sam',     'SIGTERM', 0,  'at once'],
+  ['a detached worker',                               'sam',     'SIGTERM', 40, 'never'],
+  ['a detached worker',                               'sam run', 'SIGTERM', 0,  'at once'],
+  ['a detached worker',                               'lock',    'SIGTERM', _,  'never'],
+  ['a detached worker',                               'lock',    'SIGINT',  _,  'never'],
+  ['a detached worker',                               'lock',    'SIGTERM', 30, 'late'],
+  ['a detached worker',                               'lock',    'SIGHUP',  _,  'never'],
+  ['a detached worker',                               'lock',    'SIGHUP',  1,  'never'],
+  ['a detached worker',                               'lock',    'SIGHUP',  0,  'at once'],
+  ['the detached worker of a program that ends',      'sam',     'SIGTERM', _,  'at once'],
+  ['the detached worker of a program that ends',      'lock',    'SIGTERM', _,  'at once'],
+  ['the detached worker of a program that ends',      'lock',    'SIGHUP',  _,  'at once'],
+  ['an orphan',                                       'sam',     'SIGTERM', _,  'at once'],
+  ['an orphan',                                       'lock',    'SIGTERM', _,  'at once'],
+  ['an orphan',                                       'lock',    'SIGHUP',  _,  'never'],
+  ['the job of Node.js under timeout',                'sam',     'SIGTERM', _,  'late'],
+  ['the job of Node.js under timeout',                'lock',    'SIGTERM', _,  'never'],
+  ['the job of Node.js under timeout',                'lock',    'SIGTERM', 0,  'at once'],
+  ['the job of Node.js under sh -c and timeout',      'sam',     'SIGTERM', _,  'late'],
+  ['the job of Node.js under sh -c and timeout',      'lock',    'SIGTERM', _,  'never'],
+  ['the job of a script under timeout',               'sam',     'SIGTERM', _,  'at once'],
+  ['the job of a script under timeout',               'lock',    'SIGTERM', _,  'at once'],
   // A shell runs its trap only after its job. Without a signal, that job would have no time left to save its work.
-  ['the job of a script with a trap under timeout',   'sam',     'SIGTERM', _,  'never',   'at once', 'late',    'at once', 'at once'],
-  ['the job of a script with a trap under timeout',   'lock',    'SIGTERM', _,  'never',   'at once', 'never',   'at once', 'at once'],
-  ['the job of a script with a trap under timeout',   'lock',    'SIGHUP',  _,  'never',   'at once', 'never',   'at once', 'never'],
-  ['the job of a script with a trap in a subshell',   'lock',    'SIGTERM', _,  'never',   'at once', 'never',   'at once', 'at once'],
-  ['the job of a script with a trap and job control', 'sam',     'SIGTERM', _,  'never',   'at once', 'late',    'at once', 'at once'],
-  ['the job of a script with a trap and job control', 'lock',    'SIGTERM', _,  'never',   'at once', 'never',   'at once', 'at once'],
-  ['the job of a script with a trap under setsid',    'lock',    'SIGTERM', _,  'never',   'at once', 'never',   'late',    'never'],
+  ['the job of a script with a trap under timeout',   'sam',     'SIGTERM', _,  'at once'],
+  ['the job of a script with a trap under timeout',   'lock',    'SIGTERM', _,  'at once'],
+  ['the job of a script with a trap under timeout',   'lock',    'SIGHUP',  _,  'never'],
+  ['the job of a script with a trap in a subshell',   'lock',    'SIGTERM', _,  'at once'],
+  ['the job of a script with a trap and job control', 'sam',     'SIGTERM', _,  'at once'],
+  ['the job of a script with a trap and job control', 'lock',    'SIGTERM', _,  'at once'],
+  ['the job of a script with a trap under setsid',    'lock',    'SIGTERM', _,  'never'],
 ];
-
-function expected([, , , , ...outcomes]: Row): Outcome {
-  return outcomes.at(RELEASES.indexOf(SCENARIO_VERSION ?? ''))!;
-}
 
 /** The program of a row, in a folder of its own. */
 class Program {
@@ -150,7 +145,6 @@ class Program {
 
 describe('a signal to the supervisor reaches', function () {
   this.timeout(240_000);
-  const rows = TABLE.filter((row) => expected(row) !== '-');
   /** The daemon of the first one is stopped, and that of the second one serves the commands. */
   const projects: Project[] = [];
   let programs: Program[] = [];
@@ -160,7 +154,7 @@ describe('a signal to the supervisor reaches', function () {
   before(async () => {
     projects.push(new Project(), new Project());
     const [stopped, serving] = projects as [Project, Project];
-    programs = rows.map((row, i) => new Program(serving, `row${i}`, row));
+    programs = TABLE.map((row, i) => new Program(serving, `row${i}`, row));
     const sections = programs.flatMap((each) => (each.row[1] === 'sam' ? each.section : []));
     const [daemon] = await Promise.all([stopped.daemon(`sam {\n${sections.join('')}}\n`), serving.daemon()]);
     const commands = programs
@@ -178,10 +172,9 @@ describe('a signal to the supervisor reaches', function () {
     await Promise.all(projects.map((project) => project.remove()));
   });
 
-  for (const [i, row] of rows.entries()) {
-    const [shape, supervisor, signal, seconds] = row;
+  for (const [i, row] of TABLE.entries()) {
+    const [shape, supervisor, signal, seconds, outcome] = row;
     const option = seconds === undefined ? '' : ` with a worker delay of ${seconds} s`;
-    it(`${shape}, ${signal} to ${supervisor}${option}: ${expected(row)}`, () =>
-      assert.equal(outcomes[i], expected(row)));
+    it(`${shape}, ${signal} to ${supervisor}${option}: ${outcome}`, () => assert.equal(outcomes[i], outcome));
   }
 });

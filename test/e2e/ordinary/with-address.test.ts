@@ -37,7 +37,7 @@ describeWith(needs, 'a program under with-address', function () {
   before(() => void (project = new Project()));
   after(() => project.remove());
 
-  it('masquerades behind an address of another subnet (in 0.1.6, and after 0.1.7)', async () => {
+  it('masquerades behind an address of another subnet', async () => {
     const gateway = `ip route add default via 192.0.2.1
       echo 1 >/proc/sys/net/ipv4/ip_forward
       iptables -t nat -A POSTROUTING -o wan -j MASQUERADE
@@ -48,20 +48,20 @@ describeWith(needs, 'a program under with-address', function () {
     assert.match(said, /^from 192\.0\.2\.80$/m);
   });
 
-  it('keeps the prefix beside another floating address (in 0.1.6, and after 0.1.7)', async () => {
+  it('keeps the prefix beside another floating address', async () => {
     const said = await run(`${SCRIPT} 192.0.2.80/24 wan ${SCRIPT} 192.0.2.81/24 wan ip -o -4 address`);
     assert.match(said, /192\.0\.2\.80\/24 .*192\.0\.2\.81\/24 /s);
   });
 
   for (const [when, address] of Object.entries({ 'was renewed': '10.0.0', 'has come later': '192.0.2' }))
-    it(`leaves an address of the machine that ${when} (since 0.1.7)`, async () => {
+    it(`leaves an address of the machine that ${when}`, async () => {
       const service = `ip address del 10.0.0.1/24 dev wan; sleep 2; ip address add ${address}.2/24 dev wan`;
       const said = await run(`${SCRIPT} ${address}.80/24 wan sh -ec '${service}'
         while ip address | grep -qF ${address}.80; do sleep 0.1; done; ip -o -4 address show wan`);
       assert.deepEqual(said.match(/inet \S+/g), [`inet ${address}.2/24`]);
     });
 
-  it('adds only a route where it cannot protect such an address (after 0.1.7)', async () => {
+  it('adds only a route where it cannot protect such an address', async () => {
     const readOnly = `unshare --mount sh -ec 'mount --bind -o ro /proc/sys /proc/sys; exec "$@"' -`;
     const said = await run(`${readOnly} ${SCRIPT} 192.0.2.80/24 wan sh -c 'ip -o -4 address; ip route'`);
     assert.match(said, /promote_secondaries is not 1.*192\.0\.2\.80\/32 .*192\.0\.2\.0\/24 dev wan/s);

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { ALL_VARIANTS, describeWith, oneIn, program, ROOT, temporaryFolder } from '@coterie/test-support';
-import { RELEASES, releasedProject } from '@coterie/test-support/projects/released';
+import { releasedProject } from '@coterie/test-support/projects/released';
 import { releases } from '@coterie/test-support/projects/releases';
 import { compiled, overlay, publicTests } from './overlay.js';
 import { isUnchanged } from './unchanged.js';
@@ -35,7 +35,7 @@ export function describePart(
 
     before(async () => {
       folder = temporaryFolder('coterie-released-tests-');
-      overlay(await releasedProject(RELEASES.at(-1)!.commit), folder);
+      overlay(await releasedProject(), folder);
     });
     after(() => rmSync(folder, { recursive: true, force: true }));
 

@@ -5,8 +5,6 @@ import { ROOT } from '@coterie/test-support';
 /** What is taken from the release: its tests, and the manual and the examples that they run. */
 const KEPT = ['test', 'docs', 'examples', 'README.md'];
 const KEPT_IN_PACKAGES = ['test', 'dist-test', 'README.md'];
-/** These copy the files of a package, and so depend on its layout. */
-const OF_LAYOUT = /two-copies/;
 const IMPORT = /from '([^']+)'/g;
 
 /** Fills `folder` with a copy of this build, in which the tests are those of a built release. */
@@ -52,11 +50,7 @@ export function publicTests(folder: string): string[] {
     );
   };
   return sources.filter(
-    (file) =>
-      file.endsWith('.test.ts') &&
-      !file.includes('/test/simulation/') &&
-      !OF_LAYOUT.test(file) &&
-      isPublic(file),
+    (file) => file.endsWith('.test.ts') && !file.includes('/test/simulation/') && isPublic(file),
   );
 }
 

@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { mock } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { web } from '@coterie/web';
 import { KeyvStore } from '@coterie/web/keyv';
@@ -13,6 +14,8 @@ import { join, type Member } from '@coterie/member';
 import { temporaryFolder, until } from '@coterie/test-support';
 import { use } from 'coterie';
 import { createAdapter } from 'coterie/web/socket.io';
+import express from 'express';
+import { rateLimit } from 'express-rate-limit';
 import type { SessionData } from 'express-session';
 import { Keyv } from 'keyv';
 import { Server } from 'socket.io';
@@ -93,6 +96,30 @@ describe('The web adapters', function () {
     assert.equal(admitted, 100);
   });
 
+  it('admit 5 of 20 logins on two replicas, although a limiter with a short window runs first', async () => {
+    const servers = [one, two].map((member) =>
+      express()
+        .use(rateLimit({ store: new RateLimitStore(member), windowMs: 10, limit: 100 }))
+        .use(rateLimit({ store: new RateLimitStore(member), windowMs: 900_000, limit: 5 }))
+        .post('/login', (_, response) => response.sendStatus(200))
+        .listen(0, '127.0.0.1'),
+    );
+    try {
+      await Promise.all(servers.map((server) => once(server, 'listening')));
+      const statuses: number[] = [];
+      for (let attempt = 0; attempt < 20; attempt++) {
+        const { port } = servers[attempt % 2]!.address() as AddressInfo;
+        const response = await fetch(`http://127.0.0.1:${port}/login`, { method: 'POST' });
+        await response.text();
+        statuses.push(response.status);
+        await sleep(20);
+      }
+      assert.deepEqual(statuses, [...Array<number>(5).fill(200), ...Array<number>(15).fill(429)]);
+    } finally {
+      for (const server of servers) server.close().closeAllConnections();
+    }
+  });
+
   it('refuse without a write, and admit again as soon as another replica resets the key', async () => {
     const [here, there] = limitersOf(3);
     for (let hits = 1; hits <= 50; hits++) assert.equal((await here.increment('ann')).totalHits, hits);
@@ -169,8 +196,11 @@ describe('The web adapters', function () {
     let becomeReady!: () => void;
     const ready = new Promise<void>((resolve) => (becomeReady = resolve));
     const [idle, busy] = [mock.fn(one.open), mock.fn(one.open)];
-    new SessionStore({ open: idle, ready } as never);
-    assert.equal(await new SessionStore({ open: busy, ready } as never).get('id'), null);
+    // Like a member, the fake passes its fields with `open`.
+    const memberWith = (open: typeof idle) =>
+      ({ open: Object.assign(open, { member: { ready } }), ready }) as never;
+    new SessionStore(memberWith(idle));
+    assert.equal(await new SessionStore(memberWith(busy)).get('id'), null);
     assert.equal(idle.mock.callCount(), 0);
     becomeReady();
     await until(() => idle.mock.callCount() > 0, 'a connection');

@@ -3,8 +3,7 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { freeUdpPorts, ROOT, temporaryFolder, until } from '@coterie/test-support';
 import { RunningProgram } from '@coterie/test-support/members/running-program';
-import { commitOf, releasedProject } from '@coterie/test-support/projects/released';
-import { releases } from '@coterie/test-support/projects/releases';
+import { releasedProject } from '@coterie/test-support/projects/released';
 import type { ReplicaOptions, Requests } from './limiter-replica.js';
 
 const REPLICAS = [0, 1, 2];
@@ -72,8 +71,8 @@ describe('Replicas whose limiter is full', function () {
     return until(send, 'the end of the flood', 600_000);
   }
 
-  it('count each hit once beside 0.1.8, keep its stored counts, and then bound all prefixes together', async () => {
-    const release = await releasedProject(commitOf(releases.find(({ name }) => name === '0.1.8')!));
+  it('count each hit once in a ring with the previous release, keep its stored counts, and bound all prefixes together', async () => {
+    const release = await releasedProject();
     await restart(REPLICAS, release);
     await ask(0, 'logIn', 'ann');
     await flood(1, () => programs[0]!.lines(/budget of the rate limits is full/).length > 0);
@@ -96,11 +95,10 @@ describe('Replicas whose limiter is full', function () {
         [4, 5, 6],
       ],
     );
-    // The rows of 0.1.8 exceed the budget until they expire, so only the growth is bounded.
     const before = await ask(0, 'bytes');
     await flood(14, (round) => round === 15);
-    const growth = (await ask(0, 'bytes')) - before;
-    assert.ok(growth > 0 && growth <= BUDGET / 2, `${growth} bytes`);
+    const bytes = await ask(0, 'bytes');
+    assert.ok(bytes > before && bytes <= BUDGET, `${before} bytes, and then ${bytes}`);
     await ask(1, 'logIn', 'bob');
     assert.deepEqual(await hitAll('ann'), [10, 11, 12]);
 

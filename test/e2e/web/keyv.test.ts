@@ -60,4 +60,21 @@ describe('The adapter for keyv', function () {
       keyvNamespaceTest(runner, Keyv, store); keyvIteratorTests(runner, Keyv, store);`;
     assert.equal(await passes(code), 7);
   });
+
+  for (const [name, deleted] of [
+    ['keyv', 'false'],
+    ['keyv6', '[true, false]'],
+  ])
+    it(`gives ${name} the results of its batch methods, for the same entries as single calls`, async () => {
+      const code = `import assert from 'node:assert/strict'; import Keyv from '${name}';
+        it('batches', async () => {
+          const cache = new Keyv({ store: store(), namespace: 'pages' });
+          const keys = Array.from({ length: 5000 }, (_, at) => 'key' + at);
+          assert.deepEqual(await cache.setMany(keys.map((key) => ({ key, value: key }))), keys.map(() => true));
+          assert.deepEqual([await cache.getMany(keys), await cache.get('key1')], [keys, 'key1']);
+          assert.deepEqual(await cache.deleteMany(['key1', 'none']), ${deleted});
+          assert.deepEqual(await cache.hasMany(['key1', 'key2']), [false, true]);
+        });`;
+      assert.equal(await passes(code), 1);
+    });
 });

@@ -2,49 +2,14 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import {
-  ClientEvent,
-  ClientRequest,
-  Configuration,
-  Deliver,
-  Guarantee,
-  Join,
-  McastRequestHead,
-  unbounded,
-} from '@coterie/engine-cpg/messages';
 import { until } from '@coterie/test-support';
-import { cluster, type SimulatedCluster, type SimulatedNode } from '@coterie/testkit';
-import { createAdapter, type Groups } from '@coterie/web/socket.io';
+import { cluster, type SimulatedCluster } from '@coterie/testkit';
+import { createAdapter } from '@coterie/web/socket.io';
 import { Server } from 'socket.io';
 import { io as connect, type Socket } from 'socket.io-client';
+import { groupsOf } from './simulated-groups.js';
 
-const CPG_SERVICE = 2;
 const NODES = [1, 2, 3];
-
-/** The process groups of a simulated node. */
-function groupsOf(node: SimulatedNode): Groups {
-  return {
-    join(name, { pid, onDeliver, onConfiguration }) {
-      const client = node.connect(CPG_SERVICE);
-      client.onFrame = ({ kind, id, body }) => {
-        if (kind !== 'event') return;
-        if (id === ClientEvent.DELIVER) {
-          const decoded = Deliver.decode(body, 0, body.byteLength);
-          if (decoded.ok) onDeliver(decoded.value.data, decoded.value);
-        } else if (id === ClientEvent.CONFIGURATION) {
-          const decoded = Configuration.decode(body, 0, body.byteLength);
-          if (decoded.ok) onConfiguration(decoded.value);
-        }
-      };
-      client.request(ClientRequest.JOIN, Join, { group: unbounded(name), pid, flags: 0 });
-      const send = (data: Uint8Array): undefined => {
-        const head = { guarantee: Guarantee.AGREED, length: data.length };
-        client.request(ClientRequest.MCAST, McastRequestHead, head, data);
-      };
-      return Promise.resolve({ send, closed: new Promise(() => undefined) });
-    },
-  };
-}
 
 interface Replica {
   readonly io: Server;
@@ -63,7 +28,7 @@ describe('Socket.IO on a simulated cluster that heals after a partition', functi
     const http = createServer().listen(0, '127.0.0.1');
     await once(http, 'listening');
     const io = new Server(http, { adapter: await createAdapter(groupsOf(c.node(node))) });
-    io.on('connection', (socket) => void socket.join('private'));
+    io.on('connection', (socket) => void socket.join(['private', `user ${node}`]));
     const options = { transports: ['websocket'], forceNew: true, reconnectionDelay: 10 };
     const socket = connect(`http://127.0.0.1:${(http.address() as AddressInfo).port}`, options);
     const replica: Replica = { io, socket, notes: [], disconnects: 0 };
@@ -92,7 +57,7 @@ describe('Socket.IO on a simulated cluster that heals after a partition', functi
   async function disconnectsAfter(meanwhile: () => unknown): Promise<number[]> {
     c.partition([1, 2], [3]);
     await c.settled();
-    meanwhile();
+    await meanwhile();
     await c.run(100);
     c.heal();
     await settle();
@@ -126,4 +91,60 @@ describe('Socket.IO on a simulated cluster that heals after a partition', functi
   it('makes the clients of the majority reconnect after the minority has removed them from a room', async () => {
     assert.deepEqual(await disconnectsAfter(() => replicas[2]!.io.socketsLeave('private')), [1, 1, 0]);
   });
+
+  const ioOf = (node: number): Server => replicas[node - 1]!.io;
+  const idOf = (node: number): string => replicas[node - 1]!.socket.id!;
+  const socketOf = (node: number) => ioOf(node).sockets.sockets.get(idOf(node))!;
+  const cases: [title: string, meanwhile: () => unknown, disconnects: number[]][] = [
+    ['nobody after an emit to a socket of the sender', () => ioOf(3).to(idOf(3)).emit('note'), [0, 0, 0]],
+    ['nobody after an emit to a room of the sender', () => ioOf(3).to('user 3').emit('note'), [0, 0, 0]],
+    ['nobody after a broadcast in another namespace', () => ioOf(3).of('/other').emit('note'), [0, 0, 0]],
+    [
+      'only the clients in the rooms of the missed operations',
+      () => [
+        ioOf(3)
+          .to(['nobody', idOf(2)])
+          .emit('note'),
+        ioOf(3).in('user 3').socketsJoin('a'),
+      ],
+      [0, 1, 0],
+    ],
+    [
+      "a client that has joined the room of the sender's socket",
+      () => [socketOf(1).join(idOf(3)), ioOf(3).to(idOf(3)).emit('note')],
+      [1, 0, 0],
+    ],
+    [
+      'a client that has left the room since, also if it has then left another one',
+      () => {
+        ioOf(3).to('private').emit('note');
+        return [socketOf(1).leave('private'), socketOf(2).leave('private'), socketOf(2).leave('user 2')];
+      },
+      [1, 1, 0],
+    ],
+    [
+      'no client that has left another room since',
+      () => [ioOf(3).to('user 1').emit('note'), socketOf(2).leave('private')],
+      [1, 0, 0],
+    ],
+    [
+      'a client that has missed an operation of a replica that has stopped since',
+      async () => {
+        ioOf(1).to('user 3').emit('note');
+        await c.run(100);
+        ioOf(2).to('user 2').emit('note');
+        await c.run(100);
+        c.partition([1], [2], [3]);
+        await c.settled();
+        c.partition([1], [2, 3]);
+        await c.settled();
+        await until(async () => (await c.run(100), replicas[2]!.disconnects > 0), 'a disconnect');
+      },
+      [0, 0, 1],
+    ],
+  ];
+  for (const [title, meanwhile, disconnects] of cases)
+    it(`disconnects ${title}`, async () => {
+      assert.deepEqual(await disconnectsAfter(meanwhile), disconnects);
+    });
 });

@@ -14,8 +14,7 @@ import {
   until,
 } from '@coterie/test-support';
 import { RunningProgram } from '@coterie/test-support/members/running-program';
-import { commitOf, releasedProject } from '@coterie/test-support/projects/released';
-import { releases } from '@coterie/test-support/projects/releases';
+import { releasedProject } from '@coterie/test-support/projects/released';
 import { io as connect, type Socket } from 'socket.io-client';
 import type { Call, ReplicaOptions } from './socket-replica.js';
 
@@ -29,7 +28,7 @@ interface Client {
   disconnects: number;
 }
 
-for (const kind of ['Redis', 'this release', 'a ring with 0.1.8'] as const)
+for (const kind of ['Redis', 'this release', 'a ring with the previous release'] as const)
   describeWith(kind === 'Redis' ? [program('redis-server')] : [], `Socket.IO on ${kind}`, function () {
     this.timeout(900_000);
     const programs: RunningProgram[] = [];
@@ -108,8 +107,7 @@ for (const kind of ['Redis', 'this release', 'a ring with 0.1.8'] as const)
       ports = await Promise.all(REPLICAS.map(() => freeTcpPort()));
       peers = (await freeUdpPorts(REPLICAS.length)).map((port) => `127.0.0.1:${port}`);
       backends = REPLICAS.map(() => ROOT);
-      if (kind === 'a ring with 0.1.8')
-        backends[0] = await releasedProject(commitOf(releases.find(({ name }) => name === '0.1.8')!));
+      if (kind === 'a ring with the previous release') backends[0] = await releasedProject();
       if (kind === 'Redis') {
         const port = await freeTcpPort();
         servers.push(launch(['redis-server', '--bind', '127.0.0.1', '--port', `${port}`, '--save', '']));
@@ -136,6 +134,25 @@ for (const kind of ['Redis', 'this release', 'a ring with 0.1.8'] as const)
       assert.equal(await call(2, 'count', '/team-3'), 1);
     });
 
+    it('does not wait for a removed namespace whose last disconnect handler has broadcast', async () => {
+      const staying = [await clientOf(0, undefined, '/team-4'), await clientOf(1, undefined, '/team-4')];
+      (await clientOf(2, 'polite', '/team-4')).socket.close();
+      await until(() => staying.every(({ notes }) => notes.includes('bye')), 'the broadcast');
+      for (const index of [0, 1]) {
+        assert.equal(await call(index, 'count', '/team-4'), 2);
+        assert.deepEqual(await call(index, 'ask', '/team-4'), ['user 0', 'user 1']);
+      }
+    });
+
+    // A replica of the previous release cannot say which rooms an operation has addressed.
+    if (kind !== 'a ring with the previous release')
+      it('keeps the clients of a paused replica that a missed emit has not addressed', async () => {
+        const [ann, bob] = [await clientOf(2, 'ann'), await clientOf(2, 'bob')];
+        await settle();
+        await pause(2, () => call(0, 'tell', 'bob'));
+        assert.deepEqual([ann.disconnects, bob.disconnects + bob.notes.length], [0, 1]);
+      });
+
     for (const [name, argument] of [
       ['emit', 'missed'],
       ['leave', 'ann'],
@@ -155,15 +172,13 @@ for (const kind of ['Redis', 'this release', 'a ring with 0.1.8'] as const)
         assert.equal(other.disconnects, 0);
       });
 
-    // A server of 0.1.8 does not say whether its missed messages were operations.
-    if (kind !== 'a ring with 0.1.8')
-      it('disconnects nobody after a pause without operations', async () => {
-        for (const index of REPLICAS) await clientOf(index);
-        for (const index of REPLICAS) await call(index, 'emit', 'before');
-        await settle();
-        await pause(2, () => call(0, 'count', '/team-9'));
-        for (const { notes, disconnects } of clients) assert.deepEqual([notes.length, disconnects], [3, 0]);
-      });
+    it('disconnects nobody after a pause without operations', async () => {
+      for (const index of REPLICAS) await clientOf(index);
+      for (const index of REPLICAS) await call(index, 'emit', 'before');
+      await settle();
+      await pause(2, () => call(0, 'count', '/team-9'));
+      for (const { notes, disconnects } of clients) assert.deepEqual([notes.length, disconnects], [3, 0]);
+    });
 
     for (const greeting of [undefined, 'hello'])
       it(`disconnects nobody else in a rolling restart, whose new replicas ${greeting ? 'broadcast at once' : 'are silent'}`, async () => {

@@ -2,6 +2,7 @@
 import { createServer } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { pathToFileURL } from 'node:url';
+import { withoutFolder } from '@coterie/test-support/members/member-program';
 import { Server, type ServerOptions } from 'socket.io';
 
 export interface ReplicaOptions {
@@ -27,7 +28,14 @@ async function connect(): Promise<{ adapter: unknown; ready?: Promise<void>; clo
   const { web } = (await load('web/index')) as typeof import('coterie/web');
   const { createAdapter } = (await load('web/socket.io')) as typeof import('coterie/web/socket.io');
   const { SessionStore } = (await load('web/session')) as typeof import('coterie/web/session');
-  const member = await join({ cluster: 'web', members: peers, node: index, key: false, engines: [web] });
+  const member = await join({
+    cluster: 'web',
+    members: peers,
+    node: index,
+    key: false,
+    engines: [web],
+    ...withoutFolder(backend),
+  });
   const sessions = new SessionStore(member);
   // A replica that listens at once gets requests before its member is ready. They may time out at the first start.
   if (greeting !== undefined) sessions.get('early').catch(() => undefined);
@@ -37,6 +45,7 @@ async function connect(): Promise<{ adapter: unknown; ready?: Promise<void>; clo
 
 const calls = {
   emit: (note: string) => io.to('private').emit('note', note),
+  tell: (user: string) => io.to(user).emit('note', 'personal'),
   leave: (user: string) => io.in(user).socketsLeave('private'),
   count: async (name: string) => (await io.of(name).fetchSockets()).length,
   ask: async (name: string) => (await io.of(name).timeout(10_000).emitWithAck('who')).sort(),
@@ -50,9 +59,15 @@ const http = createServer((request, response) => {
     .then((result) => response.end(JSON.stringify(result ?? null)), console.error);
 });
 const { adapter, ready, close } = await connect();
-const io = new Server(http, { adapter: adapter as ServerOptions['adapter'] });
+const io = new Server(http, {
+  adapter: adapter as ServerOptions['adapter'],
+  cleanupEmptyChildNamespaces: true,
+});
 io.on('connection', (socket) => void socket.join(['private', socket.handshake.auth['user'] as string]));
-io.of(/^\/team-\d+$/);
+io.of(/^\/team-\d+$/).on('connection', (socket) => {
+  if (socket.handshake.auth['user'] === 'polite')
+    socket.on('disconnect', () => socket.nsp.emit('note', 'bye'));
+});
 if (greeting !== undefined) calls.emit(greeting);
 await ready;
 process.once('SIGTERM', () => void Promise.resolve(close?.()).then(() => process.exit()));

@@ -1,8 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { oneIn } from '@coterie/test-support';
-import { createTotem } from '@coterie/totem';
-import { COMMITS, outcomeOf, PINS, rankOf, releasedTotem, SERIES } from './outcome.js';
+import { outcomeOf, PINS, rankOf, SERIES } from './outcome.js';
 import { majorityCliques, nameOf, topologies } from './topology.js';
 
 /** Of 30 token timeouts, the detection of the fault takes three, and each of three retries up to two. */
@@ -37,7 +36,7 @@ describe('With any broken links that leave a majority of the voters (v) connecte
       const slower: string[] = [];
       const smaller: string[] = [];
       for (const [i, topology] of topologies(roles).entries()) {
-        const { writing, downtime, rank } = outcomeOf(topology, onset, () => createTotem, i + 1);
+        const { writing, downtime, rank } = outcomeOf(topology, onset, i + 1);
         const [releasedDowntime, releasedRank] = released[i]!;
         const best = Math.max(...majorityCliques(topology).map((ring) => rankOf(topology, ring)));
         const name = nameOf(topology);
@@ -63,30 +62,8 @@ describe('With any broken links that leave a majority of the voters (v) connecte
     const index = all.findIndex((each) => nameOf(each) === SLOWER_THAN_RELEASED['vvvnn running']![0]);
     const released = parseFloat(pins['vvvnn running']!.split(' ')[index]!);
     for (let seed = 5000; seed < 5060; seed++) {
-      const { downtime } = outcomeOf(all[index]!, 'running', () => createTotem, seed);
+      const { downtime } = outcomeOf(all[index]!, 'running', seed);
       assert.ok(downtime <= released + RETRY, `seed ${seed}: ${downtime} instead of ${released}`);
     }
-  });
-
-  it('a ring with nodes of 0.1.4 is as available as one of 0.1.4 alone', async () => {
-    const released = await releasedTotem(COMMITS['0.1.4']);
-    const smaller = new Set<string>();
-    const twoLinksOfFive = topologies('vvvnn').filter(({ broken }) => broken.length <= 2);
-    for (const [i, topology] of [
-      ...['vvv', 'vvvv', 'vvvn'].flatMap(topologies),
-      ...twoLinksOfFive,
-    ].entries()) {
-      const before = outcomeOf(topology, 'running', () => released, i);
-      for (const parity of [0, 1]) {
-        const mixed = outcomeOf(topology, 'running', (id) => (id % 2 === parity ? released : createTotem), i);
-        assert.ok(
-          mixed.downtime <= before.downtime + RETRY,
-          JSON.stringify({ topology, parity, before, mixed }),
-        );
-        if (mixed.rank < before.rank) smaller.add(nameOf(topology));
-      }
-    }
-    // As in SMALLER_THAN_RELEASED.
-    assert.deepEqual([...smaller], ['1-2 3-4', '1-2 3-5']);
   });
 });

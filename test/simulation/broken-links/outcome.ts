@@ -1,17 +1,15 @@
 import { join } from 'node:path';
 import type { NodeId } from '@coterie/sdk';
 import { ROOT } from '@coterie/test-support';
-import { releasedProject } from '@coterie/test-support/projects/released';
 import { votersAmong, type Topology } from './topology.js';
-import { Trial, type Implementation, type Onset } from './trial.js';
+import { Trial, type Onset } from './trial.js';
 
 /** Token timeouts per run. They include the two shortest backoffs, so a longer run is more available. */
 export const DURATION = 30;
 /** The ring is judged by this many token timeouts at the end. */
 const FINAL = 8;
 
-export const COMMITS = { '0.1.3': '69897d69', '0.1.4': 'b83faec5' };
-/** For each series, the best `downtime/rank` of these releases in each topology. `pin.ts` writes it. */
+/** For each series, the best `downtime/rank` that was measured for 0.1.3 and 0.1.4 in each topology. */
 export const PINS = join(ROOT, 'test/simulation/broken-links/releases.json');
 
 /** Up to four nodes, the non-voters have any ids. Of five they have the highest, as among members. */
@@ -40,22 +38,12 @@ export function rankOf(topology: Topology, ring: readonly NodeId[]): number {
   return 10 * votersAmong(topology, ring) + ring.length;
 }
 
-export function outcomeOf(
-  topology: Topology,
-  onset: Onset,
-  implementationOf: (id: NodeId) => Implementation,
-  seed: number,
-): Outcome {
-  const trial = new Trial(topology, onset, implementationOf, seed);
+export function outcomeOf(topology: Topology, onset: Onset, seed: number): Outcome {
+  const trial = new Trial(topology, onset, seed);
   const writers = Array.from({ length: DURATION }, () => trial.write());
   return {
     writing: writers.filter((ids) => ids.length > 0).length,
     downtime: trial.downtime,
     rank: Math.max(...writers.slice(-FINAL).map((ids) => rankOf(topology, ids))),
   };
-}
-
-export async function releasedTotem(commit: string): Promise<Implementation> {
-  const entry = join(await releasedProject(commit), 'packages/totem/dist/index.js');
-  return ((await import(entry)) as { createTotem: Implementation }).createTotem;
 }

@@ -1,10 +1,7 @@
 import { SlabPool, type Logger, type NodeId, type Slab } from '@coterie/sdk';
 import { EventQueue, Prng, SimulatedProcess } from '@coterie/testkit/simulation';
-import type { createTotem, Totem, TotemPorts, TotemSettings } from '@coterie/totem';
+import { createTotem, type Totem, type TotemPorts, type TotemSettings } from '@coterie/totem';
 import { isMajority, type Topology } from './topology.js';
-
-/** The Totem of one release. */
-export type Implementation = typeof createTotem;
 
 /** When the links break: in a ring of all nodes, or before the nodes start. */
 export type Onset = 'running' | 'start';
@@ -66,14 +63,12 @@ export class Trial {
   constructor(
     private readonly topology: Topology,
     onset: Onset,
-    implementationOf: (id: NodeId) => Implementation,
     seed: number,
   ) {
     const random = (this.random = new Prng(seed));
     const ids = [0, ...topology.nodes];
     this.latency = ids.map(() => ids.map(() => 0.1 + 0.5 * random.next()));
-    for (const id of topology.nodes)
-      this.queue.after(random.below(20), () => this.start(id, implementationOf(id)));
+    for (const id of topology.nodes) this.queue.after(random.below(20), () => this.start(id));
     if (onset === 'running') this.queue.runFor(3 * SETTINGS.token + random.below(SETTINGS.token));
     for (const [a, b] of topology.broken) this.latency[a]![b] = this.latency[b]![a] = Infinity;
   }
@@ -101,13 +96,13 @@ export class Trial {
     return state === 'operational' && isMajority(this.topology, members);
   }
 
-  private start(id: NodeId, create: Implementation): void {
+  private start(id: NodeId): void {
     const { topology, missing } = this;
     const votes = new Map(topology.nodes.map((node) => [node, Number(topology.voters.includes(node))]));
     const quorum = { possible: (ids: readonly NodeId[]) => isMajority(topology, ids), resign: ignore };
     let barriers = 0;
     let isBarrierDue = false;
-    const totem = create({ ...SETTINGS, nodeId: id, votes }, this.portsOf(id), {
+    const totem = createTotem({ ...SETTINGS, nodeId: id, votes }, this.portsOf(id), {
       configuration: () => {
         barriers = 0;
         isBarrierDue = true;
@@ -118,7 +113,6 @@ export class Trial {
         totem.multicast('barriers', Uint8Array.of(totem.ring.sequence));
       },
       quorum: () => quorum,
-      missed: ignore,
       stateChanged: ignore,
       fatal: (error) => {
         throw error;
@@ -126,7 +120,7 @@ export class Trial {
     });
     totem.join('barriers', (_, view, offset) => {
       const isCurrent = view.getUint8(offset) === totem.ring.sequence % 256;
-      if (isCurrent && ++barriers === totem.members.length) totem.synchronised(true, true);
+      if (isCurrent && ++barriers === totem.members.length) totem.synchronised(true);
     });
     totem.join('writes', (from, view, offset) => {
       if (view.getUint8(offset) === this.round % 256) missing.set(from, missing.get(from)! - 1);

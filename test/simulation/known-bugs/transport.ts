@@ -1,6 +1,6 @@
 /** D: the network. */
 import assert from 'node:assert/strict';
-import { loadConfiguration, type Configuration } from '@coterie/core';
+import { loadConfiguration, type Configuration } from '@coterie/config';
 import type { KnownBug } from './known-bug.js';
 import { changes, holds, settle, started } from './ring.js';
 

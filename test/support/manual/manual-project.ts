@@ -29,7 +29,7 @@ export class ManualProject {
     for (const name of ['src', 'node_modules', 'node_modules/@coterie']) mkdirSync(this.path(name));
     symlinkSync(ROOT, this.path('node_modules/coterie'));
     // The page on plugins has the imports of a generated project.
-    for (const name of ['@types', 'express', 'fastify', '@coterie/sdk', '@coterie/testkit'])
+    for (const name of ['@types', 'express', 'fastify', 'zod', '@coterie/sdk', '@coterie/testkit'])
       symlinkSync(join(ROOT, 'node_modules', name), this.path(`node_modules/${name}`));
     writeFileSync(this.path('package.json'), '{ "type": "module" }');
     for (const listing of projectFiles) if (listing.page !== UPGRADE) this.save(listing);

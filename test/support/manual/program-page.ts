@@ -2,21 +2,21 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ROOT } from '../index.js';
 
-/** Returns the files of one language on its pages, by the names in their first lines. */
+/** Returns the manual's programs in one language, by their file names. */
 export function programsIn(language: 'ts' | 'js' | 'c'): ReadonlyMap<string, string> {
-  const blocks = page(language).matchAll(/^```(ts|js|c)\n(?:\/\/|\/\*) (\S+).*\n[^]*?^```$/gm);
+  if (language === 'c') return filesIn('examples/c/src', /\.c$/);
+  const pages = [...filesIn('docs/reference', /^(programs\.|engine-)/).values()].join('\n');
+  const blocks = pages.matchAll(/^```(ts|js)\n\/\/ (\S+).*\n[^]*?^```$/gm);
   const wanted = Array.from(blocks).filter(([, of]) => of === language);
   return new Map(wanted.map(([block, of, name]) => [name!, block.slice(of!.length + 4, -3)]));
 }
 
-/** The commands of the page that compile its C programs. */
+/** The commands with which the manual compiles its C programs. */
 export function compilerCalls(): readonly string[] {
-  return page('c').match(/^cc .*$/gm) ?? [];
+  return readFileSync(join(ROOT, 'docs/reference/c.md'), 'utf8').match(/^cc .*$/gm) ?? [];
 }
 
-function page(language: string): string {
-  const folder = join(ROOT, 'docs/reference');
-  const names =
-    language === 'c' ? ['c.md'] : readdirSync(folder).filter((name) => /^(programs\.|engine-)/.test(name));
-  return names.map((name) => readFileSync(join(folder, name), 'utf8')).join('\n');
+function filesIn(folder: string, pattern: RegExp): ReadonlyMap<string, string> {
+  const names = readdirSync(join(ROOT, folder)).filter((name) => pattern.test(name));
+  return new Map(names.map((name) => [name, readFileSync(join(ROOT, folder, name), 'utf8')]));
 }

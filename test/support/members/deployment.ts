@@ -34,7 +34,7 @@ export const NODES = [1, 2, 3];
 export const PATIENCE_MS = 60_000;
 /** The name that the engine must have. */
 export const NAME = 'app';
-export const TOKEN = 'token-of-the-test-cluster';
+export const TOKEN = 'token-of-the-test-cluster-1';
 
 /** The pause between two runs of `coterie`, each of which keeps a core busy for half a second. */
 const COMMAND_INTERVAL_MS = 2000;
@@ -50,7 +50,7 @@ import { join } from '@coterie/member';
 import { plugin } from '${NAME}/plugin.js';
 const { port, jwtKey, ...options } = JSON.parse(process.argv[2]);
 const member = await join({ ...options, engines: [plugin] });
-const authenticate = jwtKey && jwt({ key: jwtKey, issuer: 'login', audience: '${NAME}' });
+const authenticate = jwtKey && jwt({ secret: jwtKey, issuer: 'login', audience: '${NAME}' });
 createServer(member.http({ engines: [plugin], tokens: { full: '${TOKEN}' }, authenticate })).listen(port, '127.0.0.1');`;
 
 export interface StartOptions {
@@ -70,6 +70,10 @@ export interface StartOptions {
   readonly ownSdk?: string;
   /** Further code for a member's program, which has `member` and `plugin`. */
   readonly program?: string;
+  /** A daemon's section `quorum`, and further sections. The default selects corosync_votequorum. */
+  readonly sections?: string;
+  /** The built checkout whose nodes run, in place of this one. */
+  readonly checkout?: string;
 }
 
 export interface DeploymentOptions extends StartOptions {
@@ -77,8 +81,6 @@ export interface DeploymentOptions extends StartOptions {
   readonly size?: number;
   /** The milliseconds that a node may take to start or to stop. */
   readonly patience?: number;
-  /** The built checkout whose nodes run, in place of this one. */
-  readonly checkout?: string;
 }
 
 export type DeploymentTest = (deployment: Deployment) => Promise<void>;
@@ -135,7 +137,7 @@ export class Deployment {
     const module = join(deployment.install(source, ROOT), 'node_modules', NAME, 'plugin.js');
     deployment.engine = ((await import(pathToFileURL(module).href)) as { plugin: EngineDefinition }).plugin;
     writeKey(deployment.folder, newKey());
-    writeFileSync(join(deployment.folder, 'tokens'), TOKEN);
+    writeFileSync(join(deployment.folder, 'tokens'), TOKEN, { mode: 0o600 });
     return deployment;
   }
 
@@ -195,22 +197,27 @@ export class Deployment {
       program = '',
       ownSdk,
       jwt,
+      sections = 'quorum {\nprovider: corosync_votequorum\n}',
+      checkout = this.checkout,
     }: StartOptions = {},
   ): void {
-    const cwd = this.install(source, this.checkout);
+    const cwd = this.install(source, checkout);
     this.projects.set(node, cwd);
     if (ownSdk !== undefined) {
       const scope = join(cwd, 'node_modules', NAME, 'node_modules/@coterie');
       mkdirSync(scope, { recursive: true });
       symlinkSync(ownSdk, join(scope, 'sdk'));
     }
-    if (!withEngine) copyFileSync(join(this.checkout, 'package.json'), join(cwd, 'package.json'));
+    if (!withEngine) copyFileSync(join(checkout, 'package.json'), join(cwd, 'package.json'));
     const state = this.stateDir(node);
     mkdirSync(state, { recursive: true, mode: 0o700 });
     const args =
       this.host === 'member'
         ? this.member(node, cwd, program, { ...more, jwtKey: jwt?.key })
-        : this.daemon(node, cwd, state, jwt?.file);
+        : [
+            join(checkout, 'packages/core/bin/coteried.js'),
+            ...this.daemon(node, cwd, state, jwt?.file, sections),
+          ];
     const log = this.logFile(node);
     this.children.set(node, launch([...prefix(node), process.execPath, ...flags, ...args], { cwd, log }));
   }
@@ -327,7 +334,13 @@ export class Deployment {
     return ['member.mjs', JSON.stringify({ cluster: NAME, key, node, members, ...places, ...more })];
   }
 
-  private daemon(node: number, cwd: string, state: string, secretFile: string | undefined): string[] {
+  private daemon(
+    node: number,
+    cwd: string,
+    state: string,
+    secretFile: string | undefined,
+    more: string,
+  ): string[] {
     const users =
       secretFile === undefined
         ? ''
@@ -338,7 +351,7 @@ export class Deployment {
     const sections = [
       `totem {\nversion: 2\ncluster_name: ${NAME}\ntransport: knet\n${encryption(this.folder).join('\n')}\n}`,
       `nodelist {\n${nodes.join('\n')}\n}`,
-      'quorum {\nprovider: corosync_votequorum\n}',
+      more,
       'logging {\nto_stderr: yes\nto_syslog: no\n}',
       // Three daemons with a real-time priority would starve the test on a small machine.
       'system {\nsched_rr: no\n}',
@@ -346,7 +359,6 @@ export class Deployment {
     ];
     writeFileSync(join(cwd, 'corosync.conf'), sections.join('\n'));
     return [
-      join(this.checkout, 'packages/core/bin/coteried.js'),
       ...['-f', '-c', join(cwd, 'corosync.conf'), '--project', cwd, '--node', `${node}`],
       ...['--run-dir', this.runDir(node), '--state-dir', state],
     ];

@@ -16,9 +16,11 @@ const SOURCE = `
 import { defineEngine, event, table } from '@coterie/sdk/define';
 export const plugin = defineEngine({
   name: '${NAME}',
+  durable: false,
   tables: { rows: table() },
   events: { said: event() },
   expose: { calls: ['put', 'get', 'search', 'large'], events: { said: { to: 'id' } } },
+  schemas: { put: true, get: true, search: true, large: true },
   commands: {
     fill({ rows }) {
       for (let key = 0; key < 2000; key++) rows.set(key, { text: 'row ' + key });
@@ -48,7 +50,7 @@ export interface Outcome {
 export async function besideGreedyUser(host: Host, seconds: number): Promise<Outcome> {
   await using cgroup = new MemoryCgroup(256);
   const file = join(temporaryFolder('coterie-secret-'), 'secret');
-  writeFileSync(file, SECRET);
+  writeFileSync(file, SECRET, { mode: 0o600 });
   const options = { prefix: (node: number) => (node === 1 ? cgroup.prefix : []), jwt: { key: SECRET, file } };
   let outcome!: Outcome;
   await Deployment.of(host, SOURCE, options, async (deployment) => {

@@ -7,6 +7,7 @@ export const LEDGER = `
 import { defineEngine, table } from '@coterie/sdk/define';
 const engine = (name) => defineEngine({
   name,
+  durable: false,
   tables: { rows: table() },
   commands: { add: ({ rows }, key) => void rows.set(key, 1), all: ({ rows }) => [...rows.keys()] },
 });
@@ -49,7 +50,7 @@ const [name, engines] = ['${name}', [ledger, ${features.added ? 'added' : ''}]];
 const now = () => Number(process.hrtime.bigint()) / 1e6;
 const log = (level, message) => console.error(now().toFixed(), level, message);
 console.log('listens');
-${joining(options).replace(/}\);\n$/, ', engines, log });')}
+${joining({ folder: undefined, ...options }).replace(/}\);\n$/, ', engines, log });')}
 const repeat = async (work, pause) => {
   for (let i = 0; ; await delay(pause)) await work(i++).catch((error) => log('program', error.message));
 };

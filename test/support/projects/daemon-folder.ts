@@ -1,4 +1,13 @@
-import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { ROOT } from '../index.js';
 
@@ -21,8 +30,11 @@ export class DaemonFolder {
       dependencies: Record<string, string>;
     };
     this.dependencies = root.dependencies;
-    mkdirSync(join(folder, 'node_modules'), { recursive: true });
-    symlinkSync(join(checkout, 'node_modules/@coterie'), join(folder, 'node_modules/@coterie'));
+    const scope = 'node_modules/@coterie';
+    mkdirSync(join(folder, scope), { recursive: true });
+    // With one link for the whole scope, `install` would replace a package in the checkout itself.
+    for (const name of readdirSync(join(checkout, scope)))
+      symlinkSync(join(checkout, scope, name), join(folder, scope, name));
   }
 
   /**

@@ -2,35 +2,25 @@ import { execFile, execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { ROOT } from '../index.js';
-import { pinsOf, readPin, releases, type Release } from './releases.js';
+import { pinsOf, releases, type Release } from './releases.js';
 import { shared } from './shared.js';
 
-export function commitOf(release: Release): string {
+function commitOf(release: Release): string {
   if (release.commit !== undefined) return release.commit;
   const args = ['log', '--diff-filter=A', '--format=%h', '--', join(pinsOf(release), 'stored.json')];
   return execFileSync('git', args, { cwd: ROOT, encoding: 'utf8' }).trim().split('\n').at(-1)!;
 }
 
-/** Members came with the history. */
-const withMembers = releases
-  .map((release) => ({
-    ...release,
-    features: readPin<{ features: readonly string[] }>(release, 'stored.json').features,
-  }))
-  .filter(({ features }) => features.includes('history'));
-
-/** The oldest release with members and the previous one, which tests build. The pins cover all releases. */
-export const RELEASES = [withMembers[0]!, withMembers.at(-1)!].map((release) => ({
-  ...release,
-  commit: commitOf(release),
-}));
-
-/** Returns a built checkout of a released commit: `$RELEASED_PROJECT`, or one that is built once and kept in `.git`. */
-export async function releasedProject(commit: string): Promise<string> {
+/**
+ * Returns a built checkout of the previous release: `$RELEASED_PROJECT`, or one that is built once and kept in `.git`.
+ * Tests build no other release.
+ */
+export async function releasedProject(): Promise<string> {
   const given = process.env['RELEASED_PROJECT'];
   if (given) return given;
   const run = async (script: string, ...args: string[]): Promise<string> =>
     (await promisify(execFile)('sh', ['-ec', script, ...args], { cwd: ROOT, maxBuffer: 1 << 26 })).stdout;
+  const commit = commitOf(releases.at(-1)!);
   const git = (await run('git rev-parse --path-format=absolute --git-common-dir')).trim();
   return shared(join(git, `release-${commit}`), (draft) =>
     run(

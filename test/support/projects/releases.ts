@@ -13,7 +13,7 @@ export interface Release {
 /** All releases, the oldest first. */
 export const releases = JSON.parse(readFileSync(LIST, 'utf8')) as readonly Release[];
 
-/** The folder with what a release exported and stored. Never change its files. */
+/** The folder with what a release stored. Never change its files. */
 export function pinsOf({ name }: Release): string {
   return join(ROOT, 'test/released/pins', name);
 }

@@ -9,7 +9,9 @@ import type { Backend, ReplicaOptions } from './backend.js';
 
 export async function connect({ peers, index, backend }: ReplicaOptions): Promise<Backend> {
   const key = 'the key of a test cluster';
-  const member = await join({ cluster: 'web', members: peers, node: index, key, engines: [web] });
+  const parent = new URL(backend).searchParams.get('folder');
+  const folder = parent !== null && `${parent}/${index}`;
+  const member = await join({ cluster: 'web', members: peers, node: index, key, folder, engines: [web] });
   await member.ready;
   return {
     sessions: new SessionStore(member),

@@ -19,6 +19,7 @@ import type { Ending, Launch, Setup } from '../driver.js';
 import { NAME } from '../ledger.js';
 import { CLUSTER } from '../schedule.js';
 import { Calls } from './calls.js';
+import { withoutFolder } from '@coterie/test-support/members/member-program';
 import { MEMBER_PROGRAM, writeProject } from './project.js';
 import { Volume } from './volume.js';
 
@@ -143,7 +144,7 @@ export class ProcessNode {
       },
       members: Object.fromEntries(listed.map((node) => [node, this.placeOf(node)])),
       engines: hasEngine ? [NAME] : [],
-      ...(this.setup.folders && { folder: this.volume.folder }),
+      ...(this.setup.folders ? { folder: this.volume.folder } : withoutFolder(this.checkout)),
     };
     return [MEMBER_PROGRAM, JSON.stringify(options)];
   }

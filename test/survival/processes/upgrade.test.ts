@@ -11,7 +11,6 @@ import { NEEDS } from './driver.js';
 import { CHECKOUT } from './node.js';
 import { TEST_TIMEOUT_MS, Trial } from './trial.js';
 
-const RELEASE = '64e02ad5';
 const WRITE_INTERVAL_MS = 400;
 const SETUPS: readonly Partial<Setup>[] = [
   {},
@@ -32,10 +31,10 @@ async function swapEntry({ driver, run }: Trial, next: number): Promise<number |
   return before?.value;
 }
 
-describeWith(NEEDS, `An upgrade from ${RELEASE}`, function () {
+describeWith(NEEDS, 'An upgrade from the previous release', function () {
   this.timeout(TEST_TIMEOUT_MS);
   let released: string;
-  before(async () => void (released = await releasedProject(RELEASE)));
+  before(async () => void (released = await releasedProject()));
 
   for (const setup of rotate(0, SETUPS)) {
     it(`goes node by node under writes, with a rollback: ${describeSetup({ ...THREE_DAEMONS, ...setup })}`, () =>
@@ -47,7 +46,7 @@ describeWith(NEEDS, `An upgrade from ${RELEASE}`, function () {
         await swapEntry(trial, 1);
         {
           await using database = await confdb();
-          await database.set('cluster.release', value.string(RELEASE));
+          await database.set('cluster.release', value.string('previous'));
         }
         const { fleet, workload } = trial.run;
         const load = setInterval(() => workload.load(), WRITE_INTERVAL_MS);
@@ -65,7 +64,7 @@ describeWith(NEEDS, `An upgrade from ${RELEASE}`, function () {
         await trial.play(RECOVER);
         {
           await using database = await confdb();
-          assert.equal((await database.get('cluster.release'))?.value, RELEASE);
+          assert.equal((await database.get('cluster.release'))?.value, 'previous');
         }
         if (fleet.setup.durable) await trial.play({ do: 'crash', nodes: ALL }, RECOVER);
         assert.equal(await swapEntry(trial, 2), 1);

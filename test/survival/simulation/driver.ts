@@ -34,7 +34,7 @@ const CONFIG = {
 };
 /** Fencing tokens follow only clocks that show 2026 or later. */
 const WALL_OFFSET_MS = 1e11;
-const LOCKS: SimulatedPlugin = { name: 'locks', plugin: locks, wire: { min: 1, max: 2 } };
+const LOCKS: SimulatedPlugin = { name: 'locks', plugin: locks, wire: { min: 2, max: 2 } };
 const ledgers = new Map<string, SimulatedPlugin>();
 
 function ledgerOf(kind: LedgerKind): SimulatedPlugin {

@@ -56,7 +56,7 @@ export function describeGitUrl(): void {
 
           // A plugin gets the SDK of that package.
           await user.type(project, `npx coterie plugins add ${await packHello(user)}`);
-          const options = `cluster: 'one', members: ['127.0.0.1:${await freeUdpPort()}'], key: false, log() {}`;
+          const options = `cluster: 'one', members: ['127.0.0.1:${await freeUdpPort()}'], key: false, folder: false, log() {}`;
           writeFileSync(
             join(project, 'hello.mjs'),
             `import { join } from 'coterie';\nawait (await join({ ${options}, engines: ['hello'] })).close();`,

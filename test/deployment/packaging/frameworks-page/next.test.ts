@@ -6,6 +6,16 @@ import { assertRanInChildren, assertReloads, reportProcess, Site } from './site.
 const SECTION = 'Next.js';
 const NEXT_DEV = 'node_modules/.bin/next dev --hostname 127.0.0.1';
 
+/** What the server modules of a Next.js application commonly do when they load. */
+const SERVER_MODULE = `import 'server-only';
+import { createRequire } from 'node:module';
+import { fileURLToPath } from 'node:url';
+import legacy from './legacy.cjs';
+
+const __filename = fileURLToPath(import.meta.url);
+if (!legacy || !createRequire(__filename)) throw new Error('the module has no location');
+`;
+
 describeWith([program('setpriv')], "The manual's job queue in Next.js", function () {
   this.timeout(900_000);
   let project: Project;
@@ -23,6 +33,11 @@ describeWith([program('setpriv')], "The manual's job queue in Next.js", function
     await project.run(commandsOf(SECTION, 'npm install'));
     project.copyListings(SECTION);
     project.edit('src/lib/server/jobs.ts', './mail', '@/lib/server/mail');
+    project.write(
+      'src/lib/server/legacy.cjs',
+      "module.exports = require('node:path').relative(__dirname, __filename);",
+    );
+    project.edit('src/lib/server/mail.ts', 'export async', `${SERVER_MODULE}\nexport async`);
     // Next.js must not look for updates.
     project.edit('next.config.mjs', 'default {', 'default { experimental: { agentUpgrade: false },');
   });
@@ -34,7 +49,7 @@ describeWith([program('setpriv')], "The manual's job queue in Next.js", function
   });
 
   it('warns under next dev if a member that joins only once runs the earlier code of an edited engine', async () => {
-    await project.run(commandsOf(SECTION, 'next build').split('\n')[0]!);
+    await project.run(commandsOf(SECTION, 'next build').replace('npx next build', ''));
     const restores = [
       project.edit('src/lib/server/member.ts', "process.env.NODE_ENV === 'development'", 'false'),
     ];

@@ -151,3 +151,98 @@ test("leaves the test's classes alone", () => {
     expect(Object.hasOwn(type, Symbol.hasInstance)).toBe(false);
   for (const type of [Date, Map, Error]) expect(Object.getPrototypeOf(type.prototype)).toBe(Object.prototype);
 });`;
+
+/** For the environments that replace global classes with those of a web page. */
+export const PAGE_GLOBALS = `
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { CpgClient, defineEngine, join, LocksClient, remote, table, type Member } from 'coterie';
+import { cluster } from 'coterie/testkit';
+
+const steps: string[] = [];
+const files = defineEngine({
+  name: 'files',
+  tables: { files: table<Uint8Array>() },
+  actions: {
+    async wait({ signal }) {
+      steps.push('began');
+      await sleep(600_000, undefined, { signal }).catch((error) => steps.push(error.name));
+    },
+  },
+  commands: {
+    put: ({ files }, bytes: Uint8Array) => (files.set('a', bytes), bytes),
+    start: ({ after }) => after(0, 'wait'),
+    stop: ({ cancel }, job: number) => cancel(job, { abort: true }),
+  },
+  queries: { get: ({ files }) => files.get('a') },
+});
+
+let members: readonly Member[] = [];
+async function start() {
+  members = await join.local(1, { engines: [files] });
+  await members[0]!.ready;
+  return members[0]!;
+}
+afterEach(() => Promise.all(members.map((member) => member.close())));
+
+const samples = () => [Buffer.from([1, 2]), new Uint8Array([3, 4]), new TextEncoder().encode('ab')];
+
+test('takes bytes as arguments, rows and messages', async () => {
+  const member = await start();
+  const client = member.use(files);
+  const cpg = await CpgClient.connect(member);
+  const group = await cpg.join('g');
+  for (const [at, bytes] of samples().entries()) {
+    const result = await client.withOptions({ idempotencyKey: 'key-' + at }).put(bytes);
+    expect([Buffer.isBuffer(result), ...result]).toEqual([at === 0, ...bytes]);
+    expect([...(await client.get())!]).toEqual([...bytes]);
+    await group.send(bytes);
+  }
+  expect(await client.put(new Uint8Array([5]))).toStrictEqual(new Uint8Array([5]));
+  await expect(client.put(new Uint16Array(1) as never)).rejects.toThrow(/plain data/);
+  await cpg.close();
+}, 60_000);
+
+test('keeps the types of bytes over HTTP', async () => {
+  const token = 'uT4mZ81qkXw0hLc93bRe';
+  const server = createServer((await start()).http({ engines: [files], tokens: { full: token } }));
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const url = 'http://127.0.0.1:' + (server.address() as any).port;
+  // The fetch of happy-dom enforces the same-origin policy.
+  (globalThis as any).happyDOM?.setURL(url);
+  const client = remote<typeof files>({ engine: 'files', urls: [url], token });
+  for (const [at, bytes] of samples().entries()) {
+    const result = await client.put(bytes);
+    expect([Buffer.isBuffer(result), ...result]).toEqual([at === 0, ...bytes]);
+  }
+  server.close().closeAllConnections();
+}, 60_000);
+
+test('takes bytes in a simulated cluster', async () => {
+  const simulated = cluster({ nodes: 2, plugins: [files] });
+  simulated.start();
+  await simulated.settled();
+  for (const bytes of samples()) expect([...(await simulated.use(files).put(bytes))]).toEqual([...bytes]);
+}, 60_000);
+
+test('aborts the signal of a cancelled job', async () => {
+  const client = (await start()).use(files);
+  const job = await client.start();
+  await runner.waitUntil(() => steps.length > 0, 30_000);
+  await client.stop(job);
+  await runner.waitUntil(() => steps.length > 1, 30_000);
+  expect(steps).toEqual(['began', 'AbortError']);
+}, 90_000);
+
+test("obeys the test's signals, and aborts its own", async () => {
+  const member = await start();
+  const [locks, rival] = [await LocksClient.connect(member), await LocksClient.connect(member)];
+  const lock = await locks.acquire('a');
+  const controller = new AbortController();
+  const waiting = rival.acquire('a', { signal: controller.signal });
+  await sleep(10);
+  controller.abort(new Error('enough'));
+  await expect(waiting).rejects.toThrow(/enough/);
+  await Promise.all([once(lock.signal, 'abort'), locks.close(), rival.close()]);
+}, 60_000);`;

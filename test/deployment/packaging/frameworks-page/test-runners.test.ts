@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describeWith, program } from '@coterie/test-support';
 import { commandsOf, Project } from './project.js';
-import { CLASSES, FAKE_TIMERS, HEADERS } from './runner-cases.js';
+import { CLASSES, FAKE_TIMERS, HEADERS, PAGE_GLOBALS } from './runner-cases.js';
 
 describeWith([program('setpriv')], "The manual's setups for test runners", function () {
   this.timeout(900_000);
@@ -43,6 +43,16 @@ describeWith([program('setpriv')], "The manual's setups for test runners", funct
       project.write('fake.config.mjs', `export default { test: { setupFiles: ['./fake.mjs'] } };`);
       assert.match(await vitest('timers --config fake.config.mjs'), /Tests +4 passed/);
     });
+
+    for (const [environment, version] of [
+      ['jsdom', 29],
+      ['happy-dom', 21],
+    ])
+      it(`passes bytes and signals in the environment ${environment}`, async () => {
+        await project.run(`npm install --save-dev ${environment}@${version}`);
+        project.write('page.test.ts', HEADERS.vitest + PAGE_GLOBALS);
+        assert.match(await vitest(`page --environment ${environment}`), /Tests +5 passed/);
+      });
   });
 
   describe('Jest', () => {

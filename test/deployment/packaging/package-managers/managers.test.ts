@@ -28,6 +28,16 @@ describe('Plugins with', function () {
             );
             assert.deepEqual(pluginsOf(project), ['dependent@1', 'local@1', 'peer@1', 'tax@1']);
 
+            // A copy of the project on another machine has only what is inside it.
+            await type(
+              `rm ${local}`,
+              'rm -rf node_modules',
+              `cd ${root}`,
+              'rm -rf node_modules',
+              `${frozen} ${manager === 'yarn 4' ? '--mode=skip-build' : '--ignore-scripts'}`,
+            );
+            assert.deepEqual(pluginsOf(project), ['dependent@1', 'local@1', 'peer@1', 'tax@1']);
+
             // After the commit point, the daemon and the next command have to run from an interrupted change.
             const upgrade = 'coterie plugins add --ignore-scripts @acme/tax@3';
             await type(isWorkspace ? registry.killedAt('rename.*/current$', upgrade) : upgrade);

@@ -3,8 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { freeUdpPort, oneOf } from '@coterie/test-support';
 import { minimalConf } from '@coterie/test-support/cluster/corosync-conf';
-import { commitOf, releasedProject } from '@coterie/test-support/projects/released';
-import { releases } from '@coterie/test-support/projects/releases';
+import { releasedProject } from '@coterie/test-support/projects/released';
 import { COTERIE, MANAGERS, pluginCode, pluginsOf } from '../plugin-registry.js';
 import { releaseTarball } from '@coterie/test-support/projects/release-tarball';
 import { setUp } from './setup.js';
@@ -60,6 +59,7 @@ describe('Plugins with install scripts, in workspaces and across an upgrade:', f
           cluster: 'one',
           members: [`127.0.0.1:${await freeUdpPort()}`],
           key: false,
+          folder: false,
           runDir: false,
           engines: ['@acme/tax'],
         };
@@ -110,16 +110,15 @@ describe('Plugins with install scripts, in workspaces and across an upgrade:', f
     });
 
     variant(
-      'a daemon that 0.1.4 has generated installs with npm 12, and is upgraded with npm 9.2',
+      'a daemon that the previous release has generated installs with npm 12, and is upgraded with npm 9.2',
       async () => {
         const { registry, project, type } = place('npm 12', false);
-        const released = await releasedProject(commitOf(releases.find(({ name }) => name === '0.1.4')!));
+        const released = await releasedProject();
         await type(
           `node ${released}/packages/cli/bin/coterie.js generate daemon old --directory .`,
           'npm install @acme/tax@1',
         );
         writeFileSync(join(project, 'corosync.conf'), minimalConf(await freeUdpPort()));
-        await assert.rejects(registry.type('npm 9.2', project, 'npm install'), /Invalid comparator/);
         await registry.type(
           'npm 9.2',
           project,

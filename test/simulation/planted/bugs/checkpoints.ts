@@ -15,8 +15,9 @@ export const checkpointBugs: readonly ScriptedBug[] = [
     name: 'merge-ignores-quorum',
     what: 'a merge does not ask who was quorate last',
     file: 'contract/dist/replication/election.js',
-    find: 'decide(fallback) {',
-    replace: "decide(fallback) { return { winner: this.leader('size') };",
+    find: 'decide() {',
+    replace:
+      'decide() { return { winner: [...this.candidates].sort((a, b) => (better(a.side, b.side) ? -1 : 1))[0] };',
     script: 'smallerSideHasQuorum',
     violation: /has lost/,
   },

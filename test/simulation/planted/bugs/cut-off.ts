@@ -8,7 +8,7 @@ export const cutOffBugs: readonly ScriptedBug[] = [
     name: 'lease-never-ends',
     what: 'a node that is cut off waits for its own consensus timeout',
     file: lease,
-    find: 'this.confirmedAt + this.r.tokenLossTimeout',
+    find: 'this.confirmedAt + this.duration',
     replace: 'Infinity',
     script: 'mute',
     violation: /^Q8:/,

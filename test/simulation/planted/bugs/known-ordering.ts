@@ -33,7 +33,7 @@ export const knownOrderingBugs: readonly PlantedBug[] = [
     what: 'a message is asked for at the first token that came without it',
     row: 'A4',
     file: token,
-    find: 'r.settings.missCountConst',
+    find: 'r.repair.missCount',
     replace: '1',
   },
   {

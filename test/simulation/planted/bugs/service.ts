@@ -89,7 +89,7 @@ export const serviceBugs: readonly ScriptedBug[] = [
   {
     name: 'old-index-entry-stays',
     what: 'a changed row is still found under its old value',
-    file: `${define}/handlers/open-table.js`,
+    file: `${define}/handlers/stored-table.js`,
     find: 'this.writes.set(prefix + old + key, undefined);',
     replace: 'index.unique && this.writes.set(prefix + old + key, undefined);',
     script: 'changedAndDeletedRow',
@@ -98,8 +98,8 @@ export const serviceBugs: readonly ScriptedBug[] = [
   {
     name: 'unique-not-checked',
     what: 'two rows may have the same value in a unique index',
-    file: `${define}/handlers/open-table.js`,
-    find: 'if (index.unique && values !== undefined)',
+    file: `${define}/handlers/stored-table.js`,
+    find: 'if (mustBeUnique(index, values))',
     replace: 'if (false)',
     script: 'failingCommands',
     violation: /^rows:/,

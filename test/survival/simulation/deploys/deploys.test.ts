@@ -4,6 +4,7 @@ import { LOSS_CODES } from './oracle.js';
 import type { Plan } from './plan.js';
 import { Platform } from './platform.js';
 import { releaseIn } from './release.js';
+import type { Replica } from './replica.js';
 
 const current = await releaseIn(process.env['SCENARIO_PROJECT'] ?? ROOT);
 const USUAL: Plan = {
@@ -108,38 +109,61 @@ describe('A deploy that adds an engine', function () {
       await platform.ready([next, canary]);
     }));
 
-  for (const isOtherCutOff of [true, false])
-    it(`logs ${isOtherCutOff ? 'a' : 'no'} possible loss when a canary returns while the other one is ${isOtherCutOff ? 'cut off' : 'present'}`, async () => {
-      const story = await play({}, async (platform) => {
-        const { canary } = await withCanary(platform);
-        const other = platform.start(platform.next);
-        await platform.ready([canary, other]);
-        platform.cutOff(canary.replica, 15_000);
-        await platform.time.wait(14_000);
-        if (isOtherCutOff) platform.cutOff(other.replica, 20_000);
-        await platform.ready([canary]);
-        await platform.ready([canary, other]);
-      });
-      assert.equal(/warn .*may have had later writes: it goes on/.test(story), isOtherCutOff, story);
-    });
-
-  it('logs a possible loss when a canary that had the id of a voter returns while the other one is cut off', async () => {
-    const story = await play({}, async (platform) => {
-      const { old, canary } = await withCanary(platform);
+  /** Cuts the first of two canaries off until the other one has gone on without it, and it is about to return. */
+  async function withOutdatedCanary(platform: Platform, isVoter = false) {
+    const { old, canary } = await withCanary(platform);
+    if (isVoter) {
       await platform.end(old.slice(2), 'SIGTERM');
       await platform.time.until(() => canary.replica.node?.id === 3, 20_000);
-      const other = platform.start(platform.next);
+    }
+    const other = platform.start(platform.next);
+    await platform.ready([canary, other]);
+    platform.cutOff(canary.replica, 15_000);
+    await platform.time.wait(14_000);
+    return { old, canary, other };
+  }
+
+  async function assertWaits(platform: Platform, { replica }: { replica: Replica }): Promise<void> {
+    await platform.time.wait(18_000);
+    assert.match(String(replica.node?.key('waiting')), /may have later writes/, platform.story.join('\n'));
+  }
+
+  it('lets a canary that returns go on at once if the other one is present', async () => {
+    const story = await play({}, async (platform) => {
+      const { canary, other } = await withOutdatedCanary(platform);
       await platform.ready([canary, other]);
-      platform.cutOff(canary.replica, 15_000);
-      await platform.time.wait(14_000);
-      platform.cutOff(other.replica, 20_000);
-      await platform.time.wait(2000);
-      await platform.ready([canary]);
-      await platform.ready([canary, other]);
-      await platform.time.wait(20_000);
     });
-    assert.match(story, /\[new4 \d+\] warn .*may have had later writes/);
+    assert.doesNotMatch(story, /may have (had )?later writes/);
   });
+
+  for (const isVoter of [false, true])
+    it(`keeps the later writes when a ${isVoter ? 'voting' : 'spare'} canary returns while the other one is cut off`, async () => {
+      const story = await play({}, async (platform) => {
+        const { canary, other } = await withOutdatedCanary(platform, isVoter);
+        platform.cutOff(other.replica, 20_000);
+        await assertWaits(platform, canary);
+        await platform.ready([canary, other]);
+        assert.equal(platform.oracle.counts.lost, 0);
+      });
+      assert.doesNotMatch(story, /may have had later writes: it goes on/);
+    });
+
+  for (const order of ['stop first', 'start first'])
+    for (const ending of ['SIGTERM', 'vanish'] as const)
+      it(`ends when a canary that waits for a vanished one is replaced: ${order}, ${ending}`, () =>
+        play({}, async (platform) => {
+          const { old, canary, other } = await withOutdatedCanary(platform);
+          await platform.end([other], 'vanish');
+          await assertWaits(platform, canary);
+          const early = order === 'start first' ? platform.start(platform.next) : undefined;
+          if (early !== undefined) await assertWaits(platform, early);
+          await platform.end([canary], ending);
+          await platform.ready([early ?? platform.start(platform.next)]);
+          for (const slot of old) {
+            await platform.ready([platform.start(platform.next)]);
+            await platform.end([slot], 'SIGTERM');
+          }
+        }));
 
   it('can be rolled back when it is half finished', () =>
     play({}, async (platform) => {

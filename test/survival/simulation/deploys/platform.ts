@@ -138,7 +138,8 @@ export class Platform implements Site {
   async ready(slots: readonly Slot[]): Promise<boolean> {
     const unready = (): Replica[] =>
       slots.filter(({ isWanted, replica }) => isWanted && !replica.isReady).map(({ replica }) => replica);
-    if (await this.poll(() => unready().length === 0, READY_MS)) {
+    const becomeReady = (): Promise<boolean> => this.poll(() => unready().length === 0, READY_MS);
+    if ((await becomeReady()) || ((await this.replaceOutdated()) && (await becomeReady()))) {
       await this.time.wait(this.world.random.pick([600, 1200]));
       return true;
     }
@@ -155,6 +156,25 @@ export class Platform implements Site {
     replica.after(milliseconds, () => (replica.isCutOff = false));
     if (replica.seat === undefined && milliseconds > GIVEN_UP_MS)
       replica.after(GIVEN_UP_MS, () => this.oracle.givenUp(replica));
+  }
+
+  /**
+   * Replaces the replicas that wait for one with later writes, as their status advises. Returns false if there are none,
+   * or if no fault can explain their wait.
+   */
+  private async replaceOutdated(): Promise<boolean> {
+    const outdated = this.slots.filter(({ isWanted, replica: { node } }) => {
+      const ids = /If they are gone, replace nodes? ([\d ]+)/.exec(String(node?.key('waiting')))?.[1];
+      return isWanted && ids?.split(' ').includes(`${node?.id}`);
+    });
+    if (outdated.length === 0 || this.plan.faults.length === 0) return false;
+    for (const slot of outdated) {
+      await this.end([slot], 'SIGTERM');
+      slot.isWanted = true;
+      slot.replica = this.launch(slot.replica.version, undefined);
+      await this.time.wait(GRACE_MS);
+    }
+    return true;
   }
 
   private outlastFaults(): Promise<void> {

@@ -3,6 +3,7 @@ import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type * as core from '@coterie/core';
+import type * as platform from '@coterie/platform';
 import type * as define from '@coterie/sdk/define';
 import type * as roster from '../../../../packages/member/dist/discovery/roster.js';
 import type * as ringIds from '../../../../packages/member/dist/ring-ids.js';
@@ -15,7 +16,8 @@ import type * as programHost from '../../../../packages/testkit/dist/simulation/
 import type * as stores from '../../../../packages/testkit/dist/simulation/stores.js';
 import type * as transport from '../../../../packages/testkit/dist/simulation/transport.js';
 
-export type Release = Pick<typeof core, 'Executive' | 'RecentLines' | 'StoredRingId'> &
+export type Release = Pick<typeof core, 'Executive'> &
+  Pick<typeof platform, 'RecentLines' | 'StoredRingId'> &
   Pick<typeof define, 'clientOn' | 'defineEngine' | 'table'> &
   typeof roster &
   typeof ringIds &
@@ -42,7 +44,7 @@ const SIMULATION = [
 export async function releaseIn(checkout: string): Promise<Release> {
   const { resolve } = createRequire(join(checkout, 'package.json'));
   const files = [
-    ...['@coterie/core', '@coterie/sdk/define'].map((name) => resolve(name)),
+    ...['@coterie/core', '@coterie/platform', '@coterie/sdk/define'].map((name) => resolve(name)),
     ...['discovery/roster', 'ring-ids'].map((name) => join(checkout, `packages/member/dist/${name}.js`)),
     ...SIMULATION.map((name) => join(checkout, `packages/testkit/dist/simulation/${name}.js`)),
   ];

@@ -1,5 +1,5 @@
 import { ROOT } from '@coterie/test-support';
-import { RELEASES, releasedProject } from '@coterie/test-support/projects/released';
+import { releasedProject } from '@coterie/test-support/projects/released';
 import type { Releases } from './platform.js';
 import { releaseIn } from './release.js';
 
@@ -7,6 +7,6 @@ import { releaseIn } from './release.js';
 export async function releases(): Promise<Releases> {
   return {
     current: await releaseIn(process.env['SCENARIO_PROJECT'] ?? ROOT),
-    earlier: await releaseIn(await releasedProject(RELEASES.at(-1)!.commit)),
+    earlier: await releaseIn(await releasedProject()),
   };
 }

@@ -1,27 +1,12 @@
 import { spawn } from 'node:child_process';
-import {
-  mkdirSync,
-  mkdtempSync,
-  readFileSync,
-  realpathSync,
-  rmSync,
-  symlinkSync,
-  writeFileSync,
-} from 'node:fs';
+import { mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { pathToFileURL } from 'node:url';
 import { ROOT } from '@coterie/test-support';
 import { defects, install, type Defect } from './defects.js';
 
-/** The page whose generated part shows how daemons refuse plugins. */
-export const PAGE = join(ROOT, 'docs/reference/errors.md');
 /** Pins the messages themselves, so that a change of their wording shows in a review. */
 export const MESSAGES = join(ROOT, 'test/e2e/author/defect-messages.txt');
-
-interface FillScript {
-  fillIn(page: string, name: string, content: string): string;
-}
 
 /** The messages of a daemon about a defect, and its exit code. */
 export interface Seen {
@@ -44,21 +29,8 @@ export async function tryAll(): Promise<readonly Seen[]> {
   return seen;
 }
 
-/** Returns the page with the codes of these messages. */
-export async function page(seen: readonly Seen[]): Promise<string> {
-  const script = pathToFileURL(join(ROOT, 'scripts/docs/fill-in.mjs')).href;
-  const { fillIn } = (await import(script)) as FillScript;
-  return fillIn(readFileSync(PAGE, 'utf8'), 'refused plugins', seen.map(entry).join(''));
-}
-
 export function messages(seen: readonly Seen[]): string {
   return seen.map(({ defect, lines }) => `${[`${defect.title}:`, ...lines].join('\n  ')}\n`).join('');
-}
-
-/** Names the codes only: the daemon's message says the rest. */
-function entry({ defect, lines }: Seen): string {
-  const codes = new Set(lines.join().match(/(?<=\[)COTERIE_[EW]_[A-Z_]+(?=\])/g));
-  return `- ${defect.title}: ${[...codes].map((code) => `\`${code}\``).join(', ')}\n`;
 }
 
 async function tryOne(defect: Defect): Promise<Seen> {
