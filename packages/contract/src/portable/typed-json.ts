@@ -10,7 +10,7 @@ const MAX_DEPTH = 100;
 /** Parsing a longer bigint would take more than linear time. */
 const MAX_BIGINT_DIGITS = 10_000;
 /** Without a zone, a time would depend on the machine that reads it. */
-const ISO_TIME = /^([+-]\d\d)?\d{4}-\d\d-\d\d([T ]\d\d:\d\d(:\d\d(\.\d+)?)?(Z|[+-]\d\d:?\d\d))?$/;
+const ISO_TIME = /^((?:[+-]\d\d)?\d{4}-\d\d-\d\d)([T ]\d\d:\d\d(:\d\d(\.\d+)?)?(Z|[+-]\d\d:?\d\d))?$/;
 const NUMBER = /^(NaN|-?Infinity|-?\d+(\.\d+)?(e[+-]?\d+)?)$/;
 
 /**
@@ -113,10 +113,11 @@ function leafOf(type: unknown, text: string): unknown {
 
 function dateOf(text: string): Date | undefined {
   if (/^(NaN|-?\d{1,16})$/.test(text)) return new Date(Number(text));
-  if (!ISO_TIME.test(text) || Number.isNaN(Date.parse(text))) return undefined;
+  const [, day] = ISO_TIME.exec(text) ?? [];
+  const date = new Date(text);
+  if (day === undefined || Number.isNaN(date.getTime())) return undefined;
   // JavaScript takes 30 February for a day in March.
-  const [day] = text.split(/[T ]/) as [string];
-  return new Date(day).toISOString().startsWith(day) ? new Date(text) : undefined;
+  return new Date(day).getUTCDate() === Number(day.slice(-2)) ? date : undefined;
 }
 
 function base64Of(bytes: Uint8Array): string {

@@ -45,18 +45,18 @@ export class WriteSet implements Keyspace {
   /** @param old the present value, for a caller that knows it */
   set(key: string, value: string | undefined, old: string | null = this.get(key) ?? null): void {
     if ((value ?? null) === old) return;
-    const bytes = value === undefined ? 0 : lineBytes(key, value);
-    const growth = bytes - (old === null ? 0 : lineBytes(key, old));
+    const bytes = lineBytes(key, value ?? '');
+    const growth = (value === undefined ? 0 : bytes) - (old === null ? 0 : lineBytes(key, old));
     this.growth += growth;
     if (key[0] === Prefix.row || key[0] === Prefix.index) this.rowGrowth += growth;
     else if (accountOf(key) === 'keys') this.keyGrowth += growth;
     else if (accountOf(key) === 'failures') this.failureGrowth += growth;
-    this.put(key, value);
+    this.put(key, value, bytes);
   }
 
   /** Like {@link set}, for a write that does not count against the memory limit. */
-  put(key: string, value: string | undefined): void {
-    this.bytes += lineBytes(key, value ?? '');
+  put(key: string, value: string | undefined, bytes = lineBytes(key, value ?? '')): void {
+    this.bytes += bytes;
     this.overwrite(key, value ?? null);
   }
 
