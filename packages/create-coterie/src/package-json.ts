@@ -10,7 +10,6 @@ export interface PackageJson {
   readonly name: string;
   readonly version: string;
   readonly files?: readonly string[];
-  readonly exports?: Readonly<Record<string, unknown>>;
   readonly bundleDependencies?: unknown;
   readonly workspaces?: unknown;
   readonly packageManager?: string;

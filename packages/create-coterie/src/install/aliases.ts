@@ -5,7 +5,7 @@
  */
 import { existsSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
 import { makeFolderSync } from '@coterie/sdk/client';
 import { tarballOf } from '../pack.js';
 import {
@@ -17,31 +17,22 @@ import {
   textOfJson,
 } from '../package-json.js';
 import { isWithin } from './files.js';
-import { ALIAS, dropNpmOverrides, HOST, pinOwnPackages, sourcesOf } from './own-packages.js';
-import { PackageManager } from './package-manager.js';
-import { workspaceOf, type Workspace } from './workspace.js';
+import { ALIAS, HOST, sourcesOf } from './own-packages.js';
+import type { Workspace } from './workspace.js';
 
 /**
  * Writes the aliases into `vendor/` of a project that depends on `coterie`, and lists them. It leaves other projects
  * alone.
  */
-export function writeAliases(project: string): void {
-  const workspace = workspaceOf(resolve(project));
-  if (!addAliases(workspace)) return;
-  dropNpmOverrides(workspace);
-  pinOwnPackages(workspace, new PackageManager(workspace.root));
-}
-
-/** Returns false if the project needs none. */
-export function addAliases(workspace: Workspace): boolean {
+export function addAliases(workspace: Workspace): void {
   const { root, project } = workspace;
   const json = readPackageJson(project);
   const list = (['dependencies', 'devDependencies'] as const).find((key) => json[key]?.[HOST] !== undefined);
   const host = list && hostOf(project);
-  if (list === undefined || host === undefined) return false;
+  if (list === undefined || host === undefined) return;
   const { version, dependencies, bundleDependencies } = readPackageJson(host);
   // The registry's package has no SDK inside, and shares the ordinary one with plugins.
-  if (dependencies !== undefined && bundleDependencies === undefined) return false;
+  if (dependencies !== undefined && bundleDependencies === undefined) return;
   const sdkParts = readdirSync(join(host, 'dist/sdk')).flatMap(
     (file) => /^(?!index\.)(.+)\.js$/.exec(file)?.[1] ?? [],
   );
@@ -64,7 +55,6 @@ export function addAliases(workspace: Workspace): boolean {
       if (edited.overrides?.[packageName] !== undefined) edited.overrides[packageName] = spec;
     });
   }
-  return true;
 }
 
 function hostOf(project: string): string | undefined {

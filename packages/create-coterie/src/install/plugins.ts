@@ -10,20 +10,13 @@ import { addAliases } from './aliases.js';
 import { changeProject, type ChangeOptions } from './change.js';
 import { ancestors, isWithin } from './files.js';
 import { HOST, OWN_NAME, sourcesOf, usesRegistry } from './own-packages.js';
-import { requestOf, type Request } from './requests.js';
+import { requestOf } from './requests.js';
 import { vendorTarball } from './vendor-tarball.js';
 import type { Workspace } from './workspace.js';
 
 export interface AddOptions extends ChangeOptions {
   /** The plugin that the first of the added ones replaces. */
   readonly replace?: string | undefined;
-}
-
-/** Installs a project's dependencies and these further ones. @throws CoterieError COTERIE_E_INSTALL */
-export function installPackages(folder: string, packages: readonly string[] = []): void {
-  const requests = packages.map((each) => requestOf(each, folder));
-  const args = requests.map(({ arg }) => arg);
-  changeProject(folder, {}, (_, run) => run(args.length > 0 ? 'add' : 'install', args), pathsOf(requests));
 }
 
 /** Installs or upgrades plugins, all or none. @throws CoterieError COTERIE_E_INSTALL, COTERIE_E_NOT_A_PLUGIN */
@@ -59,7 +52,7 @@ export function addPlugins(folder: string, plugins: readonly string[], options: 
           (json) => void (((json.coterie ??= {}).replace ??= {})[replace] = names[0]!),
         );
     },
-    pathsOf(requests),
+    requests.flatMap(({ path }) => path ?? []),
   );
 }
 
@@ -137,8 +130,4 @@ function unlisted(project: string, name: string): CoterieError {
 
 function notAPlugin(message: string): CoterieError {
   return new CoterieError('COTERIE_E_NOT_A_PLUGIN', message);
-}
-
-function pathsOf(requests: readonly Request[]): string[] {
-  return requests.flatMap(({ path }) => path ?? []);
 }
