@@ -15,10 +15,6 @@ export class Outbox {
   /** @param send copies the bytes before it returns */
   constructor(private readonly send: (bytes: Uint8Array, length: number) => void) {}
 
-  get empty(): boolean {
-    return this.filled === 0;
-  }
-
   /** Reserves room for a frame of `size` bytes; undefined if it is too long for any client. */
   reserve(
     slot: number,

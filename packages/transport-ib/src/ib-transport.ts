@@ -36,7 +36,6 @@ const TEMPORARY: readonly string[] = ['COTERIE_E_IB_ADDRESS', UNRESOLVED];
 
 interface Site {
   readonly address: string;
-  readonly family: Family;
   readonly link: Link;
   readonly paths: Paths;
   readonly book: AddressBook;
@@ -160,7 +159,7 @@ export class IbTransport extends QueuedTransport<Counters> implements Transport 
       requested: (...request) => paths.requested(...request),
     });
     const book = new AddressBook(family, this.resolver.resolve, this.log, () => this.applyMembers());
-    return { address, family, link, paths, book };
+    return { address, link, paths, book };
   }
 
   private group(family: Family): string {
