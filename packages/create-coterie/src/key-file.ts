@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { closeSync, fsyncSync, openSync, rmSync, writeFileSync } from 'node:fs';
+import { rmSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { CoterieError } from '@coterie/sdk';
 import { makeFolderSync } from '@coterie/sdk/internal';
@@ -13,35 +13,18 @@ export const KEY_SIZE = 256;
  * @throws CoterieError COTERIE_E_KEY_EXISTS or COTERIE_E_KEY_WRITE. No new file exists then
  */
 export function writeKey(file: string, size = KEY_SIZE): void {
-  const descriptor = create(file);
   const key = randomBytes(size);
   try {
-    writeFileSync(descriptor, key);
-    fsyncSync(descriptor);
-  } catch (error) {
-    rmSync(file, { force: true });
-    throw refused(file, error);
+    makeFolderSync(dirname(file));
+    writeFileSync(file, key, { flag: 'wx', mode: 0o400, flush: true });
+  } catch (cause) {
+    const { code, syscall, message } = cause as NodeJS.ErrnoException;
+    if (syscall === 'open' && code === 'EEXIST')
+      throw new CoterieError('COTERIE_E_KEY_EXISTS', `${file} already exists`, { cause });
+    // Only these calls fail after the file has been created. An earlier failure may concern somebody else's key.
+    if (syscall === 'write' || syscall === 'fsync') rmSync(file, { force: true });
+    throw new CoterieError('COTERIE_E_KEY_WRITE', `cannot write the key to ${file}: ${message}`, { cause });
   } finally {
     key.fill(0);
-    closeSync(descriptor);
   }
-}
-
-function create(file: string): number {
-  try {
-    makeFolderSync(dirname(file));
-  } catch (error) {
-    throw refused(file, error);
-  }
-  try {
-    return openSync(file, 'wx', 0o400);
-  } catch (cause) {
-    if ((cause as NodeJS.ErrnoException).code !== 'EEXIST') throw refused(file, cause);
-    throw new CoterieError('COTERIE_E_KEY_EXISTS', `${file} already exists`, { cause });
-  }
-}
-
-function refused(file: string, cause: unknown): CoterieError {
-  const { message } = cause as Error;
-  return new CoterieError('COTERIE_E_KEY_WRITE', `cannot write the key to ${file}: ${message}`, { cause });
 }
