@@ -12,27 +12,21 @@ const CURRENT = Uint8Array.of(wire.MUST_BE_CURRENT);
 
 /** @throws ServiceError TRY_AGAIN if other nodes may have changed the table without this one */
 export async function mustBeCurrent(table: OpenTable): Promise<void> {
-  await piece(table, NO_BYTES, 0, 0, {}, CURRENT);
+  await piece(table, NO_BYTES, 0, 0, {}, true);
 }
 
-/** Like {@link read}, but it throws as {@link mustBeCurrent} does. */
-export function readCurrent(
-  table: OpenTable,
-  key: Uint8Array,
-  call: CallOptions,
-): Promise<Found | undefined> {
-  return read(table, key, call, CURRENT);
-}
-
-/** Reads an entry from this node's copy, piece by piece if it is long. */
+/**
+ * Reads an entry from this node's copy, piece by piece if it is long.
+ * @param current whether to throw as {@link mustBeCurrent} does
+ */
 export async function read(
   table: OpenTable,
   key: Uint8Array,
   call: CallOptions,
-  guard = NO_BYTES,
+  current = false,
 ): Promise<Found | undefined> {
   for (;;) {
-    const first = await piece(table, key, 0, MAX_PIECE, call, guard);
+    const first = await piece(table, key, 0, MAX_PIECE, call, current);
     if (first === undefined || isWhole(first)) return first;
     const pieces = [first.data];
     let size = first.data.length;
@@ -93,12 +87,12 @@ function piece(
   offset: number,
   size: number,
   call: CallOptions,
-  guard = NO_BYTES,
+  current = false,
 ): Promise<Found | undefined> {
   const answer = connection.call(
     CheckpointsRequest.read,
     wire.GuardedRead,
-    { table: id, offset, size, key, guard },
+    { table: id, offset, size, key, guard: current ? CURRENT : NO_BYTES },
     wire.Entry,
     call,
   );

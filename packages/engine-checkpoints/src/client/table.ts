@@ -17,7 +17,7 @@ import * as wire from '../wire.js';
 import { ANY_VERSION, CheckpointsRequest, MAX_KEY, MAX_VALUE, NEVER, WriteFlag } from '../wire.js';
 import { UnreadableEntry, type Decoder, type Entry } from './entry.js';
 import type { Handle, OpenTable } from './handle.js';
-import { idOf, isWhole, listed, mustBeCurrent, read, readCurrent, readFresh, type Found } from './reading.js';
+import { idOf, isWhole, listed, mustBeCurrent, read, readFresh, type Found } from './reading.js';
 import { Watch, type Change, type Notice, type WatchOptions } from './watch.js';
 import { write, type Write } from './writing.js';
 
@@ -94,7 +94,7 @@ export class Table<T> implements AsyncIterable<readonly [string, Entry<T>]>, Asy
     const when = (error: unknown): boolean => isAnswer(error, CsError.TIMEOUT);
     const found = await (fresh
       ? retry(() => this.handle.read((table) => readFresh(table, bytes, call), signal), { when, signal })
-      : this.handle.read((table) => (stale ? read : readCurrent)(table, bytes, call), signal));
+      : this.handle.read((table) => read(table, bytes, call, !stale), signal));
     const entry = found && this.decoder.decode(key, found, !fresh && Boolean(stale) && this.stale);
     if (entry instanceof UnreadableEntry) throw entry;
     return entry;
