@@ -1,4 +1,5 @@
 import { constants } from 'node:os';
+import { setImmediate } from 'node:timers/promises';
 import {
   ClientRouter,
   Clock,
@@ -75,16 +76,12 @@ export class QbFrontEnd implements FrontEnd {
     this.server = server;
   }
 
-  stop(): Promise<void> {
+  async stop(): Promise<void> {
     this.housekeeping?.stop();
-    return new Promise((resolve) => {
-      // A connection may just be about to be accepted, so the server stops in the next turn of the event loop.
-      setImmediate(() => {
-        this.server?.stop();
-        this.server = undefined;
-        resolve();
-      });
-    });
+    // A connection may just be about to be accepted, so the server stops in the next turn of the event loop.
+    await setImmediate();
+    this.server?.stop();
+    this.server = undefined;
   }
 
   private refused(name: string, error: number): void {

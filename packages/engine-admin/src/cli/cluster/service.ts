@@ -3,6 +3,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { connect } from 'node:net';
 import { dirname, join } from 'node:path';
+import { promisify } from 'node:util';
 import { attempt } from '@coterie/sdk';
 import { SOCKET_NAME, defaultRunDir } from '@coterie/sdk/client';
 import { mayHoldSecrets } from '@coterie/sdk/host';
@@ -160,14 +161,11 @@ async function property(unit: string, name: string): Promise<string> {
   return (await run('systemctl', 'show', '--value', '--property', name, unit)).trim();
 }
 
-function run(program: string, ...args: readonly string[]): Promise<string> {
-  return new Promise((resolve, reject) => {
-    execFile(program, args, { cwd: '/' }, (error, stdout, stderr) => {
-      if (error)
-        reject(
-          refusal(`"${[program, ...args].join(' ')}" has failed: ${stderr.trim() || error.message}`, error),
-        );
-      else resolve(stdout);
-    });
-  });
+async function run(program: string, ...args: readonly string[]): Promise<string> {
+  try {
+    return (await promisify(execFile)(program, args, { cwd: '/' })).stdout;
+  } catch (cause) {
+    const { stderr = '', message } = cause as Error & { stderr?: string };
+    throw refusal(`"${[program, ...args].join(' ')}" has failed: ${stderr.trim() || message}`, cause);
+  }
 }
