@@ -34,7 +34,6 @@ export interface HandlerEnvironment {
    * @param answered whether a caller gets the error
    */
   threw(where: string, error: unknown, answered: boolean): void;
-  warn?(message: string): void;
 }
 
 export interface Invocation {

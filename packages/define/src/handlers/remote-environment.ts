@@ -36,7 +36,6 @@ export function remoteEnvironment(report: (report: Report) => void): QueryEnviro
         ),
       ),
     randomId: () => '',
-    warn: (message) => logger.warn(message),
     threw: (where, error, answered) => report({ kind: 'threw', where, error: cloneable(error), answered }),
   };
 }

@@ -113,13 +113,7 @@ export class DefinedEngine implements Engine {
       adjusted: () => this.announce(),
     });
     this.errorLog = new ErrorLog(description.name, ports);
-    const environment = {
-      injected,
-      threw: this.errorLog.threw,
-      randomId: () => randomId(ports),
-      // Within a handler's time limit, writing to the log could be terminated halfway.
-      warn: (message: string) => queueMicrotask(() => ports.Logger.warn(message)),
-    };
+    const environment = { injected, threw: this.errorLog.threw, randomId: () => randomId(ports) };
     const sender = (this.sender = new Sender(
       ports,
       this.clock,
