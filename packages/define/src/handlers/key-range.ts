@@ -1,4 +1,5 @@
 import { InvalidCallError } from '../wire/limit-error.js';
+import { encodeKey } from '../storage/keys.js';
 import { prefixEnd, successor, type Cursor, type Pair } from '../storage/keyspace.js';
 import { boundTypes, refuseAbsentTypes, type BoundType } from './bound-types.js';
 import type { OpenTable } from './open-table.js';
@@ -21,6 +22,10 @@ export interface Order {
   readonly name: string;
   encode(bound: unknown): string;
   readonly table: OpenTable;
+}
+
+export function rowOrderOf(table: OpenTable): Order {
+  return { space: table.prefix, name: table.schema.storedAs, encode: encodeKey, table };
 }
 
 /** The keys from `from` up to but not including `to`. */

@@ -1,7 +1,7 @@
 import { decodeKey, encodeKey } from '../storage/keys.js';
 import type { Pair } from '../storage/keyspace.js';
 import { indexView } from './index-view.js';
-import { countIn, intervalOf, optionsOf, pageOf, scan, type Order } from './key-range.js';
+import { countIn, intervalOf, optionsOf, pageOf, rowOrderOf, scan } from './key-range.js';
 import type { OpenTable } from './open-table.js';
 import type { TableSchema } from '../definition/table-schema.js';
 import type { KeyBounds, KeyRange, PageRange, TableIndex, TablePage } from '../definition/table.js';
@@ -64,12 +64,12 @@ export class TableView {
   }
 
   page(range?: PageRange<unknown>): TablePage<unknown, unknown> {
-    const { pairs, next } = pageOf(this.#order, optionsOf(range, 'page'));
+    const { pairs, next } = pageOf(rowOrderOf(this.#table), optionsOf(range, 'page'));
     return { items: pairs.map(([key, stored]) => [decodeKey(key), this.#table.get(key, stored)]), next };
   }
 
   count(bounds?: KeyBounds<unknown>): number {
-    const order = this.#order;
+    const order = rowOrderOf(this.#table);
     const interval = intervalOf(order, optionsOf(bounds, 'bounds'));
     return interval.types.length === 0 ? this.size : countIn(order, interval);
   }
@@ -102,19 +102,9 @@ export class TableView {
     return this.#table;
   }
 
-  get #order(): Order {
-    const table = this.#table;
-    return {
-      space: table.prefix,
-      name: this.#schema.storedAs,
-      encode: encodeKey,
-      table,
-    };
-  }
-
   #scan(range?: Range): Iterable<Pair> {
     const options = optionsOf(range, 'range');
-    const order = this.#order;
+    const order = rowOrderOf(this.#table);
     return scan(order, intervalOf(order, options), options.limit ?? Infinity);
   }
 }

@@ -1,11 +1,10 @@
 import { isDeepStrictEqual } from 'node:util';
 import { attempt } from '@coterie/contract';
 import { indexKeys } from '../../handlers/index-view.js';
-import { pageOf } from '../../handlers/key-range.js';
+import { pageOf, rowOrderOf } from '../../handlers/key-range.js';
 import type { OpenTable } from '../../handlers/open-table.js';
 import { decodeRow, storedRow } from '../../handlers/rows.js';
 import type { Transaction } from '../../handlers/transaction.js';
-import { encodeKey } from '../../storage/keys.js';
 import type { Inspection } from '../../wire/index.js';
 import type { DeclaredIndex } from '../../definition/table-schema.js';
 import type { KeyBounds } from '../../definition/table.js';
@@ -44,10 +43,7 @@ export function search(
     if (indexed !== undefined) return indexed;
     // A scan also takes the place of an index that is incomplete, or that refuses a bound.
     transaction.blocked = undefined;
-    const { pairs, next } = pageOf(
-      { space: table.prefix, name: schema.storedAs, encode: encodeKey, table },
-      range,
-    );
+    const { pairs, next } = pageOf(rowOrderOf(table), range);
     return { keys: pairs.map(([key]) => key), next };
   };
   const found: string[] = [];
