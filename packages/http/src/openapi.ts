@@ -4,7 +4,6 @@ import { embedded } from './embedded-schema.js';
 
 const JSON_TYPE = 'application/json';
 const STREAM = { [EVENT_STREAM]: { schema: { type: 'string' } } };
-const FAILURES = { default: { $ref: '#/components/responses/Problem' } };
 
 /** A string, because generated clients would send an array as one parameter for each item, without their types. */
 const ARGS = {
@@ -68,29 +67,21 @@ export function openApiOf(engines: readonly EngineDescription[]): object {
       const operation = { operationId: id, tags: [name] };
       const path = `/${name}/${encodeURIComponent(method)}`;
       if (queries.includes(method)) {
-        const responses = {
-          200: {
-            // With a second content type, generators would make the method a stream.
-            description: `The result. With "Accept: ${EVENT_STREAM}", as server-sent events: now, and after each change.`,
-            content: result,
-          },
-          ...FAILURES,
-        };
+        // With a second content type, generators would make the method a stream.
+        const description = `The result. With "Accept: ${EVENT_STREAM}", as server-sent events: now, and after each change.`;
+        const responses = responsesOf(description, result);
         paths[path] = {
           get: { ...operation, parameters: [ARGS], responses },
           post: { ...operation, operationId: `${id}.post`, requestBody: { content }, responses },
         };
       } else {
         const parameters = tables === undefined ? [] : [{ $ref: '#/components/parameters/IdempotencyKey' }];
-        const responses = { 200: { description: 'The result.', content: result }, ...FAILURES };
+        const responses = responsesOf('The result.', result);
         paths[path] = { post: { ...operation, parameters, requestBody: { content }, responses } };
       }
     }
     for (const event of events) {
-      const responses = {
-        200: { description: 'The payload of each event from now on.', content: STREAM },
-        ...FAILURES,
-      };
+      const responses = responsesOf('The payload of each event from now on.', STREAM);
       paths[`/${name}/events/${encodeURIComponent(event)}`] = {
         get: { operationId: `${name}.events.${event}`, tags: [name], responses },
       };
@@ -104,6 +95,10 @@ export function openApiOf(engines: readonly EngineDescription[]): object {
     paths,
     components: { ...COMPONENTS, schemas },
   };
+}
+
+function responsesOf(description: string, content: object): object {
+  return { 200: { description, content }, default: { $ref: '#/components/responses/Problem' } };
 }
 
 function argumentsSchema(
