@@ -69,20 +69,16 @@ export class HttpFrontEnd implements FrontEnd {
     const names = section.engines?.match(/[^\s,]+/g) ?? [];
     if (names.length === 0) return this.failed('the setting "engines" names no engine');
     if (this.socket === undefined) return this.failed('this node has no socket for clients');
-    const engines = names.map((name) => ({
-      name,
-      service: Number(this.database.get(`runtime.services.${name}.service_id`)?.value),
-    }));
+    const engines = names.map((name) => {
+      const service = this.database.get(`runtime.services.${name}.service_id`)?.value;
+      return service === undefined ? { name } : { name, service: Number(service) };
+    });
     // The others are served meanwhile.
-    const missing = engines.filter(({ service }) => Number.isNaN(service)).map(({ name }) => name);
+    const missing = engines.filter(({ service }) => service === undefined).map(({ name }) => name);
     if (missing.length > 0)
       this.log.warn(`COTERIE_W_HTTP_START: the daemon runs no engine ${missing.join(', ')}`);
     const served = names.filter((name) => !missing.includes(name)).join(', ') || 'no engine';
-    const workerData: ServerData = {
-      section,
-      engines: engines.map((engine) => (missing.includes(engine.name) ? { name: engine.name } : engine)),
-      path: this.socket.path,
-    };
+    const workerData: ServerData = { section, engines, path: this.socket.path };
     const thread = (this.thread = new Worker(new URL('server.js', import.meta.url), {
       workerData,
       resourceLimits: { maxYoungGenerationSizeMb: 24 },
