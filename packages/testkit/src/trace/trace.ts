@@ -1,8 +1,8 @@
+import { crc32 } from 'node:zlib';
 import type { NodeId } from '@coterie/sdk';
 import type { Checker, Violation } from '../check/checker.js';
 import type { Happening, Origin, TraceEvent } from './event.js';
 import { formatEvent } from './format.js';
-import { hashText } from './hash.js';
 
 /** Records all events of a run, in order, and passes each event to the attached checkers as it happens. */
 export class Trace {
@@ -39,9 +39,7 @@ export class Trace {
 
   /** Returns a hash of all events, which you can use to check that two runs are identical. */
   hash(): number {
-    let hash = 0;
-    for (const event of this.events) hash = hashText(formatEvent(event), hash);
-    return hash >>> 0;
+    return this.events.reduce((hash, event) => crc32(formatEvent(event), hash), 0);
   }
 
   /** Formats the trace with one line per event. */
