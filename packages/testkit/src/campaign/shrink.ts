@@ -29,68 +29,36 @@ export interface Shrunk {
  * if the original schedule does not violate the property.
  */
 export async function shrink(script: Script, options: ShrinkOptions): Promise<Shrunk | undefined> {
-  const search = new Search(options);
-  if (!(await search.accepts(script))) return undefined;
-  return search.smallest();
-}
-
-class Search {
-  private best: { script: Script; run: Run } | undefined;
-  private tried = 0;
-
-  constructor(private readonly options: ShrinkOptions) {}
-
-  /** Runs the schedule; if it violates the property, it becomes the best one so far. */
-  async accepts(script: Script): Promise<boolean> {
-    const { property, tries = TRIES, onTry } = this.options;
-    if (this.tried >= tries) return false;
-    this.tried++;
+  const { property, tries = TRIES, onTry } = options;
+  let violating: Run | undefined;
+  let tried = 0;
+  // A candidate that violates the property replaces `script`.
+  const adopt = async (candidate: Script): Promise<void> => {
+    if (tried >= tries) return;
+    tried++;
     onTry?.();
     // A schedule that cannot run does not count as a violation.
-    const run = await runScript(script).catch(() => undefined);
-    if (run === undefined || !run.violations.some((violation) => violation.property === property))
-      return false;
-    this.best = { script, run };
-    return true;
-  }
-
-  async smallest(): Promise<Shrunk> {
-    let before: Script;
-    do {
-      before = this.script;
-      await this.withoutNodes();
-      await this.withoutSteps();
-      await this.simpler();
-    } while (this.script !== before);
-    return { ...this.best!, tries: this.tried };
-  }
-
-  private get script(): Script {
-    return this.best!.script;
-  }
-
-  private async withoutNodes(): Promise<void> {
-    for (const id of nodesOf(this.script).toReversed()) {
-      if (nodesOf(this.script).length > 1) await this.accepts(withoutNode(this.script, id));
-    }
-  }
-
-  /** Removes ever smaller chunks of faults, starting at the end: the faults after the violation go first. */
-  private async withoutSteps(): Promise<void> {
-    for (let size = this.script.steps.length; size >= 1; size = Math.floor(size / 2)) {
-      for (let end = this.script.steps.length; end > 0; end -= size) {
-        const { steps } = this.script;
-        await this.accepts({ ...this.script, steps: steps.toSpliced(Math.max(0, end - size), size) });
-      }
-    }
-  }
-
-  private async simpler(): Promise<void> {
+    const run = await runScript(candidate).catch(() => undefined);
+    if (!run?.violations.some((violation) => violation.property === property)) return;
+    script = candidate;
+    violating = run;
+  };
+  await adopt(script);
+  if (violating === undefined) return undefined;
+  for (let before: Script | undefined; script !== before;) {
+    before = script;
+    for (const id of nodesOf(script).toReversed())
+      if (nodesOf(script).length > 1) await adopt(withoutNode(script, id));
+    // Ever smaller chunks of faults go, starting at the end: the faults after the violation go first.
+    for (let size = script.steps.length; size >= 1; size = Math.floor(size / 2))
+      for (let end = script.steps.length; end > 0; end -= size)
+        await adopt({ ...script, steps: script.steps.toSpliced(Math.max(0, end - size), size) });
     for (const simplify of simplifications) {
-      const candidate = simplify(this.script);
-      if (JSON.stringify(candidate) !== JSON.stringify(this.script)) await this.accepts(candidate);
+      const candidate = simplify(script);
+      if (JSON.stringify(candidate) !== JSON.stringify(script)) await adopt(candidate);
     }
   }
+  return { script, run: violating, tries: tried };
 }
 
 const simplifications: readonly ((script: Script) => Script)[] = [
