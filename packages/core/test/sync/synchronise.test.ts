@@ -447,7 +447,7 @@ describe('messages of synchronisation', () => {
     bytes[44] = 3;
     assert.equal(decode(), 'versions 3 to 1');
     bytes[32] = 3;
-    assert.equal(decode(), '3 versions');
+    assert.equal(decode(), 'offers: 3 items announced, 16 bytes there');
   });
 
   it('carry the release, and drop one that is truncated or no plain text', () => {
@@ -465,7 +465,7 @@ describe('messages of synchronisation', () => {
     const bytes = encodeStable(ring, line);
     const view = new DataView(bytes.buffer);
     assert.deepEqual(decodeSync(view, 0, bytes.length), { kind: 'stable', ring, line });
-    assert.equal(decodeSync(view, 0, bytes.length - 1), 'short number of a message');
+    assert.equal(decodeSync(view, 0, bytes.length - 1), 'seq: 15 bytes, 16 or more expected');
   });
 
   it('that are malformed are refused, never read beyond their end', () => {
@@ -488,6 +488,9 @@ describe('messages of synchronisation', () => {
     );
     const long = encodeServices(ring, []);
     new DataView(long.buffer).setUint32(32, 129, true);
-    assert.equal(decodeSync(new DataView(long.buffer), 0, long.length), '129 services');
+    assert.equal(
+      decodeSync(new DataView(long.buffer), 0, long.length),
+      'services: 129 items announced, 128 are the most',
+    );
   });
 });
