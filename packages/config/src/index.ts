@@ -1,5 +1,5 @@
 export { FileEditor } from './adapters/editor.js';
-export { readHost, type HostOptions } from './adapters/host.js';
+export { readHost } from './adapters/host.js';
 export { protectionOf } from './adapters/protection.js';
 export { readConfiguration, textOf, type Place } from './adapters/read.js';
 export { settingSources } from './adapters/setting-sources.js';

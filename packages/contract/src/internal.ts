@@ -4,11 +4,10 @@
 export { attempt } from './diagnostics/attempt.js';
 export { decoderFor } from './system/decode-text.js';
 export { jsonFault, parseJson } from './system/parse-json.js';
-export { isAdministrator } from './system/is-administrator.js';
 export { Fifo } from './portable/fifo.js';
 export { oneLine } from './portable/escape.js';
 export { makeFolder, makeFolderSync } from './system/make-folder.js';
-export { createAjv, notPrecompiled, precompiled, schemaKey } from './plugin/schema-validators.js';
+export { createAjv, notPrecompiled, precompiled } from './plugin/schema-validators.js';
 export { checkValue, integerRange, isDatabaseKey, sameValue, stepped } from './ports/database-values.js';
 export { SPECIAL_FILE } from './system/stat-options.js';
 export { defaultStateDir } from './system/state-dir.js';
@@ -22,9 +21,8 @@ export {
   type Supervised,
   type Supervisor,
 } from './ports/supervisor.js';
-export { removalIn, withRemovalMark } from './configuration/removal-mark.js';
-export { listedNodes, settingDifferences } from './configuration/setting-differences.js';
-export { mayHaveWrites } from './replication/epoch-file.js';
+export { removalIn } from './configuration/removal-mark.js';
+export { listedNodes } from './configuration/setting-differences.js';
 export { isOutdatedReport } from './replication/report.js';
 export { DIAGNOSTIC_HELLO, REFUSED_ID } from './client/frames.js';
 export { BlockPool } from './client/block-pool.js';

@@ -25,7 +25,7 @@ export function precompiled<T>(file: URL, schema: object, options: Options): Val
   return create?.(options.formats) as ValidateFunction<T> | undefined;
 }
 
-export function schemaKey(schema: object, options: Options): string {
+function schemaKey(schema: object, options: Options): string {
   return JSON.stringify([options, schema]);
 }
 
