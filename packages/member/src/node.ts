@@ -18,7 +18,6 @@ import {
   importAsPlugin,
   RecentLines,
   ReservedRingIds,
-  StoredRingId,
   SystemSupervisor,
   outsideOfEngines,
   SystemHttpListener,
@@ -140,7 +139,7 @@ export class MemberNode {
     const ringIds =
       options.folder === undefined
         ? ringIdsFromClock(() => systemClock.wall())
-        : new ReservedRingIds(new StoredRingId(storage, nodeId, logs('totem')), storage, logs('totem'));
+        : new ReservedRingIds(storage, nodeId, logs('totem'));
     const ports: ExecutivePorts = {
       clock: systemClock,
       timers,

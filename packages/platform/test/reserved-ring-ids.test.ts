@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import { CoterieError } from '@coterie/contract';
 import { RecordedLog } from '@coterie/test-support';
 import { ReservedRingIds } from '../dist/storage/reserved-ring-ids.js';
-import { StoredRingId } from '../dist/storage/ring-id-store.js';
 
 /** A disk that answers when it is told to. */
 class SlowDisk {
@@ -34,7 +33,7 @@ describe('reserved ring sequences', () => {
   let log: RecordedLog;
   let answers: (string | undefined)[];
 
-  const open = () => new ReservedRingIds(new StoredRingId(disk, 1, log), disk, log);
+  const open = () => new ReservedRingIds(disk, 1, log);
   const reserve = (ids: ReservedRingIds, sequence: number) =>
     ids.reserve(sequence, (error) => answers.push(error?.message ?? `${sequence}`));
 

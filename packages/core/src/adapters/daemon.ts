@@ -19,7 +19,6 @@ import {
   processName,
   ReservedRingIds,
   SharedFolders,
-  StoredRingId,
   systemClock,
   systemdNotifier,
   SystemHttpListener,
@@ -207,7 +206,7 @@ class Daemon {
       hostPorts: daemonPorts(file.editor, this.line.runDir),
       httpListener: new SystemHttpListener(),
       clientFiles: new SharedFolders(),
-      ringIds: this.ringIds(),
+      ringIds: new ReservedRingIds(this.storage, this.configuration.local.nodeId, logs('totem')),
       listener: new UnixListener(join(this.line.runDir, SOCKET_NAME), logs('ipc')),
       uid: process.getuid?.() ?? -1,
       processName,
@@ -270,12 +269,6 @@ class Daemon {
   /** Resolves when the last lines of the log are written. */
   close(): Promise<void> {
     return this.logging.close();
-  }
-
-  private ringIds(): ReservedRingIds {
-    const log = this.logging.logs('totem');
-    const file = new StoredRingId(this.storage, this.configuration.local.nodeId, log);
-    return new ReservedRingIds(file, this.storage, log);
   }
 
   private handleSignals(executive: Executive, file: DaemonConfigurationFile): void {

@@ -1,6 +1,6 @@
-import type { Logger, Storage } from '@coterie/contract';
+import type { Logger, NodeId, Storage } from '@coterie/contract';
 import type { RingIdStore } from '@coterie/totem';
-import { LAST_RING_SEQUENCE, ringIdBytes, type StoredRingId } from './ring-id-store.js';
+import { LAST_RING_SEQUENCE, ringIdBytes, StoredRingId } from './ring-id-store.js';
 
 /** The sequence on the disk is so far ahead of the ring's: 256 rings. */
 const AHEAD = 1024;
@@ -22,12 +22,15 @@ export class ReservedRingIds implements RingIdStore {
   private underway: number | undefined;
   private readonly waiting: Waiting[] = [];
   private failing = false;
+  private readonly file: StoredRingId;
 
   constructor(
-    private readonly file: StoredRingId,
-    private readonly storage: Pick<Storage, 'save'>,
+    private readonly storage: Pick<Storage, 'read' | 'write' | 'save'>,
+    nodeId: NodeId,
     private readonly log: Logger,
-  ) {}
+  ) {
+    this.file = new StoredRingId(storage, nodeId, log);
+  }
 
   /**
    * Reads the file, and waits for the disk: nothing else runs yet. @throws CoterieError as {@link StoredRingId.load}
