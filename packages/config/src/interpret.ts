@@ -1,3 +1,4 @@
+import { isObject } from '@coterie/contract/internal';
 import { booleanFromText } from './boolean.js';
 import type { Entry, Section } from './corosync-conf.js';
 import type { SectionSchema } from './configuration.js';
@@ -6,7 +7,7 @@ import type { Problems } from './problems.js';
 import { escapePointer, leaveOut } from './pointer.js';
 import { compileSchema } from './schema-compiler.js';
 import { reportFault, settingPath, tolerateFault } from './schema-problems.js';
-import { choicesOf, isObject, itemSchema, propertySchema } from './schema-property.js';
+import { choicesOf, itemSchema, propertySchema } from './schema-property.js';
 import type { HiddenSetting } from './secrets/resolve.js';
 import { warnOfSuspiciousValue } from './suspicious-values.js';
 import { shown } from './text.js';

@@ -1,11 +1,10 @@
 import { ValueType } from '@coterie/contract';
-import { integerRange } from '@coterie/contract/internal';
+import { integerRange, isObject } from '@coterie/contract/internal';
 import { LENIENT_SECTIONS } from './compatibility.js';
 import { didYouMean } from './did-you-mean.js';
 import { escapePointer, leaveOut, replaceAt, unescapePointer } from './pointer.js';
 import type { Problems } from './problems.js';
 import type { SchemaFault } from './schema-compiler.js';
-import { isObject } from './schema-property.js';
 import { shown } from './text.js';
 
 /** A section whose schema has found faults. */

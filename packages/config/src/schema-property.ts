@@ -1,3 +1,4 @@
+import { isObject } from '@coterie/contract/internal';
 import type { SectionSchema } from './configuration.js';
 
 /**
@@ -37,8 +38,4 @@ export function referenced(root: SectionSchema, { $ref }: SectionSchema): unknow
   let target: unknown = root;
   for (const part of $ref.slice(2).split('/')) target = isObject(target) ? target[part] : undefined;
   return target;
-}
-
-export function isObject(value: unknown): value is Record<string, unknown> {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
 }

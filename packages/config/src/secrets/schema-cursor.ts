@@ -1,5 +1,6 @@
+import { isObject } from '@coterie/contract/internal';
 import type { SectionSchema } from '../configuration.js';
-import { isObject, referenced } from '../schema-property.js';
+import { referenced } from '../schema-property.js';
 
 /** The keywords whose schemas describe the same setting. A repeated setting is an array. */
 const APPLICATORS = ['allOf', 'anyOf', 'oneOf', 'then', 'else', 'items', 'prefixItems'];

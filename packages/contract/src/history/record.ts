@@ -2,6 +2,7 @@ import { attempt } from '../diagnostics/attempt.js';
 import type { GatherReason, LinkDownReason, ShutdownReason } from '../diagnostics/reasons.js';
 import type { NodeId } from '../ring.js';
 import type { StallCause } from '../ports/node-events.js';
+import { isObject } from '../system/is-object.js';
 
 /** The version of the format of history lines. A reader skips records that it does not recognise. */
 export const FORMAT = 1;
@@ -160,7 +161,3 @@ const is: Readonly<Record<keyof Types, (part: unknown) => boolean>> = {
 
 /** The last time that a Date can have. */
 const MAX_DATE_MS = 8.64e15;
-
-function isObject(part: unknown): part is Record<string, unknown> {
-  return typeof part === 'object' && part !== null && !Array.isArray(part);
-}

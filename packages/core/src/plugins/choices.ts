@@ -1,6 +1,7 @@
 import { join } from 'node:path';
+import { isObject } from '@coterie/contract/internal';
 import { addedProject, readPackageJson } from './installed.js';
-import { isObject, objectOrEmpty } from './json.js';
+import { objectOrEmpty } from './json.js';
 import type { PackageFiles, PluginProblem } from './plugin-package.js';
 
 /** What only the owner of a daemon may decide. A project has it in the key `coterie` of its package.json. */

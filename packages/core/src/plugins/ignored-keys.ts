@@ -1,12 +1,12 @@
 /* Finds the keys of a package.json that were meant for Coterie, and have no effect. */
 import { join, resolve } from 'node:path';
 import { didYouMean } from '@coterie/config';
-import { shown } from '@coterie/contract/internal';
+import { isObject, shown } from '@coterie/contract/internal';
 import { manifestSchema } from '@coterie/contract/manifest';
 import { isChoice } from './choices.js';
 import { duplicateKeys } from './duplicate-keys.js';
 import { type PackageJson, readPackageJson } from './installed.js';
-import { isObject, objectOrEmpty } from './json.js';
+import { objectOrEmpty } from './json.js';
 import type { PackageFiles } from './plugin-package.js';
 
 const PROJECT_KEYS = ['replace', 'providers', 'plugins', 'from', 'project'];

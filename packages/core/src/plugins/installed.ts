@@ -1,6 +1,6 @@
 import { dirname, join, resolve } from 'node:path';
-import { attempt, parseJson } from '@coterie/contract/internal';
-import { isObject, objectOrEmpty } from './json.js';
+import { attempt, isObject, parseJson } from '@coterie/contract/internal';
+import { objectOrEmpty } from './json.js';
 import type { PackageFiles, PluginProblem } from './plugin-package.js';
 import { failureOf } from './thrown.js';
 
