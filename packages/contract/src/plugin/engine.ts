@@ -231,18 +231,12 @@ export function Request<T>(id: number, codec: Codec<T>, options: RequestOptions<
     _: TypedPropertyDescriptor<M>,
   ): void => {
     append<RequestHandler>(REQUESTS, prototype, {
+      ...(options as RequestOptions<unknown>),
       id,
       codec: codec as Codec<unknown>,
       method,
       flowControl: options.flowControl ?? false,
       oneWay: options.oneWay ?? false,
-      ...(options.readOnly === undefined ? {} : { readOnly: options.readOnly }),
-      ...(options.zeroCopy === undefined ? {} : { zeroCopy: options.zeroCopy }),
-      ...(options.unmonitored === undefined ? {} : { unmonitored: options.unmonitored }),
-      ...(options.unmonitoredIf && { unmonitoredIf: options.unmonitoredIf }),
-      ...(options.confidential && { confidential: true }),
-      ...(options.essential && { essential: true }),
-      ...(options.paced === undefined ? {} : { paced: options.paced as RequestHandler['paced'] }),
     });
   };
 }
