@@ -231,24 +231,19 @@ export function validateManifest(
     createAjv(options).compile<Written>(manifestSchema);
   if (!fits(json)) return { problems: describe(fits.errors ?? []) };
   const written = json as Written & Pick<Manifest, 'manifest' | 'kind' | 'name' | 'entry' | 'sdk'>;
-  const services = [...(written.services ?? []), ...(written.service ? [written.service] : [])].map(
-    (given) => ({
-      name: given.name ?? written.name,
-      number: given.number,
-      wire: given.wire ?? { min: 1, max: 1 },
-    }),
-  );
-  const { transports = [] } = written;
+  // The schema refuses unknown keys, so the others are all keys of a manifest.
+  const { service: only, services: several = [], transports = [], ...others } = written;
+  const services = (only ? [only] : several).map((given) => ({
+    name: given.name ?? written.name,
+    number: given.number,
+    wire: given.wire ?? { min: 1, max: 1 },
+  }));
   const declared = Array.isArray(transports) ? [] : Object.entries(transports);
   const problems = [...conflicts(services), ...declared.flatMap(capabilityConflicts)];
   if (problems.length > 0) return { problems };
   return {
     manifest: {
-      manifest: written.manifest,
-      kind: written.kind,
-      name: written.name,
-      entry: written.entry,
-      sdk: written.sdk,
+      ...others,
       services,
       ...(Array.isArray(transports)
         ? { transports }
@@ -257,9 +252,6 @@ export function validateManifest(
       requires: written.requires ?? [],
       optional: written.optional ?? [],
       config: written.config,
-      ...(written.commands !== undefined && { commands: written.commands }),
-      ...(written.doctor !== undefined && { doctor: written.doctor }),
-      ...(written.folder !== undefined && { folder: written.folder }),
     },
   };
 }
