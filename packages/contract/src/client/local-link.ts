@@ -3,7 +3,8 @@ import { CoterieError } from '../diagnostics/coterie-error.js';
 import { Fifo } from '../portable/fifo.js';
 import type { ClientRouter, Connection } from '../ports/front-end.js';
 import type { Timers } from '../ports/runtime.js';
-import { ERROR_AT, ID_AT, REQUEST_HEADER, RESPONSE_HEADER, SIZE_AT } from './frames.js';
+import { ERROR_AT, ID_AT, RESPONSE_HEADER } from './frames.js';
+import { encodeFrame } from './outbox.js';
 import { ServiceError } from './service-error.js';
 
 /**
@@ -64,12 +65,7 @@ export class LocalLink {
 
   /** Sends a request to which the service does not respond. */
   send<T>(id: number, codec: Codec<T>, value: T, tail?: Uint8Array): void {
-    const head = REQUEST_HEADER + codec.size(value);
-    const frame = new DataView(new ArrayBuffer(head + (tail?.length ?? 0)));
-    frame.setInt32(ID_AT, id, true);
-    frame.setInt32(SIZE_AT, frame.byteLength, true);
-    codec.encode(value, frame, REQUEST_HEADER);
-    if (tail !== undefined) new Uint8Array(frame.buffer).set(tail, head);
+    const frame = new DataView(encodeFrame(id, codec, value, tail).buffer);
     this.unsentBytes += frame.byteLength;
     this.requests.push(frame);
     if (this.requests.length === 1) this.soon(this.offer);

@@ -18,7 +18,7 @@ const pool = new BlockPool();
 /** A stream that is no socket may pass a chunk on as it is, so its blocks are never used again. */
 const noReuse = { take: (size: number) => pool.take(size), give: () => undefined };
 
-/** The frame of request `id`: header, `value`, then `tail`. */
+/** The frame of request `id`: header, `value`, then `tail`. It has its ArrayBuffer to itself. */
 export function encodeFrame<T>(
   id: number,
   codec: Codec<T>,
