@@ -30,3 +30,4 @@ export { BlockPool } from './client/block-pool.js';
 export { shown } from './configuration/shown.js';
 export { type Inflow, SocketInflow, streamInflow } from './client/inflow.js';
 export { WriteBuffer } from './client/write-buffer.js';
+export { waitAtMost } from './time/wait-at-most.js';

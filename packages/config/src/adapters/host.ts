@@ -1,5 +1,6 @@
 import { execFile } from 'node:child_process';
 import { hostname } from 'node:os';
+import { waitAtMost } from '@coterie/contract/internal';
 import { type HostNames, hostNames } from '@coterie/contract/transport';
 import type { Host, NamesToResolve } from '../configuration.js';
 import { configuredAddresses, runningAddresses } from './interfaces.js';
@@ -59,14 +60,11 @@ async function resolveAll<T>(
   find: (name: string) => Promise<T | undefined>,
 ): Promise<ReadonlyMap<string, T>> {
   const resolved = new Map<string, T>();
-  let timeout: NodeJS.Timeout | undefined;
-  const late = new Promise<void>((resolve) => (timeout = setTimeout(resolve, RESOLUTION)));
   const all = names.map(async (name) => {
     const found = await find(name);
     if (found !== undefined) resolved.set(name, found);
   });
-  await Promise.race([late, Promise.all(all)]);
-  clearTimeout(timeout);
+  await waitAtMost(RESOLUTION, Promise.all(all));
   return new Map(resolved);
 }
 

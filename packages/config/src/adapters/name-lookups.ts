@@ -1,3 +1,4 @@
+import { waitAtMost } from '@coterie/contract/internal';
 import type { HostNames, IpVersion } from '@coterie/contract/transport';
 
 /**
@@ -29,12 +30,8 @@ export class NameLookups {
   /** Waits for all answers, but only until the deadline or until `isDone`. */
   async settle(deadline: number, isDone: () => boolean = () => false): Promise<void> {
     while (this.unanswered.size > 0 && performance.now() < deadline && !isDone()) {
-      let timer: NodeJS.Timeout | undefined;
-      await new Promise<void>((resolve) => {
-        this.wake = resolve;
-        timer = setTimeout(resolve, Math.max(0, deadline - performance.now()));
-      });
-      clearTimeout(timer);
+      const answered = new Promise<void>((resolve) => (this.wake = resolve));
+      await waitAtMost(Math.max(0, deadline - performance.now()), answered);
     }
   }
 

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import type { Clock, Logger } from '../ports/runtime.js';
 import type { LinePage, LinesWanted } from '../ports/kept-lines.js';
 import { makeFolder } from '../system/make-folder.js';
+import { waitAtMost } from '../time/wait-at-most.js';
 import { HistoryPages } from './pages.js';
 import { recordLine } from './record.js';
 import type { HistoryStore } from './store.js';
@@ -64,11 +65,8 @@ export class HistoryFiles implements HistoryStore {
     return this.pages.read(wanted, bytes);
   }
 
-  async close(): Promise<void> {
-    let timeout: NodeJS.Timeout | undefined;
-    const late = new Promise<void>((resolve) => (timeout = setTimeout(resolve, FLUSH_TIMEOUT_MS)));
-    await Promise.race([this.writing, late]);
-    clearTimeout(timeout);
+  close(): Promise<void> {
+    return waitAtMost(FLUSH_TIMEOUT_MS, this.writing);
   }
 
   private async write(): Promise<void> {

@@ -1,7 +1,7 @@
 import { dirname } from 'node:path';
 import type { LoggingSettings, LogLevel, SubsystemLogging } from '@coterie/config';
 import { CoterieError, type Logger } from '@coterie/contract';
-import { makeFolderSync } from '@coterie/contract/internal';
+import { makeFolderSync, waitAtMost } from '@coterie/contract/internal';
 import { RecentLines } from './recent-lines.js';
 import { systemClock } from '../clock.js';
 import { isJournal } from './journal.js';
@@ -196,11 +196,8 @@ export class Logging {
   }
 
   /** Resolves when the last lines were written, or have taken too long. */
-  async close(): Promise<void> {
-    let late: NodeJS.Timeout | undefined;
-    const timeout = new Promise<void>((resolve) => (late = setTimeout(resolve, CLOSE_TIMEOUT_MS)));
-    await Promise.race([this.output.close(), timeout]);
-    clearTimeout(late);
+  close(): Promise<void> {
+    return waitAtMost(CLOSE_TIMEOUT_MS, this.output.close());
   }
 }
 
