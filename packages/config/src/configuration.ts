@@ -38,8 +38,6 @@ export interface LoggingSettings extends SubsystemLogging {
 
 export interface SystemSettings {
   readonly stateDir: string | undefined;
-  /** How the libqb front-end talks to clients; `native` and `shm` are the same. */
-  readonly ipcType: 'native' | 'shm' | 'socket';
   /** The nice value of the daemon. Undefined if it keeps the one that it was started with. */
   readonly nice: number | undefined;
 }
@@ -62,8 +60,6 @@ export interface Configuration {
   readonly local: NodeSettings;
   readonly logging: LoggingSettings;
   readonly system: SystemSettings;
-  /** `totem.config_version`; 0 if the file has none. */
-  readonly configVersion: bigint;
   /** The section of a plugin, after its schema filled in defaults; `{}` if the file has none. */
   section(name: string): Record<string, unknown>;
   /** Whether an engine reads the section with its own name. Otherwise it reads the section of its plugin. */

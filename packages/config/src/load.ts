@@ -121,7 +121,6 @@ function check(root: Section, input: LoadInput, problems: Problems): MutableConf
   for (const [name, granted] of access) keys.set(name, granted);
   addNodeKeys(keys, nodes, local);
   addTotemKeys(keys, transport, totem, settings, timing);
-  const version = keys.get('totem.config_version')?.value;
   return {
     file: input.file,
     clusterName: settings.clusterName,
@@ -138,7 +137,6 @@ function check(root: Section, input: LoadInput, problems: Problems): MutableConf
     local: local.node,
     logging: loggingSettings(keys),
     system,
-    configVersion: typeof version === 'bigint' ? version : 0n,
     section: (name) => sections.get(name)?.value ?? {},
     hasOwnSection: (engine) =>
       (input.engineSections ?? []).some(
@@ -306,8 +304,7 @@ function checkedTiming(totem: Interpreted, nodes: number, problems: Problems): T
 }
 
 function systemSettings(system: Interpreted, problems: Problems): SystemSettings {
-  const { state_dir: stateDir, qb_ipc_type: ipcType } = system.value;
-  return { stateDir, ipcType, nice: niceValue(system, problems) } as SystemSettings;
+  return { stateDir: system.value.state_dir as string | undefined, nice: niceValue(system, problems) };
 }
 
 /** What corosync writes back into the nodelist. */

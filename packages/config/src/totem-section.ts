@@ -5,7 +5,6 @@ import type { AUTO } from './netmtu.js';
 /** The section `totem` after the check by its schema, as far as it concerns transports. */
 export interface TotemSection {
   readonly cluster_name?: string;
-  readonly transport?: string;
   readonly ip_version?: TotemTransportSettings['ipVersion'];
   readonly crypto_cipher?: Encryption['cipher'] | `aes-${128 | 192 | 256}-cbc`;
   readonly crypto_hash?: Encryption['hash'];

@@ -60,7 +60,7 @@ describe('loadConfiguration', () => {
   });
 
   it('gives the database the keys and types of corosync', () => {
-    const { keys, configVersion } = loaded(
+    const { keys } = loaded(
       totemWith('config_version: 18446744073709551615', 'interface {\nmcastport: 5410\n}', 'token: 2000') +
         nodelist(
           ['ring0_addr: 10.0.0.1'],
@@ -98,7 +98,7 @@ describe('loadConfiguration', () => {
     for (const key of ['totem.interface.0.linknumber', 'logging.name', 'totem.crypto_hash']) {
       assert.equal(keys.has(key), false, key);
     }
-    assert.equal(configVersion, 18446744073709551615n);
+    assert.equal(keys.get('totem.config_version')?.value, 18446744073709551615n);
   });
 
   it('reads logging as logconfig.c does', () => {
