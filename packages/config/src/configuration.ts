@@ -1,4 +1,5 @@
 import type { ConfiguredNode, DatabaseValue, TotemTransportSettings } from '@coterie/contract';
+import type { ConfSettings } from '@coterie/contract/host';
 import type { TransportCapabilities } from '@coterie/contract/manifest';
 import type { TotemSettings } from '@coterie/totem';
 import type { Secrets } from './secrets/secrets.js';
@@ -121,9 +122,7 @@ export interface SourceFile {
 }
 
 /** The settings of a section, keyed by their names in corosync.conf. An array value holds subsections. */
-export interface Settings {
-  readonly [key: string]: string | number | boolean | readonly Settings[];
-}
+export type Settings = ConfSettings;
 
 /** A configuration: the text of a file, or the sections that a program gives instead. */
 export interface Source extends Omit<SourceFile, 'text'> {

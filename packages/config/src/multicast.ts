@@ -1,5 +1,5 @@
 import type { TotemTransportSettings } from '@coterie/contract';
-import { automaticGroup } from '@coterie/contract/transport';
+import { automaticGroup, isGroup } from '@coterie/contract/transport';
 import { parseAddress } from './address.js';
 import type { NodeSettings } from './configuration.js';
 import type { Interpreted } from './interpret.js';
@@ -48,7 +48,7 @@ export function checkGroup(
     return;
   }
   const group = parseAddress(configured);
-  if (group === undefined || !isMulticast(group)) {
+  if (group === undefined || !isGroup(group.text, group.family)) {
     problems.error('COTERIE_E_CONFIG_ADDRESS', line, `${shown(configured)} is not a multicast address.`);
   } else if (group.family !== (family ?? group.family)) {
     problems.error(
@@ -57,8 +57,4 @@ export function checkGroup(
       `mcastaddr ${configured} and the address of this node, ${local.address}, are of different IP families.`,
     );
   }
-}
-
-function isMulticast({ number, text }: { number: number | undefined; text: string }): boolean {
-  return number === undefined ? text.startsWith('ff') : number >= 0xe000_0000 && number < 0xf000_0000;
 }
