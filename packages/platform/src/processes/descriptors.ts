@@ -1,12 +1,6 @@
 import { getSystemErrorName } from 'node:util';
 import type { Logger } from '@coterie/contract';
-import { loadNative } from '@coterie/contract/native';
-
-/** An export of native/addon.cc. */
-interface Addon {
-  /** Returns an errno, or 0. */
-  closeOnExec(): number;
-}
+import { loadAddon } from './addon.js';
 
 /**
  * From now on, a child of this process gets only the descriptors that its `stdio` names, whoever starts it. Node.js
@@ -14,7 +8,7 @@ interface Addon {
  */
 export function closeOnExec(log: Pick<Logger, 'warn'>): void {
   try {
-    const errno = loadNative<Addon>(new URL('../../', import.meta.url)).closeOnExec();
+    const errno = loadAddon().closeOnExec();
     if (errno !== 0) throw new Error(`pthread_atfork fails with ${getSystemErrorName(-errno)}`);
   } catch (error) {
     const loss = 'child processes inherit the open files of durable state';

@@ -1,11 +1,5 @@
 import { getSystemErrorName } from 'node:util';
-import { loadNative } from '@coterie/contract/native';
-
-/** An export of native/addon.cc. */
-interface Addon {
-  /** Resolves with an errno, or 0. */
-  lockCode(lazySymbol: string): Promise<number>;
-}
+import { loadAddon } from './addon.js';
 
 /**
  * Reads the program and its loaded libraries into memory and locks them there. Otherwise the kernel drops their pages
@@ -16,7 +10,6 @@ interface Addon {
  * @throws Error if the system does not allow it, or the native part does not load
  */
 export async function lockCode(): Promise<void> {
-  const addon = loadNative<Addon>(new URL('../../', import.meta.url));
-  const errno = await addon.lockCode(`icudt${process.versions['icu']?.split('.')[0]}_dat`);
+  const errno = await loadAddon().lockCode(`icudt${process.versions['icu']?.split('.')[0]}_dat`);
   if (errno !== 0) throw new Error(`mlock fails with ${getSystemErrorName(-errno)}`);
 }

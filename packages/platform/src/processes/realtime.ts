@@ -1,15 +1,7 @@
 import { getPriority } from 'node:os';
 import { getSystemErrorName } from 'node:util';
-import { loadNative } from '@coterie/contract/native';
+import { loadAddon } from './addon.js';
 import type { IdleVisits } from './idle-visits.js';
-
-/** The exports of native/addon.cc. */
-interface Addon {
-  /** Returns an errno, or 0. */
-  start(): number;
-  /** Two u32 that the guard reads. */
-  readonly ringCounters: ArrayBuffer;
-}
 
 /**
  * Puts the main thread under SCHED_RR, so that it runs as soon as a packet arrives. On a busy host the other threads
@@ -20,7 +12,7 @@ interface Addon {
  */
 export function takeRealtime(idle?: IdleVisits): void {
   if (getPriority() > 0) return;
-  const addon = loadNative<Addon>(new URL('../../', import.meta.url));
+  const addon = loadAddon();
   if (idle !== undefined) idle.count = new Uint32Array(addon.ringCounters);
   const errno = addon.start();
   if (errno !== 0) throw new Error(`SCHED_RR is refused with ${getSystemErrorName(-errno)}`);
