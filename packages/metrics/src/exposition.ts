@@ -1,7 +1,7 @@
 import { createRequire } from 'node:module';
 import type { Metric as PrometheusMetric, Registry as PrometheusRegistry } from 'prom-client';
 import { catalogue, pluginMetrics } from './catalogue.js';
-import type { Buckets, Histogram, Histograms, Numbers } from './metric.js';
+import type { Buckets, Histograms, Numbers } from './metric.js';
 import type { Reading } from './reading.js';
 
 /** A line of the text: a value with its labels. */
@@ -54,8 +54,7 @@ function series({ labels: names, read }: Numbers, node: Reading): Series[] {
   return [...found.values()];
 }
 
-function histograms(metric: Histogram | Histograms, node: Reading): Series[] {
-  if ('read' in metric) return buckets(metric.name, metric.read(node));
+function histograms(metric: Histograms, node: Reading): Series[] {
   return metric.each(node).flatMap(([values, durations]) => {
     const own = Object.fromEntries(metric.labels.map((name, i) => [name, values[i]!]));
     return buckets(metric.name, durations).map((each) => ({ ...each, labels: { ...own, ...each.labels } }));

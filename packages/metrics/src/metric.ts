@@ -18,12 +18,6 @@ export interface Numbers extends Described {
   read(node: Reading, give: Give): void;
 }
 
-export interface Histogram extends Described {
-  readonly type: 'histogram';
-  readonly labels: readonly [];
-  read(node: Reading): Durations;
-}
-
 export type Buckets = Pick<Durations, 'bounds' | 'counts' | 'sum'>;
 
 /** A histogram for each combination of `labels`. */
@@ -33,7 +27,7 @@ export interface Histograms extends Described {
   each(node: Reading): readonly (readonly [labels: readonly string[], Buckets])[];
 }
 
-export type Metric = Numbers | Histogram | Histograms;
+export type Metric = Numbers | Histograms;
 
 export function gauge(name: string, labels: readonly string[], help: string, read: Numbers['read']): Numbers {
   return { type: 'gauge', name, labels, help, read };
@@ -48,8 +42,9 @@ export function counter(
   return { type: 'counter', name, labels, help, read };
 }
 
-export function histogram(name: string, help: string, read: Histogram['read']): Histogram {
-  return { type: 'histogram', name, labels: [], help, read };
+/** Returns a histogram without labels. */
+export function histogram(name: string, help: string, read: (node: Reading) => Buckets): Histograms {
+  return { type: 'histogram', name, labels: [], help, each: (node) => [[[], read(node)]] };
 }
 
 /** Reads the number that each plugin has counted under this name: `stats.PLUGIN.NAME`. */
