@@ -20,12 +20,11 @@ export interface Addon {
   readonly counters: number;
 }
 
-interface NativeHandle {
+/** The methods that the addon has in the same form as a socket. */
+type Alike = 'setPeers' | 'setSources' | 'setOwn' | 'setLoopback' | 'drain' | 'stranger' | 'close';
+
+interface NativeHandle extends Pick<UdpSocket, Alike> {
   setSlab(bytes: Uint8Array): void;
-  setPeers(peers: readonly Endpoint[]): void;
-  setSources(sources: readonly Source[] | undefined, unlisted: number | undefined): void;
-  setOwn(own: Endpoint): void;
-  setLoopback(on: boolean): void;
   setSegmentation(on: boolean): void;
   setGoodbye(
     program: string,
@@ -34,10 +33,7 @@ interface NativeHandle {
     delay: number,
   ): number;
   send(count: number, memory: readonly Uint8Array[]): number;
-  drain(): void;
-  stranger(): string | undefined;
   buffers(): [receive: number, send: number];
-  close(): void;
 }
 
 /** @throws Error if the addon does not load on this machine */

@@ -5,17 +5,12 @@ import { withZone } from './local-address.js';
 import { type Addon, loadAddon, NativeSocket } from './native-socket.js';
 import type { OpenSocket } from './socket.js';
 
-let addon: Addon | Error | undefined;
-
 function addonOrReason(): Addon | Error {
-  if (addon === undefined) {
-    try {
-      addon = loadAddon();
-    } catch (error) {
-      addon = error as Error;
-    }
+  try {
+    return loadAddon();
+  } catch (error) {
+    return error as Error;
   }
-  return addon;
 }
 
 /**
