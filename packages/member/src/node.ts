@@ -94,12 +94,7 @@ export class MemberNode {
     carryOver?: ExecutivePorts['carryOver'],
   ): Promise<MemberNode> {
     const plan = await planOf(options);
-    const {
-      plugins,
-      problems,
-      warnings,
-      schemas = new Map(),
-    } = await loadPlugins(
+    const { plugins, problems, warnings, schemas } = await loadPlugins(
       plan.order,
       {
         importModule: plan.importModule,

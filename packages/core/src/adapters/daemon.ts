@@ -147,7 +147,7 @@ async function load(
   if (loaded.problems.length > 0) {
     throw new Refused(ExitCode.PLUGINS, loaded.problems.map(formatPluginProblem));
   }
-  if (!loaded.schemas?.size) return { ...loaded, plan, configuration: first };
+  if (loaded.schemas.size === 0) return { ...loaded, plan, configuration: first };
   first.key?.wipe();
   const { configuration, plan: complete } = await check(line, {
     ...withSchemas(plan, loaded.schemas),

@@ -36,7 +36,7 @@ export interface LoadResult {
   /** The duration of each import in milliseconds, by package name. */
   readonly importTimes: ReadonlyMap<string, number>;
   /** The schemas that replace outdated ones, by plugin name. The caller has to read the configuration again with them. */
-  readonly schemas?: ReadonlyMap<string, SectionSchema>;
+  readonly schemas: ReadonlyMap<string, SectionSchema>;
 }
 
 /**
@@ -71,7 +71,7 @@ export async function loadPlugins(
       else report('COTERIE_E_PLUGIN_IMPORT', `importing ${entry} failed: ${describeThrown(error)}`);
     }
   }
-  if (problems.length > 0) return { plugins: [], problems, warnings: [], importTimes };
+  if (problems.length > 0) return { plugins: [], problems, warnings: [], importTimes, schemas };
   const chosen = chooseProviders(plugins, providers);
   const errors = chosen.problems.filter(({ severity }) => severity === 'error');
   const warnings = chosen.problems.filter(({ severity }) => severity === 'warning');
