@@ -10,6 +10,7 @@ import {
   type SyncDelivery,
   type ViewChange,
 } from '@coterie/contract';
+import { syncDelivery } from '@coterie/contract/host';
 import type { ClusterState } from './cluster-state.js';
 import type { Guard } from './guard.js';
 import type { RingFollower } from './ring-follower.js';
@@ -30,11 +31,7 @@ type Listener = Parameters<Sessions['onEnd']>[0];
 /** The SDK's `Sessions` for one instance of an engine. */
 export class EngineSessions implements Sessions, RingFollower {
   readonly deliveries: readonly SyncDelivery[] = [
-    {
-      fn: ENDED,
-      codec: Session,
-      deliver: (message, from) => this.ended(message as Session, from),
-    },
+    syncDelivery(ENDED, Session, (message, from) => this.ended(message, from)),
   ];
   private readonly life: number;
   /** The connected programs that have a session, by their ids. */

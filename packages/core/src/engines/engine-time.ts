@@ -10,7 +10,7 @@ import {
   type SyncDelivery,
   type Timers,
 } from '@coterie/contract';
-import { AgreedClock, Alarm } from '@coterie/contract/host';
+import { AgreedClock, Alarm, syncDelivery } from '@coterie/contract/host';
 import type { Guard } from './guard.js';
 import type { RingFollower } from './ring-follower.js';
 
@@ -30,7 +30,7 @@ const QUESTION = 0;
  */
 export class EngineTime implements AgreedTime, RingFollower {
   readonly deliveries: readonly SyncDelivery[] = [
-    { fn: TICK, codec: Tick, deliver: (message, from) => this.tick(message as Infer<typeof Tick>, from) },
+    syncDelivery(TICK, Tick, (message, from) => this.tick(message, from)),
   ];
   now = 0;
   /** The earliest pending deadline. */
