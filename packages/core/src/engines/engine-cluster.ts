@@ -1,22 +1,9 @@
 import type { Cluster, Codec, EngineIdentity, Owner } from '@coterie/contract';
 import type { Agreement } from '@coterie/contract/host';
+import type { EngineRouter } from '../routing/engine-router.js';
 import type { ClusterState } from './cluster-state.js';
 import { MESSAGE_HEADER, messageId } from './message-header.js';
 import type { Participation } from './participation.js';
-
-/** Sends the messages of all engines. */
-export interface MessageSender {
-  /** Returns false if the send queue is full. `header` and `tail` are copied. */
-  send(
-    identity: EngineIdentity,
-    fn: number,
-    header: Uint8Array,
-    tail: Uint8Array | undefined,
-    safe: boolean,
-  ): boolean;
-  /** Returns whether the send queue has room for a message of this size. */
-  room(bytes: number): boolean;
-}
 
 /** The SDK's `Cluster` for one instance of an engine. */
 export class EngineCluster implements Cluster {
@@ -34,7 +21,7 @@ export class EngineCluster implements Cluster {
     private readonly identity: EngineIdentity,
     private readonly participation: Participation,
     private readonly state: ClusterState,
-    private readonly sender: MessageSender,
+    private readonly sender: Pick<EngineRouter, 'send' | 'room'>,
     readonly shutdown: Cluster['shutdown'],
     private readonly owner?: Pick<Owner, 'bind'>,
   ) {}

@@ -4,7 +4,6 @@ import { deliveryHandlers } from '@coterie/contract/host';
 import { isOutdatedReport } from '@coterie/contract/internal';
 import type { Deliver, Totem } from '@coterie/totem';
 import type { HandlerWatch } from '../engines/handler-watch.js';
-import type { MessageSender } from '../engines/engine-cluster.js';
 import { copyOf, type KeptMessage } from '../engines/backlog.js';
 import { summary, type Guard } from '../engines/guard.js';
 import type { Caller } from '../engines/callers.js';
@@ -42,7 +41,7 @@ interface Sender {
 }
 
 /** Sends the messages of all engines, and passes each delivered message to its handler. */
-export class EngineRouter implements MessageSender, EngineTraffic {
+export class EngineRouter implements EngineTraffic {
   private readonly routes = new Map<number, Route>();
   private readonly services = new Set<number>();
   private readonly counted = new Map<number, Traffic>();
@@ -119,6 +118,7 @@ export class EngineRouter implements MessageSender, EngineTraffic {
     return this.counted.values();
   }
 
+  /** Returns false if the send queue is full. `header` and `tail` are copied. */
   send(
     identity: EngineIdentity,
     fn: number,
@@ -136,6 +136,7 @@ export class EngineRouter implements MessageSender, EngineTraffic {
     return sent;
   }
 
+  /** Returns whether the send queue has room for a message of this size. */
   room(bytes: number): boolean {
     return this.totem.room(bytes);
   }
