@@ -1,5 +1,7 @@
 import {
+  BEHIND,
   CsError,
+  EVENT_QUEUE_LIMIT,
   raw,
   type ClientRouter,
   type Codec,
@@ -28,8 +30,8 @@ import {
   type ByteStream,
   type ByteStreamEvents,
   DIAGNOSTIC_HELLO,
+  WriteBuffer,
 } from '@coterie/contract/internal';
-import { Output } from './output.js';
 
 /** The maximum length of the reason for a refusal. */
 const MAX_REASON_CHARS = 1000;
@@ -56,13 +58,17 @@ export class StreamConnection implements Connection, ByteStreamEvents {
   readonly peer: Peer;
   diagnostic = false;
   private readonly reader: FrameReader;
-  private readonly output: Output;
+  /** Frames are encoded in place, and flushed once per turn of the event loop. */
+  private readonly output: WriteBuffer;
   private handle: number | undefined;
   private open = true;
   /** Whether the router had no room for the next request, which waits in the reader. */
   private paused = false;
   private flowing = true;
-  private place: { view: DataView; offset: number } | undefined;
+  private wasBehind = false;
+  /** The place, size and kind of the reserved frame. The size is 0 if there is none. */
+  private readonly place: { view: DataView; offset: number };
+  private reserved = 0;
   private kind = RESPONSE;
 
   constructor(
@@ -71,17 +77,21 @@ export class StreamConnection implements Connection, ByteStreamEvents {
   ) {
     this.peer = stream.peer;
     this.reader = new FrameReader(REQUEST_HEADER, HELLO_SIZE, host.pool);
-    this.output = new Output(stream, host.pool, () => {
+    this.output = new WriteBuffer(stream, host.pool, () => {
+      if (!this.wasBehind || this.behind) return;
+      this.wasBehind = false;
       if (this.open && this.handle !== undefined) host.ports.router.caughtUp(this.handle);
     });
+    this.place = { view: this.output.block.view, offset: 0 };
   }
 
   get behind(): boolean {
-    return this.output.behind;
+    return this.unread >= BEHIND;
   }
 
+  /** Bytes that the peer's socket has not taken yet. */
   get unread(): number {
-    return this.output.unread;
+    return this.output.waiting;
   }
 
   data(chunk: Uint8Array): void {
@@ -101,18 +111,25 @@ export class StreamConnection implements Connection, ByteStreamEvents {
   reserve(
     kind: 'response' | 'event',
     size: number,
-    limit?: number,
+    limit: number = EVENT_QUEUE_LIMIT,
   ): { view: DataView; offset: number } | undefined {
-    if (!this.open) return undefined;
+    const { output, place } = this;
+    this.reserved = 0;
+    if (!this.open || this.unread + size > limit) return undefined;
+    output.makeRoom(size);
+    this.reserved = size;
     this.kind = kind === 'event' ? EVENT : RESPONSE;
-    this.place = this.output.reserve(size, limit);
-    return this.place;
+    place.view = output.block.view;
+    place.offset = output.filled;
+    return place;
   }
 
   commit(): void {
-    if (this.place === undefined) return;
+    if (this.reserved === 0) return;
     this.place.view.setUint32(this.place.offset + KIND_AT, this.kind, true);
-    this.output.commit();
+    this.output.commit(this.reserved);
+    this.reserved = 0;
+    this.wasBehind = this.behind;
     this.host.dirty(this);
   }
 
