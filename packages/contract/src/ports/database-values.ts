@@ -11,39 +11,25 @@ export function isDatabaseKey(key: string): boolean {
   return KEY.test(key);
 }
 
-interface IntegerType {
-  readonly bits: number;
-  readonly signed: boolean;
-}
+/** The bounds have the type of the values: bigint for 64 bits, and otherwise number. */
+type Range = { readonly min: number; readonly max: number } | { readonly min: bigint; readonly max: bigint };
 
-const integers: ReadonlyMap<ValueType, IntegerType> = new Map([
-  [ValueType.int8, { bits: 8, signed: true }],
-  [ValueType.uint8, { bits: 8, signed: false }],
-  [ValueType.int16, { bits: 16, signed: true }],
-  [ValueType.uint16, { bits: 16, signed: false }],
-  [ValueType.int32, { bits: 32, signed: true }],
-  [ValueType.uint32, { bits: 32, signed: false }],
-  [ValueType.int64, { bits: 64, signed: true }],
-  [ValueType.uint64, { bits: 64, signed: false }],
+const ranges = new Map<ValueType, Range>([
+  [ValueType.int8, { min: -0x80, max: 0x7f }],
+  [ValueType.uint8, { min: 0, max: 0xff }],
+  [ValueType.int16, { min: -0x8000, max: 0x7fff }],
+  [ValueType.uint16, { min: 0, max: 0xffff }],
+  [ValueType.int32, { min: -0x8000_0000, max: 0x7fff_ffff }],
+  [ValueType.uint32, { min: 0, max: 0xffff_ffff }],
+  [ValueType.int64, { min: -(2n ** 63n), max: 2n ** 63n - 1n }],
+  [ValueType.uint64, { min: 0n, max: 2n ** 64n - 1n }],
 ]);
 
 const typeNames = new Map<number, string>(Object.entries(ValueType).map(([name, type]) => [type, name]));
 
 /** The smallest and the largest value of an integer type. Undefined for other types. */
-export function integerRange(type: ValueType): { min: bigint; max: bigint } | undefined {
-  const integer = integers.get(type);
-  if (integer === undefined) return undefined;
-  const bits = BigInt(integer.bits);
-  return integer.signed
-    ? { min: -(1n << (bits - 1n)), max: (1n << (bits - 1n)) - 1n }
-    : { min: 0n, max: (1n << bits) - 1n };
-}
-
-/** The ranges of the integer types whose values are numbers and not bigints, for {@link checkValue}. */
-const numberRanges = new Map<number, { min: number; max: number }>();
-for (const [type, { bits }] of integers) {
-  const range = integerRange(type);
-  if (bits < 64 && range) numberRanges.set(type, { min: Number(range.min), max: Number(range.max) });
+export function integerRange(type: ValueType): Range | undefined {
+  return ranges.get(type);
 }
 
 /** @throws CoterieError COTERIE_E_DATABASE_VALUE */
@@ -72,7 +58,7 @@ function invalid({ type, value }: DatabaseValue): string | undefined {
     case ValueType.binary:
       return isUint8Array(value) ? tooLong(value.length) : 'binary needs a Uint8Array';
     default: {
-      const range = numberRanges.get(type);
+      const range = ranges.get(type);
       if (range && Number.isInteger(value) && value >= range.min && value <= range.max) return undefined;
       return `${String(value)} is not an integer in the range of ${name}`;
     }
@@ -91,16 +77,12 @@ export function sameValue(a: DatabaseValue, b: DatabaseValue): boolean {
 
 /** The value plus `step`, wrapped around at the ends of its type. Returns undefined if the value is not an integer. */
 export function stepped(old: DatabaseValue, step: number): DatabaseValue | undefined {
-  const integer = integers.get(old.type);
-  if (integer === undefined) return undefined;
-  if (integer.bits === 64) {
-    const sum = (old.value as bigint) + BigInt(step);
-    const wrapped = integer.signed ? BigInt.asIntN(64, sum) : BigInt.asUintN(64, sum);
-    return { type: old.type, value: wrapped } as DatabaseValue;
-  }
-  const modulus = 2 ** integer.bits;
-  const rest = ((old.value as number) + step) % modulus;
-  const unsigned = rest < 0 ? rest + modulus : rest;
-  const value = integer.signed && unsigned >= modulus / 2 ? unsigned - modulus : unsigned;
-  return { type: old.type, value } as DatabaseValue;
+  const { type, value } = old;
+  if (type === ValueType.int64) return { type, value: BigInt.asIntN(64, value + BigInt(step)) };
+  if (type === ValueType.uint64) return { type, value: BigInt.asUintN(64, value + BigInt(step)) };
+  const { min, max } = ranges.get(type) ?? {};
+  if (typeof min !== 'number' || typeof max !== 'number') return undefined;
+  const count = max - min + 1;
+  const rest = ((value as number) + step - min) % count;
+  return { type, value: min + (rest < 0 ? rest + count : rest) } as DatabaseValue;
 }
