@@ -11,7 +11,7 @@ import {
 import type { Durability, Keeper } from '@coterie/contract/host';
 import type { Instance } from './instance.js';
 import type { RingFollower } from './ring-follower.js';
-import { FolderClaim, fileOf } from './state-folder.js';
+import { claimFolder, fileOf } from './state-folder.js';
 
 /** The SDK's `Durability` for one instance of an engine. */
 export class EngineDurability implements Durability, RingFollower {
@@ -102,6 +102,6 @@ export class EngineDurability implements Durability, RingFollower {
   private claimFolder(): Promise<void> {
     const { storage, identity, state, database } = this.instance;
     const cluster = String(database.get('totem.cluster_name')?.value ?? '');
-    return new FolderClaim(storage, identity.name, state.nodeId, cluster).check(this.store !== undefined);
+    return claimFolder(storage, identity.name, state.nodeId, cluster, this.store !== undefined);
   }
 }

@@ -45,67 +45,58 @@ export function readOrRetry<T>(read: () => T): T {
 
 /**
  * Makes sure that an engine neither loads the durable data of another cluster or node, nor starts empty beside data.
+ * @param hasStore false if the engine is not durable, or this node has no plugin with stores
+ * @throws CoterieError COTERIE_E_STATE_FOREIGN, COTERIE_E_STATE_IO
  */
-export class FolderClaim {
-  constructor(
-    private readonly storage: Storage,
-    private readonly engine: string,
-    private readonly node: NodeId,
-    private readonly cluster: string,
-  ) {}
+export async function claimFolder(
+  storage: Storage,
+  engine: string,
+  node: NodeId,
+  cluster: string,
+  hasStore: boolean,
+): Promise<void> {
+  const foreign = (store: StoreName, why: string): CoterieError => {
+    const folder = storage.folder ?? 'the state folder';
+    const names = store.node === undefined ? store.file : fileOf(engine, store.node, '*');
+    const message = `${store.file} in ${folder} ${why}, or move ${names} out of the folder`;
+    return new CoterieError('COTERIE_E_STATE_FOREIGN', message);
+  };
+  const files = readOrRetry(() => storage.list?.() ?? []);
+  const stores = storesIn(files).filter((store) => store.engine === stemOf(engine));
+  const own = stores.find((store) => store.node === node);
+  const restored = stores.find((store) => store.node === undefined);
+  const usable = own ?? restored;
+  if (usable && !hasStore)
+    throw foreign(
+      usable,
+      'would be ignored. Make the engine durable (check its definition and system.memory_engines) and install the plugin with its store (@coterie/store-leveldb)',
+    );
+  if (own && restored)
+    throw foreign(restored, `would be ignored beside ${own.file}. Restore into an empty folder`);
+  const [other] = usable || hasUsedFolder(files, engine, node) ? [] : stores;
+  if (other)
+    throw foreign(
+      other,
+      `belongs to node ${other.node}, and this is node ${node}. Use the folder of this node`,
+    );
+  if (!hasStore) return;
 
-  /**
-   * @param hasStore false if the engine is not durable, or this node has no plugin with stores
-   * @throws CoterieError COTERIE_E_STATE_FOREIGN, COTERIE_E_STATE_IO
-   */
-  async check(hasStore: boolean): Promise<void> {
-    const { storage, engine, node, cluster } = this;
-    const files = readOrRetry(() => storage.list?.() ?? []);
-    const stores = storesIn(files).filter((store) => store.engine === stemOf(engine));
-    const own = stores.find((store) => store.node === node);
-    const restored = stores.find((store) => store.node === undefined);
-    const usable = own ?? restored;
-    if (usable && !hasStore)
-      throw this.foreign(
-        usable,
-        'would be ignored. Make the engine durable (check its definition and system.memory_engines) and install the plugin with its store (@coterie/store-leveldb)',
-      );
-    if (own && restored)
-      throw this.foreign(restored, `would be ignored beside ${own.file}. Restore into an empty folder`);
-    const [other] = usable || hasUsedFolder(files, engine, node) ? [] : stores;
-    if (other)
-      throw this.foreign(
-        other,
-        `belongs to node ${other.node}, and this is node ${node}. Use the folder of this node`,
-      );
-    if (!hasStore) return;
-
-    const file = fileOf(engine, node, 'owner');
-    const owner = ownerIn(readOrRetry(() => storage.read(file)));
-    if (owner?.cluster === cluster && owner.node === node) return;
-    if (own && owner) {
-      const whose = `node ${owner.node} of the cluster ${JSON.stringify(owner.cluster)}`;
-      throw this.foreign(
-        own,
-        `belongs to ${whose}. Use the folder of this node, or delete ${file} if you have only renamed the cluster`,
-      );
-    }
-    await storage
-      .save(file, new TextEncoder().encode(`${JSON.stringify({ cluster, node })}\n`))
-      .catch((cause: unknown) => {
-        // A wrong owner would lock this node out of the store that it is about to create. A missing one does not.
-        if (owner) throw ioError(cause);
-      });
-  }
-
-  private foreign({ file, node }: StoreName, why: string): CoterieError {
-    const folder = this.storage.folder ?? 'the state folder';
-    const files = node === undefined ? file : fileOf(this.engine, node, '*');
-    return new CoterieError(
-      'COTERIE_E_STATE_FOREIGN',
-      `${file} in ${folder} ${why}, or move ${files} out of the folder`,
+  const file = fileOf(engine, node, 'owner');
+  const owner = ownerIn(readOrRetry(() => storage.read(file)));
+  if (owner?.cluster === cluster && owner.node === node) return;
+  if (own && owner) {
+    const whose = `node ${owner.node} of the cluster ${JSON.stringify(owner.cluster)}`;
+    throw foreign(
+      own,
+      `belongs to ${whose}. Use the folder of this node, or delete ${file} if you have only renamed the cluster`,
     );
   }
+  await storage
+    .save(file, new TextEncoder().encode(`${JSON.stringify({ cluster, node })}\n`))
+    .catch((cause: unknown) => {
+      // A wrong owner would lock this node out of the store that it is about to create. A missing one does not.
+      if (owner) throw ioError(cause);
+    });
 }
 
 /** Returns undefined if the file is missing or damaged. The members still compare their histories. */
