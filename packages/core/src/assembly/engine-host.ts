@@ -24,7 +24,7 @@ import { Callers } from '../engines/callers.js';
 import { EngineCluster } from '../engines/engine-cluster.js';
 import { EngineTimers } from '../engines/engine-timers.js';
 import { Guard, TOO_LARGE, type Failure } from '../engines/guard.js';
-import { closeFollowers, runningEngine, type RunningEngine } from '../engines/running-engine.js';
+import { closeFollowers, type RunningEngine } from '../engines/running-engine.js';
 import { Participation } from '../engines/participation.js';
 import type { RingFollower } from '../engines/ring-follower.js';
 import type { WireRange } from '../engines/wire-range.js';
@@ -123,7 +123,8 @@ export class EngineHost {
       this.end();
       return this.ban(`its SDK is too old; upgrade that SDK to ${OLDEST_RELEASE} first`, 'error', TOO_OLD);
     }
-    this.running = runningEngine(identity, engine, guard, participation, this.followers);
+    const { onFailure: policy = 'continue', handlerTimeout: _, ...own } = identity;
+    this.running = { identity: own, engine, guard, participation, policy, followers: this.followers };
     this.install(this.running);
     return this.running;
   }

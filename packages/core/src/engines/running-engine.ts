@@ -1,4 +1,4 @@
-import { type Engine, type EngineIdentity, type EngineOptions, type FailurePolicy } from '@coterie/contract';
+import { type Engine, type EngineIdentity, type FailurePolicy } from '@coterie/contract';
 import type { Handler } from '@coterie/contract/internal';
 import type { Guard } from './guard.js';
 import type { Participation } from './participation.js';
@@ -15,16 +15,6 @@ export interface RunningEngine {
   readonly policy: FailurePolicy;
   /** The ports of the present instance that follow the ring. */
   followers: readonly RingFollower[];
-}
-
-export function runningEngine(
-  { onFailure: policy = 'continue', handlerTimeout: _, ...identity }: EngineOptions,
-  engine: Engine,
-  guard: Guard,
-  participation: Participation,
-  followers: readonly RingFollower[] = [],
-): RunningEngine {
-  return { identity, engine, guard, participation, policy, followers };
 }
 
 export type { Handler };

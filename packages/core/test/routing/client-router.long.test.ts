@@ -6,7 +6,6 @@ import { ManualTime, RecordedLog } from '@coterie/test-support';
 import { LocalClientRouter } from '../../dist/routing/client-router.js';
 import { ClusterState } from '../../dist/engines/cluster-state.js';
 import { Guard } from '../../dist/engines/guard.js';
-import { runningEngine } from '../../dist/engines/running-engine.js';
 import { HandlerWatch } from '../../dist/engines/handler-watch.js';
 import { Participation } from '../../dist/engines/participation.js';
 import { CounterEngine, Number32 } from './counter-engine.js';
@@ -54,14 +53,14 @@ class Setup {
     const identity = engineIdentity(CounterEngine);
     assert.ok(identity);
     this.clients = this.router.clients(identity);
-    this.router.add(
-      runningEngine(
-        identity,
-        this.engine,
-        new Guard(this.log, this.failures, { value: 0 }, (where) => this.suspected.push(where)),
-        this.participation,
-      ),
-    );
+    this.router.add({
+      identity,
+      engine: this.engine,
+      guard: new Guard(this.log, this.failures, { value: 0 }, (where) => this.suspected.push(where)),
+      participation: this.participation,
+      policy: 'continue',
+      followers: [],
+    });
   }
 
   connect(peer?: Peer): { connection: FakeConnection; handle: number } {

@@ -10,7 +10,6 @@ import { ClusterState } from '../../dist/engines/cluster-state.js';
 import { EngineCluster } from '../../dist/engines/engine-cluster.js';
 import { EngineRouter } from '../../dist/routing/engine-router.js';
 import { Guard } from '../../dist/engines/guard.js';
-import { runningEngine } from '../../dist/engines/running-engine.js';
 import { HandlerWatch } from '../../dist/engines/handler-watch.js';
 import { Participation } from '../../dist/engines/participation.js';
 import { ClassicEngine, CounterEngine, Number32 } from './counter-engine.js';
@@ -66,14 +65,14 @@ class Setup {
   private add(engine: object & Engine): void {
     const identity = engineIdentity(engine.constructor as new () => object & Engine);
     assert.ok(identity);
-    this.router.add(
-      runningEngine(
-        identity,
-        engine,
-        new Guard(this.log, this.failures, { value: 0 }, (where) => this.suspected.push(where)),
-        this.participation,
-      ),
-    );
+    this.router.add({
+      identity,
+      engine,
+      guard: new Guard(this.log, this.failures, { value: 0 }, (where) => this.suspected.push(where)),
+      participation: this.participation,
+      policy: 'continue',
+      followers: [],
+    });
   }
 }
 
