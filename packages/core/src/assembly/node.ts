@@ -270,7 +270,7 @@ export class NodeParts {
         tokenArrived: () => runTokenHooks(this.tokenHooks),
         tokenForwarded: () => {
           observations.tokenForwarded();
-          this.synchronisation.tokenForwarded();
+          this.synchronisation.step();
           for (const outbox of this.outboxes) outbox.flush();
           this.clientRouter.resume();
           this.tokenSeen?.();

@@ -214,12 +214,8 @@ export class Synchronisation {
     this.events.tooOld(new Map([[member, `the engine ${identity.name} with an old SDK`]]));
   }
 
-  /** Called when the ring has forwarded the token. */
-  tokenForwarded(): void {
-    this.step();
-  }
-
-  private step(): void {
+  /** Continues the round. The node calls this each time the ring has forwarded the token. */
+  step(): void {
     if (!this.flush() || this.round === undefined) return;
     const { list } = this.round;
     list?.step();

@@ -180,7 +180,7 @@ export class OrderedRing {
   }
 
   token(): void {
-    for (const id of this.members) this.must(id).sync.tokenForwarded();
+    for (const id of this.members) this.must(id).sync.step();
   }
 
   /** Goes on until nothing happens any more. */

@@ -16,12 +16,9 @@ type Found = { readonly path?: string; readonly problem?: string };
 
 let found: Found | undefined;
 
-export function findKeeper(): Found {
-  return found ?? search();
-}
-
 /** A missing file is searched again, because a package manager may be about to restore it. */
-function search(): Found {
+export function findKeeper(): Found {
+  if (found !== undefined) return found;
   if (process.platform !== 'linux' || 'bun' in process.versions)
     return { problem: 'the keeper needs Linux and Node.js' };
   try {
