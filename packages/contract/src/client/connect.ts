@@ -9,6 +9,7 @@ import { shakeHands, type Greeted, Refusal } from './handshake.js';
 import { limitHandshakes } from './handshake-limit.js';
 import { localSockets, rememberSocket } from './local-daemon.js';
 import type { RequestNames } from './request-name.js';
+import { isBusy, isLost } from './retry.js';
 import { ServiceError } from './service-error.js';
 
 /** Default for a daemon that listens: milliseconds that it has to join its ring. */
@@ -130,12 +131,9 @@ function isForbidden(error: unknown): boolean {
 
 /** What the daemon still has to do before it can answer. Returns undefined if waiting does not help. */
 function whatIsMissing(error: unknown, maybeAbsent: boolean): 'ring' | 'daemon' | undefined {
-  if (error instanceof ServiceError) return error.csError === CsError.TRY_AGAIN ? 'ring' : undefined;
-  if (!maybeAbsent || !(error instanceof CoterieError)) return undefined;
+  if (isBusy(error)) return 'ring';
   // A daemon that is ending closes the connection.
-  return error.code === 'COTERIE_E_CLIENT_ABSENT' || error.code === 'COTERIE_E_CLIENT_LOST'
-    ? 'daemon'
-    : undefined;
+  return maybeAbsent && isLost(error) ? 'daemon' : undefined;
 }
 
 function timedOut(
