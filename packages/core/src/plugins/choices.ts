@@ -3,6 +3,7 @@ import { isObject } from '@coterie/contract/internal';
 import { addedProject, readPackageJson } from './installed.js';
 import { objectOrEmpty } from './json.js';
 import type { PackageFiles, PluginProblem } from './plugin-package.js';
+import { errorOf } from './problems.js';
 
 /** What only the owner of a daemon may decide. A project has it in the key `coterie` of its package.json. */
 export interface PluginChoices {
@@ -28,12 +29,7 @@ export function choicesOf(
       if (isChoice(written[key])) choices[key] = { ...choices[key], ...written[key] };
       else if (written[key] !== undefined) {
         const message = `${join(folder, 'package.json')}: coterie.${key} must be an object whose values are names of packages.`;
-        problems.push({
-          code: 'COTERIE_E_PLUGIN_CHOICE',
-          severity: 'error',
-          packageName: undefined,
-          message,
-        });
+        problems.push(errorOf('COTERIE_E_PLUGIN_CHOICE', message));
       }
     }
   }

@@ -2,6 +2,7 @@ import { dirname, join, resolve } from 'node:path';
 import { attempt, isObject, parseJson } from '@coterie/contract/internal';
 import { objectOrEmpty } from './json.js';
 import type { PackageFiles, PluginProblem } from './plugin-package.js';
+import { errorOf } from './problems.js';
 import { failureOf } from './thrown.js';
 
 /** A dependency of a project. Nothing of it has been checked. */
@@ -76,8 +77,7 @@ export function* installedPackages(
 function* installedIn(project: string, files: PackageFiles): Generator<InstalledPackage | PluginProblem> {
   const own = readPackageJson(project, files);
   if (own === undefined) {
-    const message = `${whyUnreadable(project, files)}.`;
-    yield { code: 'COTERIE_E_PROJECT', severity: 'error', packageName: undefined, message };
+    yield errorOf('COTERIE_E_PROJECT', `${whyUnreadable(project, files)}.`);
     return;
   }
   const { names, home } = pluginsOf(own, project) ?? { names: dependencies(own), home: project };
@@ -100,7 +100,7 @@ function* located(
       const message = isListed
         ? `${packageName}: ${from.directory} does not exist.`
         : `${packageName}: ${join(from, 'package.json')} depends on it, but it is not installed.`;
-      yield { code: 'COTERIE_E_PLUGIN_NOT_INSTALLED', severity: 'error', packageName, message };
+      yield errorOf('COTERIE_E_PLUGIN_NOT_INSTALLED', message, packageName);
       continue;
     }
     const own = readPackageJson(directory, files);

@@ -1,5 +1,5 @@
 import type { PluginPackage, PluginProblem } from './plugin-package.js';
-import { problemOf } from './problems.js';
+import { errorOf, problemOf } from './problems.js';
 
 /**
  * The plugins in the order of their start: each comes after those whose capabilities it requires. Otherwise the names
@@ -52,10 +52,6 @@ function cycle(
   const path: PluginPackage[] = [];
   for (; !path.includes(here); here = awaited(here)!) path.push(here);
   const names = [...path.slice(path.indexOf(here)), here].map(({ manifest }) => manifest.name);
-  return {
-    code: 'COTERIE_E_PLUGIN_CYCLE',
-    severity: 'error',
-    packageName: here.packageName,
-    message: `plugins require each other: ${names.join(' -> ')}.`,
-  };
+  const message = `plugins require each other: ${names.join(' -> ')}.`;
+  return errorOf('COTERIE_E_PLUGIN_CYCLE', message, here.packageName);
 }
