@@ -13,6 +13,7 @@ import { attempt, value, type ConfigurationFile, type Logger, type ReloadReport 
 import type { Logging } from '@coterie/platform';
 import type { Executive } from '../executive.js';
 import type { PluginPlan } from '../plugins/plan.js';
+import { failureOf } from '../plugins/thrown.js';
 import type { CommandLine } from './command-line.js';
 import { readPlugins } from './installation.js';
 import { KEY_FINGERPRINT, keyFingerprint } from './key-fingerprint.js';
@@ -80,12 +81,9 @@ export class DaemonConfigurationFile implements ConfigurationFile {
   }
 
   private async readAndApply(): Promise<ReloadReport> {
-    try {
-      this.reopenLogs();
-    } catch (error) {
-      // The new configuration may name a better file.
-      this.log.warn((error as Error).message);
-    }
+    const failure = failureOf(() => this.reopenLogs());
+    // The new configuration may name a better file.
+    if (failure !== undefined) this.log.warn(failure);
     const { reload, report } = await this.load();
     for (const warning of report.warnings) this.log.warn(warning);
     for (const error of report.errors) this.log.error(error);

@@ -41,6 +41,7 @@ import type { PluginPlan } from '../plugins/plan.js';
 import type { PluginProblem } from '../plugins/plugin-package.js';
 import { declaredSettingKeys } from '../plugins/declared-settings.js';
 import { reportKeys, reportPlugins } from '../plugins/report.js';
+import { failureOf } from '../plugins/thrown.js';
 import { USAGE, parseCommandLine, type CommandLine } from './command-line.js';
 import { DaemonConfigurationFile } from './configuration-file.js';
 import { daemonPorts } from './daemon-ports.js';
@@ -230,12 +231,9 @@ class Daemon {
     await executive.start();
     using _check = new SelfCheck(this.storage.folder, executive.database, this.log);
     const pidFile = join(this.line.runDir, 'coteried.pid');
-    try {
-      writeFileSync(pidFile, `${process.pid}\n`);
-    } catch (error) {
-      // Programs and other members rely on this daemon by now.
-      this.log.warn(`cannot write the pid file: ${(error as Error).message}`);
-    }
+    const failure = failureOf(() => writeFileSync(pidFile, `${process.pid}\n`));
+    // Programs and other members rely on this daemon by now.
+    if (failure !== undefined) this.log.warn(`cannot write the pid file: ${failure}`);
 
     const supervisor = systemdNotifier(process.env, this.log);
     void executive.ready.then(async () => {

@@ -1,6 +1,7 @@
 import { loadConfiguration, type Loaded, type Settings } from '@coterie/config';
 import type { Logging } from '@coterie/platform';
 import type { Database } from '@coterie/contract';
+import { failureOf } from '../plugins/thrown.js';
 
 /** Every reload changes this key, and reopens the log itself. */
 const RELOAD = 'config.reload_in_progress';
@@ -18,11 +19,8 @@ export function followLogging(database: Database, logging: Logging): void {
       if (severity === 'error') log.error(`the change of ${changed} has no effect: ${message}`);
       else if (!ofOtherKeys.has(message)) log.warn(message);
     }
-    try {
-      if (configuration !== undefined) logging.open(configuration.logging);
-    } catch (error) {
-      log.error(`the change of ${changed} has no effect: ${(error as Error).message}`);
-    }
+    const failure = configuration && failureOf(() => logging.open(configuration.logging));
+    if (failure !== undefined) log.error(`the change of ${changed} has no effect: ${failure}`);
   });
 }
 

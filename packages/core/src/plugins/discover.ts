@@ -18,6 +18,7 @@ import { objectOrEmpty } from './json.js';
 import { readManifest } from './manifest.js';
 import type { PackageFiles, PluginPackage, PluginProblem } from './plugin-package.js';
 import { problemOf, type Report } from './problems.js';
+import { failureOf } from './thrown.js';
 
 export interface Discovered {
   /** Packages whose manifests, entries and schemas are in order, by project and package name. */
@@ -154,16 +155,10 @@ function readSchema(
 /** Checks the schemas of the keys that its transports add to `totem`. */
 function hasUsableKeys({ transportCapabilities = {} }: Manifest, report: Report): boolean {
   return Object.entries(transportCapabilities).every(([name, capabilities]) => {
-    try {
-      compileSchema(totemSchemaFor(capabilities));
-      return true;
-    } catch (error) {
-      report(
-        'COTERIE_E_PLUGIN_SCHEMA',
-        `the keys of its transport ${name} cannot be used: ${(error as Error).message}`,
-      );
-      return false;
-    }
+    const failure = failureOf(() => compileSchema(totemSchemaFor(capabilities)));
+    if (failure !== undefined)
+      report('COTERIE_E_PLUGIN_SCHEMA', `the keys of its transport ${name} cannot be used: ${failure}`);
+    return failure === undefined;
   });
 }
 
