@@ -186,8 +186,7 @@ export class NodeParts {
     const credentials = containers.provided(PeerCredentials);
     for (const { identity } of running) describeService(database, identity);
     this.engines = new EngineSet(running, engineOffer, log);
-    const gather = (why: string) => this.gather('resynchronise', why);
-    this.oldMembers = new OldMembers({ totem, state, timers, log, gather, fail: events.fail });
+    this.oldMembers = new OldMembers(engineOffer, log, (why) => this.gather('resynchronise', why));
     const syncEvents: SynchronisationEvents = {
       synchronised: () => this.synchronised(),
       participationChanged: (engine) => this.engines.participationChanged(engine),

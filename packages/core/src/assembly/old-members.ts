@@ -1,19 +1,9 @@
-import { CoterieError, type Logger, type NodeId, type Timers } from '@coterie/contract';
-import type { Totem } from '@coterie/totem';
-import type { ClusterState } from '../engines/cluster-state.js';
+import { CoterieError, type Logger, type NodeId } from '@coterie/contract';
+import type { EngineOffer } from '../offer.js';
 import { OLDEST_RELEASE, TOO_OLD } from '../oldest-release.js';
 
 /** After this time a refused node is tried again, in case it was upgraded and its goodbye was lost. */
 const RETRY_MS = 60_000;
-
-interface Ports {
-  readonly totem: Pick<Totem, 'refuse'>;
-  readonly state: ClusterState;
-  readonly timers: Timers;
-  readonly log: Logger;
-  readonly gather: (why: string) => void;
-  readonly fail: (error: Error) => void;
-}
 
 /**
  * Parts with ring members whose release is too old. They cannot be told to leave, so this node either stops, if it is
@@ -25,24 +15,28 @@ export class OldMembers {
   /** The last error for each node, which a retry does not repeat. */
   private readonly logged = new Map<NodeId, string>();
 
-  constructor(private readonly ports: Ports) {}
+  constructor(
+    private readonly offer: EngineOffer,
+    private readonly log: Logger,
+    private readonly gather: (why: string) => void,
+  ) {}
 
   synchronised(): void {
-    const { members } = this.ports.state.view;
+    const { members } = this.offer.state.view;
     this.hasServed ||= members.length > 1;
     for (const node of members) this.logged.delete(node);
   }
 
   /** @param old what each of these members runs */
   refuse(old: ReadonlyMap<NodeId, string>): void {
-    const { totem, state, timers, log, gather, fail } = this.ports;
+    const { totem, state, timers, fail } = this.offer;
     const texts = [...old].map(([node, runs]) => `node ${node} runs ${runs}`);
     const why = `${texts.join(', and ')}; upgrade ${old.size > 1 ? 'them' : 'it'} to ${OLDEST_RELEASE} first`;
     // A refused node that is still running must not stop the nodes of the majority when they restart.
     const meetsCluster = 2 * (state.view.members.length - 1) >= state.nodes.length;
     const stops = meetsCluster && !this.hasServed && state.quorateIn === 0;
     if (!stops && [...old.keys()].some((node) => this.logged.get(node) !== why))
-      log.error(why, { code: TOO_OLD });
+      this.log.error(why, { code: TOO_OLD });
     // The ring is still delivering a message.
     const part = timers.timer(() => {
       if (stops) return fail(new CoterieError(TOO_OLD, why));
@@ -50,7 +44,7 @@ export class OldMembers {
         this.logged.set(node, why);
         totem.refuse(node, RETRY_MS);
       }
-      gather(why);
+      this.gather(why);
     });
     part.start(0);
   }
