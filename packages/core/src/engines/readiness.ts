@@ -52,8 +52,12 @@ export function absentEngines(inventory: Inventory): readonly Readiness[] {
   ];
 }
 
-export function observed({ waiting, problems }: Readiness): Pick<ObservedEngine, 'waiting' | 'problems'> {
+export function observed(readiness: Readiness, clients: number, serving: boolean): ObservedEngine {
+  const { name, waiting, problems } = readiness;
   return {
+    name,
+    clients,
+    serving,
     ...(waiting && { waiting }),
     ...(problems.length > 0 && { problems: problems.map(({ kind }) => kind) }),
   };

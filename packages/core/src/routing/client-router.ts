@@ -127,20 +127,11 @@ export class LocalClientRouter implements ClientRouter {
   }
 
   observed(): readonly ObservedEngine[] {
-    const present = Array.from(this.services.values(), ({ running, clients }) => {
-      const serving = running.participation.obstacle === undefined;
-      return {
-        name: running.identity.name,
-        clients: clients.size,
-        serving,
-        ...observed(readinessOf(running)),
-      };
-    });
+    const present = Array.from(this.services.values(), ({ running, clients }) =>
+      observed(readinessOf(running), clients.size, running.participation.obstacle === undefined),
+    );
     const absent = this.ports.absent?.() ?? [];
-    return [
-      ...present,
-      ...absent.map((each) => ({ name: each.name, clients: 0, serving: false, ...observed(each) })),
-    ];
+    return [...present, ...absent.map((each) => observed(each, 0, false))];
   }
 
   serves(service: number): boolean {
