@@ -11,14 +11,6 @@ export class Fault {
     readonly path = '',
   ) {}
 
-  /**
-   * Returns a fault whose path is prefixed with a field name. Structs from other copies of the SDK call this method
-   * when they contain fields from this copy.
-   */
-  within(name: string): Fault {
-    return within(this, name);
-  }
-
   toString(): string {
     return this.path === '' ? this.reason : `${this.path}: ${this.reason}`;
   }
