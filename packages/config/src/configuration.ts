@@ -1,4 +1,5 @@
 import type { ConfiguredNode, DatabaseValue, TotemTransportSettings } from '@coterie/contract';
+import type { ConfSettings } from '@coterie/contract/host';
 import type { TransportCapabilities } from '@coterie/contract/manifest';
 import type { TotemSettings } from '@coterie/totem';
 import type { Secrets } from './secrets/secrets.js';
@@ -38,8 +39,6 @@ export interface LoggingSettings extends SubsystemLogging {
 
 export interface SystemSettings {
   readonly stateDir: string | undefined;
-  /** How the libqb front-end talks to clients; `native` and `shm` are the same. */
-  readonly ipcType: 'native' | 'shm' | 'socket';
   /** The nice value of the daemon. Undefined if it keeps the one that it was started with. */
   readonly nice: number | undefined;
 }
@@ -62,8 +61,6 @@ export interface Configuration {
   readonly local: NodeSettings;
   readonly logging: LoggingSettings;
   readonly system: SystemSettings;
-  /** `totem.config_version`; 0 if the file has none. */
-  readonly configVersion: bigint;
   /** The section of a plugin, after its schema filled in defaults; `{}` if the file has none. */
   section(name: string): Record<string, unknown>;
   /** Whether an engine reads the section with its own name. Otherwise it reads the section of its plugin. */
@@ -125,9 +122,7 @@ export interface SourceFile {
 }
 
 /** The settings of a section, keyed by their names in corosync.conf. An array value holds subsections. */
-export interface Settings {
-  readonly [key: string]: string | number | boolean | readonly Settings[];
-}
+export type Settings = ConfSettings;
 
 /** A configuration: the text of a file, or the sections that a program gives instead. */
 export interface Source extends Omit<SourceFile, 'text'> {

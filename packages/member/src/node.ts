@@ -18,7 +18,6 @@ import {
   importAsPlugin,
   RecentLines,
   ReservedRingIds,
-  StoredRingId,
   SystemSupervisor,
   outsideOfEngines,
   SystemHttpListener,
@@ -95,12 +94,7 @@ export class MemberNode {
     carryOver?: ExecutivePorts['carryOver'],
   ): Promise<MemberNode> {
     const plan = await planOf(options);
-    const {
-      plugins,
-      problems,
-      warnings,
-      schemas = new Map(),
-    } = await loadPlugins(
+    const { plugins, problems, warnings, schemas } = await loadPlugins(
       plan.order,
       {
         importModule: plan.importModule,
@@ -140,7 +134,7 @@ export class MemberNode {
     const ringIds =
       options.folder === undefined
         ? ringIdsFromClock(() => systemClock.wall())
-        : new ReservedRingIds(new StoredRingId(storage, nodeId, logs('totem')), storage, logs('totem'));
+        : new ReservedRingIds(storage, nodeId, logs('totem'));
     const ports: ExecutivePorts = {
       clock: systemClock,
       timers,

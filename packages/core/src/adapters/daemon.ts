@@ -19,7 +19,6 @@ import {
   processName,
   ReservedRingIds,
   SharedFolders,
-  StoredRingId,
   systemClock,
   systemdNotifier,
   SystemHttpListener,
@@ -42,6 +41,7 @@ import type { PluginPlan } from '../plugins/plan.js';
 import type { PluginProblem } from '../plugins/plugin-package.js';
 import { declaredSettingKeys } from '../plugins/declared-settings.js';
 import { reportKeys, reportPlugins } from '../plugins/report.js';
+import { failureOf } from '../plugins/thrown.js';
 import { USAGE, parseCommandLine, type CommandLine } from './command-line.js';
 import { DaemonConfigurationFile } from './configuration-file.js';
 import { daemonPorts } from './daemon-ports.js';
@@ -148,7 +148,7 @@ async function load(
   if (loaded.problems.length > 0) {
     throw new Refused(ExitCode.PLUGINS, loaded.problems.map(formatPluginProblem));
   }
-  if (!loaded.schemas?.size) return { ...loaded, plan, configuration: first };
+  if (loaded.schemas.size === 0) return { ...loaded, plan, configuration: first };
   first.key?.wipe();
   const { configuration, plan: complete } = await check(line, {
     ...withSchemas(plan, loaded.schemas),
@@ -207,7 +207,7 @@ class Daemon {
       hostPorts: daemonPorts(file.editor, this.line.runDir),
       httpListener: new SystemHttpListener(),
       clientFiles: new SharedFolders(),
-      ringIds: this.ringIds(),
+      ringIds: new ReservedRingIds(this.storage, this.configuration.local.nodeId, logs('totem')),
       listener: new UnixListener(join(this.line.runDir, SOCKET_NAME), logs('ipc')),
       uid: process.getuid?.() ?? -1,
       processName,
@@ -231,12 +231,9 @@ class Daemon {
     await executive.start();
     using _check = new SelfCheck(this.storage.folder, executive.database, this.log);
     const pidFile = join(this.line.runDir, 'coteried.pid');
-    try {
-      writeFileSync(pidFile, `${process.pid}\n`);
-    } catch (error) {
-      // Programs and other members rely on this daemon by now.
-      this.log.warn(`cannot write the pid file: ${(error as Error).message}`);
-    }
+    const failure = failureOf(() => writeFileSync(pidFile, `${process.pid}\n`));
+    // Programs and other members rely on this daemon by now.
+    if (failure !== undefined) this.log.warn(`cannot write the pid file: ${failure}`);
 
     const supervisor = systemdNotifier(process.env, this.log);
     void executive.ready.then(async () => {
@@ -270,12 +267,6 @@ class Daemon {
   /** Resolves when the last lines of the log are written. */
   close(): Promise<void> {
     return this.logging.close();
-  }
-
-  private ringIds(): ReservedRingIds {
-    const log = this.logging.logs('totem');
-    const file = new StoredRingId(this.storage, this.configuration.local.nodeId, log);
-    return new ReservedRingIds(file, this.storage, log);
   }
 
   private handleSignals(executive: Executive, file: DaemonConfigurationFile): void {
