@@ -3,7 +3,6 @@ import { CoterieError } from '@coterie/sdk';
 import { invalidArgument, refuseUnknownOptions } from '@coterie/sdk/portable';
 import { Store, type Session, type SessionData } from 'express-session';
 import { clientOf, idOf, idsOf, removeAll, type Client, type Node } from './client.js';
-import { MARKER_MS } from './engine/tables.js';
 import { isSet, numberOf } from './options.js';
 
 /** A session is stored for this share longer, so only a few requests have to extend it. */
@@ -101,13 +100,15 @@ export class SessionStore extends Store {
       if (ttl <= 0) return this.remove(id);
       const origin = this.origins.get(data);
       const text = this.serializer.stringify(data);
+      const deadline = performance.now() + ttl;
       const isSaved = await this.client.saveSession(id, text, ttl, origin?.id === id, true, this.evictsIdle);
-      if (isSaved === false && origin?.deadline && performance.now() > origin.deadline + MARKER_MS)
+      // After the expiry, a missing row does not prove a logout, because a full budget evicts the marker.
+      if (isSaved === false && origin?.deadline && performance.now() >= origin.deadline)
         throw new CoterieError(
           'COTERIE_E_CALL_FAILED',
-          `the session was not saved: its user has logged out, or it expired over ${MARKER_MS / 60_000} minutes ago`,
+          'the session was not saved: it has expired, or its user has logged out',
         );
-      if ('req' in data) this.origins.set(data, { id, deadline: performance.now() + ttl });
+      if ('req' in data) this.origins.set(data, { id, deadline });
     });
   }
 

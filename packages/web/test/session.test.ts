@@ -199,18 +199,31 @@ describe('SessionStore', () => {
       clear: () => other().clear(),
     }))
       for (const time of ['before', 'after'])
-        it(`does not save it after a ${name} ${time} the expiry`, async () => {
+        it(`fails after a ${name} ${time} the expiry, which it cannot tell from a lost session`, async () => {
           const [store, data] = await outlasting(time === 'before' ? end : undefined);
           if (time === 'after') await end();
-          await store.set('a', data);
+          await assert.rejects(store.set('a', data), /was not saved/);
           assert.equal(await row(), undefined);
         });
 
-    it('fails if the session has expired so long ago that a logout cannot be ruled out', async () => {
-      const [store, data] = await outlasting(() => other().destroy('a'));
-      site.now += 15 * 60_000;
-      await assert.rejects(store.set('a', data), /was not saved/);
-    });
+    for (const origin of ['read', 'saved'])
+      it(`takes a refused save for a logout only until the expiry of the session that it has ${origin}`, async () => {
+        const saveAfter = async (ms: number): Promise<void> => {
+          const store = storeWith({ ttl: 1 });
+          await store.set('a', dataOf());
+          const data = await load(store);
+          // A slow answer must not postpone the expiry that the store assumes.
+          site.here.intercept = () => (site.now += 500);
+          if (origin === 'saved') await store.set('a', data);
+          else site.now += 500;
+          site.here.intercept = () => undefined;
+          await other().destroy('a');
+          site.now += ms - 500;
+          await store.set('a', data);
+        };
+        await saveAfter(800);
+        await assert.rejects(saveAfter(1020), /was not saved/);
+      });
   });
 
   describe('the expiry in the cookie', () => {
