@@ -87,10 +87,8 @@ export class RateLimitStore implements Store {
     this.defaultPrefix = `${this.windowMs}-${nameOf(limit)}`;
     if (!(this.windowMs >= 0 && this.windowMs <= Number.MAX_SAFE_INTEGER))
       throw (this.invalid = invalidArgument(`windowMs is a number of milliseconds, and not "${windowMs}"`));
-    // The library admits every request if the limit is not a number. The value NaN stays allowed, because programs
-    // turn the limit off with `Number(process.env.LIMIT)` and an unset variable.
-    const isPlain = typeof limit === 'string' || (typeof limit === 'object' && !('then' in Object(limit)));
-    if (isPlain && Number.isNaN(Number(limit)))
+    // The library admits every request if the limit is not a number, such as the NaN of an unset variable.
+    if (typeof limit !== 'function' && !('then' in Object(limit)) && Number.isNaN(Number(limit ?? 0)))
       throw (this.invalid = invalidArgument(`limit is a number or a function, and not "${String(limit)}"`));
   }
 

@@ -78,10 +78,18 @@ describe('RateLimitStore', () => {
       assert.deepEqual(await hits(limiter(Infinity), 3), [1, 2, 3]);
     });
 
-    it('counts every hit in the cluster if the limit is a function, 0 or NaN', async () => {
-      for (const [at, limit] of [() => 1, 0, NaN].entries())
+    it('counts every hit in the cluster if the limit is a function or 0', async () => {
+      for (const [at, limit] of [() => 1, 0].entries())
         assert.deepEqual([await hits(limiter(limit), 3, `${at}`), writes()], [[1, 2, 3], 3]);
     });
+  });
+
+  it('fails each request if the limit is not a number, because the library would admit all', async () => {
+    for (const limit of [NaN, 'ten']) {
+      const store = new RateLimitStore(site.here.node);
+      assert.throws(() => store.init({ windowMs: WINDOW_MS, limit } as never), /limit is a number/);
+      await assert.rejects(store.increment('ann'), /limit is a number/);
+    }
   });
 
   describe('at the limit', () => {
@@ -184,7 +192,7 @@ describe('RateLimitStore', () => {
     });
 
     it('keeps its own counts if the window, the limit or the function for the limit differs', async () => {
-      const limits = [5, 50, 0, NaN, () => 5, () => 50];
+      const limits = [5, 50, 0, () => 5, () => 50];
       for (const windowMs of [1000, 10_000])
         for (const limit of limits) assert.deepEqual(await hits(storeWith(windowMs, limit), 1), [1]);
       assert.deepEqual(await hits(storeWith(100, 5, { prefix: undefined }), 1), [1]);

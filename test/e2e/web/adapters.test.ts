@@ -186,9 +186,9 @@ describe('The web adapters', function () {
   it('refuse a limit that is not a number, and accept the limits that the library understands', () => {
     const init = (limit: unknown): void =>
       new RateLimitStore(one).init({ windowMs: 1000, limit: limit as never });
-    for (const limit of ['ten', '10/min', {}])
+    for (const limit of ['ten', '10/min', {}, NaN])
       assert.throws(() => init(limit), /limit is a number or a function/);
-    for (const limit of [10, '10', ' 10 ', '', 0, NaN, Infinity, 'Infinity', undefined, null, () => 10])
+    for (const limit of [10, '10', ' 10 ', '', 0, Infinity, 'Infinity', undefined, null, () => 10])
       init(limit);
   });
 

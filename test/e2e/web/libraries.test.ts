@@ -251,7 +251,7 @@ for (const age of ['latest', 'oldest'] as const)
         windowMs: '2000' as never,
         limit: '2' as never,
       });
-      limit('the limit of an unset variable', [200, 200, 200], '200 200 200', { limit: NaN });
+      limit('the limit Infinity', [200, 200, 200], '200 200 200', { limit: Infinity });
       compare('a windowMs that is no number', 'refused', async (stores, prefix) => {
         const store = stores.limits(0, prefix);
         await (async () => store.init!({ windowMs: '1m' } as never))().catch(() => undefined);
