@@ -30,9 +30,9 @@ export const errors = declareErrors({
   },
   COTERIE_E_CONFIG_SECTION: {
     meaning:
-      "The configuration lacks the section of a plugin, but has an unknown section with nearly the same name or with that plugin's settings. The plugin would run with its defaults.",
+      "The configuration lacks the section of a plugin, but has an unknown section with nearly the same name or with that plugin's settings. Or a setting of a plugin stands only outside of the plugin's section. In both cases, the plugin would run with its defaults.",
     remedy:
-      "Correct the name of the section. If the section belongs to another program, add the plugin's own section, which may be empty.",
+      "Correct the name of the section, or move the setting. If the section belongs to another program, add the plugin's own section, which may be empty.",
   },
   COTERIE_E_CONFIG_SOURCE: {
     meaning: 'A setting comes from a file or an environment variable that is missing, empty or unreadable.',

@@ -3,7 +3,7 @@ import { chmodSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { FileEditor } from '../dist/adapters/editor.js';
-import { loaded, messagesOf, threeNodes, totem } from './files.js';
+import { loaded, messagesOf, problemsOf, threeNodes, totem } from './files.js';
 
 const PLAIN = totem + threeNodes;
 const section = (setting: object) => ({ type: 'object', properties: { setting } });
@@ -58,5 +58,22 @@ describe('A syntax error in corosync.conf', () => {
     ])
       assert.doesNotMatch(messagesOf(`${PLAIN}sam {\n${line}\n}\n`), /hunter2|^$/);
     assert.match(messagesOf(`${PLAIN}totem {\ntoken=3000\n}\n`), /token=3000/);
+  });
+});
+
+describe('A variable in corosync.conf', () => {
+  const problems = (variable: string, readableByOthers: boolean): string[] =>
+    problemsOf(`${PLAIN}programs {\nsetting: ${variable}\n}\n`, { pluginSchemas, readableByOthers });
+
+  it('gets a warning if it looks like a secret, and everybody can read the file', () => {
+    for (const variable of ['PASSWORD=hunter2', 'api_key=hunter2', 'DB=postgres://ada:hunter2@db/shop']) {
+      assert.deepEqual(problems(variable, true), ['25 W SECRET_EXPOSED']);
+      assert.deepEqual(problems(variable, false), []);
+    }
+  });
+
+  it('gets no warning otherwise', () => {
+    for (const variable of ['NODE_ENV=production', 'MODE=passive', 'DB=postgres://db:5432/shop', 'TOKEN='])
+      assert.deepEqual(problems(variable, true), []);
   });
 });

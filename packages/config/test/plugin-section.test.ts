@@ -86,3 +86,50 @@ describe('the section of a plugin', () => {
     ]);
   });
 });
+
+describe("A plugin's setting outside of its section", () => {
+  const text = { type: 'string' };
+  const section = (properties: object) => ({ type: 'object', properties });
+  const pluginSchemas = new Map([
+    ['payments', section({ limit: text, password: text, bank: section({ iban: text }) })],
+    ['shop', section({ payments: section({ limit: text }) })],
+    ['quorum', section({ provider: text, device: section({ model: text }) })],
+    // These have the names of corosync's subsections.
+    ['node', section({ name: text })],
+    ['device', section({ model: text })],
+  ]);
+  const errors = (lines: string): string[] =>
+    problemsOf(`${totem}${threeNodes}${lines}\nshop {\n}\n`, { pluginSchemas }).filter((each) =>
+      each.includes(' E '),
+    );
+  const OWN = 'payments {\nlimit: 5\npassword: secret\nbank {\niban: own\n}\n}';
+
+  for (const [lines, line] of [
+    ['payments.limit: 500', 24],
+    ['payments.password_env: PASSWORD', 24],
+    ['payments.bank {\niban: other\n}\npayments {\n}', 25],
+    ['payments {\n}\npayments.limit: 500', 26],
+    ['logging {\npayments {\nlimit: 500\n}\n}', 26],
+    ['logging {\npayments.limit: 500\n}', 25],
+    ['quorum {\ndevice {\npayments {\nlimit: 500\n}\n}\n}', 27],
+    ['plugins {\npayments {\nlimit: 500\n}\n}', 26],
+  ] as const)
+    it(`is refused unless that section has it too: ${JSON.stringify(lines)}`, () => {
+      assert.deepEqual(errors(lines), [`${line} E SECTION`]);
+      assert.deepEqual(errors(`${lines}\n${OWN}`), []);
+    });
+
+  it("is refused within another plugin's section", () => {
+    assert.deepEqual(errors('node {\npayments {\nlimit: 500\n}\n}'), ['25 E UNKNOWN_KEY']);
+  });
+
+  for (const lines of [
+    'payments.colour: red',
+    'quorum.provider: corosync_votequorum',
+    'quorum {\ndevice {\nmodel: net\n}\n}',
+    'shop {\npayments {\nlimit: 500\n}\n}',
+    'backup {\npayments {\nhour: 3\n}\n}',
+    'backup {\npayments {\nlimit: 3\n}\n}\npayments {\n}',
+  ])
+    it(`is not seen in ${JSON.stringify(lines)}`, () => assert.deepEqual(errors(lines), []));
+});

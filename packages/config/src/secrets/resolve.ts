@@ -2,12 +2,15 @@ import { Redactor } from '@coterie/contract/host';
 import type { LoadInput, SectionSchema } from '../configuration.js';
 import type { Entry, Section } from '../corosync-conf.js';
 import { closestName } from '../did-you-mean.js';
+import { checkMisplaced } from '../misspelt-section.js';
 import type { Problems } from '../problems.js';
 import { shown } from '../text.js';
 import { assignedName, parseEnvironment, type Doubt } from './environment-file.js';
 import { SchemaCursor } from './schema-cursor.js';
 
 const REFERENCE = /^(.+)_(file|env)$/;
+/** A variable whose name suggests a secret, or whose value is a URL with a password. */
+const SECRET_VARIABLE = /^[^=]*(PASS|PWD|SECRET|TOKEN|KEY|CRED)[^=]*=.|:\/\/[^/@:]*:[^/@]+@/i;
 const MAX_LINES = 10;
 /** The warning for each doubt. None shows a name or a value, because any line may be a part of a secret. */
 const DOUBTS: Readonly<Record<Doubt, string>> = {
@@ -55,6 +58,7 @@ export function resolveSettings(
   input: LoadInput,
   problems: Problems,
 ): ResolvedSettings {
+  checkMisplaced(root, input.pluginSchemas, problems);
   const hidden: HiddenSetting[] = [];
   const visit = (section: Section, path: readonly string[], cursor: SchemaCursor | undefined): Section[] => {
     const resolved: Section = { ...section, items: [] };
@@ -90,7 +94,11 @@ export function resolveSettings(
       if (hasVariables && isInline)
         visible.items.push({ ...item, value: assignedName(item.value) + Redactor.mask });
       else if (!isSecret || !isInline) visible.items.push(item);
-      else if (input.readableByOthers)
+      if (
+        isInline &&
+        input.readableByOthers &&
+        (isSecret || (hasVariables && SECRET_VARIABLE.test(item.value)))
+      )
         problems.warning(
           'COTERIE_W_CONFIG_SECRET_EXPOSED',
           item.line,
