@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { CheckpointsClient } from '@coterie/engine-checkpoints/client';
 import { ConfdbClient } from '@coterie/engine-confdb/client';
+import { ObjectClient } from '@coterie/engine-confdb/objects';
 import { CsError, u32, value } from '@coterie/sdk';
 import { retry } from '@coterie/sdk/client';
 import { ROOT } from '@coterie/test-support';
@@ -68,7 +69,7 @@ async function clientsOf(deployment: Deployment, node: number) {
   };
 }
 
-async function first(items: AsyncIterable<unknown>): Promise<unknown> {
+async function first<T>(items: AsyncIterable<T>): Promise<T | undefined> {
   for await (const item of items) return item;
   return undefined;
 }
@@ -145,6 +146,8 @@ for (const host of HOSTS)
         deployed(async (deployment) => {
           await using reader = await clientsOf(deployment, 3);
           await reader.write(4);
+          await using objects = await ObjectClient.connect({ runDir: reader.runDir });
+          const cluster = (await first(objects.root.find('cluster')))!;
           await deployment.kill(1, 2);
           await deployment.until(() => reader.table.stale, 'the loss of quorum');
           const { table, map } = reader;
@@ -155,6 +158,7 @@ for (const host of HOSTS)
             first(table),
           ];
           reads.push(map.get('cluster.ann'), map.get('cluster.none'), first(map.iterate('cluster.')));
+          reads.push(cluster.get('ann'), first(cluster.keys()), first(objects.root.find('cluster')));
           const refused = Promise.all(
             reads.map((read) => assert.rejects(read, { csError: CsError.TRY_AGAIN })),
           );
@@ -163,6 +167,7 @@ for (const host of HOSTS)
           assert.equal((await reader.staleMap.get('cluster.ann'))?.value, 4);
           assert.equal((await map.get('totem.cluster_name'))?.value, 'app');
           assert.notEqual(await first(map.iterate('totem.')), undefined);
+          assert.notEqual(await first(objects.root.find('totem')), undefined);
           assert.equal(((await first(table.watch())) as { value: number }).value, 4);
           assert.match(await deployment.coterie(3, 'db', 'tree'), /ann \(u32\) = 4/);
           assert.match(await deployment.coterie(3, 'db', 'get', 'cluster.ann'), /not quorate/);
@@ -183,5 +188,9 @@ describe('Reads of checkpoint tables and the cluster map', function () {
       await using clients = await clientsOf(deployment, 1);
       await clients.write(5);
       assert.deepEqual(await clients.read(), [5, 5, 5]);
+      await using objects = await ObjectClient.connect({ runDir: clients.runDir });
+      const cluster = (await first(objects.root.find('cluster')))!;
+      assert.equal((await cluster.get('ann'))?.value, 5);
+      assert.equal((await first(cluster.keys()))?.name, 'ann');
     }));
 });

@@ -13,8 +13,8 @@ import { GuardedGet, MapNumber, MapRequest, MUST_BE_CURRENT, SelectMap, Value } 
 const SERVICE = 0;
 /** The size in bytes of the longest value (icmap), with the NUL of a string. */
 const MAX_VALUE_BYTES = 16 * 1024 + 1;
-const NO_GUARD = new Uint8Array(0);
-const CURRENT = Uint8Array.of(MUST_BE_CURRENT);
+export const NO_GUARD = new Uint8Array(0);
+export const CURRENT = Uint8Array.of(MUST_BE_CURRENT);
 
 export function openMap(
   connections: Connections,

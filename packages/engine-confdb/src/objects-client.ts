@@ -2,18 +2,23 @@ import { CsError, type Codec, type DatabaseValue, type Infer } from '@coterie/sd
 import {
   Connections,
   checkDaemonOptions,
+  retry,
   unless,
   type Connection,
   type DaemonOptions,
 } from '@coterie/sdk/client';
-import { checkOptions } from '@coterie/sdk/portable';
+import { checkArgument, checkOptions } from '@coterie/sdk/portable';
 import { read, written } from './answers.js';
+import { CURRENT, NO_GUARD } from './map-channel.js';
 import * as lib from './objects-wire.js';
 import { ObjectsEvent, ObjectsRequest, ROOT, type KeyChange, type ReloadPhase } from './objects-wire.js';
 
 const OBJECTS = { service: 70, requests: ObjectsRequest, plugin: '@coterie/engine-confdb' };
 
-export type ObjectClientOptions = DaemonOptions;
+export interface ObjectClientOptions extends DaemonOptions {
+  /** If true, reads of the object `cluster` and its descendants accept old data, as with `ConfdbClient`. */
+  readonly stale?: boolean;
+}
 
 export interface ObjectTrackOptions {
   /** If true, all descendants of the object are tracked too. */
@@ -44,7 +49,8 @@ export type ObjectChange =
  * `@coterie/sdk/client`) with one of these codes:
  * - ACCESS: the object or key does not exist, is read-only, or has an invalid name.
  * - NO_RESOURCES: the connection has reached its limit of 64 open searches.
- * - TRY_AGAIN: the node has no quorum, or the ring is changing. This occurs only below the object `cluster`.
+ * - TRY_AGAIN: the node has no quorum, or the ring is changing. This occurs only for the object `cluster` and its
+ *   descendants, and for a list of all children of the root. A read first waits for up to ten seconds.
  */
 export class ObjectClient implements AsyncDisposable {
   readonly root: ConfdbObject;
@@ -58,9 +64,10 @@ export class ObjectClient implements AsyncDisposable {
    * @throws CoterieError COTERIE_E_CLIENT_* in the same cases as `connect` of `@coterie/sdk/client`
    */
   static async connect(options: ObjectClientOptions = {}): Promise<ObjectClient> {
-    const { signal, ...daemon } = checkDaemonOptions(options);
+    const { stale = false, signal, ...daemon } = checkDaemonOptions(options, ['stale']);
+    const guard = checkArgument('stale', stale, 'flag') ? NO_GUARD : CURRENT;
     const connections = new Connections(daemon);
-    return new ObjectClient({ connections, connection: await connections.connect(OBJECTS, signal) });
+    return new ObjectClient({ connections, guard, connection: await connections.connect(OBJECTS, signal) });
   }
 
   /**
@@ -84,6 +91,7 @@ export class ObjectClient implements AsyncDisposable {
 interface Session {
   readonly connections: Connections;
   readonly connection: Connection;
+  readonly guard: Uint8Array;
 }
 
 /**
@@ -143,7 +151,7 @@ export class ConfdbObject {
   async *keys(): AsyncGenerator<{ readonly name: string; readonly value: DatabaseValue }, void> {
     for (let position = 0; ; position++) {
       const request = { object: this.handle, position };
-      const found = await undefinedAtEnd(this.call(ObjectsRequest.keyAt, lib.KeyAt, request, lib.KeyFound));
+      const found = await undefinedAtEnd(this.ask(ObjectsRequest.keyAt, lib.KeyAt, request, lib.KeyFound));
       if (!found) return;
       yield { name: found.name, value: read(found.type, found.value, found.name) };
     }
@@ -152,7 +160,7 @@ export class ConfdbObject {
   /** Returns the value of a key, or undefined if the key or the object does not exist. */
   async get(key: string): Promise<DatabaseValue | undefined> {
     const request = { object: this.handle, name: key };
-    const stored = await undefinedAtEnd(this.call(ObjectsRequest.get, lib.NameIn, request, lib.Stored));
+    const stored = await undefinedAtEnd(this.ask(ObjectsRequest.get, lib.GuardedName, request, lib.Stored));
     return stored && read(stored.type, stored.value, key);
   }
 
@@ -232,7 +240,7 @@ export class ConfdbObject {
 
   private async *search(name: string): AsyncGenerator<ConfdbObject, void> {
     const request = { object: this.handle, name };
-    const search = await this.call(ObjectsRequest.search, lib.NameIn, request, lib.Search);
+    const search = await this.ask(ObjectsRequest.search, lib.GuardedName, request, lib.Search);
     try {
       for (;;) {
         const found = await undefinedAtEnd(this.call(ObjectsRequest.next, lib.Search, search, lib.Found));
@@ -256,6 +264,16 @@ export class ConfdbObject {
 
   private at(handle: bigint, name: string): ConfdbObject {
     return new ConfdbObject(this.session, handle, name);
+  }
+
+  /** Waits while other nodes may have a later cluster map, if the read concerns that map. */
+  private ask<Q, A>(
+    id: number,
+    codec: Codec<NoInfer<Q> & { guard: Uint8Array }>,
+    request: Q,
+    answer: Codec<A>,
+  ): Promise<A> {
+    return retry(() => this.call(id, codec, { ...request, guard: this.session.guard }, answer));
   }
 
   private call<Q, A>(id: number, codec: Codec<Q>, request: Q, answer: Codec<A>): Promise<A> {

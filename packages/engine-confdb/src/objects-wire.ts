@@ -33,6 +33,8 @@ export const ROOT = 0xffffffff00000000n;
 export const ObjectHandle = message({ object: u64 });
 /** The name of a key or of a child of an object. An empty name in a search finds all children. */
 export const NameIn = message({ object: u64, name: KeyName });
+/** A read that may end with the byte `MUST_BE_CURRENT`, which release 0.1.9 ignores. */
+export const GuardedName = message({ object: u64, name: KeyName, guard: rest });
 export const Search = message({ search: safeU64 });
 export const Found = message({ object: u64, name: KeyName });
 export const Described = message({ parent: u64, name: KeyName });
@@ -49,7 +51,7 @@ export const Stored = message({ type: slot(u8), length: safeU64, value: bytes('l
 export const AdjustIn = message({ object: u64, name: KeyName, step: i32 });
 export const Adjusted = message({ value: slot(u32) });
 /** The position among the keys of an object, from 0. */
-export const KeyAt = message({ object: u64, position: safeU64 });
+export const KeyAt = message({ object: u64, position: safeU64, guard: rest });
 export const KeyFound = message({ name: KeyName, type: slot(u8), length: safeU64, value: bytes('length') });
 /** A further bit of `recursive`: the tracker wants exactly the events of corosync 1.4. */
 export const TRACK_AS_1_4 = 0x80;

@@ -14,6 +14,7 @@ import {
   type Infer,
 } from '@coterie/sdk';
 import type { Change } from './change.js';
+import { CLUSTER, MUST_BE_CURRENT } from './client-wire.js';
 import { asText, fromText } from './file-text.js';
 import { Configuration, type KeyMap } from './key-map.js';
 import { RESPONSE_LIMITS } from './limits.js';
@@ -56,7 +57,7 @@ export class ObjectsEngine implements Engine {
 
   constructor(
     @inject(Database) database: Database,
-    @inject(Replicated) replicated: ReplicatedMap,
+    @inject(Replicated) private readonly replicated: ReplicatedMap,
     @inject(ConfigurationFile, { optional: true }) private readonly file: ConfigurationFile | undefined,
     @inject(Refusals, { optional: true }) refusals?: Refusals,
   ) {
@@ -101,10 +102,13 @@ export class ObjectsEngine implements Engine {
     });
   }
 
-  @Request(ObjectsRequest.search, lib.NameIn, { readOnly: true })
-  search({ object: parent, name }: Infer<typeof lib.NameIn>, client: Client<Session>): void {
+  @Request(ObjectsRequest.search, lib.GuardedName, { readOnly: true })
+  search({ object: parent, name, guard }: Infer<typeof lib.GuardedName>, client: Client<Session>): void {
     const above = this.tree.find(parent);
     if (!above) return client.respond(ObjectsRequest.search, CsError.ACCESS);
+    // An old copy may lack the object `cluster` among the children of the root.
+    if (this.mustWait(guard, above.path || name || CLUSTER))
+      return client.respond(ObjectsRequest.search, CsError.TRY_AGAIN);
     const found = this.tree.children(above, name);
     const search = client.state.start(found);
     if (search === undefined) return client.respond(ObjectsRequest.search, CsError.NO_RESOURCES);
@@ -142,8 +146,10 @@ export class ObjectsEngine implements Engine {
     this.change(client, ObjectsRequest.set, value && { kind: 'set', key, value });
   }
 
-  @Request(ObjectsRequest.get, lib.NameIn, { readOnly: true })
-  get({ object, name }: Infer<typeof lib.NameIn>, client: Client<Session>): void {
+  @Request(ObjectsRequest.get, lib.GuardedName, { readOnly: true })
+  get({ object, name, guard }: Infer<typeof lib.GuardedName>, client: Client<Session>): void {
+    if (this.mustWait(guard, this.tree.find(object)?.path))
+      return client.respond(ObjectsRequest.get, CsError.TRY_AGAIN);
     const stored = this.shown(client, object, name);
     if (!stored) return client.respond(ObjectsRequest.get, CsError.ACCESS);
     const answer = { type: stored.type, value: valueToBytes(stored) };
@@ -172,8 +178,9 @@ export class ObjectsEngine implements Engine {
   }
 
   @Request(ObjectsRequest.keyAt, lib.KeyAt, { readOnly: true })
-  keyAt({ object: handle, position }: Infer<typeof lib.KeyAt>, client: Client<Session>): void {
+  keyAt({ object: handle, position, guard }: Infer<typeof lib.KeyAt>, client: Client<Session>): void {
     const object = this.tree.find(handle);
+    if (this.mustWait(guard, object?.path)) return client.respond(ObjectsRequest.keyAt, CsError.TRY_AGAIN);
     const name = object && this.tree.keys(object)[position];
     const stored = name === undefined ? undefined : this.shown(client, handle, name);
     if (name === undefined || !stored) return client.respond(ObjectsRequest.keyAt, CsError.ACCESS);
@@ -237,6 +244,11 @@ export class ObjectsEngine implements Engine {
     const key = this.keyOf(handle, name);
     const stored = key === undefined ? undefined : this.map.get(key);
     return stored && client.state.readsText ? asText(key!, stored) : stored;
+  }
+
+  /** Whether the client refuses old values, and other nodes may have changed the object at this path. */
+  private mustWait(guard: Uint8Array, path = ''): boolean {
+    return guard[0] === MUST_BE_CURRENT && `${path}.`.startsWith(CLUSTER) && !this.replicated.isCurrent;
   }
 
   private keyOf(handle: bigint, name: string): string | undefined {

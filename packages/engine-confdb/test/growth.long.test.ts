@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { MemoryDatabase } from '@coterie/observe';
 import { CsError, value } from '@coterie/sdk';
 import { FakeClient } from '@coterie/test-support';
+import { NO_GUARD } from '../dist/map-channel.js';
 import { ObjectsEngine } from '../dist/objects.js';
 import { ROOT } from '../dist/objects-wire.js';
 import { ReplicatedMap } from '../dist/replicated-map.js';
@@ -31,7 +32,7 @@ class Node {
 
   find(object: bigint, name: string): bigint[] {
     const { engine, client } = this;
-    engine.search({ object, name }, client);
+    engine.search({ object, name, guard: NO_GUARD }, client);
     const search = client.answer().view.getUint32(24, true);
     for (const found: bigint[] = []; ;) {
       engine.next({ search }, client);
@@ -103,7 +104,7 @@ describe('The CPU time of the database grows no faster than the job:', () => {
   isLinear('the keys of an object are listed', 4000, (node, count) => {
     const object = node.fill(count, (n) => `key${n}`);
     for (let position = 0; position < count; position++) {
-      node.engine.keyAt({ object, position }, node.client);
+      node.engine.keyAt({ object, position, guard: NO_GUARD }, node.client);
       node.succeeded();
     }
   });

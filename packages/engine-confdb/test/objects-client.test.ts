@@ -16,7 +16,12 @@ class ObjectsNode implements EngineNode {
   readonly database = new CountingDatabase();
   errors: string[] = [];
   lastClient: Client | undefined;
-  readonly engine = new ObjectsEngine(this.database, new ReplicatedMap(this.database), {
+  /** How many further reads find that the cluster map may be old. */
+  oldReads = 0;
+  private readonly map = Object.defineProperty(new ReplicatedMap(this.database), 'isCurrent', {
+    get: () => this.oldReads === 0 || this.oldReads-- === 0,
+  });
+  readonly engine = new ObjectsEngine(this.database, this.map, {
     reload: () => Promise.resolve({ errors: this.errors }),
   } as unknown as ConfigurationFile);
 
@@ -94,6 +99,34 @@ describe('ObjectClient', () => {
     assert.equal((await list.parent()).handle, objects.root.handle);
     assert.deepEqual(await all(objects.root.find('none')), []);
     assert.equal(await nodes[0]!.get('none'), undefined);
+  });
+
+  it('waits until the cluster map is current, unless it reads local keys or accepts old values', async () => {
+    node.database.set('cluster.shop.visitors', value.u32(1));
+    await using stale = await ObjectClient.connect({ runDir: daemon.runDir, stale: true });
+    for (const client of [objects, stale]) {
+      const { root } = client;
+      const [cluster, totem] = [await find(root, 'cluster'), await find(root, 'totem')];
+      const shop = await find(cluster, 'shop');
+      const shared: (() => Promise<unknown>)[] = [
+        () => shop.get('visitors'),
+        () => cluster.get('none'),
+        () => all(shop.keys()),
+        () => all(cluster.objects()),
+        () => all(root.find('cluster')),
+        () => all(root.objects()),
+      ];
+      const local: typeof shared = [
+        () => totem.get('token'),
+        () => all(root.keys()),
+        () => all(root.find('totem')),
+      ];
+      for (const read of [...shared, ...local]) {
+        node.oldReads = 2;
+        await read();
+        assert.equal(node.oldReads, client === objects && !local.includes(read) ? 0 : 2, String(read));
+      }
+    }
   });
 
   it('ends all its searches', async () => {

@@ -4,6 +4,7 @@ import { CsError, value } from '@coterie/sdk';
 import { requestHandlers } from '@coterie/sdk/host';
 import { FakeClient } from '@coterie/test-support';
 import { ObjectTree, type TreeObject } from '../dist/object-tree.js';
+import { NO_GUARD } from '../dist/map-channel.js';
 import { ObjectsEngine } from '../dist/objects.js';
 import { ROOT } from '../dist/objects-wire.js';
 import { ReplicatedMap } from '../dist/replicated-map.js';
@@ -143,7 +144,7 @@ describe('confdb', () => {
     const client = new FakeClient();
     engine.onConnect(client);
     const child = (parent: bigint, name: string): bigint => {
-      engine.search({ object: parent, name }, client);
+      engine.search({ object: parent, name, guard: NO_GUARD }, client);
       engine.next({ search: client.answer().view.getUint32(24, true) }, client);
       return client.answer().view.getBigUint64(24, true);
     };
@@ -156,7 +157,7 @@ describe('confdb', () => {
     database.set('app.size', value.u32(5));
     const { engine, client, child } = program(database);
     const read = (object: string, name: string) => {
-      engine.get({ object: child(ROOT, object), name }, client);
+      engine.get({ object: child(ROOT, object), name, guard: NO_GUARD }, client);
       const { view, size } = client.answer();
       return [view.getUint8(24), Buffer.from(view.buffer, 40, size - 40).toString('latin1')];
     };
