@@ -167,6 +167,20 @@ describe('a callback that a service calls during its method', () => {
     );
   });
 
+  it('causes a warning if an async method ignores another result, which a listener may have by accident', async () => {
+    const list = async (visit: Callback) => ((await Promise.resolve(rows)).forEach(visit), rows);
+    for (const [result, warnings] of [
+      [new Date(0), 3],
+      [null, 3],
+      [1, 3],
+      [undefined, 0],
+    ] as const) {
+      const [port, , reports] = seenByChild({ list });
+      assert.deepEqual(await port.list(() => result), rows);
+      assert.equal(reports.filter((report) => report.includes('in place of its result')).length, warnings);
+    }
+  });
+
   it('has run when a synchronous method returns, if it has no result or is a listener', () => {
     service().each((row) => void seen.push(row));
     service().each((row) => seen.push(row));

@@ -305,11 +305,12 @@ export class RemoteObjects {
     const called: Called = { kind: 'called', promise, operation: { id, trap: 'apply', args: packed } };
     const performing = this.performing?.method.callbacks.has(callback) ? this.performing : undefined;
     if (this.closed === undefined && performing === undefined) this.channel.send(called);
+    const method = performing?.method ?? this.methods.get(callback);
     let hasReturned!: (returned: { readonly value: unknown }) => void;
     const returned = new Promise<{ readonly value: unknown }>((resolve) => (hasReturned = resolve));
     const result: CallbackResult = new CallbackResult((resolve, reject) => {
       const fulfilled = (value: unknown): void => {
-        if (!result.isAwaited && wasNeeded(value, performing !== undefined))
+        if (!result.isAwaited && wasNeeded(value, method !== undefined))
           this.users.get(callback)!.warn(SYNCHRONOUS_CALLBACK);
         hasReturned({ value });
         resolve(value);
@@ -320,7 +321,7 @@ export class RemoteObjects {
       if (!result.isAwaited && this.closed === undefined) this.channel.strayError(error);
     });
     performing?.calls.push([called, result]);
-    (performing?.method ?? this.methods.get(callback))?.called({ result, returned });
+    method?.called({ result, returned });
     return result;
   }
 }
