@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { defineEngine, table, type TableType } from '@coterie/sdk/define';
 import { z } from 'zod';
+import { schemasOf } from '../dist/definition/table-schema.js';
 import { PagedStore } from '../dist/storage/paged-store.js';
 import { database } from './one-table.js';
 
@@ -130,6 +131,15 @@ describe('a null in an index', () => {
         wrong: ({ invoices }) => invoices.by('contact.email').get(5),
       },
     });
+  });
+
+  it("keeps the signature that release 0.1.9 has stored with nulls: 'omit', so that nothing is rebuilt", () => {
+    const signatureOf = (rows: TableType<unknown, unknown>): string =>
+      schemasOf({ rows }, assert.ok)[0]!.indexes[0]!.signature;
+    const released = '[false,"tenant","paidAt"]';
+    assert.equal(signatureOf(table().index('tenant', 'paidAt')), released);
+    assert.equal(signatureOf(table().index('tenant', 'paidAt', { nulls: 'omit' })), released);
+    assert.notEqual(signatureOf(table().index('tenant', 'paidAt', { nulls: 'first' })), released);
   });
 
   it('fails a write without a choice, unless it is in the first field or the command fills it in', () => {
