@@ -5,7 +5,7 @@ import { performance } from 'node:perf_hooks';
 // timeout therefore starts again once. If the same happens a second time, the attempt is interrupted. The job's next
 // attempt then runs in a process of its own, where a timeout is a failure.
 //
-// The process does not track which attempt occupies the event loop, because async hooks would slow down every `await`.
+// The process does not track which attempt occupies the event loop, because that would add work to every `await`.
 // If the process blocks, the node therefore cannot tell which attempt is to blame, and repeats them separately.
 
 /** A process counts as busy if its event loop has been occupied for more than this share of the time. */
