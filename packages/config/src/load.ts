@@ -13,7 +13,7 @@ import { joinNodelists } from './joined-nodelist.js';
 import { sharedKey } from './key.js';
 import { checkOwnAddress, findLocalNode } from './local-node.js';
 import { loggingSettings } from './logging.js';
-import { intendedSection } from './misspelt-section.js';
+import { checkMisplaced, intendedSection } from './misspelt-section.js';
 import { readNodes, reportWithoutAddress, type ListedNode } from './nodes.js';
 import { niceValue } from './priority.js';
 import { Problems } from './problems.js';
@@ -70,6 +70,7 @@ function check(root: Section, input: LoadInput, problems: Problems): MutableConf
   const transport = chosenTransport(sectionsOf(root, 'totem'), input);
   const schemas = new Map([...input.pluginSchemas, ...coreSchemas]).set('totem', totemSchemaFor(transport));
   reportUnowned(root, schemas, input, problems);
+  checkMisplaced(root, input.pluginSchemas, problems);
   const sections = new Map<string, Interpreted>();
   const ofPlugins = new Map(
     [...input.pluginSchemas].filter(([name, schema]) => !isShared(name) || hasSecrets(schema)),

@@ -2,7 +2,6 @@ import { Redactor } from '@coterie/contract/host';
 import type { LoadInput, SectionSchema } from '../configuration.js';
 import type { Entry, Section } from '../corosync-conf.js';
 import { closestName } from '../did-you-mean.js';
-import { checkMisplaced } from '../misspelt-section.js';
 import type { Problems } from '../problems.js';
 import { shown } from '../text.js';
 import { assignedName, parseEnvironment, type Doubt } from './environment-file.js';
@@ -58,7 +57,6 @@ export function resolveSettings(
   input: LoadInput,
   problems: Problems,
 ): ResolvedSettings {
-  checkMisplaced(root, input.pluginSchemas, problems);
   const hidden: HiddenSetting[] = [];
   const visit = (section: Section, path: readonly string[], cursor: SchemaCursor | undefined): Section[] => {
     const resolved: Section = { ...section, items: [] };
