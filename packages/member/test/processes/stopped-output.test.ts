@@ -32,7 +32,9 @@ const noisy = defineEngine({
   tables: {},
   commands: {
     loop() {
-      for (;;) console.log(Buffer.alloc(100_000, 'x').toString());
+      // Buffers would not do, because a background thread frees them, which lags behind on a busy machine.
+      const row = { text: 'x'.repeat(100_000) };
+      for (;;) console.log(JSON.stringify(row));
     },
   },
 });
