@@ -1,0 +1,21 @@
+import assert from 'node:assert/strict';
+import { chmodSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { LineFile } from '../dist/logging/line-file.js';
+
+describe('A log file that exists already', () => {
+  let folder: string;
+  beforeEach(() => (folder = mkdtempSync(join(tmpdir(), 'coterie-log-mode-'))));
+  afterEach(() => rmSync(folder, { recursive: true }));
+
+  it('loses each right of other users, and keeps those of its owner and its group', async () => {
+    const path = join(folder, 'log');
+    writeFileSync(path, '');
+    for (const mode of [0o644, 0o662, 0o601, 0o640]) {
+      chmodSync(path, mode);
+      await new LineFile(path, { failed: assert.ifError, gap: String }).close();
+      assert.equal(statSync(path).mode & 0o777, mode & 0o770);
+    }
+  });
+});
