@@ -147,6 +147,11 @@ describe('The section of a program', () => {
         assertProblem(read(LINE, text), /^error: line 2 .*Put quotes around/);
     });
 
+    it('names at most ten lines in a warning', () => {
+      assertProblem(read(LINE, `A=1\n${'DEBUG\n'.repeat(10)}`), /lines 2, .*, 11 of /);
+      assertProblem(read(LINE, `A=1\n${'DEBUG\n'.repeat(11)}`), /lines 2, .*, 11 and more of /);
+    });
+
     it('refuses a file without any variable, and names the line', () =>
       assertProblem(read(LINE, '# web\nhunter2'), /^error: line 2 /));
   });

@@ -65,6 +65,20 @@ describe('Settings of plugins', () => {
       assert.deepEqual(configuration.section('pg'), {});
     });
 
+    it('do not include an unknown setting outside of all sections', () => {
+      const { configuration } = load(`other: public\n${pg('')}`, { ...input(), readableByOthers: true });
+      assert.equal(configuration?.keys.get('other')?.value, 'public');
+    });
+
+    it('get no warning in a private file, or if they come from another file', () => {
+      write('hunter2');
+      assert.deepEqual(problemsOf(pg('password: hunter2'), { ...input(), readableByOthers: false }), []);
+      assert.deepEqual(
+        problemsOf(pg('password_file: value\nport: 1'), { ...input(), readableByOthers: true }),
+        [],
+      );
+    });
+
     it('are not read from a file for a misspelt section', () => {
       const { configuration } = load(
         `${totem}${threeNodes}pgg {\npassword_file: ./absent\n}\npg {\n}\n`,
@@ -173,6 +187,35 @@ describe('Settings of plugins', () => {
         write(content);
         assert.match(refusal('value'), reason);
       }
+    });
+
+    it('are not read for a name that only resembles a reference, or that the plugin declares', () => {
+      const declared = section({ password: secret, password_file: text, undefined: secret });
+      const open = { ...declared, additionalProperties: true };
+      const settings = { password_file: 'a', password_files: 'b', other: 'c' };
+      const lines = Object.entries(settings).map(([key, value]) => `${key}: ${value}`);
+      assert.deepEqual(loaded(pg(lines.join('\n')), input(open)).section('pg'), settings);
+    });
+
+    it('have their place quoted only if it cannot be the secret itself', () => {
+      const isQuoted = (line: string): boolean => messagesOf(pg(line), input()).includes(line.split(' ')[1]!);
+      const places = ['file: /none/a', 'file: ./none', 'file: ../none/a', 'env: PG_TEST'];
+      for (const place of places) assert.equal(isQuoted(`password_${place}`), true, place);
+      for (const place of ['file: hunt/er2', 'env: Hunter2', 'env: hunterX2', 'env: 1HUNTER'])
+        assert.equal(isQuoted(`password_${place}`), false, place);
+    });
+
+    it('cannot be read by a caller without sources', () => {
+      const { pluginSchemas } = input() as LoadInput;
+      assert.deepEqual(problemsOf(pg('password_file: value'), { pluginSchemas }), ['25 E SOURCE']);
+      assert.deepEqual(problemsOf(pg('password_env: PG_TEST'), { pluginSchemas }), ['25 W SOURCE']);
+    });
+
+    it('may be an empty list of variables, but not a missing one', () => {
+      const schema = section({ environment: { type: 'array', items: { ...text, 'x-syntax': 'variable' } } });
+      write('');
+      assert.deepEqual(problemsOf(pg('environment_file: value'), input(schema)), []);
+      assert.deepEqual(problemsOf(pg('environment_file: none'), input(schema)), ['25 E SOURCE']);
     });
 
     it('need their variable in the node, but not in a tool that checks the file', () => {

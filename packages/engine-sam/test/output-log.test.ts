@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { inspect } from 'node:util';
+import { OUTPUT_LINES } from '../dist/client-wire.js';
 import { OutputLog } from '../dist/daemon/output-log.js';
 
 describe('The stored output of a program', () => {
@@ -86,6 +87,42 @@ describe('The stored output of a program', () => {
     }
     output.write(['.'.repeat(4096), 'more'], 0);
     assert.equal(logged[1], 'more');
+  });
+
+  it('counts a line as cut from 1,024 characters on', () => {
+    output.mask(['A=hunter2']);
+    for (const length of [1023, 1024]) output.write(['hun'.padStart(length, '.'), 'ter2'], 0);
+    assert.deepEqual([logged[1], logged[3]], ['ter2', '(redacted)']);
+  });
+
+  it('has spaces for tabs, and neither trailing blanks nor empty lines', () => {
+    assert.equal(stored([], '\ta\tb ', ' ', 'c'), '  a  b\nc');
+  });
+
+  it('shows only the last lines with a failure', () => {
+    const lines = Array.from({ length: OUTPUT_LINES + 2 }, (_, at) => `${at}`);
+    output.write(lines, 0);
+    assert.equal(output.close(), lines.slice(2).join('\n'));
+  });
+
+  it('reports each loss of output, but warns of the sum only every ten seconds and at the end', () => {
+    const events: unknown[] = [];
+    let now = 50_000;
+    const log = { info: () => undefined, warn: (line: string) => void events.push(parseInt(line)) };
+    output = new OutputLog(log, { now: () => now } as never, {
+      report: ({ name }) => void events.push(name),
+    });
+    const after = (ms: number, dropped: number): unknown[] => {
+      now += ms;
+      output.write([], dropped);
+      return events.splice(0);
+    };
+    assert.deepEqual(
+      [after(0, 0), after(0, 1), after(1, 2), after(9998, 3), after(1, 0), after(1, 7)],
+      [[], ['output_rate', 1], ['output_rate'], ['output_rate'], [5], ['output_rate']],
+    );
+    output.close();
+    assert.deepEqual(events, [7]);
   });
 
   it('is empty for a run whose environment is unknown, but not for the next run', () => {
