@@ -1,0 +1,265 @@
+import assert from 'node:assert/strict';
+import { Queries, type Query } from '../dist/ring/queries.js';
+import { QueryGate } from '../dist/ring/query-gate.js';
+
+/** What has happened to the queries, in order. */
+let events: string[];
+const happened = (): string[] => events.splice(0);
+const linesOf = (queries: readonly Query[]): string => queries.map(({ line }) => line.trim()).join();
+
+function query(line: string, more: Partial<Query> = {}): Query {
+  const answer: Query['answer'] = ({ kind }) => void events.push(`${line.trim()} ${kind}`);
+  return { line, linearizable: false, watcher: undefined, answer, ...more };
+}
+
+const deferrable = (line: string, more: Partial<Query> = {}): Query =>
+  query(line, { defer: () => void events.push(`${line.trim()} deferred`), ...more });
+
+describe("The queries of a node's clients", () => {
+  const LINEARIZABLE = { linearizable: true };
+  let lease: number;
+  let canSend: boolean;
+  let running: Query[];
+  let queries: Queries;
+
+  function queriesWith(refusals: { report(): void } | undefined): Queries {
+    return new Queries({
+      run: (batch) => void (running.push(...batch), events.push(`run ${linesOf(batch)}`)),
+      sendBarrier: () => canSend && events.push('barrier') > 0,
+      lease: () => lease,
+      refusals,
+    });
+  }
+
+  async function deliverBarrier(): Promise<void> {
+    queries.barrierDelivered();
+    await Promise.resolve();
+  }
+
+  beforeEach(() => {
+    [events, running, lease, canSend] = [[], [], 1, true];
+    queries = queriesWith({ report: () => void events.push('reported') });
+  });
+
+  for (const [what, more, remaining, waits] of [
+    ['an ordinary query while the node has a lease', {}, 1, false],
+    ['an ordinary query when the lease has ended', {}, 0, true],
+    ['a fence when the lease has ended', { mode: 'fence' }, 0, true],
+    ['a stale query when the lease has ended', { mode: 'stale' }, 0, false],
+    ['a linearizable query while the node has a lease', LINEARIZABLE, 1, true],
+    ['a query that is both linearizable and stale', { ...LINEARIZABLE, mode: 'stale' }, 1, true],
+  ] as const)
+    it(`${waits ? 'wait' : 'do not wait'} for a barrier before ${what}`, async () => {
+      lease = remaining;
+      queries.add(query('a', more), false);
+      assert.deepEqual(happened(), [waits ? 'barrier' : 'run a']);
+      await deliverBarrier();
+      assert.deepEqual(happened(), waits ? ['run a'] : []);
+      assert.deepEqual([running[0]!.linearizable, running[0]!.mode], [waits, query('a', more).mode]);
+      queries.add(deferrable('b', more), false);
+      assert.deepEqual(happened(), [waits ? 'b deferred' : 'run b']);
+    });
+
+  it('rely only on a barrier that was sent after they arrived', async () => {
+    for (const line of 'abc') queries.add(query(line, LINEARIZABLE), true);
+    assert.deepEqual(happened(), ['barrier']);
+    await deliverBarrier();
+    assert.deepEqual(happened(), ['barrier', 'run a']);
+    await deliverBarrier();
+    assert.deepEqual(happened(), ['run b,c']);
+  });
+
+  it('run together at the end of the turn if they may be batched', async () => {
+    queries.add(query('a', LINEARIZABLE), true);
+    queries.add(query('b'), true);
+    queries.add(query('c'), false);
+    assert.deepEqual(happened(), ['barrier']);
+    await deliverBarrier();
+    assert.deepEqual(happened(), ['run b,c,a']);
+  });
+
+  it('are refused if the barrier cannot be sent', () => {
+    canSend = false;
+    queries.add(query('a', LINEARIZABLE), false);
+    assert.deepEqual(happened(), ['a unavailable']);
+  });
+
+  it('are all refused when the ring changes', async () => {
+    queries.add(query('a'), true);
+    for (const line of 'bc') queries.add(query(line, LINEARIZABLE), true);
+    queries.reset();
+    await deliverBarrier();
+    assert.deepEqual(happened(), ['barrier', 'a unavailable', 'b unavailable', 'c unavailable']);
+  });
+
+  describe('that wait', () => {
+    /** With its overhead, this is half of the limit. */
+    const HALF = { line: 'half'.padEnd(16 * 1024 * 1024 - 200) };
+    const add = (extra = ''): void => {
+      queries.add(deferrable('half', { line: HALF.line + extra }), true);
+    };
+
+    it('are limited to 32 Mi characters', () => {
+      add();
+      add(' ');
+      assert.deepEqual(happened(), ['reported', 'half unavailable']);
+      add();
+      assert.deepEqual(happened(), []);
+      queries.reset();
+    });
+
+    it('are limited on a node that counts no refusals', () => {
+      queries = queriesWith(undefined);
+      for (let count = 0; count < 3; count++) add();
+      assert.deepEqual(happened(), ['half unavailable']);
+      queries.reset();
+    });
+
+    it('make room when they are answered or deferred', () => {
+      const large = (): Query => deferrable('a', { line: 'a'.repeat(20 * 1024 * 1024) });
+      const source = { run: (batch: readonly Query[]) => running.push(...batch), lease: () => 1 };
+      queries = new Queries(source as never);
+      queries.add(large(), false);
+      running[0]!.answer({ kind: 'answered', answer: '' });
+      queries.add(large(), false);
+      running[1]!.defer!();
+      queries.add(large(), false);
+      assert.deepEqual([happened(), running.length], [['a answered', 'a deferred'], 3]);
+    });
+  });
+});
+
+describe('The gate for queries', () => {
+  let isCurrent: boolean;
+  let replica: { usesTables: boolean; machine: { started: boolean } };
+  let reads: { hasVersion: boolean; run(queries: Query[], stopped?: (query: Query) => void): void };
+  /** Reports that a guarded query has met an unsafe write. */
+  let stop: (query: Query) => void;
+  let canEvaluate: boolean;
+  let gate: QueryGate;
+
+  function end(step: ReturnType<QueryGate['stepApplied']>, safe: boolean): void {
+    step.safe = safe;
+    gate.release(step);
+  }
+
+  beforeEach(() => {
+    [events, isCurrent, canEvaluate] = [[], true, true];
+    replica = { usesTables: true, machine: { started: true } };
+    reads = {
+      hasVersion: true,
+      run(queries, stopped) {
+        events.push(`${stopped ? 'guarded' : 'run'} ${linesOf(queries)}`);
+        if (stopped) stop = stopped;
+      },
+    };
+    const sender = {
+      isCurrent: () => isCurrent,
+      trySend: (step: object) => events.push(JSON.stringify(step)),
+    };
+    const evaluate = (queries: Query[]): unknown =>
+      canEvaluate ? queries.map(({ line }) => ({ kind: `evaluated as ${line}` })) : undefined;
+    gate = new QueryGate(sender as never, replica as never, { evaluate } as never, { reads } as never);
+  });
+
+  const kinds = (): Query[] => [
+    query('plain'),
+    query('stale', { mode: 'stale' }),
+    query('linearizable', { linearizable: true, mode: 'stale' }),
+    query('fence', { mode: 'fence' }),
+  ];
+
+  it('runs stale queries unguarded, others guarded, and linearizable ones and fences when the last step is safe', () => {
+    const step = gate.stepApplied();
+    gate.run(kinds());
+    assert.deepEqual(happened(), ['run stale', 'guarded plain']);
+    gate.stepApplied();
+    end(step, true);
+    assert.deepEqual(happened(), ['run linearizable,fence']);
+  });
+
+  it('runs each kind at once if no step is in doubt', () => {
+    for (const each of kinds()) gate.run([each]);
+    end(gate.stepApplied(), true);
+    gate.run([query('fence', { mode: 'fence' })]);
+    assert.deepEqual(happened(), [
+      'guarded plain',
+      'run stale',
+      'run linearizable',
+      'run fence',
+      'run fence',
+    ]);
+  });
+
+  it('lets all kinds wait while there is no safe version, and refuses them if the step turns out unsafe', () => {
+    reads.hasVersion = false;
+    const step = gate.stepApplied();
+    gate.run(kinds());
+    assert.deepEqual(happened(), []);
+    end(step, false);
+    assert.deepEqual(
+      happened(),
+      kinds().map(({ line }) => `${line} unavailable`),
+    );
+  });
+
+  it('refuses even a stale query on a node that is not current', () => {
+    isCurrent = false;
+    gate.run([query('a', { mode: 'stale' })]);
+    assert.deepEqual(happened(), ['a unavailable']);
+  });
+
+  it('refuses queries on a replaced state, and sends a step that will show whether it is safe', () => {
+    gate.stateReplaced();
+    gate.run([query('a')]);
+    assert.deepEqual(happened(), ['{"kind":"tick","isBarrier":false}', 'a unavailable']);
+    replica.machine.started = false;
+    gate.run([query('a')]);
+    assert.deepEqual(happened(), ['guarded a']);
+  });
+
+  describe('with a query that has met an unsafe write', () => {
+    beforeEach(() => {
+      gate.run([query('first')]);
+      happened();
+    });
+
+    it('defers it if it may, and otherwise runs it when the write is safe', () => {
+      const step = gate.stepApplied();
+      stop(deferrable('a'));
+      stop(query('b'));
+      assert.deepEqual(happened(), ['a deferred']);
+      end(step, true);
+      assert.deepEqual(happened(), ['run b']);
+    });
+
+    it('runs it at once if the write has become safe since', () => {
+      stop(deferrable('a'));
+      assert.deepEqual(happened(), ['run a']);
+    });
+
+    it('refuses it if the node is no longer current', () => {
+      isCurrent = false;
+      stop(query('a'));
+      assert.deepEqual(happened(), ['a unavailable']);
+    });
+  });
+
+  describe('of an engine with a state', () => {
+    beforeEach(() => (replica.usesTables = false));
+
+    it('holds each answer back until the state that it has read is safe', () => {
+      const step = gate.stepApplied();
+      gate.run([query('a'), query('b', { mode: 'stale' })]);
+      assert.deepEqual(happened(), []);
+      end(step, true);
+      assert.deepEqual(happened(), ['a evaluated as a', 'b evaluated as b']);
+    });
+
+    it('refuses queries that cannot be evaluated', () => {
+      canEvaluate = false;
+      gate.run([query('a')]);
+      assert.deepEqual(happened(), ['a unavailable']);
+    });
+  });
+});
