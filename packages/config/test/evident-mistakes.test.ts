@@ -59,6 +59,39 @@ describe('A file without encryption', () => {
       assert.deepEqual(errorsOf(file(line)), []);
     });
 
+  it('is told which mistake it has made', () => {
+    for (const [lines, mistake] of [
+      ['secauth: yes', /totem\.secauth counts as off/],
+      ['interface {\nsecauth: on\n}', /"secauth" has no effect outside/],
+      ['crypto_cypher: strong', /there is no setting "crypto_cypher"/],
+      ['keyfile: off', /"keyfile" does not turn encryption on/],
+    ] as const)
+      assert.match(messagesOf(file(lines)), mistake);
+  });
+
+  it('is refused for the name of a cipher, and accepted for a value that only contains one', () => {
+    for (const value of ['aes128', '"aes_192"'])
+      assert.deepEqual(errorsOf(file(`mode: ${value}`)), ['5 E PLAINTEXT']);
+    assert.deepEqual(errorsOf(file('mode: not-aes256')), []);
+  });
+
+  it('counts a value as off only if it begins with such a word', () => {
+    assert.deepEqual(errorsOf(file('secauth: "off"')), []);
+    for (const value of ['on # not off', 'nonsense'])
+      assert.deepEqual(errorsOf(file(`secauth: ${value}`)), ['5 E PLAINTEXT']);
+  });
+
+  it('has not chosen plaintext by a line in the wrong place, or by another setting', () => {
+    for (const lines of ['interface {\ncrypto_cipher: none\n}', 'other: off'])
+      assert.deepEqual(errorsOf(file(`keyfile: key\n${lines}`)), ['5 E PLAINTEXT']);
+    assert.deepEqual(errorsOf(`totem.crypto_cipher: none\n${file('keyfile: key')}`), ['6 E PLAINTEXT']);
+  });
+
+  it('may have a key for the authentication of its packets alone, or for encryption that is on', () => {
+    for (const line of ['crypto_hash: sha256', 'crypto_cipher: aes256\ncrypto_hash: sha256\nsecauth: yes'])
+      assert.doesNotMatch(messagesOf(file(`keyfile: key\n${line}`)), /PLAINTEXT/);
+  });
+
   it('is accepted if the section of another program has such a line', () => {
     assert.deepEqual(errorsOf(`${file('')}backup {\nkeyfile: key\ncipher: aes256\n}\n`), []);
   });
@@ -74,6 +107,7 @@ describe('An unknown section', () => {
     'payment {\nlimit: 500\n}',
     'Payments {\nlimt: 500\n}',
     'billing {\nlimit: 500\npassword_file: secret\n}',
+    'invoices {\nlimit {\n}\n}',
   ]) {
     const [name] = section.split(' ');
 
@@ -88,6 +122,10 @@ describe('An unknown section', () => {
 
   it('is accepted if it is empty', () => {
     assert.deepEqual(problems('payment {\n}\n'), ['24 W UNOWNED']);
+  });
+
+  it("is accepted if its setting only resembles a reference to one of the plugin's", () => {
+    assert.deepEqual(problems('backup {\npass_fileword: 1\n}\n'), ['24 W UNOWNED']);
   });
 
   it('stays in the database if it has another name and a setting of its own', () => {

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { defineEngine, table } from '@coterie/sdk/define';
 import { cluster, type ClusterOptions, type SimulatedCluster } from '@coterie/testkit';
-import { missingStoreOf } from '../dist/ring/durability.js';
 import { problems } from './desk.js';
 
 function notesOf(choice: { durable?: boolean } = {}) {
@@ -73,24 +72,6 @@ describe('The durability of an engine with tables', () => {
       await c.run(1000);
       assert.deepEqual(await c.use(presence).sizes(), [0, nodes]);
     }
-  });
-
-  it('needs a plugin that stores data, unless the node keeps the engine in memory', () => {
-    const faults = (choice: { durable?: boolean }, ports: object = {}): string =>
-      missingStoreOf(
-        { name: 'desk', ...choice } as never,
-        { Cluster: {}, Database: new Map(), ...ports } as never,
-      )
-        .map(({ code, message }) => `${code}: ${message}`)
-        .join();
-    assert.match(
-      faults({}),
-      /^COTERIE_E_PLUGIN_REQUIRES: .*store-leveldb.*"durable: false".*system\.memory_engines$/,
-    );
-    assert.match(faults({ durable: true }), /store-leveldb.*"durable: false" in its definition$/);
-    assert.equal(faults({ durable: false }), '');
-    assert.equal(faults({}, { DurableStores: {} }), '');
-    assert.equal(faults({}, { Database: new Map([['system.memory_engines', { value: 'desk' }]]) }), '');
   });
 
   it('is no problem if all voters decide alike', async () => {

@@ -85,7 +85,7 @@ describe('a backup', () => {
 
   it('is refused if the node may lack the latest state, or if there is no state', async () => {
     await isRefused({ rows: () => undefined }, /has no quorum, or not the latest state/);
-    await isRefused({ rows: () => [] }, /has no durable state/);
+    await isRefused({ rows: () => [] }, /has no durable state$/);
   });
 
   it('names the installed engines that are not durable, also if nothing else is left', async () => {
