@@ -39,7 +39,7 @@ export function withoutSecrets(source: string, root: Section): Cleaned {
   const lines: string[] = [];
   const hidden: string[] = [];
   const visit = (section: Section, known: boolean, indent: string): void => {
-    const names = known ? (shown[section.name]?.split(' ') ?? []) : [];
+    const names = known ? shown[section.name]!.split(' ') : [];
     for (const item of section.items) {
       if (item.kind === 'section') {
         const open = Object.hasOwn(shown, item.name);
