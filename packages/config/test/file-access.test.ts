@@ -152,6 +152,22 @@ describe('Among the files of a configuration', () => {
       assert.equal(contents()['a'], 'new');
     });
 
+    it('is not installed if it is discarded while it is staged', async () => {
+      let discarded: Promise<void> | undefined;
+      refuses = (call) => {
+        if (call === 'close a.previous.new') discarded = replacement.discard();
+        return false;
+      };
+      await replacement.install('new');
+      await discarded;
+      assert.deepEqual(contents(), { a: 'old' });
+    });
+
+    it('has nothing to remove unless it was staged', async () => {
+      pretend(fs.promises, { rm: () => assert.fail('a file is removed') });
+      await assert.doesNotReject(replacement.discard());
+    });
+
     it('stays a symbolic link', async () => {
       fs.symlinkSync(file, join(folder, 'link'));
       await new Replacement(join(folder, 'link'), '.new').install('new');

@@ -70,6 +70,15 @@ describe('Settings of plugins', () => {
       assert.equal(configuration?.keys.get('other')?.value, 'public');
     });
 
+    it('keep the whole section of a plugin that does not run yet out of the database', () => {
+      const text = `${pg('port: 1')}later {\npassword: hunter2\n}\nother {\na: 1\n}\n`;
+      const { keys } = load(text, { ...input(), withholds: (name) => name !== 'other' }).configuration!;
+      assert.deepEqual(
+        ['pg.port', 'later.password', 'other.a'].map((key) => keys.has(key)),
+        [true, false, true],
+      );
+    });
+
     it('get no warning in a private file, or if they come from another file', () => {
       write('hunter2');
       assert.deepEqual(problemsOf(pg('password: hunter2'), { ...input(), readableByOthers: false }), []);
@@ -97,6 +106,7 @@ describe('Settings of plugins', () => {
       'password hunter}2',
       'pasword: hunter2',
       'password: wrapped\nhunter2',
+      'inner {\npassword = hunter2\n}',
       'password_file: hunter2',
       'password_env: hunter2',
       '}\npg { password: hunter2',

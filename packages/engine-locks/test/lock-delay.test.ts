@@ -52,6 +52,24 @@ describe('a lock waits for the lock-delay if its holder still runs, and', () => 
     });
 });
 
+describe('two locks that are lost together', () => {
+  it('each wait for their own lock-delay', async () => {
+    const c = await started({ nodes: 3 });
+    const [holder, next] = [program(c, 1), program(c, 2)];
+    const held = [holder.claim('a'), holder.claim('b', { signal: RUNS_PROGRAM })];
+    assert.ok(await c.runUntil(() => held.every((claim) => holder.has(claim))));
+    const wanted = [next.claim('a'), next.claim('b')];
+    await c.run(500);
+    for (const quorate of [false, true]) c.node(1).engine(LocksEngine)['quorumChanged'](quorate);
+    const grantedAfter = async (ms: number): Promise<boolean[]> => {
+      await c.run(ms);
+      return wanted.map((claim) => next.has(claim));
+    };
+    assert.deepEqual(await grantedAfter(PROGRAM_DELAY_MS - 1), [true, false]);
+    assert.deepEqual(await grantedAfter(LOCK_DELAY_MS), [true, true]);
+  });
+});
+
 describe('a lock moves at once if its holder', () => {
   const steps: Record<string, Step> = {
     'releases it': (_, holder, claim) => holder.release(claim),
