@@ -22,7 +22,7 @@ export const MUTATED = {
   // The store's writes
   'packages/contract/src/replication/store-writer.ts': ['store-writer'],
   'packages/store-leveldb/src/database.ts': ['database'],
-  'packages/define/src/ring/durability.ts': ['durability'],
+  'packages/define/src/ring/durability.ts': ['memory-reason'],
   // The recovery of checkpoint tables in memory
   'packages/engine-checkpoints/src/entry-stream.ts': ['entry-stream'],
   // Leases
@@ -171,6 +171,39 @@ export const MUTATED = {
   'packages/define/src/workers/actions/timeouts.ts': ['action-attempt'],
   'packages/define/src/workers/actions/frames.ts': ['action-process', 'action-links'],
   'packages/define/src/workers/actions/links.ts': ['action-links'],
+  // Secrets: which settings are secret, and how they are masked
+  'packages/config/src/secrets/schema-cursor.ts': ['secret-schemas'],
+  'packages/config/src/secrets/resolve.ts': ['secrets', 'programs'],
+  'packages/config/src/secrets/secrets.ts': ['secret-schemas'],
+  'packages/config/src/engine-sections.ts': ['secret-schemas'],
+  'packages/contract/src/configuration/may-hold-secrets.ts': ['may-hold-secrets'],
+  'packages/contract/src/diagnostics/redactor.ts': ['redactor'],
+  'packages/define/src/ring/node-settings.ts': ['node-settings'],
+  'packages/engine-sam/src/daemon/secret-values.ts': ['secret-values'],
+  'packages/engine-sam/src/daemon/output-log.ts': ['output-log'],
+  'packages/cli/src/config-diff.ts': ['config-diff'],
+  'packages/cli/src/report/configuration.ts': ['report-configuration'],
+  // The consistency of reads
+  'packages/define/src/client/query-sender.ts': ['query-sender'],
+  'packages/define/src/client/parked-queries.ts': ['query-sender'],
+  'packages/define/src/ring/queries.ts': ['query-barriers'],
+  'packages/define/src/ring/query-gate.ts': ['query-barriers'],
+  'packages/engine-checkpoints/src/client/reading.ts': ['read-consistency'],
+  // The delays of locks
+  'packages/engine-locks/src/timing.ts': ['delay-times'],
+  'packages/engine-locks/src/lock-delay.ts': ['delay-times'],
+  'packages/engine-locks/src/device-delay.ts': ['delay-times'],
+  // The owners and modes of files
+  'packages/contract/src/client/local-daemon.ts': ['own-folders'],
+  'packages/config/src/adapters/key-file.ts': ['file-access'],
+  'packages/config/src/adapters/file-replacement.ts': ['file-access'],
+  'packages/http/src/daemon/exposure.ts': ['secret-files'],
+  'packages/http/src/daemon/file-check.ts': ['secret-files'],
+  // Releases and versions
+  'packages/core/src/oldest-release.ts': ['oldest-release'],
+  'packages/core/src/plugins/manifest.ts': ['plugins/version-ranges'],
+  'packages/core/src/plugins/compatibility.ts': ['plugins/version-ranges'],
+  'packages/core/src/plugins/versions.ts': ['plugins/version-ranges'],
 };
 
 /** @param {string} source @returns {string} */
