@@ -58,7 +58,7 @@ describe("A program's lock", () => {
 
   it('tells of the last hundred waiters, and of new ones until it is released or lost', async () => {
     const wishes = Array.from({ length: 102 }, (_, at) => ({ mode: 'shared', at }) as Wish);
-    for (const end of [() => lock.release(), () => lock.lose('lost')]) {
+    for (const end of [() => lock.release(), async () => lock.lose('lost')]) {
       lock = newLock();
       const early = lock.wanted();
       lock.want(wishes[0]!);

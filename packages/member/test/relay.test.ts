@@ -49,7 +49,7 @@ describe("The relay between a program and another process's node", () => {
     const ends = await greeted(leases);
     ends.socket.push('welcome');
     await settled();
-    assert.equal(await Promise.race([ends.added, 'pending']), true);
+    assert.equal(await Promise.race([ends.added, Promise.resolve('pending')]), true);
     return ends;
   }
 
@@ -98,7 +98,7 @@ describe("The relay between a program and another process's node", () => {
       if (isLate) await relays.hangUp().then(() => socket.push('welcome'));
       else socket.destroy();
       await settled();
-      assert.equal(await Promise.race([added, 'pending']), false);
+      assert.equal(await Promise.race([added, Promise.resolve('pending')]), false);
       assert.deepEqual([socket.destroyed, client.destroyed, String(client.read())], [true, false, 'hello']);
     }
   });
@@ -110,7 +110,8 @@ describe("The relay between a program and another process's node", () => {
     await settled();
     const late = relays.add(client as never, true);
     await settled();
-    for (const added of [early, late]) assert.equal(await Promise.race([added, 'pending']), false);
+    for (const added of [early, late])
+      assert.equal(await Promise.race([added, Promise.resolve('pending')]), false);
     assert.deepEqual(sockets, []);
   });
 });
