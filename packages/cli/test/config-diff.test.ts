@@ -79,6 +79,8 @@ describe('The diff of two configurations', () => {
       ...['# a', '#(hidden)', '  #(hidden)', '#(hidden)', 'c: 1 # d', '# e'],
     ]);
     assert.deepEqual(added('pg {', '}', '# a'), ['pg {', '}', '# a']);
+    assert.deepEqual(added('# a', '# b', '# c'), ['# a', '# b', '# c']);
+    assert.deepEqual(added('pg {', '# a', '# b', '}', 'c: 1').at(-1), 'c: 1');
   });
 
   it('judges each line by its own file, also where the two files have drifted apart', () => {

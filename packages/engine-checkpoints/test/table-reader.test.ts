@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { CsError } from '@coterie/sdk';
+import { requestHandlers } from '@coterie/sdk/host';
 import { CheckpointsEngine } from '../dist/engine.js';
 import { TableReader } from '../dist/table-reader.js';
 import { ListFlag, MAX_PIECE, MUST_BE_CURRENT } from '../dist/wire.js';
@@ -67,6 +68,13 @@ describe("The reader of a node's checkpoint tables", () => {
       [3, { version: 3, expires: 4, updated: 5, size: MAX_PIECE + 2, key: READ.key }],
     );
     assert.equal(ask('read', { ...READ, size: MAX_PIECE + 1 })[1].data.length, MAX_PIECE);
+  });
+
+  it('serves each of its requests to read-only users', () => {
+    const open = requestHandlers(CheckpointsEngine).flatMap(({ method, readOnly }) =>
+      readOnly ? method : [],
+    );
+    for (const method of ['status', 'read', 'list', 'next', 'end']) assert.ok(open.includes(method), method);
   });
 
   it('refuses a table that the program has not opened', () => {
