@@ -176,8 +176,11 @@ export const MUTATED = {
   'packages/config/src/secrets/resolve.ts': ['secrets', 'programs'],
   'packages/config/src/secrets/secrets.ts': ['secret-schemas'],
   'packages/config/src/engine-sections.ts': ['secret-schemas'],
+  'packages/config/src/installed.ts': ['secret-schemas'],
   'packages/contract/src/configuration/may-hold-secrets.ts': ['may-hold-secrets'],
   'packages/contract/src/diagnostics/redactor.ts': ['redactor'],
+  'packages/core/src/assembly/live.ts': ['assembly/live'],
+  'packages/platform/src/logging/log-line.ts': ['log-line'],
   'packages/define/src/ring/node-settings.ts': ['node-settings'],
   'packages/engine-sam/src/daemon/secret-values.ts': ['secret-values'],
   'packages/engine-sam/src/daemon/output-log.ts': ['output-log'],
@@ -189,21 +192,50 @@ export const MUTATED = {
   'packages/define/src/ring/queries.ts': ['query-barriers'],
   'packages/define/src/ring/query-gate.ts': ['query-barriers'],
   'packages/engine-checkpoints/src/client/reading.ts': ['read-consistency'],
+  'packages/engine-checkpoints/src/table-reader.ts': ['table-reader'],
+  'packages/engine-confdb/src/map-channel.ts': ['read-consistency'],
   // The delays of locks
   'packages/engine-locks/src/timing.ts': ['delay-times'],
   'packages/engine-locks/src/lock-delay.ts': ['delay-times'],
   'packages/engine-locks/src/device-delay.ts': ['delay-times'],
+  'packages/engine-locks/src/client/lock.ts': ['lock-deadline'],
+  'packages/engine-sam/src/singleton/timing.ts': ['singleton-times'],
+  'packages/member/src/relay.ts': ['relay'],
   // The owners and modes of files
   'packages/contract/src/client/local-daemon.ts': ['own-folders'],
+  'packages/contract/src/system/state-dir.ts': ['own-folders'],
   'packages/config/src/adapters/key-file.ts': ['file-access'],
+  'packages/config/src/adapters/read.ts': ['file-access'],
   'packages/config/src/adapters/file-replacement.ts': ['file-access'],
   'packages/http/src/daemon/exposure.ts': ['secret-files'],
   'packages/http/src/daemon/file-check.ts': ['secret-files'],
+  'packages/platform/src/storage/writable.ts': ['writable'],
   // Releases and versions
   'packages/core/src/oldest-release.ts': ['oldest-release'],
+  'packages/core/src/assembly/old-members.ts': ['assembly/old-members'],
   'packages/core/src/plugins/manifest.ts': ['plugins/version-ranges'],
   'packages/core/src/plugins/compatibility.ts': ['plugins/version-ranges'],
   'packages/core/src/plugins/versions.ts': ['plugins/version-ranges'],
+  'packages/core/src/sync/wire.ts': ['sync/wire'],
+  // The guards of rows, indexes and ranges
+  'packages/define/src/definition/row-check.ts': ['schema-guards'],
+  'packages/define/src/definition/declared-fields.ts': ['schema-guards'],
+  'packages/define/src/definition/index-values.ts': ['index-guards'],
+  'packages/define/src/handlers/duplicates.ts': ['index-guards'],
+  'packages/define/src/handlers/bound-types.ts': ['index-guards'],
+  'packages/define/src/handlers/held-rows.ts': ['shared-objects'],
+  'packages/define/src/storage/compaction.ts': ['compaction'],
+  // Configurations and options that would be unsafe, or would have no effect
+  'packages/config/src/wanted-encryption.ts': ['evident-mistakes'],
+  'packages/core/src/engines/provider-requirement.ts': ['engines/provider-requirement'],
+  'packages/member/src/missing-key.ts': ['option-guards'],
+  'packages/member/src/unknown-sections.ts': ['option-guards'],
+  'packages/member/src/unset-settings.ts': ['option-guards'],
+  // Operations of Socket.IO that a replica has missed
+  'packages/web/src/missed-clients.ts': ['missed-operations'],
+  'packages/web/src/operation-log.ts': ['missed-operations'],
+  // The repair of packet loss
+  'packages/totem/src/ring/loss-repair.ts': ['loss-repair-boundaries'],
 };
 
 /** @param {string} source @returns {string} */
