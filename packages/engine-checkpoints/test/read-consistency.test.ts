@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
 import { CsError } from '@coterie/sdk';
 import { ServiceError } from '@coterie/sdk/client';
-import { idOf, listed, mustBeCurrent, read, readCurrent, readFresh } from '../dist/client/reading.js';
+import { idOf, listed, mustBeCurrent, read, readFresh } from '../dist/client/reading.js';
 import { Table } from '../dist/client/table.js';
 import { CheckpointsRequest, MAX_PIECE, MUST_BE_CURRENT } from '../dist/wire.js';
+
+const readCurrent: typeof read = (table, key, call) => read(table, key, call, true);
 
 describe('A read of a checkpoint table', () => {
   interface Read {

@@ -34,14 +34,14 @@ describe('A node that meets a member of a release that is too old', () => {
       new ManualTime(),
     ];
     const note = (...words: unknown[]): number => events.push(words.join(' '));
-    old = new OldMembers({
+    const offer = {
       totem: { refuse: (node: number, ms: number) => note('refuse', node, ms) },
       state,
       timers,
-      log: { error: (line: string, { code }: { code: string }) => note('log', line, code) },
-      gather: (why: string) => note('gather', why),
       fail: ({ message, code }: NodeJS.ErrnoException) => note('fail', message, code),
-    } as never);
+    };
+    const log = { error: (line: string, { code }: { code: string }) => note('log', line, code) };
+    old = new OldMembers(offer as never, log as never, (why) => note('gather', why));
   });
 
   it('stops if it is new, and the others are at least half of the nodelist', () => {
