@@ -177,6 +177,7 @@ export const MUTATED = {
   'packages/config/src/secrets/secrets.ts': ['secret-schemas'],
   'packages/config/src/engine-sections.ts': ['secret-schemas'],
   'packages/config/src/installed.ts': ['secret-schemas'],
+  'packages/config/src/adapters/setting-sources.ts': ['secrets'],
   'packages/contract/src/configuration/may-hold-secrets.ts': ['may-hold-secrets'],
   'packages/contract/src/diagnostics/redactor.ts': ['redactor'],
   'packages/core/src/assembly/live.ts': ['assembly/live'],
@@ -217,6 +218,7 @@ export const MUTATED = {
   'packages/core/src/plugins/compatibility.ts': ['plugins/version-ranges'],
   'packages/core/src/plugins/versions.ts': ['plugins/version-ranges'],
   'packages/core/src/sync/wire.ts': ['sync/wire'],
+  'packages/cli/src/status/version-findings.ts': ['versions'],
   // The guards of rows, indexes and ranges
   'packages/define/src/definition/row-check.ts': ['schema-guards'],
   'packages/define/src/definition/declared-fields.ts': ['schema-guards'],

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { value } from '@coterie/sdk';
 import { findings } from '../dist/status/findings.js';
 import { snapshot } from '../dist/status/read-snapshot.js';
+import { versionFindings } from '../dist/status/version-findings.js';
 
 function reported(versions: readonly string[], members: number[]): string[] {
   const keys = new Map(versions.map((text, i) => [`runtime.ring.versions.${i + 1}`, value.string(text)]));
@@ -14,6 +15,12 @@ describe('The releases in status', () => {
     assert.deepEqual(reported(['0.1.2', '0.1.1', '0.1.2', 'unknown'], [1, 2, 3, 4]), [
       '0.1.2 on nodes 1, 3; 0.1.1 on node 2; an unknown one on node 4.',
     ]);
+  });
+
+  it('cause a finding as soon as there are two', () => {
+    const countWith = (other: string): number =>
+      versionFindings({ node: 1, versions: { 1: '0.1.9', 2: other } } as never).length;
+    assert.deepEqual(['0.1.9', '0.1.10'].map(countWith), [0, 1]);
   });
 
   it('cause one warning if the daemon is older than 0.1.9, whatever the other nodes run', () => {
