@@ -9,10 +9,23 @@ export function pretending(): (target: object, members: Readonly<Record<string, 
   const originals: [target: object, key: string, value: unknown][] = [];
   const set = (target: object, key: string, value: unknown): boolean =>
     value === undefined ? Reflect.deleteProperty(target, key) : Reflect.set(target, key, value);
-  afterEach(() => {
+  const restore = (): void => {
     for (const original of originals.splice(0).reverse()) set(...original);
     syncBuiltinESMExports();
+  };
+  // The reporter writes each result to a file before `afterEach` runs, so it would call the replacements.
+  beforeEach(function () {
+    const test = this.currentTest!;
+    const body = test.fn as Mocha.AsyncFunc;
+    test.fn = async function (this: Mocha.Context): Promise<void> {
+      try {
+        await body.call(this);
+      } finally {
+        restore();
+      }
+    };
   });
+  afterEach(restore);
   return (target, members) => {
     for (const [key, value] of Object.entries(members)) {
       originals.push([target, key, Reflect.get(target, key)]);
