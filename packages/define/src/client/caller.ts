@@ -201,7 +201,7 @@ export class Caller {
       linearizable === true || signal?.aborted === true
         ? undefined
         : attempt(() => withIdentity(identity, writeValue([name, ...args])));
-    return line === undefined ? NO_VALUE : reads.resultOf(line);
+    return line === undefined ? NO_VALUE : reads.resultOf(line, name);
   }
 
   private admit(name: string, args: readonly unknown[], options: ClientOptions): string {

@@ -24,7 +24,7 @@ export interface LinkListener {
 /** Answers queries directly from tables that are held in this process, without sending a request to the node. */
 export interface LocalReads {
   /** Runs a query synchronously in this thread, and returns its result or `NO_VALUE`. */
-  resultOf(line: string): unknown;
+  resultOf(line: string, name: string): unknown;
   /**
    * Runs a query on the tables in this process.
    * @param done receives the outcome, or undefined if the query must be sent to the node instead

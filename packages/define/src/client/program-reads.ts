@@ -54,10 +54,10 @@ export class ProgramReads implements LocalReads {
     private readonly timers: Timers,
   ) {}
 
-  resultOf(line: string): unknown {
+  resultOf(line: string, name: string): unknown {
     const began = performance.now();
     const value = this.inline((runner) => runner.resultOf(line), NO_VALUE);
-    if (value !== NO_VALUE) this.tallies.add(line, false, performance.now() - began);
+    if (value !== NO_VALUE) this.tallies.add(name, false, performance.now() - began);
     return value;
   }
 
@@ -82,7 +82,7 @@ export class ProgramReads implements LocalReads {
     if (isInline) {
       const began = performance.now();
       const evaluation = this.inline((runner) => runner.evaluate(line, 'plain'), TO_THE_NODE);
-      this.tallies.add(line, hasFailed(evaluation), performance.now() - began);
+      this.tallies.add(name, hasFailed(evaluation), performance.now() - began);
       return job.done(evaluation);
     }
     const isLong = version.queryTimeouts.has(name);
@@ -201,7 +201,7 @@ export function programReads(version: Version, service: number, open: Open, time
   const { reads } = entry;
   let isOpen = true;
   return {
-    resultOf: (line) => reads.resultOf(line),
+    resultOf: (line, name) => reads.resultOf(line, name),
     run: (line, isInline, done) => reads.run(line, isInline, done),
     close() {
       if (isOpen && --entry.clients === 0 && ofMember.delete(version)) reads.close();

@@ -1,6 +1,6 @@
 import { setTimeout } from 'node:timers';
 import { isSuccess } from '../wire/index.js';
-import { queryName, type Evaluation, type Report } from './query-job.js';
+import type { Evaluation, Report } from './query-job.js';
 
 /** Upper bounds of the buckets of durations. */
 const BOUNDS_MS = [1, 2, 5, 10, 20, 50, 100, 250, 1000, 5000, 30_000];
@@ -32,9 +32,8 @@ export class QueryTallies {
 
   constructor(private readonly report: (report: Report) => void) {}
 
-  add(line: string, failed: boolean | undefined, milliseconds: number): void {
+  add(name: string, failed: boolean | undefined, milliseconds: number): void {
     if (failed === undefined) return;
-    const name = queryName(line);
     let tally = this.tallies.get(name);
     if (tally === undefined) {
       if (this.tallies.size === 0) setTimeout(() => this.flush(), REPORT_MS).unref();

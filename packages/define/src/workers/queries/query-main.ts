@@ -8,7 +8,7 @@ import { describe, type HandlerEnvironment } from '../../handlers/invocation.js'
 import { importVersion } from '../../definition/source.js';
 import { Arena } from '../../storage/memory/arena.js';
 import { QueryTallies, hasFailed } from '../../handlers/call-tally.js';
-import { SLICE_MS } from '../../handlers/query-job.js';
+import { SLICE_MS, queryName } from '../../handlers/query-job.js';
 import { QueryRunner } from '../../handlers/query-runner.js';
 import { remoteEnvironment } from '../../handlers/remote-environment.js';
 import { EngineTracker } from './engine-tracker.js';
@@ -54,7 +54,7 @@ function serve({ engine, root, now, unsafeKeys, lines, modes, section, memory }:
     const evaluation = runner.evaluate(lines[at]!, modes?.[at] ?? 'plain');
     const began = ended;
     ended = performance.now();
-    tallies.add(lines[at]!, hasFailed(evaluation), ended - began);
+    tallies.add(queryName(lines[at]!), hasFailed(evaluation), ended - began);
     const { outcome, intervals } = evaluation;
     results.push(outcome?.kind === 'answered' && intervals === undefined ? outcome.answer : evaluation);
   } while (results.length < lines.length && ended < until);

@@ -6,6 +6,7 @@ import {
   UNAVAILABLE,
   answered,
   failedQuery,
+  queryName,
   type HeldView,
   type Job,
   type Lane,
@@ -258,7 +259,7 @@ export class ThreadLane implements Lane, PoolTenant {
         this.repeated.add(job);
         return this.run([job]);
       }
-      this.fatal.add(job.line, true, reason === undefined ? job.limitMs : 0);
+      this.fatal.add(queryName(job.line), true, reason === undefined ? job.limitMs : 0);
       job.done(failedQuery(job.line, error, (report) => this.owner.report(report)));
     };
     const patience = this.owner.timers.timer(conclude);
