@@ -114,10 +114,9 @@ function leafOf(type: unknown, text: string): unknown {
 function dateOf(text: string): Date | undefined {
   if (/^(NaN|-?\d{1,16})$/.test(text)) return new Date(Number(text));
   const [, day] = ISO_TIME.exec(text) ?? [];
-  const date = new Date(text);
-  if (day === undefined || Number.isNaN(date.getTime())) return undefined;
+  if (day === undefined || Number.isNaN(Date.parse(text))) return undefined;
   // JavaScript takes 30 February for a day in March.
-  return new Date(day).getUTCDate() === Number(day.slice(-2)) ? date : undefined;
+  return new Date(day).getUTCDate() === Number(day.slice(-2)) ? new Date(text) : undefined;
 }
 
 function base64Of(bytes: Uint8Array): string {
