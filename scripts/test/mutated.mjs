@@ -1,6 +1,7 @@
 /**
  * The files that decide about data, exclusion and access, and the quick and long tests of their own package that have to kill
- * their mutants. The tests run in this order until one fails, so the cheapest comes first.
+ * their mutants. The tests run in this order until one fails, so the cheapest comes first. Where only a part of a file decides
+ * about such things, `FILE#NAME,NAME` selects the declarations with these names.
  *
  * @type {Readonly<Record<string, readonly string[]>>}
  */
@@ -240,9 +241,15 @@ export const MUTATED = {
   'packages/totem/src/ring/loss-repair.ts': ['loss-repair-boundaries'],
 };
 
+/** @param {string} source @returns {{ file: string, names: string[] }} without names, the whole file is mutated */
+export function partsOf(source) {
+  const [file, names] = source.split('#');
+  return { file, names: names?.split(',') ?? [] };
+}
+
 /** @param {string} source @returns {string} */
 export function packageOf(source) {
-  const [, folder] = /^(packages\/[^/]+)\/src\/.*\.ts$/.exec(source) ?? [];
+  const [, folder] = /^(packages\/[^/]+)\/src\/.*\.ts$/.exec(partsOf(source).file) ?? [];
   if (folder === undefined) throw new Error(`"${source}" is no path of the form packages/NAME/src/FILE.ts.`);
   return folder;
 }

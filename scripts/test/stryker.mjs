@@ -7,7 +7,8 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { buildOnly, install, root } from '../build/ready.mjs';
-import { MUTATED, packageOf, testsOf } from './mutated.mjs';
+import { linesOfDeclarations } from './declarations.mjs';
+import { MUTATED, packageOf, partsOf, testsOf } from './mutated.mjs';
 import { compiledOf, filesOf, projectOf } from './plan.mjs';
 
 /**
@@ -24,10 +25,14 @@ const FOLDER = join(root, 'build/stryker');
  * and adds the types of the parameters to each list of decorators.
  *
  * @param {string} folder the package @param {string} built the file, relative to the package
+ * @param {readonly string[]} names if there are any, only their declarations are selected
  * @returns {string[]} ranges of lines, in the format of Stryker's option `mutate`
  */
-function ownLines(folder, built) {
-  const lines = readFileSync(join(root, folder, built), 'utf8').split('\n');
+function ownLines(folder, built, names) {
+  const code = readFileSync(join(root, folder, built), 'utf8');
+  if (names.length > 0)
+    return linesOfDeclarations(built, code, names).map(([first, last]) => `${built}:${first}-${last}`);
+  const lines = code.split('\n');
   if (!lines.some((line) => line.startsWith('var __'))) return [built];
   const ranges = [];
   let first = lines.findIndex((line) => line.startsWith('import ')) + 1 || 1;
@@ -56,7 +61,8 @@ function passesTwice(folder, spec) {
 /** @param {string} source @param {readonly string[]} tests @returns {boolean} whether the score suffices */
 function mutate(source, tests) {
   const folder = packageOf(source);
-  const built = source.replace(`${folder}/src/`, 'dist/').replace(/\.ts$/, '.js');
+  const { file: path, names } = partsOf(source);
+  const built = path.replace(`${folder}/src/`, 'dist/').replace(/\.ts$/, '.js');
   const spec = tests.map((test) => join(root, compiledOf(test)));
   console.log(`\n${source}`);
   if (!passesTwice(folder, spec)) return false;
@@ -70,7 +76,7 @@ function mutate(source, tests) {
       require: [join(import.meta.dirname, 'seed.mjs')],
       spec,
     },
-    mutate: ownLines(folder, built),
+    mutate: ownLines(folder, built, names),
     mutator: { excludedMutations: ['StringLiteral'] },
     // In a copy of the package, imports by the name of a package would still lead to the original.
     inPlace: true,
@@ -96,7 +102,8 @@ function mutate(source, tests) {
 }
 
 const [only, ...given] = process.argv.slice(2);
-const runs = (only === undefined ? Object.keys(MUTATED) : [only]).map((source) => ({
+const listed = Object.keys(MUTATED).filter((source) => only === undefined || partsOf(source).file === only);
+const runs = (listed.length > 0 ? listed : [only]).map((source) => ({
   source,
   tests: filesOf(given.length > 0 ? given : testsOf(source)),
 }));
