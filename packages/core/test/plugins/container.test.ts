@@ -3,6 +3,7 @@ import {
   CoterieError,
   definePlugin,
   inject,
+  provide,
   token,
   type Injectable,
   type PluginDefinition,
@@ -215,5 +216,20 @@ describe('PluginContainers', () => {
       refused('COTERIE_E_INJECT_CONSTRUCTOR', 'Broken', 'counter', 'no disk', 'container.test.'),
     );
     assert.throws(() => own.construct(Coded, none), refused('COTERIE_E_STATE_READ', 'no such folder'));
+  });
+});
+
+describe('A provider without effect', () => {
+  it('is refused wherever ports are added, and if it is repeated', () => {
+    const UNUSED = { code: 'COTERIE_E_PLUGIN_UNUSED_PROVIDER' };
+    const provision = provide(Name, { useValue: 'mine' });
+    const plugin = loaded('mine', { provides: [provision] });
+    const hiding: Ports = new Map([[Name, "the node's"]]);
+    assert.throws(() => new PluginContainers(none).open(plugin, hiding), UNUSED);
+    const containers = new PluginContainers(none);
+    const container = containers.open(plugin, none);
+    assert.throws(() => container.construct(class {}, hiding), UNUSED);
+    assert.throws(() => containers.add(hiding), UNUSED);
+    assert.throws(() => containers.open(loaded('twice', { provides: [provision, provision] }), none), UNUSED);
   });
 });

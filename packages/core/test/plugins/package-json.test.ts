@@ -102,16 +102,18 @@ describe("A mistake in a plugin's package.json", () => {
     assertStarts(plan(own, { tax: { keywords: ['coterie-plugin'] } }), [], /coterie.manifest is missing/);
   });
 
-  it('is an error if its configuration schema is not JSON, or not in UTF-8', () => {
+  it('is an error if its configuration schema is missing, not JSON, not an object, or not in UTF-8', () => {
     for (const [schema, message] of [
       ['{"type":"object","default":hunter2}', /not valid JSON: Unexpected text outside double quotes.?$/],
+      ['null', /it must have "type": "object"/],
+      [undefined, /section.json does not exist/],
       ['{"type":"object","title":"K\ufffdln"}', /not text in UTF-8/],
     ] as const) {
       const files = fakeFiles({
         '/app/package.json': needs({ tax: '*' }),
         '/app/node_modules/tax/package.json': { coterie: manifest({ config: './section.json' }) },
         '/app/node_modules/tax/dist/plugin.js': '',
-        '/app/node_modules/tax/section.json': schema,
+        ...(schema && { '/app/node_modules/tax/section.json': schema }),
       });
       assert.match(planPlugins('/app', sdk, files).problems[0]!.message, message);
     }

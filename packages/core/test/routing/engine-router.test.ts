@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { CounterRegistry } from '@coterie/observe';
 import { ManualTime, RecordedLog } from '@coterie/test-support';
 import fc from 'fast-check';
-import { rest, struct, type Cluster, type Engine } from '@coterie/contract';
+import { rest, struct, u32, type Cluster, type Engine } from '@coterie/contract';
 import { engineIdentity } from '@coterie/contract/host';
 import type { Deliver, Totem } from '@coterie/totem';
 import type { StabilityCallback } from '../../dist/sync/stable-messages.js';
@@ -62,7 +62,7 @@ class Setup {
     this.groups.get(group)?.(from, new DataView(memory.buffer), 5, bytes.length);
   }
 
-  private add(engine: object & Engine): void {
+  add(engine: object & Engine): void {
     const identity = engineIdentity(engine.constructor as new () => object & Engine);
     assert.ok(identity);
     this.router.add({
@@ -259,3 +259,31 @@ function withMethods() {
   const { counter, classic, router, failures, suspected, log } = setup;
   return { counter, classic, router, failures, suspected, log, deliver: setup.deliver.bind(setup) };
 }
+
+describe('A report of a replicated engine', () => {
+  const [REPORT, CURRENT_RULES] = [0xfff8, 0x232c000];
+
+  /** Returns who has received a message of the engine's synchronisation. */
+  function received(fn: number, flags: number, hasCustodian = true): unknown[] {
+    const setup = new Setup();
+    const seen: unknown[] = [];
+    const deliver = (...args: unknown[]): void => void seen.push('engine', ...args.slice(0, 2));
+    const sync = { deliveries: [{ fn, codec: struct({ flags: u32 }), deliver }] };
+    setup.add(Object.assign(new CounterEngine(), { sync: sync as never }));
+    if (hasCustodian) setup.participation.custodian = {} as never;
+    setup.router.onOutdatedReport = ({ identity }, from) => seen.push('refusal', identity.name, from);
+    setup.cluster(CounterEngine).multicast(0, Number32, { value: 0 });
+    setup.deliver(setup.sent[0]!.group, message(1027, fn, flags));
+    return seen;
+  }
+
+  it('leads to the refusal of its sender, and does not reach the engine, if it lacks a current rule', () => {
+    assert.deepEqual(received(REPORT, CURRENT_RULES), ['engine', { flags: CURRENT_RULES }, 3]);
+    assert.deepEqual(received(REPORT, CURRENT_RULES - 0x4000), ['refusal', 'counter', 3]);
+  });
+
+  it('is told from other messages, and from those of an engine without epochs', () => {
+    assert.deepEqual(received(REPORT - 1, 0), ['engine', { flags: 0 }, 3]);
+    assert.deepEqual(received(REPORT, 0, false), ['engine', { flags: 0 }, 3]);
+  });
+});

@@ -61,6 +61,8 @@ export class SyncNode {
   readonly handlers = new Map<string, Deliver>();
   /** How many messages of the ring had been delivered when a round ended here. */
   readonly completedAt: number[] = [];
+  /** Whether the last round has ended with the executive's extensions. */
+  isExtended: boolean | undefined;
   /** Whether this node sends only in corosync's group. */
   isCorosync = false;
   /** Calls of multicast that find no room from now on. */
@@ -97,12 +99,16 @@ export class SyncNode {
         return true;
       },
       contributed: () => undefined,
-      synchronised: () => void this.completedAt.push(this.ring.delivered),
+      synchronised: (isExtended) => {
+        this.isExtended = isExtended;
+        this.completedAt.push(this.ring.delivered);
+      },
     };
     const events: SynchronisationEvents = {
       synchronised: () => this.journal.push('complete'),
-      tooOld: () => undefined,
-      quorumReported: () => undefined,
+      tooOld: (members) =>
+        this.journal.push(`refuse ${[...members].map((each) => each.join(': ')).join(', ')}`),
+      quorumReported: ({ sequence }) => this.journal.push(`quorate ${sequence}`),
       participationChanged: ({ identity, participation }) =>
         this.journal.push(`${participation.suspended === undefined ? 'back' : 'held'} ${identity.service}`),
     };
