@@ -66,14 +66,25 @@ describe('A variable in corosync.conf', () => {
     problemsOf(`${PLAIN}programs {\nsetting: ${variable}\n}\n`, { pluginSchemas, readableByOthers });
 
   it('gets a warning if it looks like a secret, and everybody can read the file', () => {
-    for (const variable of ['PASSWORD=hunter2', 'api_key=hunter2', 'DB=postgres://ada:hunter2@db/shop']) {
+    for (const variable of [
+      'PASSWORD=hunter2',
+      'DB_PASS=hunter2',
+      'api_key=hunter2',
+      'DB=postgres://ada:hunter2@db/shop',
+    ]) {
       assert.deepEqual(problems(variable, true), ['25 W SECRET_EXPOSED']);
       assert.deepEqual(problems(variable, false), []);
     }
   });
 
   it('gets no warning otherwise', () => {
-    for (const variable of ['NODE_ENV=production', 'MODE=passive', 'DB=postgres://db:5432/shop', 'TOKEN='])
+    for (const variable of [
+      'NODE_ENV=production',
+      'MODE=passive',
+      'DB=postgres://db:5432/shop',
+      'TOKEN=',
+      'ARGS=key=a',
+    ])
       assert.deepEqual(problems(variable, true), []);
   });
 });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { value } from '@coterie/contract';
-import { loaded, messagesOf, problemsOf, threeNodes, totem } from './files.js';
+import { load, loaded, messagesOf, problemsOf, threeNodes, totem } from './files.js';
 
 describe('the section of a plugin', () => {
   it('reads what any of several schemas takes, and says of anything else what each asks for', () => {
@@ -106,6 +106,7 @@ describe("A plugin's setting outside of its section", () => {
 
   for (const [lines, line] of [
     ['payments.limit: 500', 24],
+    ['payments.limit: 500\npayments {\npassword: other\n}', 24],
     ['payments.password_env: PASSWORD', 24],
     ['payments.bank {\niban: other\n}\npayments {\n}', 25],
     ['payments {\n}\npayments.limit: 500', 26],
@@ -118,6 +119,16 @@ describe("A plugin's setting outside of its section", () => {
       assert.deepEqual(errors(lines), [`${line} E SECTION`]);
       assert.deepEqual(errors(`${lines}\n${OWN}`), []);
     });
+
+  it('is not refused if it is the only setting of that section too', () =>
+    assert.deepEqual(errors('payments.limit: 500\npayments {\nlimit: 5\n}'), []));
+
+  it('stays out of the database if it is secret', () => {
+    const pluginSchemas = new Map([['pg', section({ user: text, password: { ...text, 'x-secret': true } })]]);
+    const lines = 'pg {\nuser: a\npassword: b\n}\npg.user: c\npg.password: hunter2\n';
+    const { keys } = load(totem + threeNodes + lines, { pluginSchemas }).configuration!;
+    assert.deepEqual([keys.has('pg.user'), keys.has('pg.password')], [true, false]);
+  });
 
   it("is refused within another plugin's section", () => {
     assert.deepEqual(errors('node {\npayments {\nlimit: 500\n}\n}'), ['25 E UNKNOWN_KEY']);

@@ -3,10 +3,10 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { empty } from '@coterie/contract';
-import { Connections } from '@coterie/contract/client';
+import { Connections, connect } from '@coterie/contract/client';
 import { until } from '@coterie/test-support';
 import { coded } from './coded.js';
-import { FakeDaemon, N, SERVICE, event } from './fake-daemon.js';
+import { FakeDaemon, N, SERVICE, event, response } from './fake-daemon.js';
 
 describe('The connections of a client', () => {
   let folder: string;
@@ -86,5 +86,20 @@ describe('The connections of a client', () => {
     await until(() => daemon.greeted > greeted);
     daemon.socket.destroy();
     await assert.rejects(lost, coded('COTERIE_E_CLIENT_LOST'));
+  });
+
+  it('refuse an unknown option of a connection, a call or an iteration, and take the known ones', async () => {
+    const unknown = { timeout: 1 } as never;
+    const refused = { code: 'COTERIE_E_ARGUMENT', message: /"timeout"/ };
+    const options = { runDir: folder, service: SERVICE, requests: undefined, plugin: undefined } as never;
+    await assert.rejects(connect({ ...(options as object), timeout: 1 } as never), refused);
+    await using connection = await connect(options);
+    daemon.onRequest = () => daemon.socket.write(response(2));
+    await assert.rejects(connection.call(0, N, { n: 1 }, N, unknown), refused);
+    assert.throws(() => connection.collect(() => [], unknown), refused);
+    const { signal } = new AbortController();
+    await connection.collect(() => [], { limit: 1, signal }).return!();
+    const known = { signal, pipelined: true, tail: Uint8Array.of() };
+    assert.deepEqual(await connection.call(0, N, { n: 1 }, N, known), { n: 2 });
   });
 });

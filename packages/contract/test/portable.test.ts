@@ -122,6 +122,15 @@ describe('typed JSON', () => {
       assert.throws(() => fromTypedJson(JSON.stringify({ $, v })), /is no typed value/, v);
   });
 
+  it('reads a day that exists in any year, and a time only with its zone', () => {
+    const read = (v: string): unknown => fromTypedJson(JSON.stringify({ $: 'Date', v }));
+    for (const v of ['2028-02-29', '+002030-01-31 23:30:01.25-0100', '2030-01-31T00:00+01:00'])
+      assert.deepEqual(read(v), new Date(v));
+    assert.deepEqual(read('-86400000'), new Date(-86_400_000));
+    for (const v of ['2030-02-29', '2030-01-31T25:00Z', '5a', 'a5', 'on 2030-01-31', '2030-01-31 GMT'])
+      assert.throws(() => read(v), /is no typed value/, v);
+  });
+
   it('refuses the mistakes of people only in what they write', () => {
     for (const json of ['{"$":"Date","v":"0","zone":"CET"}', '{"__proto__":{"a":1}}']) {
       assert.throws(() => withTypes(JSON.parse(json)), TypeError);

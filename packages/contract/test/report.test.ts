@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { encodeValue } from '../dist/codec/check.js';
 import { decoded } from '../dist/replication/decoding.js';
-import { Flag, Report } from '../dist/replication/report.js';
+import { Flag, isOutdatedReport, REPORT, Report } from '../dist/replication/report.js';
 
 const COMMON = {
   ring: { representative: 1, sequence: 9 },
@@ -37,4 +37,12 @@ describe('A report', () => {
       Object.entries(Flag).filter(([, flag]) => flag >= 2 ** 30),
       [],
     ));
+
+  it('is outdated if it lacks any of the flags that release 0.1.9 always sets', () => {
+    const always = [14, 15, 17, 20, 21, 25].map((bit) => 2 ** bit);
+    const flags = always.reduce((sum, flag) => sum | flag, Flag.quorate);
+    assert.equal(isOutdatedReport(REPORT, { flags }), false);
+    for (const flag of always) assert.equal(isOutdatedReport(REPORT, { flags: flags ^ flag }), true);
+    assert.equal(isOutdatedReport(REPORT - 1, { flags: 0 }), false);
+  });
 });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { decodeText, isMisdecoded } from '../dist/system/decode-text.js';
-import { parseJson } from '../dist/system/parse-json.js';
+import { decoderFor, decodeText, isMisdecoded } from '../dist/system/decode-text.js';
+import { jsonFault, parseJson } from '../dist/system/parse-json.js';
 
 const TEXT = 'Gr\u00fc\u00dfe \u{1f600}\r\n';
 const utf16 = (text: string): Buffer => Buffer.from(text, 'utf16le');
@@ -12,6 +12,9 @@ describe('decodeText', () => {
       assert.equal(decodeText(bytes), TEXT);
     assert.equal(isMisdecoded(TEXT), false);
   });
+
+  it('has a decoder that throws for an invalid byte if the caller asks for that', () =>
+    assert.throws(() => decoderFor(Uint8Array.of(), true).decode(Uint8Array.of(0xff)), TypeError));
 
   it('returns a text that isMisdecoded recognises for other encodings and for a cut character', () => {
     for (const bytes of [
@@ -35,6 +38,11 @@ describe('parseJson', () => {
       ['{\0}\0', /^is not text in UTF-8$/],
     ] as const)
       assert.throws(() => parseJson(text), { name: 'SyntaxError', message });
+  });
+
+  it('takes no punctuation from the part of the text that an error quotes', () => {
+    const message = `"Unexpected token '#'" is not valid JSON`;
+    assert.equal(jsonFault(new Error(message)), 'Unexpected text outside double quotes');
   });
 
   it('accepts a replacement character in a string, as npm does', () =>
