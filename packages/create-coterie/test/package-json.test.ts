@@ -36,4 +36,18 @@ describe("A project's package.json", () => {
       (error: Error) => /not valid JSON/.test(error.message) && !inspect(error).includes('hunter'),
     );
   });
+
+  it('is not written if an edit changes nothing, and loses only empty overrides', () => {
+    writeFileSync(file(), '{ "name": "a b" }');
+    editPackageJson(folder, (json) => (json.overrides = json.resolutions = {}));
+    assert.equal(readFileSync(file(), 'utf8'), '{ "name": "a b" }');
+    editPackageJson(folder, (json) => (json.overrides = { b: '1' }));
+    assert.equal(
+      readFileSync(file(), 'utf8'),
+      '{\n  "name": "a b",\n  "overrides": {\n    "b": "1"\n  }\n}\n',
+    );
+    writeFileSync(file(), '{\n   "name": "a"\n}');
+    edit();
+    assert.match(readFileSync(file(), 'utf8'), /^ {3}"dependencies"/m);
+  });
 });

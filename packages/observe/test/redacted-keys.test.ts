@@ -20,4 +20,23 @@ describe('A key of the runtime database', () => {
     for (const key of ['cluster.runtime.problem.pg', 'runtime.problems', 'runtime.services.pg.failures'])
       assert.equal(stored(key), 'a hunter2', key);
   });
+
+  it('is not redacted before the node knows its secrets, nor if its value is no text', () => {
+    const database = new MemoryDatabase(assert.ifError);
+    database.set('runtime.problem.a', value.string('early'));
+    database.redact = () => '(redacted)';
+    database.set('runtime.problem.b', value.u32(5));
+    assert.deepEqual(
+      ['a', 'b'].map((name) => database.get(`runtime.problem.${name}`)?.value),
+      ['early', 5],
+    );
+  });
+
+  it("is protected if it lists a plugin's settings", () => {
+    const database = new MemoryDatabase(assert.ifError);
+    assert.deepEqual(
+      ['runtime.settings.pg', 'runtime.settings2'].map((key) => database.readOnly(key)),
+      [true, false],
+    );
+  });
 });

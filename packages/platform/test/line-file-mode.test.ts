@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
-import { chmodSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import { chmodSync, closeSync, openSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { LineFile } from '../dist/logging/line-file.js';
@@ -17,5 +18,22 @@ describe('A log file that exists already', () => {
       await new LineFile(path, { failed: assert.ifError, gap: String }).close();
       assert.equal(statSync(path).mode & 0o777, mode & 0o770);
     }
+  });
+
+  it('keeps its mode if it is no regular file', async () => {
+    const path = join(folder, 'pipe');
+    execFileSync('mkfifo', ['-m', '666', path]);
+    const reader = openSync(path, 'r+');
+    await new LineFile(path, { failed: assert.ifError, gap: String }).close();
+    closeSync(reader);
+    assert.equal(statSync(path).mode & 0o777, 0o666);
+  });
+
+  it('keeps its special bits if other users have no rights', async () => {
+    const path = join(folder, 'log');
+    writeFileSync(path, '');
+    chmodSync(path, 0o1640);
+    await new LineFile(path, { failed: assert.ifError, gap: String }).close();
+    assert.equal(statSync(path).mode & 0o7777, 0o1640);
   });
 });

@@ -69,6 +69,19 @@ describe('the recent lines of a log', () => {
     ]);
   });
 
+  it('name the place of a warning about the configuration too, and leave other lines as they are', async () => {
+    const lines = new RecentLines(clock);
+    const other = 'a.conf:7: error: "shown" [COTERIE_E_PLUGIN_SCHEMA]';
+    lines.add('warn', 'a.conf:17: warning: "s3cret" [COTERIE_W_CONFIG_UNOWNED]');
+    lines.add('error', 'cannot reach s3cret:17 [COTERIE_E_CONFIG_VALUE]');
+    lines.add('error', other);
+    assert.deepEqual(await texts(lines, { from: 0 }), [
+      'a.conf:17: the log of the node says what is wrong [COTERIE_W_CONFIG_UNOWNED]',
+      'the configuration: the log of the node says what is wrong [COTERIE_E_CONFIG_VALUE]',
+      other,
+    ]);
+  });
+
   it('keep an error through a flood of routine lines', async () => {
     const lines = new RecentLines(clock);
     lines.add('error', 'cause');

@@ -5,12 +5,13 @@ import { pretending } from '@coterie/test-support/pretend';
 describe("Node.js's synchronous module hooks", () => {
   const pretend = pretending();
   const original = Object.getOwnPropertyDescriptor(process.versions, 'node')!;
+  let imports = 0;
   afterEach(() => Object.defineProperty(process.versions, 'node', original));
 
   async function areUsedIn(version: string): Promise<boolean> {
     Object.defineProperty(process.versions, 'node', { value: version });
     // The query makes Node.js evaluate the module again.
-    const url = new URL(`../dist/modules/replay.js?${version}`, import.meta.url);
+    const url = new URL(`../dist/modules/replay.js?${++imports}`, import.meta.url);
     return ((await import(url.href)) as { HAS_SYNC_HOOKS: boolean }).HAS_SYNC_HOOKS;
   }
 
