@@ -47,7 +47,10 @@ describe('The call hooks of a node', () => {
     const monitored = { refusal: refusal || undefined, isOutage: false, end };
     setup.router.monitor = {
       outage: undefined,
-      begin: (_, { engine, user, ...what }) => (seen.push(what), isHooked ? monitored : undefined),
+      begin: (_, { engine: _engine, user: _user, ...what }) => (
+        seen.push(what),
+        isHooked ? monitored : undefined
+      ),
     };
     const connection = Object.assign(new FakeConnection({ pid: 1, uid, gid: uid }), { internal });
     const { handle } = setup.router.accept(1028, connection) as { handle: number };
