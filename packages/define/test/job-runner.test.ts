@@ -8,6 +8,16 @@ const WITH_SIGNAL: Outcome = { kind: 'completed', hasSignal: true };
 const warnings = (q: JobQueue): string[] => q.one.log.lines.map(({ message }) => message);
 
 describe('an attempt that a node has leased', () => {
+  it('receives the secrets of its own node, and only the shared values of other settings', () => {
+    const q = new JobQueue();
+    Object.assign(q.one.config, { section: { colour: 'blue', token: 'sesame' }, secretKeys: ['token'] });
+    q.start();
+    assert.deepEqual(q.one.pool.orders[0]?.settings, { colour: 'red', token: 'sesame' });
+    Object.assign(q.one.config, { secretKeys: ['colour'] });
+    q.start();
+    assert.deepEqual(q.one.pool.orders[1]?.settings, { colour: 'blue' });
+  });
+
   it('starts only once its record is safe, with the id and settings of its job', () => {
     const q = new JobQueue();
     q.add();

@@ -31,4 +31,10 @@ describe('The barrier behind a subscription', () => {
     barrier.listening(['a']);
     assert.equal(passesWith(1), false);
   });
+
+  it('remembers no query while it is not needed, and no name after a reset', () => {
+    barrier.asked(1);
+    barrier.reset();
+    assert.deepEqual(barrier, new ListenBarrier());
+  });
 });

@@ -4,6 +4,7 @@ import type { CallOptions } from '../dist/client/calls.js';
 import { clientOn } from '../dist/client/client.js';
 import { DefinedEngine } from '../dist/ring/engine.js';
 import type { Query } from '../dist/ring/queries.js';
+import { EventId, withIdentity, type QueryOutcome } from '../dist/wire/index.js';
 
 describe('A node that receives', () => {
   /** Returns the consistency with which the engine queues the request. */
@@ -40,6 +41,49 @@ describe('A node that receives', () => {
       assert.deepEqual(queued('fence', { linearizable }), [linearizable, 'fence', false]);
     });
   }
+});
+
+describe('The client of a node', () => {
+  const ANSWERED = { kind: 'answered', answer: 'v' } as const;
+  let added: Query[];
+  let events: unknown[][];
+
+  function request(method: 'query' | 'fence', more: object, client: object = {}): void {
+    [added, events] = [[], []];
+    const queries = { add: (query: Query, usesTables: boolean) => added.push(query) && assert.ok(usesTables) };
+    const dispatch = (id: number, _: unknown, event: object): unknown => events.push([id, event]);
+    Reflect.apply(DefinedEngine.prototype[method], { replica: { usesTables: true }, queries }, [
+      { query: 7, fence: 8, call: 'j["size"]', ...more },
+      { readOnly: false, dispatch, ...client },
+    ]);
+  }
+
+  it('learns that its fence has passed only if the node has answered it', () => {
+    request('fence', {});
+    for (const outcome of [ANSWERED, { kind: 'unavailable' }] as const) added[0]!.answer(outcome);
+    assert.deepEqual(events, [true, false].map((hasPassed) => [EventId.fenced, { fence: 8, hasPassed }]));
+  });
+
+  it('learns that its query was deferred, and each outcome, of which call hooks see only an answer', () => {
+    const seen: unknown[] = [];
+    const hooks = { query: () => undefined, queryAnswered: (...args: unknown[]) => seen.push(args) };
+    const outcomes: QueryOutcome[] = [{ kind: 'unavailable' }, ANSWERED];
+    for (const state of [undefined, hooks]) {
+      request('query', { onUnsafe: 'defer' }, { state });
+      added[0]!.defer!();
+      for (const outcome of outcomes) added[0]!.answer(outcome);
+      const results = outcomes.map((outcome) => [EventId.result, { query: 7, outcome }]);
+      assert.deepEqual(events, [[EventId.deferred, { query: 7 }], ...results]);
+    }
+    assert.deepEqual(seen, [[7, 'v']]);
+  });
+
+  it('can ask for an end user only if it may write', () => {
+    const call = withIdentity('j{"id":"ada"}', 'j["size"]');
+    const isQueued = (more: object, readOnly: boolean): boolean => (request('query', more, { readOnly }), added.length > 0);
+    assert.deepEqual([isQueued({}, true), isQueued({ call }, false), isQueued({ call }, true)], [true, true, false]);
+    assert.match(JSON.stringify(events), /"kind":"answered".*cannot call for a user/);
+  });
 });
 
 describe('The fast path for inline queries', () => {

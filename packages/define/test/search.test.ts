@@ -7,6 +7,7 @@ import { Transaction } from '../dist/handlers/transaction.js';
 import { search } from '../dist/ring/repair/search.js';
 import { decodeKey } from '../dist/storage/keys.js';
 import { PagedStore } from '../dist/storage/paged-store.js';
+import { orderedTypeOf } from '../dist/wire/conditions.js';
 
 interface Row {
   mail: string;
@@ -122,6 +123,22 @@ describe('a search of a table', () => {
     assert.throws(() => find(store, [['joined', '<', null]]), /joined can be compared only with/);
   });
 
+  it('orders strings, numbers with bigints, booleans and Dates, and nothing else', () => {
+    assert.deepEqual(['a', 1, 1n, true, new Date(0), null, undefined, {}].map(orderedTypeOf), [
+      ...['string', 'number', 'number', 'boolean', 'Date'],
+      ...[undefined, undefined, undefined],
+    ]);
+  });
+
+  it('takes 1 to 32 well-formed conditions, as a list or as an object', () => {
+    const condition = ['mail', '=', 'm1'] as const;
+    for (const where of [Array(32).fill(condition), { mail: 'm1' }, [condition, ['home', '!=', {}]]])
+      assert.deepEqual(find(store, where as never).keys, [1]);
+    for (const count of [0, 33]) assert.throws(() => find(store, Array(count).fill(condition)), /from 1 to 32/);
+    for (const wrong of [{ 0: 'mail', 1: '=' }, [1, '=', 1], ['mail', '==', 1]])
+      assert.throws(() => find(store, [condition, wrong as never]), /a condition is a list/);
+  });
+
   it('uses an index that fits, and otherwise scans in slices of limited rows and bytes', () => {
     assert.deepEqual(find(store, [['mail', '=', 'm1099']]), { keys: [1099], slices: 1 });
     assert.deepEqual(find(store, [['note', '=', '']]), { keys: [], slices: 3 });
@@ -145,5 +162,17 @@ describe('a load of rows', () => {
     );
     assert.throws(() => put(store, rowsOf('cbd')), { at: 2, unique: ['mail'] });
     assert.throws(() => put(store, rowsOf('xa', 4), false), { at: 1, unique: ['mail'] });
+  });
+
+  it('lets a later row of the same key replace one that has a duplicate, and names an invalid row at once', () => {
+    const store = new PagedStore();
+    put(store, rowsOf('ab'));
+    put(store, [...rowsOf('b'), ...rowsOf('c')]);
+    assert.deepEqual(find(store, [['mail', '=', 'c']]).keys, [0]);
+    const invalid = [...rowsOf('b'), [5, { mail: {} as never }] as const];
+    assert.throws(
+      () => put(store, invalid),
+      (error: Error) => Reflect.get(error, 'at') === 1 && !('unique' in error),
+    );
   });
 });

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
-import { defineEngine, table } from '@coterie/sdk/define';
+import { defineEngine, event, serviceOf, table, type EngineDefinition } from '@coterie/sdk/define';
+import { started } from './defined-engines.js';
 
 describe("The schema of an engine's settings", () => {
   it('marks exactly those settings as secret that the definition names', () => {
@@ -16,5 +17,64 @@ describe("The schema of an engine's settings", () => {
       passwords: { type: 'string' },
       token: { type: 'string', 'x-secret': true },
     });
+  });
+
+  it('keeps a setting secret that any version names, and admits no unknown setting', () => {
+    const base = { name: 'mail', durable: false, state: () => ({}), commands: {} };
+    const from = defineEngine({ ...base, settings: { old: '' }, secrets: ['old'] });
+    const upgrade = { from, migrate: () => ({}) };
+    const { schema } = defineEngine({ ...base, upgrade, settings: { port: 1 } });
+    assert.deepEqual(schema, {
+      type: 'object',
+      properties: { old: { type: 'string', 'x-secret': true }, port: { type: 'number' } },
+      additionalProperties: false,
+    });
+    assert.equal('schema' in defineEngine(base), false);
+  });
+
+  it('comes with a description of the calls, events, tables and versions', () => {
+    const from = defineEngine({ name: 'mail', service: 2000, durable: false, state: () => ({}), commands: {} });
+    const engine = defineEngine({
+      name: 'mail',
+      upgrade: { from, migrate: () => ({}) },
+      tables: { rows: table() },
+      events: { sent: event() },
+      expose: { calls: ['size'] },
+      commands: { send: (_, to: string) => to },
+      queries: { size: () => 0 },
+    });
+    const { commands, queries, tables, events, exposed, arity, durable, manifest } = engine;
+    assert.deepEqual(
+      [commands, queries, tables, events, exposed?.calls, arity, durable, manifest.service],
+      [['send', 'migrate'], ['size'], ['rows'], ['sent'], ['size'], { send: 1, size: 0 }, true, { number: 2000, wire: { min: 1, max: 2 } }],
+    );
+    assert.deepEqual([from.commands, from.durable, from.engines], [[], false, [from.engine]]);
+    assert.equal(Reflect.get(engine.engine, 'definition'), engine);
+    assert.equal(defineEngine({ name: 'mail', tables: {}, commands: {} }).service, serviceOf('mail'));
+    assert.throws(() => defineEngine({ name: 'mail', durable: false, state: () => 0 as never, commands: {} }), /first state/);
+  });
+});
+
+describe('A secret setting of a node', () => {
+  const spec = {
+    name: 'mail',
+    settings: { host: '', token: '' },
+    commands: { inCommand: ({ settings }: { settings: object }) => settings },
+    queries: { inQuery: ({ settings }: { settings: object }) => settings },
+  };
+  const options = { nodes: 1, config: { mail: { host: 'relay', token: 'sesame' } } };
+
+  for (const [kind, form] of Object.entries({ tables: { tables: {} }, 'a state': { durable: false, state: () => ({}) } }))
+  it(`reaches no command and no query of an engine with ${kind}`, async () => {
+    const mail: EngineDefinition = defineEngine({ ...spec, ...form, secrets: ['token'] } as never);
+    const client = (await started([mail], options)).use(mail);
+    for (const name of ['inQuery', 'inCommand', 'inQuery'])
+      assert.deepEqual(await client.call(name), { host: 'relay', token: '' });
+  });
+
+  it('keeps the engine from starting if an outdated schema would expose it', async () => {
+    const { schema } = defineEngine({ ...spec, tables: {} });
+    const mail = Object.assign(defineEngine({ ...spec, tables: {}, secrets: ['token'] }), { schema: schema! });
+    await assert.rejects(started([mail], options), /mail.token is secret, but the schema/);
   });
 });
