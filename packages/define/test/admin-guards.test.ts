@@ -14,7 +14,11 @@ function adminOf(values: readonly object[]): EngineAdmin {
   const store = new PagedStore();
   database<object>(store, table())((rows) => values.forEach((row, key) => rows.set(key, row)));
   const [schema] = schemasOf({ rows: table() }, assert.ok);
-  const call = async (_: number, __: unknown, { inspection }: { inspection: Inspection & { kind: 'find' } }) => {
+  const call = async (
+    _: number,
+    __: unknown,
+    { inspection }: { inspection: Inspection & { kind: 'find' } },
+  ) => {
     const transaction = new Transaction(store, { tables: [], nextIndexId: 0, dropped: [] }, 0, undefined);
     const rows = transaction.open(schema!);
     const { keys, next } = search(transaction, rows, inspection);
@@ -39,7 +43,8 @@ describe("An administrator's search", () => {
     assert.deepEqual(await keysOf([], ['v', '<', 1]), []);
     assert.deepEqual(await keysOf([{ v: 1 }], ['v', '=', 'a'], ['v', '>', 1]), []);
     assert.deepEqual((await adminOf([{ v: 1 }]).find('rows', { v: 'a' })).items, []);
-    for (const operator of ['<', '>']) assert.deepEqual(await keysOf([{ v: 'a' }, { v: 1 }], ['v', operator, 1]), []);
+    for (const operator of ['<', '>'])
+      assert.deepEqual(await keysOf([{ v: 'a' }, { v: 1 }], ['v', operator, 1]), []);
     assert.deepEqual(await keysOf([{ v: 'a' }, { v: 1 }], ['v', '>', 2]), []);
   });
 
@@ -47,7 +52,9 @@ describe("An administrator's search", () => {
     const admin = adminOf([{ v: 1 }, { v: 1 }, { v: 2 }]);
     const { items, next } = await admin.find('rows', { v: 1 }, { limit: 1 });
     assert.deepEqual(items, [{ key: 0, row: { v: 1 } }]);
-    assert.deepEqual(await admin.find('rows', { v: 1 }, { limit: 1, after: next }), { items: [{ key: 1, row: { v: 1 } }] });
+    assert.deepEqual(await admin.find('rows', { v: 1 }, { limit: 1, after: next }), {
+      items: [{ key: 1, row: { v: 1 } }],
+    });
   });
 
   it('ends a page after 1000 rows, or after 4 MiB', async () => {
@@ -69,7 +76,13 @@ describe("The options of an administrator's request", () => {
       Reflect.get(Object(await admin.set('rows', 1, {}, options && { create: true })), 'create'),
       Reflect.get(await admin.load('rows', [], options && { replace: true }), 'replace'),
     ];
-    assert.deepEqual([await flagsOf(), await flagsOf({})], [[false, false], [true, true]]);
+    assert.deepEqual(
+      [await flagsOf(), await flagsOf({})],
+      [
+        [false, false],
+        [true, true],
+      ],
+    );
     for (const request of [
       admin.set('rows', 1, {}, { creat: true } as never),
       admin.load('rows', [], { replace: 'no' } as never),

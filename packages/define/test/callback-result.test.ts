@@ -8,7 +8,10 @@ describe('The result of a callback', () => {
   const resultOf = (value: unknown): CallbackResult => new CallbackResult((resolve) => resolve(value));
 
   it('counts as awaited as soon as a service awaits it or calls "then"', async () => {
-    for (const use of [async (result: CallbackResult) => await result, (result: CallbackResult) => result.then()]) {
+    for (const use of [
+      async (result: CallbackResult) => await result,
+      (result: CallbackResult) => result.then(),
+    ]) {
       const result = resultOf(1);
       assert.equal(result.isAwaited, false);
       const used = use(result);
@@ -18,7 +21,10 @@ describe('The result of a callback', () => {
 
   it('does not count as awaited if only its rejection is watched', async () => {
     const result = new CallbackResult((_, reject) => reject(5));
-    assert.deepEqual([await new Promise((resolve) => result.onRejection(resolve)), result.isAwaited], [5, false]);
+    assert.deepEqual(
+      [await new Promise((resolve) => result.onRejection(resolve)), result.isAwaited],
+      [5, false],
+    );
   });
 
   it('cannot be used as a number or as JSON', () => {
@@ -42,6 +48,9 @@ describe('The result of a callback', () => {
       return method.hasIgnoredPredicate();
     };
     assert.deepEqual(await Promise.all([isIgnored(false), isIgnored(true, false, 999)]), [true, true]);
-    assert.deepEqual(await Promise.all([isIgnored('a'), isIgnored(true, true), isIgnored(true, false, 1000)]), [false, false, false]);
+    assert.deepEqual(
+      await Promise.all([isIgnored('a'), isIgnored(true, true), isIgnored(true, false, 1000)]),
+      [false, false, false],
+    );
   });
 });

@@ -16,7 +16,13 @@ describe('A step that a node receives', () => {
     (...args: unknown[]): unknown => (trace.push([what, ...args].join(' ').trim()), result);
 
   /** Runs a method of node 1, and returns what it tells the parts of the engine. */
-  function told(method: keyof DefinedEngine, args: unknown[], applied?: object, usesTables = true, client?: object): string[] {
+  function told(
+    method: keyof DefinedEngine,
+    args: unknown[],
+    applied?: object,
+    usesTables = true,
+    client?: object,
+  ): string[] {
     trace = [];
     const stability = {};
     const engine = {
@@ -25,7 +31,9 @@ describe('A step that a node receives', () => {
       ports: {
         Cluster: { nodeId: 1, view: { ring: RING } },
         Sessions: { client: () => client },
-        Stability: { reached: (then: (safe: boolean) => void) => (settle = (safe) => ((trace = []), then(safe), trace)) },
+        Stability: {
+          reached: (then: (safe: boolean) => void) => (settle = (safe) => ((trace = []), then(safe), trace)),
+        },
       },
       sync: { housekeeping: note('housekeeping') },
       queries: { reset: note('reset'), barrierDelivered: note('barrier') },
@@ -65,7 +73,10 @@ describe('A step that a node receives', () => {
     assert.deepEqual([deliver({ sequence: 3 }, WRITE), deliver({})], [['housekeeping'], ['housekeeping']]);
     const client = { respond: (_: number, error: number) => note('respond')(error) };
     for (const sequence of [3, 4])
-      assert.equal(deliver({ kind: 'attach', sequence }, undefined, 1, true, client)[1], `respond ${CsError.TRY_AGAIN}`);
+      assert.equal(
+        deliver({ kind: 'attach', sequence }, undefined, 1, true, client)[1],
+        `respond ${CsError.TRY_AGAIN}`,
+      );
   });
 
   it('shows its writes to queries, live queries, listeners and its caller only once its safety is known', () => {
@@ -87,7 +98,13 @@ describe('A step that a node receives', () => {
       assert.deepEqual(reruns({ kind: 'settings' }, NOTHING, usesTables), expected);
       assert.deepEqual(reruns({}, NOTHING, usesTables), [false, false]);
     }
-    assert.deepEqual([deliver({}, NOTHING), settle(true)], [['housekeeping', 'unsafe'], ['publish true', 'release true']]);
+    assert.deepEqual(
+      [deliver({}, NOTHING), settle(true)],
+      [
+        ['housekeeping', 'unsafe'],
+        ['publish true', 'release true'],
+      ],
+    );
   });
 
   it('makes the settings unsafe if it has new ones, and tells their sender whether they were applied', () => {
@@ -104,7 +121,9 @@ describe('A step that a node receives', () => {
       return settle(safe).filter((each) => /^(respond|stored)/.test(each));
     };
     assert.deepEqual(confirmed('attach', true), ['respond false true']);
-    assert.deepEqual(confirmed('attach', false, 1, { ...NOTHING, unknownCaller: true }), ['respond true false']);
+    assert.deepEqual(confirmed('attach', false, 1, { ...NOTHING, unknownCaller: true }), [
+      'respond true false',
+    ]);
     assert.deepEqual(confirmed('shift', true), [`respond ${CsError.OK}`]);
     assert.deepEqual(confirmed('shift', false), [`respond ${CsError.BAD_OPERATION}`]);
     assert.deepEqual(confirmed('snapshot', true), ['stored']);

@@ -21,7 +21,8 @@ describe('The fast path for values', () => {
     for (const value of ordinary()) {
       assert.equal(writeFlat(value, 'all'), writeState(value));
       assert.equal(writeFlat(value, 'primitives'), writeState(copyOf(value)));
-      for (const text of [writeState(value), writeFlat(value, 'none')!]) assert.deepEqual(parseFlat(text), value);
+      for (const text of [writeState(value), writeFlat(value, 'none')!])
+        assert.deepEqual(parseFlat(text), value);
     }
   });
 
@@ -29,7 +30,16 @@ describe('The fast path for values', () => {
     assert.equal(writeFlat(['a', 'a'], 'none'), '[[1,2],"a","a"]'));
 
   it('leaves the values that JSON would change to devalue', () => {
-    for (const value of [NaN, Infinity, -0, [undefined, 1], Array(1), new Map(), new Set(), Object.create(null)]) {
+    for (const value of [
+      NaN,
+      Infinity,
+      -0,
+      [undefined, 1],
+      Array(1),
+      new Map(),
+      new Set(),
+      Object.create(null),
+    ]) {
       assert.equal(writeFlat([value], 'all'), undefined);
       if (!Array.isArray(value)) assert.equal(parseFlat(writeState([value])), RARE);
     }
@@ -46,7 +56,10 @@ describe('The fast path for values', () => {
     const text = '€'.repeat(333_332);
     assert.equal(Buffer.byteLength(writeValue(`${text}a`)), 1_000_000);
     assert.throws(() => writeValue(`${text}aa`), /more than 1000000 bytes/);
-    assert.equal(writeQuickly([1n, text.slice(9), text.slice(9)]), writeState([1n, text.slice(9), text.slice(9)]));
+    assert.equal(
+      writeQuickly([1n, text.slice(9), text.slice(9)]),
+      writeState([1n, text.slice(9), text.slice(9)]),
+    );
   });
 
   it('leaves all values to devalue while a library has given all objects a field', () => {
@@ -66,13 +79,23 @@ describe('The fast path for values', () => {
   });
 
   it('leaves a damaged text to devalue', () => {
-    const positions = ['[]', '"a"', '{"0":1,"length":1}', '[[1]]', '[[2],1,2]', '[["0"]]', '[[1,"1"],5]', '[[1,1.5],5]'];
+    const positions = [
+      '[]',
+      '"a"',
+      '{"0":1,"length":1}',
+      '[[1]]',
+      '[[2],1,2]',
+      '[["0"]]',
+      '[[1,"1"],5]',
+      '[[1,1.5],5]',
+    ];
     const kinds = ['[{"__proto__":1},{}]', '[["Leaf",1],5]', '[["Leaf",1],[]]', '[["Date",1],"D5"]'];
     for (const text of [...positions, ...kinds]) assert.equal(parseFlat(text), RARE, text);
   });
 
   it('converts no more characters of leaves than the text has', () => {
-    const twice = (length: number): unknown => parseFlat(`[[1,3],["Leaf",2],"${'B'.padEnd(length, 'A')}",["Leaf",2]]`);
+    const twice = (length: number): unknown =>
+      parseFlat(`[[1,3],["Leaf",2],"${'B'.padEnd(length, 'A')}",["Leaf",2]]`);
     assert.equal((twice(32) as unknown[]).length, 2);
     assert.equal(twice(33), RARE);
   });

@@ -182,7 +182,10 @@ describe('The runs of a live query', () => {
     }
     subscribe('other');
     watches.changed(['b']);
-    assert.deepEqual([clients.map(({ results }) => results), runs()], [[[], [success('0')]], ['linearizable']]);
+    assert.deepEqual(
+      [clients.map(({ results }) => results), runs()],
+      [[[], [success('0')]], ['linearizable']],
+    );
   });
 
   it('cause no further work if all subscribers leave during one', () => {

@@ -50,7 +50,9 @@ describe('The client of a node', () => {
 
   function request(method: 'query' | 'fence', more: object, client: object = {}): void {
     [added, events] = [[], []];
-    const queries = { add: (query: Query, usesTables: boolean) => added.push(query) && assert.ok(usesTables) };
+    const queries = {
+      add: (query: Query, usesTables: boolean) => added.push(query) && assert.ok(usesTables),
+    };
     const dispatch = (id: number, _: unknown, event: object): unknown => events.push([id, event]);
     Reflect.apply(DefinedEngine.prototype[method], { replica: { usesTables: true }, queries }, [
       { query: 7, fence: 8, call: 'j["size"]', ...more },
@@ -61,7 +63,10 @@ describe('The client of a node', () => {
   it('learns that its fence has passed only if the node has answered it', () => {
     request('fence', {});
     for (const outcome of [ANSWERED, { kind: 'unavailable' }] as const) added[0]!.answer(outcome);
-    assert.deepEqual(events, [true, false].map((hasPassed) => [EventId.fenced, { fence: 8, hasPassed }]));
+    assert.deepEqual(
+      events,
+      [true, false].map((hasPassed) => [EventId.fenced, { fence: 8, hasPassed }]),
+    );
   });
 
   it('learns that its query was deferred, and each outcome, of which call hooks see only an answer', () => {
@@ -80,8 +85,14 @@ describe('The client of a node', () => {
 
   it('can ask for an end user only if it may write', () => {
     const call = withIdentity('j{"id":"ada"}', 'j["size"]');
-    const isQueued = (more: object, readOnly: boolean): boolean => (request('query', more, { readOnly }), added.length > 0);
-    assert.deepEqual([isQueued({}, true), isQueued({ call }, false), isQueued({ call }, true)], [true, true, false]);
+    const isQueued = (more: object, readOnly: boolean): boolean => (
+      request('query', more, { readOnly }),
+      added.length > 0
+    );
+    assert.deepEqual(
+      [isQueued({}, true), isQueued({ call }, false), isQueued({ call }, true)],
+      [true, true, false],
+    );
     assert.match(JSON.stringify(events), /"kind":"answered".*cannot call for a user/);
   });
 });

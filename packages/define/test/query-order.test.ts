@@ -7,7 +7,14 @@ import type { LinkListener } from '../dist/client/host.js';
 import { NO_VALUE } from '../dist/handlers/query-job.js';
 import { EventId, RequestId, success } from '../dist/wire/index.js';
 
-const ENGINE = { name: 'desk', service: 2000, commands: ['put'], queries: ['size'], events: ['changed'], arity: {} };
+const ENGINE = {
+  name: 'desk',
+  service: 2000,
+  commands: ['put'],
+  queries: ['size'],
+  events: ['changed'],
+  arity: {},
+};
 
 describe('A query of a client', () => {
   let time: ManualTime;
@@ -20,7 +27,8 @@ describe('A query of a client', () => {
   function start(options: UseOptions = {}): void {
     const link = {
       on: (id: number, _: unknown, listener: never) => events.set(id, listener),
-      ask: (...args: unknown[]) => time.timer(() => (args[3] as (error: number) => void)(CsError.OK)).start(0),
+      ask: (...args: unknown[]) =>
+        time.timer(() => (args[3] as (error: number) => void)(CsError.OK)).start(0),
       send(id: number, _: unknown, request: { query?: number; events?: string[] }) {
         const name = Object.entries(RequestId).find(([, each]) => each === id)![0];
         requests.push(`${name} ${request?.query ?? request?.events ?? ''}`.trim());
@@ -100,11 +108,18 @@ describe('A query of a client', () => {
 
   it('is not read from memory with an aborted signal, with invalid arguments, or after the end', async () => {
     isShared = true;
-    const results = [call('size', { inline: true, signal: AbortSignal.abort() }), call('size', { inline: true }, /x/)];
+    const results = [
+      call('size', { inline: true, signal: AbortSignal.abort() }),
+      call('size', { inline: true }, /x/),
+    ];
     await client.close();
     results.push(call('size', { inline: true }));
     await sent();
-    assert.deepEqual(results.flat(), ['COTERIE_E_CALL_ABORTED', 'COTERIE_E_CALL_INVALID', 'COTERIE_E_CLIENT_CLOSED']);
+    assert.deepEqual(results.flat(), [
+      'COTERIE_E_CALL_ABORTED',
+      'COTERIE_E_CALL_INVALID',
+      'COTERIE_E_CLIENT_CLOSED',
+    ]);
   });
 
   it('goes to the node after a new subscription, until the node has answered one', async () => {
@@ -120,7 +135,9 @@ describe('A query of a client', () => {
   it('fails at its own timeout or with its signal, whatever other calls wait', async () => {
     const controller = new AbortController();
     await sent(1000);
-    const results = [{}, { timeout: 10 }, { timeout: 20, signal: controller.signal }].map((options) => call('size', options));
+    const results = [{}, { timeout: 10 }, { timeout: 20, signal: controller.signal }].map((options) =>
+      call('size', options),
+    );
     await sent(9);
     assert.deepEqual(failures, []);
     await sent(1);
@@ -132,20 +149,31 @@ describe('A query of a client', () => {
 
   it('is refused with an option that would not have the intended effect', () => {
     const flags = ['linearizable', 'inline', 'independent', 'stale'].map((flag) => ({ [flag]: 'false' }));
-    const others = [{ linearisable: true }, { timeout: 0 }, { timeout: NaN }, { timeout: 'soon' }, { operator: ' ' }];
+    const others = [
+      { linearisable: true },
+      { timeout: 0 },
+      { timeout: NaN },
+      { timeout: 'soon' },
+      { operator: ' ' },
+    ];
     for (const options of [...flags, ...others])
       assert.throws(() => client.withOptions(options as never), { code: 'COTERIE_E_ARGUMENT' });
     assert.throws(() => client.withOptions({ timeout: NaN }), RangeError);
     assert.throws(() => client.withOptions({ auth: undefined as never }), TypeError);
-    for (const options of [{ linearizable: true }, { timeout: -1 }, { failWhenBlocked: 'no' }, { callSites: 'no' }])
+    for (const options of [
+      { linearizable: true },
+      { timeout: -1 },
+      { failWhenBlocked: 'no' },
+      { callSites: 'no' },
+    ])
       assert.throws(() => start(options as never), { code: 'COTERIE_E_ARGUMENT' });
   });
 
   it('takes its timeout from a numeric string, keeps it with other options, and drops it with null', async () => {
     start({ timeout: 20, failWhenBlocked: true, callSites: false });
     client = client.withOptions({ timeout: '10' as never, auth: { id: 'ada' } });
-    const results = [{ operator: 'ada', idempotencyKey: 'a' }, { timeout: null }, { timeout: undefined }].map((options) =>
-      call('size', options as never),
+    const results = [{ operator: 'ada', idempotencyKey: 'a' }, { timeout: null }, { timeout: undefined }].map(
+      (options) => call('size', options as never),
     );
     await sent(10);
     assert.equal(results.flat().length, 1);

@@ -4,7 +4,10 @@ import { database } from './one-table.js';
 
 /** Returns the keys of a range, after it has checked that the count and the reverse order agree with them. */
 function selected(keys: readonly RowKey[], bounds: object): unknown[] {
-  return database<number>(undefined, table())((rows) => {
+  return database<number>(
+    undefined,
+    table(),
+  )((rows) => {
     for (const key of keys) rows.set(key, 1);
     const found = [...rows.keys(bounds)];
     assert.deepEqual([...rows.keys({ ...bounds, reverse: true })], found.toReversed());
@@ -16,16 +19,32 @@ function selected(keys: readonly RowKey[], bounds: object): unknown[] {
 describe('A range of rows', () => {
   it('is an object with known options, or null', () =>
     database()((rows) => {
-      assert.deepEqual([rows.count(), rows.count(null as never), [...rows.keys({ limit: null as never })]], [0, 0, []]);
+      assert.deepEqual(
+        [rows.count(), rows.count(null as never), [...rows.keys({ limit: null as never })]],
+        [0, 0, []],
+      );
       for (const wrong of [5, { gt: 1, from: 1 }, { limit: 1 }])
-        assert.throws(() => rows.count(wrong as never), /a range is an object with gt, gte, lt, lte, prefix$/);
-      for (const prefix of [null, undefined]) assert.throws(() => rows.count({ prefix } as never), /omit "prefix"/);
+        assert.throws(
+          () => rows.count(wrong as never),
+          /a range is an object with gt, gte, lt, lte, prefix$/,
+        );
+      for (const prefix of [null, undefined])
+        assert.throws(() => rows.count({ prefix } as never), /omit "prefix"/);
       assert.throws(() => [...rows.keys({ limit: 'all' as never })], /limit of a range is not a number/);
       assert.throws(() => rows.page({ limit: NaN }), /limit of a page/);
     }));
 
   it('includes a bound only with gte and lte, and ignores a null', () => {
-    const ranges = [{}, { gt: 2 }, { gte: 2 }, { lt: 2 }, { lte: 2 }, { gt: 1, gte: 3 }, { lt: 2, lte: 3 }, { gt: null }];
+    const ranges = [
+      {},
+      { gt: 2 },
+      { gte: 2 },
+      { lt: 2 },
+      { lte: 2 },
+      { gt: 1, gte: 3 },
+      { lt: 2, lte: 3 },
+      { gt: null },
+    ];
     assert.deepEqual(
       ranges.map((bounds) => selected([1, 2, 3], bounds).join('')),
       ['123', '3', '23', '1', '12', '3', '1', '123'],
@@ -34,7 +53,16 @@ describe('A range of rows', () => {
 
   it('takes a text as the prefix of longer texts, but not within a tuple', () => {
     assert.deepEqual(selected(['a', 'ab', 'b'], { prefix: 'a', lt: 'z' }), ['a', 'ab']);
-    assert.deepEqual(selected([['a', 1], ['ab', 1]], { prefix: ['a'] }), [['a', 1]]);
+    assert.deepEqual(
+      selected(
+        [
+          ['a', 1],
+          ['ab', 1],
+        ],
+        { prefix: ['a'] },
+      ),
+      [['a', 1]],
+    );
     assert.deepEqual(selected([1, 1 + Number.EPSILON], { prefix: 1 }), [1]);
   });
 
@@ -58,14 +86,20 @@ describe('A range of rows', () => {
   });
 
   it('is judged only at its start, so a loop may delete all rows of its type', () =>
-    database<number>(undefined, table())((rows) => {
+    database<number>(
+      undefined,
+      table(),
+    )((rows) => {
       rows.set(1, 1).set(2, 1).set('text', 1);
       for (const key of rows.keys({ gte: 0 })) rows.delete(key);
       assert.deepEqual([...rows.keys()], ['text']);
     }));
 
   it('cannot be passed to clear', () =>
-    database<number>(undefined, table())((rows) => {
+    database<number>(
+      undefined,
+      table(),
+    )((rows) => {
       assert.throws(() => Reflect.apply(rows.clear, rows.set(1, 1), [undefined]), /takes no arguments/);
       assert.equal(rows.size, 1);
       rows.clear();
@@ -74,15 +108,20 @@ describe('A range of rows', () => {
 });
 
 describe('A range of an index', () => {
-  const withRows = (test: (rows: any) => void): void => // oxlint-disable-line typescript/no-explicit-any
-    database<object>(undefined, table().index('owner').index('owner', 'at'))((rows) =>
-      test(rows.set(1, { owner: 'a', at: 1 }).set(2, { owner: 'ab', at: 1 })),
-    );
+  // oxlint-disable-next-line typescript/no-explicit-any
+  const withRows = (test: (rows: any) => void): void =>
+    database<object>(
+      undefined,
+      table().index('owner').index('owner', 'at'),
+    )((rows) => test(rows.set(1, { owner: 'a', at: 1 }).set(2, { owner: 'ab', at: 1 })));
 
   it('takes a text as its prefix only if the index has one field', () =>
     withRows((rows) => {
       const [single, compound] = [rows.by('owner'), rows.by('owner', 'at')];
-      assert.deepEqual([single.count({ prefix: 'a' }), compound.count({ prefix: ['a'] }), compound.count()], [2, 1, 2]);
+      assert.deepEqual(
+        [single.count({ prefix: 'a' }), compound.count({ prefix: ['a'] }), compound.count()],
+        [2, 1, 2],
+      );
       for (const method of ['count', 'page'])
         assert.throws(() => compound[method]({ prefix: 'a' }), /must be an array: \{ prefix: \[owner\] \}/);
     }));
@@ -92,7 +131,8 @@ describe('A range of an index', () => {
       assert.throws(() => [...rows.by('owner').range({ gte: 5, lte: 5 })], /has a number where/);
       assert.deepEqual([...rows.by('owner').all(5)], []);
       assert.deepEqual([...rows.by('owner', 'at').all(['a', 1])], [[1, { owner: 'a', at: 1 }]]);
-      for (const value of [null, undefined, ['a', 1]]) assert.throws(() => rows.by('owner').all(value), /needs a value/);
+      for (const value of [null, undefined, ['a', 1]])
+        assert.throws(() => rows.by('owner').all(value), /needs a value/);
     }));
 
   it('ends at its limit, and lists a row once although the loop moves it ahead', () =>

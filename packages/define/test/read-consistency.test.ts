@@ -22,7 +22,10 @@ class CountingStore {
   readonly held: number[] = [];
   private last = 0;
   readonly versions = {
-    arena: { chunks: [] as string[], memoryFrom: (at: number): string[] => this.versions.arena.chunks.slice(at) },
+    arena: {
+      chunks: [] as string[],
+      memoryFrom: (at: number): string[] => this.versions.arena.chunks.slice(at),
+    },
     share: (hold: { root: number }) => (this.held.push(hold.root), hold),
     release: ({ root }: { root: number }): void => {
       assert.ok(this.held.includes(root));
@@ -295,7 +298,10 @@ describe('A query that a node runs', () => {
   it('waits if it reads an unsafe write, unless it has waited already', () => {
     write('old')(true);
     const settle = write('new');
-    assert.deepEqual([ask(['get', 'a']), ask(['get', 'b']), ask(['get', 'a'], false)], [['waits'], ['none'], ['old']]);
+    assert.deepEqual(
+      [ask(['get', 'a']), ask(['get', 'b']), ask(['get', 'a'], false)],
+      [['waits'], ['none'], ['old']],
+    );
     settle(true);
     assert.deepEqual(ask(['get', 'a']), ['new']);
   });
@@ -314,7 +320,8 @@ describe('A query that a node runs', () => {
     write('new');
     const watcher = {
       began: () => steps.push('began'),
-      read: (intervals: readonly (readonly string[])[]) => steps.push(intervals.some(([from]) => from === ROW)),
+      read: (intervals: readonly (readonly string[])[]) =>
+        steps.push(intervals.some(([from]) => from === ROW)),
       answer: assert.fail,
     };
     assert.deepEqual(ask(['get', 'a'], true, { watcher: watcher as never }), ['began', true, 'old']);

@@ -134,7 +134,8 @@ describe('a search of a table', () => {
     const condition = ['mail', '=', 'm1'] as const;
     for (const where of [Array(32).fill(condition), { mail: 'm1' }, [condition, ['home', '!=', {}]]])
       assert.deepEqual(find(store, where as never).keys, [1]);
-    for (const count of [0, 33]) assert.throws(() => find(store, Array(count).fill(condition)), /from 1 to 32/);
+    for (const count of [0, 33])
+      assert.throws(() => find(store, Array(count).fill(condition)), /from 1 to 32/);
     for (const wrong of [{ 0: 'mail', 1: '=' }, [1, '=', 1], ['mail', '==', 1]])
       assert.throws(() => find(store, [condition, wrong as never]), /a condition is a list/);
   });

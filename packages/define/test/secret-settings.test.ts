@@ -33,7 +33,13 @@ describe("The schema of an engine's settings", () => {
   });
 
   it('comes with a description of the calls, events, tables and versions', () => {
-    const from = defineEngine({ name: 'mail', service: 2000, durable: false, state: () => ({}), commands: {} });
+    const from = defineEngine({
+      name: 'mail',
+      service: 2000,
+      durable: false,
+      state: () => ({}),
+      commands: {},
+    });
     const engine = defineEngine({
       name: 'mail',
       upgrade: { from, migrate: () => ({}) },
@@ -46,12 +52,24 @@ describe("The schema of an engine's settings", () => {
     const { commands, queries, tables, events, exposed, arity, durable, manifest } = engine;
     assert.deepEqual(
       [commands, queries, tables, events, exposed?.calls, arity, durable, manifest.service],
-      [['send', 'migrate'], ['size'], ['rows'], ['sent'], ['size'], { send: 1, size: 0 }, true, { number: 2000, wire: { min: 1, max: 2 } }],
+      [
+        ['send', 'migrate'],
+        ['size'],
+        ['rows'],
+        ['sent'],
+        ['size'],
+        { send: 1, size: 0 },
+        true,
+        { number: 2000, wire: { min: 1, max: 2 } },
+      ],
     );
     assert.deepEqual([from.commands, from.durable, from.engines], [[], false, [from.engine]]);
     assert.equal(Reflect.get(engine.engine, 'definition'), engine);
     assert.equal(defineEngine({ name: 'mail', tables: {}, commands: {} }).service, serviceOf('mail'));
-    assert.throws(() => defineEngine({ name: 'mail', durable: false, state: () => 0 as never, commands: {} }), /first state/);
+    assert.throws(
+      () => defineEngine({ name: 'mail', durable: false, state: () => 0 as never, commands: {} }),
+      /first state/,
+    );
   });
 });
 
@@ -64,17 +82,22 @@ describe('A secret setting of a node', () => {
   };
   const options = { nodes: 1, config: { mail: { host: 'relay', token: 'sesame' } } };
 
-  for (const [kind, form] of Object.entries({ tables: { tables: {} }, 'a state': { durable: false, state: () => ({}) } }))
-  it(`reaches no command and no query of an engine with ${kind}`, async () => {
-    const mail: EngineDefinition = defineEngine({ ...spec, ...form, secrets: ['token'] } as never);
-    const client = (await started([mail], options)).use(mail);
-    for (const name of ['inQuery', 'inCommand', 'inQuery'])
-      assert.deepEqual(await client.call(name), { host: 'relay', token: '' });
-  });
+  for (const [kind, form] of Object.entries({
+    tables: { tables: {} },
+    'a state': { durable: false, state: () => ({}) },
+  }))
+    it(`reaches no command and no query of an engine with ${kind}`, async () => {
+      const mail: EngineDefinition = defineEngine({ ...spec, ...form, secrets: ['token'] } as never);
+      const client = (await started([mail], options)).use(mail);
+      for (const name of ['inQuery', 'inCommand', 'inQuery'])
+        assert.deepEqual(await client.call(name), { host: 'relay', token: '' });
+    });
 
   it('keeps the engine from starting if an outdated schema would expose it', async () => {
     const { schema } = defineEngine({ ...spec, tables: {} });
-    const mail = Object.assign(defineEngine({ ...spec, tables: {}, secrets: ['token'] }), { schema: schema! });
+    const mail = Object.assign(defineEngine({ ...spec, tables: {}, secrets: ['token'] }), {
+      schema: schema!,
+    });
     await assert.rejects(started([mail], options), /mail.token is secret, but the schema/);
   });
 });

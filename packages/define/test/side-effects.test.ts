@@ -13,7 +13,10 @@ describe('A service that a command or query uses', () => {
       return [this === own, ...args];
     }
     const names = ['get', ...Object.values(EFFECTS).flat()];
-    const own: object = Object.freeze({ size: 3, ...Object.fromEntries(names.map((name) => [name, method])) });
+    const own: object = Object.freeze({
+      size: 3,
+      ...Object.fromEntries(names.map((name) => [name, method])),
+    });
     return own;
   }
 
@@ -26,8 +29,12 @@ describe('A service that a command or query uses', () => {
   it('refuses each method with a side effect, unless the call is admitted', () => {
     for (const [key, methods] of Object.entries(EFFECTS))
       for (const method of methods) {
-        const call = (admits?: () => boolean): unknown => injected({ [key]: service() }, admits)[key]![method]!(1);
-        const refusal = { code: 'COTERIE_E_SIDE_EFFECT', message: new RegExp(`cannot call ${key}.${method},`) };
+        const call = (admits?: () => boolean): unknown =>
+          injected({ [key]: service() }, admits)[key]![method]!(1);
+        const refusal = {
+          code: 'COTERIE_E_SIDE_EFFECT',
+          message: new RegExp(`cannot call ${key}.${method},`),
+        };
         for (const admits of [undefined, () => false]) assert.throws(() => call(admits), refusal);
         assert.deepEqual(
           call(() => true),
@@ -51,7 +58,8 @@ describe('A service that a command or query uses', () => {
 
 describe('The members of a ring', () => {
   it('refuse side effects only if each of them has announced that it does', () => {
-    const allRefuse = (...codes: object[]): unknown => Reflect.get(Peers.prototype, 'allRefuseEffects', { codes });
+    const allRefuse = (...codes: object[]): unknown =>
+      Reflect.get(Peers.prototype, 'allRefuseEffects', { codes });
     const current = { refusesEffects: true };
     assert.deepEqual([allRefuse(current, current), allRefuse(current, {})], [true, false]);
   });

@@ -255,7 +255,10 @@ describe('An open table', () => {
     };
     assert.equal(cleared(numbered(MAX_INLINE_ROWS, Number)), false);
     assert.equal(cleared(numbered(MAX_INLINE_ROWS + 1, Number)), true);
-    assert.equal(cleared(Object.fromEntries(Array.from({ length: 300 }, (_, at) => [`${at}`.padEnd(1000), 1]))), true);
+    assert.equal(
+      cleared(Object.fromEntries(Array.from({ length: 300 }, (_, at) => [`${at}`.padEnd(1000), 1]))),
+      true,
+    );
   });
 
   it('gives a query a new copy of a row for each read, and saves no change to it', () => {
@@ -275,7 +278,10 @@ describe('An open table', () => {
 
   it('shows an index the changes in place of each held row, also of a later one, but not of a deleted one', () => {
     const rows = open(table().index('v'));
-    const refreshed = (): string => (rows.refresh(rows.catalog.indexes[0]!, rows.schema.indexes[0]!), listed(rows));
+    const refreshed = (): string => (
+      rows.refresh(rows.catalog.indexes[0]!, rows.schema.indexes[0]!),
+      listed(rows)
+    );
     const [a, b] = [{ v: 1 }, { v: 2 }];
     rows.set(A, a);
     assert.equal(refreshed(), 'a');

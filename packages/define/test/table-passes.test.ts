@@ -27,7 +27,9 @@ function prepare(type: Any, values: readonly unknown[], index = {}, more: Partia
   values.forEach((row, key) => put(key, row));
   schemas = schemasOf({ rows: type }, assert.ok);
   const all = schemas[0]!.indexes.map((each, id) => ({ ...each, id, auxiliaryId: 100 + id, ...index }));
-  const [indexes, derived] = [true, false].map((stored) => all.filter((each) => isStored(each, 0) === stored));
+  const [indexes, derived] = [true, false].map((stored) =>
+    all.filter((each) => isStored(each, 0) === stored),
+  );
   rows = { name: 'rows', shape: 0, oldestShape: 0, indexes: indexes!, derived: derived!, ...more };
   const catalog = { tables: [rows], nextIndexId: all.length, dropped: [] };
   const transact = (_: string, __: string, work: (transaction: object) => string): unknown => {
@@ -42,7 +44,8 @@ function prepare(type: Any, values: readonly unknown[], index = {}, more: Partia
   batch = Object.assign({ catalog, errors: [] }, { writes: store, now: 1000, transact, alter });
 }
 
-const put = (key: number, row: unknown): void => void store.apply([`rrows/${encodeKey(key)}\t${encodeRow(row, 0)}`]);
+const put = (key: number, row: unknown): void =>
+  void store.apply([`rrows/${encodeKey(key)}\t${encodeRow(row, 0)}`]);
 const entries = (id = 0): number => [...pairsWith(store, indexPrefix(id))].length;
 
 describe('A pass over the rows of a table', () => {
@@ -67,7 +70,10 @@ describe('A pass over the rows of a table', () => {
       assert.match(error!, /^row 0: the indexed field v/);
       assert.deepEqual([rest, entries()], [{ cursor: '', retryAt: 6000, isEnforced: true }, 150]);
     }
-    assert.deepEqual(batch.errors.map(([title, , isAnswered]) => [title, isAnswered]), [['the index of rows on v', false]]);
+    assert.deepEqual(
+      batch.errors.map(([title, , isAnswered]) => [title, isAnswered]),
+      [['the index of rows on v', false]],
+    );
     put(0, {});
     advance(batch as never, tasksOf(batch.catalog, schemas)[0]!);
     assert.equal(rows.indexes[0]!.backfill?.isEnforced, true);
@@ -93,7 +99,8 @@ describe('A pass over the rows of a table', () => {
     prepare(type, values, NEW);
     assert.match(finish()!.error!, /c is null or missing/);
     prepare(type, values, { hasPending: true });
-    for (let key = 0; key < 120; key++) store.apply([`${pendingPrefix(rows.derived![0]!)}${encodeKey(key)}\t`]);
+    for (let key = 0; key < 120; key++)
+      store.apply([`${pendingPrefix(rows.derived![0]!)}${encodeKey(key)}\t`]);
     assert.deepEqual([finish(), entries()], [undefined, 119]);
   });
 
@@ -101,7 +108,10 @@ describe('A pass over the rows of a table', () => {
     const twice = { migrations: [...RENAMING.migrations, ...migrating(({ v }) => ({ w: v })).migrations] };
     for (const options of [RENAMING, twice]) {
       prepare(table(options), [{ old: 1 }], {}, { shape: 1, ...NEW });
-      assert.deepEqual([finish(), store.get(`rrows/${encodeKey(0)}`), rows.oldestShape], [undefined, '1j{"v":1}', 1]);
+      assert.deepEqual(
+        [finish(), store.get(`rrows/${encodeKey(0)}`), rows.oldestShape],
+        [undefined, '1j{"v":1}', 1],
+      );
     }
     prepare(table(RENAMING).unique('v'), [{ old: 1 }, { old: 1 }], {}, { shape: 1, ...NEW });
     assert.match(finish()!.error!, /the rows 0 and 1 of rows have the same v/);
@@ -111,7 +121,15 @@ describe('A pass over the rows of a table', () => {
 describe('The check before a migration', () => {
   function faultsOf(type: Any, ...values: unknown[]): string {
     prepare(type, values);
-    const check = { ring: '', shapes: [['rows', 1] as const], began: 0, checkedTables: 0, cursor: '', growthBytes: 0, faults: [] };
+    const check = {
+      ring: '',
+      shapes: [['rows', 1] as const],
+      began: 0,
+      checkedTables: 0,
+      cursor: '',
+      growthBytes: 0,
+      faults: [],
+    };
     batch.catalog.check = check;
     advanceCheck(batch as never, schemas);
     return batch.catalog.check.faults.join('; ');
@@ -124,7 +142,10 @@ describe('The check before a migration', () => {
 
   it('runs "up" twice for every row', () => {
     let calls = 0;
-    assert.match(faultsOf(table(migrating((row) => row * ++calls)), 0, 1), /^rows: row 1: .* different results/);
+    assert.match(
+      faultsOf(table(migrating((row) => row * ++calls)), 0, 1),
+      /^rows: row 1: .* different results/,
+    );
   });
 
   it('finds each row that would violate the schema or an index', () => {
