@@ -78,6 +78,23 @@ describe('A read of a checkpoint table', () => {
     assert.deepEqual(ids, ['\xfe', '\xff', 'a']);
   });
 
+  it('asks the node to be current before it tells the size of the table, or lists it', async () => {
+    const asked: unknown[] = [];
+    async function call(id: number, _: unknown, { guard, ...request }: Read): Promise<unknown> {
+      if (id === CheckpointsRequest.next) throw refusal(CsError.NO_SECTIONS);
+      if (id !== CheckpointsRequest.end) asked.push(guard?.[0] === MUST_BE_CURRENT ? 'guard' : request);
+      return { entries: 2, size: 3, list: 4 };
+    }
+    const handle = {
+      terms: {},
+      read: (run: (table: object) => unknown) => run({ id: 1, connection: { call } }),
+    };
+    const table = new Table({} as never, handle as never, {} as never);
+    assert.deepEqual(await table.status(), { entries: 2, size: 3 });
+    await table[Symbol.asyncIterator]().next();
+    assert.deepEqual(asked, ['guard', { table: 1 }, 'guard', { table: 1, flags: 0, prefix: Buffer.of() }]);
+  });
+
   for (const [options, expected, isMarked] of [
     [{}, ['guarded read'], false],
     [{ fresh: false, stale: false }, ['guarded read'], false],
