@@ -25,6 +25,42 @@ async function gapAfter(step: Step, signal = 0n): Promise<number> {
   return c.now - lostAt;
 }
 
+describe('an engine that was built without timers and votes', () => {
+  it('passes a lock on without a delay, and does not fail', async () => {
+    for (const leaves of [true, false]) {
+      let isSame!: () => boolean;
+      const gapMs = await gapAfter((c) => {
+        const none = {
+          delay: undefined,
+          programDelay: undefined,
+          deviceDelay: undefined,
+          heartbeats: undefined,
+        };
+        const [first, second] = c.nodes.map((node) => node.engine(LocksEngine));
+        for (const engine of [first!, second!]) Object.assign(engine, none);
+        isSame = () => c.node(2).engine(LocksEngine) === second;
+        program(c, 2).claim('b');
+        assert.equal(first!['hasHolders'], false);
+        if (leaves) c.leave(1);
+        else for (const quorate of [false, true]) first!['quorumChanged'](quorate);
+      });
+      assert.ok(gapMs < LOCK_DELAY_MS / 2 && isSame(), `${gapMs} ms`);
+    }
+  });
+});
+
+describe('a node without quorum', () => {
+  it('grants no lock, not even one that was never delayed', async () => {
+    const c = await started({ nodes: 3 });
+    c.partition([1], [2, 3]);
+    await c.run(20_000);
+    const alone = program(c, 1);
+    const claim = alone.claim('a');
+    await c.run(2 * PROGRAM_DELAY_MS);
+    assert.ok(alone.waits(claim));
+  });
+});
+
 describe('a lock waits for the lock-delay if its holder still runs, and', () => {
   const steps: Record<string, Step> = {
     'its node leaves': (c) => c.leave(1),
