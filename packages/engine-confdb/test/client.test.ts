@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
+import { mock } from 'node:test';
 import { CsError, value, type DatabaseValue } from '@coterie/sdk';
 import { ServiceError } from '@coterie/sdk/client';
 import { ConfdbClient } from '../dist/client.js';
+import { ReplicatedMap } from '../dist/replicated-map.js';
 import { serve } from './serve.js';
 import { FakeNode } from './ports.js';
 
@@ -69,6 +71,23 @@ describe('ConfdbClient', () => {
       for await (const { key } of confdb.iterate()) {
         assert.equal(key, 'app.a');
         break;
+      }
+    }
+  });
+
+  it('waits until the cluster map is current, unless it reads local keys or accepts old values', async () => {
+    await using daemon = await serve(new FakeNode());
+    let oldReads = 0;
+    const isCurrent = mock.getter(ReplicatedMap.prototype, 'isCurrent', () => !oldReads || !oldReads--);
+    using _ = { [Symbol.dispose]: () => isCurrent.mock.restore() };
+    for (const stale of [false, true]) {
+      await using confdb = await ConfdbClient.connect({ runDir: daemon.runDir, stale });
+      const list = (prefix?: string) => () => confdb.iterate(prefix).next();
+      const shared = [() => confdb.get('cluster.none'), list(), list('clu'), list('cluster.a')];
+      for (const read of [...shared, () => confdb.get('app.a'), list('clusters'), list('ster.')]) {
+        oldReads = 2;
+        await read();
+        assert.equal(oldReads, !stale && shared.includes(read) ? 0 : 2);
       }
     }
   });

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import type { CallOptions } from '@coterie/sdk/define';
+import { StreamServer, until } from '@coterie/test-support';
 import { ServedEngine } from '../dist/served-engine.js';
 
 describe('A query over HTTP', () => {
@@ -35,7 +36,50 @@ describe('A query over HTTP', () => {
     assert.deepEqual(await callsOf({ auth }, {}), [usual('ping'), ['size', false, true]]);
   });
 
+  it('shares only a ping that has not been sent yet, and reports a suspect only for tables', async () => {
+    const calls: unknown[] = [];
+    const queries = { call: async (_name: string, _args: unknown, options: object) => calls.push(options) };
+    const description: { tables?: string[] } = {};
+    const engine = Object.setPrototypeOf({ queries, description }, ServedEngine.prototype) as ServedEngine;
+    await Promise.all([engine.ping(), engine.ping(), engine.suspect('size', [], auth)]);
+    await engine.ping();
+    description.tables = [];
+    await engine.suspect('size', [], auth);
+    assert.deepEqual(calls, [{ timeout: 5000 }, { timeout: 5000 }, { linearizable: false, auth }]);
+  });
+
   it('stays linearizable if that ping has failed', async () => {
     assert.deepEqual(await callsOf({ auth }, { isCurrent: false }), [usual('ping'), ['size', true, false]]);
+  });
+});
+
+describe('The connections to a served engine', () => {
+  const TEXT_AT = 16;
+  const SHOP = { name: 'shop', service: 200, commands: ['order'], queries: ['size'], events: [], tables: [] };
+
+  /** Returns the call that reaches the node, which begins with "^" if it is linearizable. */
+  async function sentBy(act: (engine: ServedEngine) => Promise<unknown>): Promise<string> {
+    let sent: string | undefined;
+    await using node = await StreamServer.start({
+      nodeId: 1,
+      connect: () => true,
+      request(_client, _id, { buffer, byteOffset, byteLength }) {
+        sent = Buffer.from(buffer, byteOffset, byteLength).toString('utf8', TEXT_AT);
+      },
+      disconnect: () => undefined,
+    });
+    const engine = Reflect.construct(ServedEngine, [SHOP, { runDir: node.runDir }]) as ServedEngine;
+    try {
+      await Promise.race([act(engine), until(() => sent !== undefined)]);
+    } finally {
+      await engine.close();
+    }
+    return sent!;
+  }
+
+  it('make queries and pings linearizable, but not the report of a suspect call', async () => {
+    assert.equal(await sentBy((engine) => engine.query('size', [], {})), '^j["size"]');
+    assert.equal(await sentBy((engine) => engine.ping()), '^j[""]');
+    assert.equal(await sentBy((engine) => engine.suspect('size', [1], undefined)), 'j["$suspect","size",1]');
   });
 });
