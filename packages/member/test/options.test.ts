@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import type { JoinOptions } from '@coterie/member';
 import { configurationOf } from '../dist/configuration.js';
+import { MAX_SIZE } from '../dist/discovery/roster.js';
 import { idWait } from '../dist/discovery/waits.js';
 import { optionWarnings } from '../dist/option-warnings.js';
 import { sharedNameIn } from '../dist/shared-names.js';
@@ -202,5 +203,18 @@ describe('the options of join', () => {
       () => on('x', { members: undefined, discover } as object),
       /"discover" has no option "port"/,
     );
+  });
+
+  it('are refused unless `discover` has a name and a possible size, and stands alone', () => {
+    const discovered = (discover: unknown, more: object = {}) =>
+      on('x', { members: undefined, discover, ...more } as object).discover;
+    for (const size of [1, MAX_SIZE]) assert.deepEqual(discovered({ name: 'a', size }), { name: 'a', size });
+    for (const discover of [null, { name: 'a' }, { size: 1 }, { name: '', size: 1 }])
+      assert.throws(() => discovered(discover), /needs a name and a size/);
+    for (const size of [0, 1.5, MAX_SIZE + 1, NaN])
+      assert.throws(() => discovered({ name: 'a', size }), new RegExp(`size is ${size}:`));
+    assert.throws(() => discovered({ name: 'a', size: '3' }), /size is "3":/);
+    for (const more of [{ members: ['a'] }, { node: 1 }])
+      assert.throws(() => discovered({ name: 'a', size: 1 }, more), /leave out "members" and "node"/);
   });
 });

@@ -1,0 +1,37 @@
+import assert from 'node:assert/strict';
+import { setImmediate as turn } from 'node:timers/promises';
+import { Member } from '../dist/member.js';
+
+describe('A member that is closed', () => {
+  let member: Member;
+  let leaves: number;
+
+  beforeEach(() => {
+    leaves = 0;
+    let hasLeft!: (reason?: never) => void;
+    const left = new Promise<undefined>((resolve) => (hasLeft = resolve));
+    member = new Member({ left, leave: () => (leaves++, hasLeft()) } as never);
+  });
+
+  it('leaves at once if it has no work to end', async () => {
+    member.beforeClose(() => undefined);
+    member.beforeClose(assert.fail)();
+    const closed = member.close();
+    assert.equal(leaves, 1);
+    await closed;
+  });
+
+  it('asks once for the end of each work, and leaves only after all have ended, however often it is closed', async () => {
+    const ends: (() => void)[] = [];
+    for (let i = 0; i < 2; i++) member.beforeClose(() => new Promise((resolve) => ends.push(resolve)));
+    const closed = [member.close(), member.close()];
+    assert.equal(ends.length, 2);
+    for (const end of ends) {
+      await turn();
+      assert.equal(leaves, 0);
+      end();
+    }
+    await Promise.all(closed);
+    assert.notEqual(leaves, 0);
+  });
+});
