@@ -25,4 +25,21 @@ describe('A pasted token', () => {
     assert.throws(() => parseToken(Buffer.from(token, 'utf16le').toString()), /not text in UTF-8/);
     assert.doesNotThrow(() => parseToken(`J\ufffdrgen wrote:\n${token}`));
   });
+
+  it('is refused if any of its fields has changed, or if it is no token', () => {
+    const token = newToken('192.0.2.1', 5405, '0000fbefbefbefbe');
+    assert.deepEqual(parseToken(formatToken(token)), token);
+    const secret = Buffer.from(token.secret);
+    secret[0]! ^= 1;
+    const id = newToken('192.0.2.1', 5405, token.fingerprint).id;
+    for (const change of [
+      { id },
+      { secret },
+      { port: 1 },
+      { address: '::1' },
+      { fingerprint: '0'.repeat(16) },
+    ])
+      assert.throws(() => parseToken(formatToken({ ...token, ...change })), /not a whole token/);
+    assert.throws(() => parseToken('cot2_'), /not a token: copy all/);
+  });
 });
