@@ -1,0 +1,162 @@
+import assert from 'node:assert/strict';
+import { LineError } from '../dist/data/json-values.js';
+import type { NumberedRow } from '../dist/data/row-batches.js';
+import { TableImport } from '../dist/data/table-import.js';
+
+/** A table whose rows are unique values. Like a node, it checks them at the end of a transaction. */
+class Table {
+  rows = new Map<unknown, unknown>();
+  /** The error for a transaction of this many rows. */
+  errorFor = (_count: number): Error | undefined => undefined;
+
+  constructor(count: number) {
+    for (let key = 0; key < count; key++) this.rows.set(key, key);
+  }
+
+  async load(_: string, rows: readonly NumberedRow[], options: { replace: boolean }) {
+    const { next, ...counts } = await this.tryLoad(_, rows, options);
+    this.rows = next;
+    return counts;
+  }
+
+  async tryLoad(_: string, rows: readonly NumberedRow[], { replace }: { replace: boolean }) {
+    const error = this.errorFor(rows.length);
+    if (error !== undefined) throw error;
+    const next = new Map(this.rows);
+    for (const { key, row } of rows) if (replace || !next.has(key)) next.set(key, row);
+    const values = [...next.values()];
+    const at = rows.findIndex(({ row }) => values.indexOf(row) !== values.lastIndexOf(row));
+    if (at >= 0) throw Object.assign(new Error('taken'), { at, unique: 'value' });
+    const releasing = rows.flatMap(({ key }, at) => (this.rows.has(key) ? at : []));
+    const counts = {
+      added: rows.length - releasing.length,
+      replaced: releasing.length,
+      unchanged: 0,
+      kept: 0,
+    };
+    const uniqueValues = rows.map(({ row }) => [['value', `${row}`]]);
+    return {
+      ...counts,
+      next,
+      growthBytes: rows.length,
+      uniqueValues,
+      ...(releasing.length > 0 && { releasing }),
+    };
+  }
+}
+
+describe('The import of rows', () => {
+  type Batch = readonly (readonly [key: number, value: number])[];
+
+  async function imported(table: Table, batches: readonly Batch[], dryRun: boolean, replace = true) {
+    let line = 0;
+    const run = new TableImport(table as never, 't', { replace, dryRun });
+    async function* numbered(): AsyncGenerator<NumberedRow[]> {
+      for (const batch of batches) {
+        yield batch.map(([key, row]) => ({ key, row, line: ++line }) as NumberedRow);
+        await new Promise(setImmediate);
+      }
+    }
+    await run.run(numbered(), () => undefined);
+    return run;
+  }
+  const fault = (line: number, message: RegExp) => (error: unknown) =>
+    error instanceof LineError && error.line === line && message.test(error.message);
+  const coded = (code: string): Error => Object.assign(new Error(code), { code });
+
+  for (const dryRun of [false, true])
+    describe(dryRun ? 'in a dry run' : 'into a table', () => {
+      it('lets rows exchange unique values, or take one that a later line gives up', async () => {
+        const table = new Table(4);
+        const run = await imported(
+          table,
+          [
+            [
+              [0, 1],
+              [2, 3],
+            ],
+            [
+              [1, 0],
+              [4, 8],
+            ],
+            [[3, 9]],
+          ],
+          dryRun,
+        );
+        assert.deepEqual(run.counts, { added: 1, replaced: 4, unchanged: 0, kept: 0 });
+        assert.deepEqual([...table.rows.values()], dryRun ? [0, 1, 2, 3] : [1, 0, 3, 9, 8]);
+        assert.equal(run.growthBytes, dryRun ? 5 : 0);
+      });
+
+      it('names the line whose unique value stays taken, or is taken while nothing may be replaced', async () => {
+        await assert.rejects(
+          imported(
+            new Table(3),
+            [
+              [
+                [0, 8],
+                [1, 2],
+              ],
+            ],
+            dryRun,
+          ),
+          fault(2, /taken$/),
+        );
+        await assert.rejects(imported(new Table(1), [[[1, 0]], [[0, 8]]], dryRun, false), fault(1, /taken$/));
+        const twice = imported(new Table(0), [[[0, 8]], [[1, 8]]], dryRun);
+        await assert.rejects(twice, fault(2, dryRun ? /same value as line 1/ : /taken$/));
+      });
+
+      it('names the first conflict if the last transaction is too large, and passes other errors on', async () => {
+        for (const [error, expected] of [
+          [coded('COTERIE_E_CALL_TOO_LARGE'), fault(1, /taken\. Too many rows/)],
+          [coded('COTERIE_E_CALL_TIMEOUT'), { code: 'COTERIE_E_CALL_TIMEOUT' }],
+        ] as const) {
+          const table = Object.assign(new Table(2), {
+            errorFor: (count: number) => (count > 1 ? error : undefined),
+          });
+          await assert.rejects(imported(table, [[[0, 1]], [[1, 0]]], dryRun), expected);
+        }
+      });
+
+      it('halves a batch that is too large, and names the line at which a limit or a row ends it', async () => {
+        const failing = (error: Error, most: number) => {
+          const table = Object.assign(new Table(0), {
+            errorFor: (count: number) => (count > most ? error : undefined),
+          });
+          return imported(
+            table,
+            [
+              [
+                [0, 0],
+                [1, 1],
+                [2, 2],
+              ],
+            ],
+            dryRun,
+          );
+        };
+        const caused = new Error('refused', { cause: new RangeError('too deep') });
+        for (const error of [new RangeError(), caused, coded('COTERIE_E_CALL_TIME_LIMIT')])
+          assert.equal((await failing(error, 1)).rows, 3);
+        await assert.rejects(failing(caused, 0), fault(1, /too deep/));
+        await assert.rejects(failing(new RangeError('too long'), 0), fault(1, /too long/));
+        await assert.rejects(failing(coded('COTERIE_E_CALL_FULL'), 1), /from line 1 on/);
+        await assert.rejects(failing(coded('other'), 1), { code: 'other' });
+        await assert.rejects(failing(Object.assign(new Error('invalid'), { at: 1 }), 1), fault(2, /invalid/));
+      });
+    });
+
+  it('tries up to 2,000 conflicts in one transaction', async () => {
+    const run = (count: number) => {
+      const batches = Array.from({ length: count }, (_, key): Batch => [[key, key]]);
+      const load = async (_: string, { length }: readonly NumberedRow[]) => {
+        if (length === 1) throw Object.assign(new Error('taken'), { at: 0, unique: 'value' });
+        return { added: 0, replaced: length, unchanged: 0, kept: 0 };
+      };
+      return imported({ load } as never, batches, false);
+    };
+    assert.equal((await run(2000)).rows, 2000);
+    await assert.rejects(run(2001), fault(1, /Too many rows/));
+  });
+});
