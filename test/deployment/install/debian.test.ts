@@ -67,8 +67,10 @@ describeWith(needs, 'The Debian package on Debian 13, whose Node.js is new enoug
       assert.match(system.run('coterie', 'plugins', '--json'), /"\/etc\/coterie\/plugins\//);
       if (name === 'low-level') system.run('coterie', name, 'say', 'hello');
       else assert.equal(system.run('coterie', 'call', name, 'take', 'a', '1', '60000'), 'true\n');
-      // It has state in memory, whose loss the next restart would report.
+      // The next restart would report the loss of the state that the low-level engine keeps in memory.
       system.run('coterie', 'plugins', 'remove', name);
+      // The data of a durable engine stays in the state folder, so the node would report that the engine is missing.
+      if (name === 'short') system.run('sed', '-i', `/^quorum {/a retired_engines: ${name}`, CONFIGURATION);
     });
 
   it('keeps changes of the configuration when it is upgraded, and restarts the daemon', async () => {
