@@ -69,6 +69,19 @@ describe("An administrator's search", () => {
   });
 });
 
+describe("An administrator's load", () => {
+  it('sends the shape only of the rows that have one', async () => {
+    const rows = [
+      { key: 1, row: 'a' },
+      { key: 2, row: 'b', shape: 0 },
+    ];
+    assert.deepEqual(Reflect.get(await adminOf([]).load('rows', rows), 'rows'), [
+      [1, 'a'],
+      [2, 'b', 0],
+    ]);
+  });
+});
+
 describe("The options of an administrator's request", () => {
   it('are off by default, and refused if they are misspelt or of another type', async () => {
     const admin = adminOf([]);

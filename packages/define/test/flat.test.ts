@@ -52,6 +52,9 @@ describe('The fast path for values', () => {
     assert.equal(writeValue([1]), 'j[1]');
   });
 
+  it('writes undefined as an empty text', () =>
+    assert.deepEqual([writeValue(undefined), writeQuickly(undefined)], ['', '']));
+
   it('accepts a million bytes, and an answer that fits only if its repeated parts are written once', () => {
     const text = '€'.repeat(333_332);
     assert.equal(Buffer.byteLength(writeValue(`${text}a`)), 1_000_000);

@@ -165,6 +165,24 @@ describe('a load of rows', () => {
     assert.throws(() => put(store, rowsOf('xa', 4), false), { at: 1, unique: ['mail'] });
   });
 
+  it('keeps an existing row unless it may replace it', () => {
+    const store = new PagedStore();
+    put(store, rowsOf('ab'));
+    assert.deepEqual(put(store, rowsOf('axy'), false), { added: 1, replaced: 0, unchanged: 1, kept: 1 });
+    assert.deepEqual(find(store, [['mail', '=', 'b']]).keys, [1]);
+  });
+
+  it('refuses a shape that the code does not know, and a table that only the catalog has', () => {
+    const loaded = (declared: typeof schemas, shape: unknown): number => {
+      const transaction = new Transaction(new PagedStore(), catalog, 0, '');
+      const rows = [[0, { mail: 'a' }, shape as number]] as const;
+      return load(transaction, declared, { table: 'rows', rows, replace: false }).added;
+    };
+    assert.equal(loaded(schemas, 0), 1);
+    for (const shape of [-1, 1, '0']) assert.throws(() => loaded(schemas, shape), /the row has shape/);
+    assert.throws(() => loaded([], 0), /does not declare rows/);
+  });
+
   it('lets a later row of the same key replace one that has a duplicate, and names an invalid row at once', () => {
     const store = new PagedStore();
     put(store, rowsOf('ab'));

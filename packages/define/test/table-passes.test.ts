@@ -69,6 +69,7 @@ describe('A pass over the rows of a table', () => {
       const { error, ...rest } = finish()!;
       assert.match(error!, /^row 0: the indexed field v/);
       assert.deepEqual([rest, entries()], [{ cursor: '', retryAt: 6000, isEnforced: true }, 150]);
+      assert.equal(batch.errors.length, 1);
     }
     assert.deepEqual(
       batch.errors.map(([title, , isAnswered]) => [title, isAnswered]),
@@ -115,6 +116,13 @@ describe('A pass over the rows of a table', () => {
     }
     prepare(table(RENAMING).unique('v'), [{ old: 1 }, { old: 1 }], {}, { shape: 1, ...NEW });
     assert.match(finish()!.error!, /the rows 0 and 1 of rows have the same v/);
+  });
+
+  it('leaves a row alone that already has the shape of the catalog', () => {
+    prepare(table(RENAMING), [], {}, { shape: 1, ...NEW });
+    // A migration would write this text without its space.
+    store.apply([`rrows/${encodeKey(0)}\t1j{"v": 1}`]);
+    assert.deepEqual([finish(), store.get(`rrows/${encodeKey(0)}`)], [undefined, '1j{"v": 1}']);
   });
 });
 

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { CsError } from '@coterie/sdk';
 import { ServiceError } from '@coterie/sdk/client';
+import { UnreadableEntry } from '../dist/client/entry.js';
 import { idOf, listed, mustBeCurrent, read, readFresh } from '../dist/client/reading.js';
 import { Table } from '../dist/client/table.js';
 import { CheckpointsRequest, MAX_PIECE, MUST_BE_CURRENT } from '../dist/wire.js';
@@ -93,6 +94,36 @@ describe('A read of a checkpoint table', () => {
     assert.deepEqual(await table.status(), { entries: 2, size: 3 });
     await table[Symbol.asyncIterator]().next();
     assert.deepEqual(asked, ['guard', { table: 1 }, 'guard', { table: 1, flags: 0, prefix: Buffer.of() }]);
+  });
+
+  const tableOf = (run: () => unknown, decode: () => unknown = () => 'entry'): Table<unknown> =>
+    new Table({} as never, { terms: { name: 't' }, read: run } as never, { decode } as never);
+
+  it('is repeated after a timeout only if it must be fresh, and after no other refusal', async () => {
+    const failingOnce = (error: CsError): Table<unknown> => {
+      let reads = 0;
+      return tableOf(async () => (reads++ === 0 ? Promise.reject(refusal(error)) : {}));
+    };
+    assert.equal(await failingOnce(CsError.TIMEOUT).get('a', { fresh: true }), 'entry');
+    await assert.rejects(failingOnce(CsError.TIMEOUT).get('a'), /refused/);
+    await assert.rejects(failingOnce(CsError.ACCESS).get('a', { fresh: true }), /refused/);
+  });
+
+  it('ignores the index that `map` passes, but refuses any other number as its options', async () => {
+    const table = tableOf(() => ({}));
+    assert.deepEqual(await Promise.all(['a'].map(table.get.bind(table) as () => unknown)), ['entry']);
+    await assert.rejects(table.get('a', 0 as never), { code: 'COTERIE_E_ARGUMENT' });
+  });
+
+  it('fails if the value cannot be decoded', async () => {
+    const unreadable = new UnreadableEntry('t', 'a', 1, Uint8Array.of(), 'it is no JSON');
+    await assert.rejects(
+      tableOf(
+        () => ({}),
+        () => unreadable,
+      ).get('a'),
+      unreadable,
+    );
   });
 
   for (const [options, expected, isMarked] of [

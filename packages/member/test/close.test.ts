@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 import { setImmediate as turn } from 'node:timers/promises';
+import type { MessagePort } from 'node:worker_threads';
+import type { EngineDescription } from '@coterie/sdk/define';
 import { Member } from '../dist/member.js';
 
 describe('A member that is closed', () => {
@@ -33,5 +35,20 @@ describe('A member that is closed', () => {
     }
     await Promise.all(closed);
     assert.notEqual(leaves, 0);
+  });
+});
+
+describe('The client of a member', () => {
+  it('is shared until it is closed, and closing it again leaves its successor in place', async () => {
+    const engine = { name: 'shop', service: 2000, commands: [], queries: [], events: [], arity: {} } as never;
+    const node = { left: new Promise(() => undefined), connect: (port: MessagePort) => port.close() };
+    const member = new Member(node as never);
+    const first = member.use<EngineDescription>(engine);
+    assert.equal(member.use(engine), first);
+    await first.close();
+    const second = member.use<EngineDescription>(engine);
+    await first.close();
+    assert.deepEqual([second === first, member.use(engine) === second], [false, true]);
+    await second.close();
   });
 });
