@@ -27,6 +27,7 @@ export const MUTATED = {
   // The recovery of checkpoint tables in memory
   'packages/engine-checkpoints/src/entry-stream.ts': ['entry-stream'],
   'packages/engine-checkpoints/src/memory-recovery.ts': ['recovery-rounds'],
+  'packages/engine-checkpoints/src/tables.ts#inMemory,recover,partial': ['missing-tables'],
   // Leases
   'packages/totem/src/ring/failure/lease.ts': ['lease-boundaries', 'remaining-lease'],
   'packages/totem/src/ring/failure/renewals.ts': ['renewals', 'lease-boundaries'],
@@ -207,6 +208,9 @@ export const MUTATED = {
   'packages/platform/src/logging/recent-lines.ts#CONFIGURATION,PLACE,withoutQuotes': ['recent-lines'],
   'packages/observe/src/database/database.ts#MESSAGES,redact,isMessage': ['redacted-keys'],
   'packages/define/src/define-engine.ts#defineEngine,schemaOf': ['secret-settings'],
+  'packages/engine-sam/src/daemon/configured.ts#storedEnvironment': ['guards'],
+  'packages/cli/src/commands/report.ts#configuration,said,withoutQuotes,pack': ['report-command'],
+  'packages/engine-sam/src/daemon/program.ts#adopt': ['guards'],
   // The consistency of reads
   'packages/define/src/client/query-sender.ts': ['query-sender'],
   'packages/define/src/client/parked-queries.ts': ['query-sender'],
@@ -228,6 +232,9 @@ export const MUTATED = {
   'packages/engine-confdb/src/cmap.ts#get': ['client', 'cmap'],
   'packages/engine-confdb/src/client.ts#connect,get,iterate': ['read-consistency', 'client'],
   'packages/engine-confdb/src/objects.ts#mustWait': ['objects-client'],
+  'packages/engine-checkpoints/src/client/table.ts#get,status,beginList,READ_OPTIONS': ['read-consistency'],
+  'packages/engine-checkpoints/src/engine.ts#isCurrent,stale': ['table-reader'],
+  'packages/engine-confdb/src/objects-client.ts#connect': ['objects-client'],
   // The delays of locks
   'packages/engine-locks/src/timing.ts': ['delay-times'],
   'packages/engine-locks/src/lock-delay.ts': ['delay-times'],
@@ -240,6 +247,9 @@ export const MUTATED = {
   'packages/engine-locks/src/engine.ts#counts,isDelayed,beginDelay,delayEnded,sessionsEnded,quorumChanged,giveUp,recall,followsRecall,hasHolders,continueStop,isTooLate':
     ['lock-delay', 'stop'],
   'packages/member/src/worker.ts': ['worker'],
+  'packages/member/src/member.ts#beforeClose,close': ['close'],
+  'packages/engine-locks/src/client/lock-manager.ts#request,broken,whileHeld,releaseAfter': ['lock-manager'],
+  'packages/engine-locks/src/programs.ts#recall': ['stop'],
   // The owners and modes of files
   'packages/contract/src/client/local-daemon.ts': ['own-folders'],
   'packages/contract/src/system/state-dir.ts': ['own-folders'],
@@ -261,6 +271,7 @@ export const MUTATED = {
   'packages/engine-admin/src/cli/cluster/node-files.ts#contentOf,textIn,install,setStateAside,writeWhole': [
     'node-files',
   ],
+  'packages/cli/src/plugins/commands.ts#distrustOf': ['file-owners'],
   // Releases and versions
   'packages/core/src/oldest-release.ts': ['oldest-release'],
   'packages/core/src/assembly/old-members.ts': ['assembly/old-members'],
@@ -293,6 +304,7 @@ export const MUTATED = {
   'packages/cli/src/old-daemon.ts': ['old-daemon'],
   'packages/cli/src/dev/project-engines.ts#latestOf': ['project-engines'],
   'packages/member/src/stale-code.ts': ['stale-code'],
+  'packages/member/src/local-engines.ts#read': ['local-versions'],
   // The guards of rows, indexes and ranges
   'packages/define/src/definition/row-check.ts': ['schema-guards'],
   'packages/define/src/definition/declared-fields.ts': ['schema-guards'],
@@ -311,11 +323,25 @@ export const MUTATED = {
   'packages/define/src/definition/table.ts#table,builderOf': ['table-guards'],
   'packages/define/src/handlers/rows.ts#upgradeRow': ['table-guards'],
   'packages/define/src/definition/schema-graph.ts': ['declared-results'],
+  'packages/define/src/handlers/index-view.ts#checked,range,all': ['range-guards'],
+  'packages/define/src/handlers/table-view.ts#clear': ['range-guards'],
+  'packages/define/src/ring/repair/search.ts#conditionsOf': ['search'],
+  'packages/define/src/ring/tables/migration-check.ts#checkSlice': ['table-passes'],
+  'packages/define/src/wire/values.ts#write,writeValue,writeUnshared,writeQuickly': ['flat'],
+  'packages/define/src/handlers/repaired-rows.ts#load': ['search'],
+  'packages/define/src/ring/tables/backfills.ts#advance,slice': ['table-passes'],
+  'packages/cli/src/data/table-import.ts': ['table-import'],
   // The guards of calls, results and callbacks
   'packages/define/src/handlers/side-effects.ts': ['side-effects'],
   'packages/define/src/handlers/invocation.ts#resolve,schedule': ['call-guards'],
   'packages/define/src/workers/services/callback-result.ts': ['callback-result'],
   'packages/define/src/definition/schemas.ts#argumentCheck,resultCheck': ['call-guards'],
+  'packages/define/src/handlers/explain.ts#explain': ['call-guards'],
+  'packages/define/src/workers/node-flags.ts#inheritedFlags': ['call-guards'],
+  'packages/define/src/workers/services/method-call.ts': ['callback-result'],
+  'packages/define/src/ring/state/state-replica.ts#admitsEffect': ['side-effects'],
+  'packages/define/src/ring/peers.ts#allRefuseEffects': ['side-effects'],
+  'packages/define/src/definition/version.ts#handlers': ['call-guards'],
   // Configurations and options that would be unsafe, or would have no effect
   'packages/config/src/wanted-encryption.ts': ['evident-mistakes'],
   'packages/core/src/engines/provider-requirement.ts': ['engines/provider-requirement'],
@@ -337,6 +363,16 @@ export const MUTATED = {
   'packages/contract/src/client/connection.ts#CALL_OPTIONS': ['connections'],
   'packages/member/src/known-options.ts#refuseUnknownOptions,refuseUnknown': ['option-guards'],
   'packages/member/src/state-folder.ts': ['state-folder'],
+  'packages/define/src/client/client.ts#timeoutOf,checked': ['query-order'],
+  'packages/engine-confdb/src/cli/commands/db/set.ts#refuseSetting': ['db-commands'],
+  'packages/engine-confdb/src/answers.ts#explainKey': ['db-commands'],
+  'packages/member/src/shared-names.ts': ['shared-names', 'options'],
+  'packages/member/src/configuration.ts#discoverOf,folderOf': ['options', 'option-guards'],
+  'packages/define/src/client/admin/admin.ts#find,search,checkType,set,loadOf': ['admin-guards'],
+  'packages/engine-admin/src/cli/cluster/token.ts#parseToken,tokenIn,isIntact,checksumOf': ['wrapped-token'],
+  'packages/engine-sam/src/singleton/singletons.ts#problem': ['guards'],
+  'packages/engine-sam/src/client/check-terms.ts': ['guards'],
+  'packages/web/src/sequences.ts': ['sequences'],
   // Files and values from users
   'packages/contract/src/system/decode-text.ts': ['user-files'],
   'packages/contract/src/portable/typed-json.ts#dateOf': ['portable'],

@@ -147,6 +147,52 @@ describe('The import of rows', () => {
       });
     });
 
+  it('counts the rows of every outcome, and sends no further transaction without a conflict', async () => {
+    let loads = 0;
+    const load = async () => (loads++, { added: 1, replaced: 2, unchanged: 4, kept: 8 });
+    assert.deepEqual([(await imported({ load } as never, [[[0, 0]]], false)).rows, loads], [15, 1]);
+  });
+
+  it('has four transactions under way, but one in a dry run, and sends no more after a failure', async () => {
+    const batches = Array.from({ length: 9 }, (_, key): Batch => [[key, key]]);
+    for (const dryRun of [false, true]) {
+      const failures: ((error: Error) => void)[] = [];
+      const load = (): Promise<never> => new Promise((_, reject) => failures.push(reject));
+      const run = imported({ load, tryLoad: load } as never, batches, dryRun);
+      for (const _ of batches) await new Promise(setImmediate);
+      // The later lines fail first.
+      for (const fail of failures.toReversed()) fail(Object.assign(new Error('invalid'), { at: 0 }));
+      await assert.rejects(run, fault(1, /invalid/));
+      assert.equal(failures.length, dryRun ? 1 : 4);
+    }
+  });
+
+  it('fails if its file cannot be read to the end', async () => {
+    async function* unreadable(): AsyncGenerator<NumberedRow[]> {
+      yield [{ key: 0, row: 0, line: 1 } as NumberedRow];
+      throw new LineError(2, 'it is no JSON');
+    }
+    const run = new TableImport(new Table(0) as never, 't', { replace: false, dryRun: false });
+    await assert.rejects(
+      run.run(unreadable(), () => undefined),
+      fault(2, /no JSON/),
+    );
+  });
+
+  it('retries its conflicts in the order of their lines, whichever was reported first', async () => {
+    let retried: number[] = [];
+    const load = async (_: string, rows: readonly NumberedRow[]) => {
+      if (rows.length === 1) {
+        for (let turns = 3 * (3 - rows[0]!.line); turns > 0; turns--) await new Promise(setImmediate);
+        throw Object.assign(new Error('taken'), { at: 0, unique: 'value' });
+      }
+      retried = rows.map(({ line }) => line);
+      return { added: 0, replaced: rows.length, unchanged: 0, kept: 0 };
+    };
+    await imported({ load } as never, [[[0, 1]], [[1, 2]], [[2, 0]]], false);
+    assert.deepEqual(retried, [1, 2, 3]);
+  });
+
   it('tries up to 2,000 conflicts in one transaction', async () => {
     const run = (count: number) => {
       const batches = Array.from({ length: count }, (_, key): Batch => [[key, key]]);

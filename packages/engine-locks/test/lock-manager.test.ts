@@ -39,6 +39,11 @@ describe('A request of the Web Locks API', () => {
     await assert.rejects(request(assert.fail, {}, 'stolen'), { name: 'AbortError' });
   });
 
+  it('does not run its callback if the lock is lost right after its grant', async () => {
+    lock.lose('its node has no quorum');
+    await assert.rejects(request(assert.fail), { name: 'AbortError', message: /no quorum/ });
+  });
+
   it('runs its callback without a lock if none is available', async () => {
     const manager = new LockManager({ claim: async () => undefined } as never);
     assert.equal(await manager.request('a', { ifAvailable: true }, (held) => held), null);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { LocksEngine } from '../dist/engine.js';
 import { STOP_WAIT_MS } from '../dist/timing.js';
-import { LostReason } from '../dist/wire.js';
+import { DeniedReason, LostReason } from '../dist/wire.js';
 import { CsError } from '@coterie/sdk';
 import { program, started } from './cluster.js';
 
@@ -70,6 +70,34 @@ describe('A node that stops', () => {
     await c.run(500);
     assert.deepEqual([holder.waits(earlier), holder.waits(later), other.has(last)], [true, true, true]);
     assert.deepEqual(holder.refused, [CsError.TRY_AGAIN]);
+  });
+
+  it('withdraws the claims that are under way without an orphan, and denies those that cannot wait', async () => {
+    const { c, holder, next } = await contended();
+    const answers = holder.answers + 2;
+    const patient = holder.claim('b', { flags: ['keep'] });
+    const impatient = holder.claim('c', { flags: ['ifAvailable'] });
+    // The ring needs the token of node 3 before it can deliver the claims.
+    c.node(3).process.pause(50);
+    assert.ok(await c.runUntil(() => holder.answers === answers));
+    c.leave(1);
+    await c.run(100);
+    const free = [next.claim('b', { flags: ['keep'] }), next.claim('c')];
+    await c.run(100);
+    assert.deepEqual(
+      [holder.told.get(patient), holder.told.get(impatient), free.map((claim) => next.has(claim))],
+      ['waits', `denied ${DeniedReason.noQuorum}`, [true, true]],
+    );
+  });
+
+  it('recalls no lock from a client without heartbeats, such as a plugin', async () => {
+    const { c } = await contended();
+    const plugin = program(c, 1);
+    const held = plugin.claim('b');
+    assert.ok(await c.runUntil(() => plugin.has(held)));
+    c.leave(1);
+    await c.run(500);
+    assert.ok(plugin.has(held));
   });
 });
 

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { ManualTime } from '@coterie/test-support';
 import { checkTerms } from '../dist/client/check-terms.js';
 import { storedEnvironment } from '../dist/daemon/configured.js';
+import { Program } from '../dist/daemon/program.js';
 import { Singletons } from '../dist/singleton/singletons.js';
 
 describe('A node', () => {
@@ -28,6 +29,18 @@ describe('The variables of a process that an earlier daemon has started', () => 
   it('are known only if its stored section can be read', () => {
     const stored = ['{"environment":["A=secret"]}', '{}', '{"environment":1}', ''];
     assert.deepEqual(stored.map(storedEnvironment), [['A=secret'], [], undefined, undefined]);
+  });
+
+  it('are masked in its output, which is muted if they are unknown', () => {
+    const adopted = (section: string): unknown[] => {
+      const done: unknown[] = [];
+      const output = { mute: () => done.push('mute'), mask: (variables: string[]) => done.push(variables) };
+      const supervision = { adopt: () => done.push('adopt') > 0 };
+      assert.equal(Program.prototype.adopt.call({ output, supervision }, { section } as never), true);
+      return done;
+    };
+    assert.deepEqual(adopted('{"environment":["A=secret"]}'), [['A=secret'], 'adopt']);
+    assert.deepEqual(adopted(''), ['mute', 'adopt']);
   });
 });
 
