@@ -331,6 +331,15 @@ describe('The absent nodes of a ring', () => {
     assert.deepEqual([absent(Flag.allPresent), absent(0)], [[2], [2, 3]]);
   });
 
+  it('omit a voter whose id has gone to a replica without the engine, but not one whose engine is suspended', () => {
+    const GIVES_UP = Flag.allPresent | Flag.givesUpVoters;
+    const absent = (flags: number): readonly number[] =>
+      decide({ 1: holderOf(last(), GIVES_UP), 4: reportOf({ flags }) }, { idle: [2], suspended: [3] }).absent;
+    assert.deepEqual(absent(GIVES_UP), [3]);
+    assert.deepEqual(absent(Flag.givesUpVoters), [2, 3], 'discovery lists a replica that is not on the ring');
+    assert.deepEqual(absent(Flag.allPresent), [2, 3], 'a member of 0.1.9 waits for both');
+  });
+
   it('include the non-voters of the last epoch only while its state is missing, or it has no voters', () => {
     const absent = (report: Report): readonly number[] => decide(each(ALL, { ...report, flags: 0 })).absent;
     const members = [...ALL, 4];

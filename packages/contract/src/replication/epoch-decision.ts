@@ -28,6 +28,8 @@ import { Flag, allHave, has, longestList, type Report } from './report.js';
 //   replica leaves, or has been silent for five seconds. Once all replicas on that list are on the ring, the ring can
 //   begin an epoch without waiting for any other process. A process that takes over another id stays on the list
 //   throughout, under one of its two ids.
+// - Neither does the ring wait for a voter that discovery has dropped, even if a replica without the engine has taken
+//   over that voter's id. Such a replica has no state folder, so it cannot have the engine's state.
 // - A replica that may be cut off drops no spare. If a replica hears fewer than half of the voters and knows of no
 //   quorate ring, it cannot conclude that a silent spare has gone. The replica keeps all spares on its list until five
 //   seconds after that condition has ended.
@@ -117,8 +119,9 @@ export class EpochDecision {
 
   /** The absent nodes that may have a later state. Members of the last epoch may have it without being voters. */
   get absent(): readonly NodeId[] {
-    const { members } = this.round.view;
-    return this.every(Flag.allPresent) ? this.missed.filter((node) => members.includes(node)) : this.missed;
+    const { view, suspended } = this.round;
+    const holders = this.every(Flag.givesUpVoters) ? suspended : view.members;
+    return this.every(Flag.allPresent) ? this.missed.filter((node) => holders.includes(node)) : this.missed;
   }
 
   /** The {@link absent} nodes, and those that discovery has given up. */

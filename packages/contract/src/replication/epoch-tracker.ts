@@ -300,7 +300,8 @@ export class EpochTracker implements Custodian, Ballots {
       timers.founding.start(custody.foundingTimeout);
     this.save();
     if (!this.cluster.synchronising && !this.report(decision.round.view)) timers.retry.start(SEND_RETRY_MS);
-    custody.tell({ ...this.verdict(decision), voters: decision.config?.voters ?? [] });
+    const verdict = verdictOf(decision, this.cluster.nodeId, this.disksAreLate);
+    custody.tell({ ...verdict, voters: decision.config?.voters ?? [] });
   }
 
   force(): void {
@@ -464,7 +465,6 @@ export class EpochTracker implements Custodian, Ballots {
     const listed = [...custody.listed, ...awaited];
     // A member may have told this node of a founder since the timer was started.
     const timedOut = this.timedOut && founders.length === 0;
-    const leaving = this.leaving !== undefined;
     const flags =
       node.flags |
       CURRENT_RULES |
@@ -473,10 +473,11 @@ export class EpochTracker implements Custodian, Ballots {
         lenient: !byMajority,
         timedOut,
         forces,
-        leaving,
+        leaving: this.leaving !== undefined,
         discovers: allPresent !== undefined,
         allPresent: allPresent === true,
         awaitsLaterEpoch: allPresent !== undefined && this.options.ephemeral !== true,
+        givesUpVoters: allPresent !== undefined,
         volatile: this.disk === undefined,
       });
     const text = `${flags & REPORTED} ${saved} ${listed.join()}`;
@@ -494,10 +495,6 @@ export class EpochTracker implements Custodian, Ballots {
     if (!this.cluster.multicast(REPORT, Report, report)) return false;
     this.sent = text;
     return true;
-  }
-
-  private verdict(decision: EpochDecision): Verdict {
-    return verdictOf(decision, this.cluster.nodeId, this.disksAreLate);
   }
 }
 

@@ -58,6 +58,11 @@ export const Flag = {
    * member of 0.1.9 would continue. An ephemeral state never waits.
    */
   awaitsLaterEpoch: 134217728,
+  /**
+   * The member does not wait for a replica without the engine that has taken over a voter's id. It counts only if all
+   * members have it, because a member of 0.1.9 would wait.
+   */
+  givesUpVoters: 268435456,
 } as const;
 
 /**

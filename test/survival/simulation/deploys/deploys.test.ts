@@ -165,20 +165,48 @@ describe('A deploy that adds an engine', function () {
           }
         }));
 
+  /** Replaces nodes 3 and 2 with new replicas, which become the only voters of the new engine. */
+  async function halfFinished(platform: Platform) {
+    const { old, canary } = await withCanary(platform);
+    await platform.end(old.slice(2), 'SIGTERM');
+    await platform.time.until(() => canary.replica.node?.id === 3, 20_000);
+    const second = platform.start(platform.next);
+    await platform.ready([canary, second]);
+    await platform.end(old.slice(1, 2), 'SIGTERM');
+    await platform.time.until(() => second.replica.node?.id === 2, 20_000);
+    await platform.ready([canary, second]);
+    return { canary, second };
+  }
+
   it('can be rolled back when it is half finished', () =>
     play({}, async (platform) => {
-      const { old, canary } = await withCanary(platform);
-      await platform.end(old.slice(2), 'SIGTERM');
-      await platform.time.until(() => canary.replica.node?.id === 3, 20_000);
-      const second = platform.start(platform.next);
-      await platform.ready([canary, second]);
-      await platform.end(old.slice(1, 2), 'SIGTERM');
-      await platform.time.until(() => second.replica.node?.id === 2, 20_000);
-      await platform.ready([canary, second]);
-      for (const slot of [canary, second]) {
+      for (const slot of Object.values(await halfFinished(platform))) {
         await platform.end([slot], 'SIGTERM');
         await platform.ready([platform.start(platform.old)]);
       }
+    }));
+
+  for (const ending of ['SIGKILL', 'vanish'] as const)
+    it(`goes on when an old replica takes the id of one of the engine's two voters: ${ending}`, async () => {
+      const story = await play({}, async (platform) => {
+        const { canary, second } = await halfFinished(platform);
+        await platform.end([canary], ending);
+        const heir = platform.start(platform.old);
+        await platform.time.until(() => heir.replica.node?.id === 3 && heir.replica.isReady, 30_000);
+        await platform.ready([second, platform.start(platform.next)]);
+      });
+      assert.doesNotMatch(story, LOSS_CODES);
+    });
+
+  it('keeps the writes when a voter returns whose id an old replica has taken', () =>
+    play({}, async (platform) => {
+      const { canary, second } = await halfFinished(platform);
+      platform.cutOff(canary.replica, 20_000);
+      const heir = platform.start(platform.old);
+      await platform.time.until(() => heir.replica.node?.id === 3 && heir.replica.isReady, 18_000);
+      await platform.ready([second]);
+      assert.equal(canary.replica.isCutOff, true);
+      await platform.ready([second, canary]);
     }));
 
   it('keeps the later writes when the first voter with the engine returns, whose id another replica has taken', () =>
