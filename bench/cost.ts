@@ -13,7 +13,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { temporaryFolder } from '@coterie/test-support';
 import { releasedProject } from '@coterie/test-support/projects/released';
-import { releases } from '@coterie/test-support/projects/releases';
+import { previousRelease } from '@coterie/test-support/projects/releases';
 import { atRandomTimes } from './arrivals.js';
 import { Cluster } from './durable/cluster.js';
 import { copyMember, httpProducts } from './http/products.js';
@@ -127,7 +127,7 @@ execFileSync('ip', ['link', 'set', 'lo', 'up']);
 const released = temporaryFolder('coterie-bench-');
 copyMember(released, checkout);
 const products = {
-  [releases.at(-1)!.name]: (await httpProducts(released)).Coterie,
+  [previousRelease.name]: (await httpProducts(released)).Coterie,
   ...(await httpProducts()),
 };
 const table: Record<string, Figures> = {};

@@ -11,6 +11,7 @@ const { npm_old_version: old, npm_new_version: version } = /** @type {Record<str
   process.env
 );
 const UNRELEASED = '## [Unreleased]\n';
+const RELEASES = 'test/released/releases.json';
 
 if (process.argv.includes('--before')) {
   check();
@@ -25,6 +26,10 @@ function check() {
     );
   if (!readFileSync('CHANGELOG.md', 'utf8').includes(UNRELEASED))
     refuse('CHANGELOG.md has no section "Unreleased".');
+  if (JSON.parse(readFileSync(RELEASES, 'utf8')).find(({ isPrevious }) => isPrevious)?.name !== old)
+    refuse(
+      `The tests do not upgrade from ${old}. Move "isPrevious" to it in ${RELEASES}, and run them again.`,
+    );
 }
 
 async function pin() {
@@ -34,7 +39,7 @@ async function pin() {
     execFileSync(process.execPath, [`test/dist-test/released/pinning/${program}.js`, version], {
       stdio: 'inherit',
     });
-  const files = ['test/released/releases.json', `test/released/pins/${version}`];
+  const files = [RELEASES, `test/released/pins/${version}`];
   execFileSync('node_modules/.bin/oxfmt', files);
   execFileSync('git', ['add', ...files]);
 }

@@ -1,10 +1,20 @@
 import { execFile } from 'node:child_process';
-import { lstatSync, mkdirSync, readdirSync, readFileSync, readlinkSync, rmSync, symlinkSync } from 'node:fs';
+import {
+  lstatSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  readlinkSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { ROOT, temporaryFolder } from '@coterie/test-support';
 import { checkoutKey, copyCheckout } from '@coterie/test-support/projects/checkout';
 import { LocalRegistry } from '@coterie/test-support/projects/registry';
+import { releases } from '@coterie/test-support/projects/releases';
 import { cached, shared } from '@coterie/test-support/projects/shared';
 
 const run = promisify(execFile);
@@ -65,6 +75,9 @@ export class Release {
     copyCheckout(clone, 'dist', 'dist-test');
     for (const path of ['.', 'docs/tools']) linkDependencies(join(ROOT, path), join(clone, path));
     linkDependencies(lerna, join(clone, LERNA));
+    // Right after a release, the mark is still on the release before it.
+    const marked = releases.map((release) => ({ ...release, isPrevious: release === releases.at(-1) }));
+    writeFileSync(join(clone, 'test/released/releases.json'), JSON.stringify(marked));
     await this.type(
       clone,
       `git init -q -b main; git config user.name test; git config user.email test@localhost; git config gc.auto 0

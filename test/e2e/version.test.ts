@@ -63,6 +63,11 @@ describe('npm version patch, with npm run release,', function () {
     assert.equal(await release.type(release.clone, 'git describe --dirty'), `v${NEXT}\n`);
   });
 
+  it('refuses a further release until the tests upgrade from this one', async () => {
+    await assert.rejects(release.type(release.clone, 'npm version patch'), /Move "isPrevious"/);
+    assert.equal(await release.type(release.clone, 'git describe --dirty'), `v${NEXT}\n`);
+  });
+
   it('publishes coterie and all packages with public access, and nothing twice', async () => {
     const { registry, clone } = release;
     const names = readdirSync(join(ROOT, 'packages')).map((name) =>

@@ -5,7 +5,7 @@ import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { ALL_VARIANTS, describeWith, oneIn, program, ROOT, temporaryFolder } from '@coterie/test-support';
 import { releasedProject } from '@coterie/test-support/projects/released';
-import { releases } from '@coterie/test-support/projects/releases';
+import { previousRelease } from '@coterie/test-support/projects/releases';
 import { compiled, overlay, publicTests } from './overlay.js';
 import { isUnchanged } from './unchanged.js';
 
@@ -30,7 +30,7 @@ export function describePart(
 ): void {
   describeWith([program('setpriv')], 'The unchanged tests of the previous release', function () {
     this.timeout(1_200_000);
-    const differences = DIFFERENCES[releases.at(-1)!.name] ?? {};
+    const differences = DIFFERENCES[previousRelease.name] ?? {};
     let folder: string;
 
     before(async () => {

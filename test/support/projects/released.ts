@@ -2,7 +2,7 @@ import { execFile, execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { ROOT } from '../index.js';
-import { pinsOf, releases, type Release } from './releases.js';
+import { pinsOf, previousRelease, type Release } from './releases.js';
 import { shared } from './shared.js';
 
 function commitOf(release: Release): string {
@@ -20,7 +20,7 @@ export async function releasedProject(): Promise<string> {
   if (given) return given;
   const run = async (script: string, ...args: string[]): Promise<string> =>
     (await promisify(execFile)('sh', ['-ec', script, ...args], { cwd: ROOT, maxBuffer: 1 << 26 })).stdout;
-  const commit = commitOf(releases.at(-1)!);
+  const commit = commitOf(previousRelease);
   const git = (await run('git rev-parse --path-format=absolute --git-common-dir')).trim();
   return shared(join(git, `release-${commit}`), (draft) =>
     run(
