@@ -8,6 +8,11 @@ import { releasedProject } from '@coterie/test-support/projects/released';
 
 const ALL = [1, 2, 3];
 const PATIENCE = 120_000;
+/**
+ * By default, knet splits a packet of up to 64 kB into datagrams, and at a loss of 5 % only one in ten such packets
+ * arrives whole. A ring with a corosync node can then need minutes for one burst.
+ */
+const ONE_DATAGRAM = 'netmtu: 1300';
 const needs = [
   root,
   ...['corosync', 'corosync-cmapctl', 'gcc', 'ip', 'iptables', 'nsenter', 'setpriv'].map(program),
@@ -22,7 +27,7 @@ async function tokensPerVisit(second: Kind, projectOfSecond = ROOT): Promise<num
   const hosts = await Hosts.create(ALL);
   const project = (node: number): string => (node === 2 ? projectOfSecond : ROOT);
   const cluster = Cluster.create(
-    { transport: 'knet', nodes: ['coteried', second, 'coteried'], project },
+    { transport: 'knet', totem: [ONE_DATAGRAM], nodes: ['coteried', second, 'coteried'], project },
     hosts,
   );
   const counter = async (name: string): Promise<number> => {
