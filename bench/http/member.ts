@@ -9,7 +9,8 @@ const member = await join({
   key: false,
   engines: [values],
 });
-createServer(member.http({ engines: [values], tokens: { full: TOKEN } })).listen(
+// By default, Node.js closes a connection after five idle seconds, and a request that is sent at that moment fails.
+createServer({ keepAliveTimeout: 0 }, member.http({ engines: [values], tokens: { full: TOKEN } })).listen(
   Number(process.argv[3]),
   '127.0.0.1',
 );
