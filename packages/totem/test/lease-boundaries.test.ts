@@ -369,6 +369,8 @@ describe("Another member's lease", () => {
     const { lease, r } = new LoneLease().visit(visit).at(now);
     expectCase('a member among the nodes', lease.protects([2, 4]), visit + LEASE - now);
     expectCase('no member among the nodes', lease.protects([4]), 0);
+    r.membership.newMembers = [1, 4];
+    expectCase('a member of the ring in recovery', lease.protects([4]), visit + LEASE - now);
     r.failureTimeout.formerLeaseEnd = MUCH_LATER;
     expectCase('longer timeouts before', lease.protects([2]), MUCH_LATER - now);
     expectCase('without a provider', withoutProvider().lease.protects([2]), 0);
@@ -582,6 +584,16 @@ describe('A member that restarts forgets its leases, so this node', () => {
     expectCase('a join of the same ring', knows(heard(gathering(), { ringSequence: OWN_RING })), false);
     expectCase('a LEAVE', knows(heard(gathering(), { nodeId: 0 })), false);
     expectCase('a node that is not a member', knows(heard(gathering([1, 3, 4]), BOOT)), false);
+  });
+
+  it('treats a member that the last commit token left out like one that has restarted', () => {
+    const knowsAfter = (committed: readonly NodeId[]): boolean => {
+      const node = gathering();
+      node.r.membership.newMembers = committed;
+      return heard(node, { ringSequence: OWN_RING }).lease.restarts.members.has(2);
+    };
+    expectCase('left out', knowsAfter([1, 3]), true);
+    expectCase('included', knowsAfter([1, 2]), false);
   });
 
   it('waits for the members with which that member has just continued without this node', () => {

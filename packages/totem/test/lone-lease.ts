@@ -72,7 +72,7 @@ export class LoneLease {
       {} as never,
     ));
     this.lease = r.lease;
-    r.membership.proc = r.membership.members = members;
+    r.membership.proc = r.membership.members = r.membership.newMembers = members;
     while (visits-- > 0) this.visit();
   }
 
@@ -122,7 +122,7 @@ export class LoneLease {
     const { r } = this;
     r.state = 'operational';
     r.ring = { representative: 1, sequence: r.ring.sequence + 4 };
-    r.membership.members = members;
+    r.membership.members = r.membership.newMembers = members;
     this.lease.end();
     r.membership.reset(members);
     return this;

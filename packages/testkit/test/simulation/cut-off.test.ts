@@ -330,6 +330,38 @@ for (const transport of rotate(0, [undefined, 'udpu', 'knet'] as const)) {
       });
     }
 
+    /** Each of these makes nodes 1 to 4 form a ring while node 5 is absent. */
+    const changes: Record<string, (trial: Watched) => Promise<void> | void> = {
+      'a member that was cut off returns': ({ world }) => world.partition([1, 2, 3, 4], [5]),
+      'a member that was killed restarts': ({ world }) => world.kill(5),
+      'a node from another ring has not installed it': async ({ world, token }) => {
+        world.partition([1], [2, 3, 4], [5]);
+        await world.run(3.5 * token);
+        world.partition([1, 2, 3, 4], [5]);
+      },
+    };
+    for (const [what, change] of Object.entries(changes)) {
+      it(`loses quorum first if only some members have installed its last ring, and ${what}`, async () => {
+        for (const victim of [2, 3, 4]) {
+          for (const count of [1, 2, 3]) {
+            const trial = await new Watched({ nodes: 5, ...wiring }).form();
+            const { world, token } = trial;
+            await change(trial);
+            const installed = (): number =>
+              world.nodes.filter(({ view }) => view?.members.length === 4).length;
+            assert.ok(await world.runUntil(() => installed() >= count, 3 * token));
+            // Node 5 returns, and begins a round long before the lost token would.
+            world.partition(
+              [victim],
+              world.ids.filter((id) => id !== victim),
+            );
+            if (world.nodes.length < 5) world.start(5);
+            await trial.goesOnWithout([victim], `node ${victim}, after ${count} installations`, 2.5);
+          }
+        }
+      });
+    }
+
     it('loses quorum first if its disk is too slow for a new ring', async () => {
       for (const cut of [cuts['cannot send']!, cuts['is unplugged']!]) {
         const trial = await new Watched({ nodes: 3, ...wiring }).form();

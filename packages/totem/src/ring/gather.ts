@@ -150,7 +150,7 @@ function learn(r: RingContext, join: Join, proc: NodeSet, failed: NodeSet): bool
   }
   // Only members of this ring know which of its nodes have failed.
   else if (membership.members.includes(from)) {
-    // A member that has restarted knows nothing of the leases of this ring.
+    // A member that has restarted, or was left out of the last attempt, knows nothing of the current leases.
     const restarted = r.lease.restarts.members.has(from);
     const believed = failed.filter((id) => {
       if (id === from) return true;

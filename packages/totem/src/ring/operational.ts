@@ -49,8 +49,6 @@ function startRing(r: RingContext, recovery: Recovery): void {
   r.disturbances.ringFormed();
   r.oneWayLinks.ringFormed(membership.newMembers);
   r.excluded.ringFormed(membership.newMembers);
-  r.peers.failed.clear();
-  r.joins.conflictSince = undefined;
   r.lease.end();
   r.failureTimeout.installed();
   membership.reset(membership.newMembers);

@@ -16,6 +16,10 @@ import { nodeSet, without } from './node-set.js';
  */
 export function enterRecovery(r: RingContext, token: CommitToken): void {
   r.failureTimeout.agreed(token);
+  // The token renews the members' leases even if this node never installs the ring. So the conflicts of the last round
+  // must not exclude a member later: the wait after an exclusion counts only from that member's last join.
+  r.peers.failed.clear();
+  r.joins.conflictSince = undefined;
   keepCommitToken(r, token);
   if (r.isRepresentative) r.routes.completed(token.members);
   const { members } = r.membership;

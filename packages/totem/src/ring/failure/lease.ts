@@ -105,7 +105,9 @@ export class Lease {
   /** Returns the milliseconds until this node may evict these nodes. With 0 or less, it may do so now. */
   protects(nodes: NodeSet): number {
     const { membership, token, ports } = this.r;
-    if (this.quorum === undefined || !nodes.some((id) => membership.members.includes(id))) return 0;
+    // The token also renews the leases of a ring in recovery, which this node may never install.
+    const holders = union(membership.members, membership.newMembers);
+    if (this.quorum === undefined || !nodes.some((id) => holders.includes(id))) return 0;
     const { longestLease, formerLeaseEnd } = this.r.failureTimeout;
     return Math.max(token.lastAt + longestLease, formerLeaseEnd) - ports.clock.now();
   }
