@@ -369,11 +369,20 @@ describe("Another member's lease", () => {
     const { lease, r } = new LoneLease().visit(visit).at(now);
     expectCase('a member among the nodes', lease.protects([2, 4]), visit + LEASE - now);
     expectCase('no member among the nodes', lease.protects([4]), 0);
-    r.membership.newMembers = [1, 4];
-    expectCase('a member of the ring in recovery', lease.protects([4]), visit + LEASE - now);
     r.failureTimeout.formerLeaseEnd = MUCH_LATER;
     expectCase('longer timeouts before', lease.protects([2]), MUCH_LATER - now);
     expectCase('without a provider', withoutProvider().lease.protects([2]), 0);
+  });
+
+  it('begins with the first token of a ring in recovery, and lasts until another ring is installed', () => {
+    const node = gathering();
+    node.r.membership.newMembers = [1, 4];
+    expectCase('a commit alone', node.lease.protects([4]), 0);
+    node.r.state = 'recovery';
+    expectCase('a token in recovery', node.visit().lease.protects([4]), LEASE);
+    node.r.membership.newMembers = [1, 5];
+    expectCase('a further recovery', node.visit().lease.protects([4]), LEASE);
+    expectCase('an installed ring without it', node.install([1, 5]).visit().lease.protects([4]), 0);
   });
 
   it('is extended by a join for the consensus timeout, unless that member has declared a node failed', () => {

@@ -39,6 +39,8 @@ export class Lease {
   private readonly timer: Timer;
   /** The ring whose token arrived last. */
   private ring: RingId | undefined;
+  /** The members of the rings whose token has arrived in recovery. They hold leases even if this node installs no such ring. */
+  private recovering: NodeSet = [];
   /** The sequence of the last ring that this node had installed, or was recovering on, when it began to gather. */
   private lostSequence = 0;
   /** A lower bound for each member's last token visit. All times are milliseconds of the monotonic clock. */
@@ -84,6 +86,7 @@ export class Lease {
     if (this.ring === this.r.ring) this.confirmedAt = lastAt;
     else this.ring = this.r.ring;
     if (this.r.state === 'operational') this.installedAt = this.confirmedAt;
+    else this.recovering = union(this.recovering, this.r.membership.newMembers);
     this.tokenDueAt = now + this.r.tokenLossTimeout;
   }
 
@@ -105,8 +108,7 @@ export class Lease {
   /** Returns the milliseconds until this node may evict these nodes. With 0 or less, it may do so now. */
   protects(nodes: NodeSet): number {
     const { membership, token, ports } = this.r;
-    // The token also renews the leases of a ring in recovery, which this node may never install.
-    const holders = union(membership.members, membership.newMembers);
+    const holders = union(membership.members, this.recovering);
     if (this.quorum === undefined || !nodes.some((id) => holders.includes(id))) return 0;
     const { longestLease, formerLeaseEnd } = this.r.failureTimeout;
     return Math.max(token.lastAt + longestLease, formerLeaseEnd) - ports.clock.now();
@@ -200,6 +202,7 @@ export class Lease {
   end(): void {
     this.keepAdoptedLeases();
     this.adoptedLeases = NO_LEASES;
+    this.recovering = [];
     this.timer.stop();
     this.isQuorumImpossible = this.resigned = false;
     this.answer = undefined;
