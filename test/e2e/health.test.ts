@@ -115,7 +115,9 @@ describeWith(needs, 'status and doctor', function () {
     }
   });
 
-  it('name the limit of a daemon that has descriptors for only some of their connections', () => {
+  it('name the limit of a daemon that has descriptors for only some of their connections', async () => {
+    // After a restart, the ring can form before the pings have marked the links as up.
+    await says(/^All is well/);
     const open = new Set(readdirSync(`/proc/${node.pid}/fd`).map(Number));
     let limit = 0;
     for (let free = 0; free < 2; limit++) if (!open.has(limit)) free++;
