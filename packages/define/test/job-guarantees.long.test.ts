@@ -18,8 +18,10 @@ function queueOf(options: ActionOptions<'lost'>, maxAttempts?: number) {
     tables: { notes: table<string>() },
     internal: {
       note: ({ notes }): void => void notes.set(`${notes.size}`, 'note'),
-      lost: ({ notes }, error: string, name: string): void =>
-        void notes.set(`${notes.size}`, `${name}: ${error}`),
+      lost({ notes }, error: string, name: string): void {
+        if (name === 'stubborn' && notes.size === 0) throw new Error('not yet');
+        notes.set(`${notes.size}`, `${name}: ${error}`);
+      },
     },
     queries: { notes: ({ notes }) => [...notes.values()] },
     actions: { work: (_, _name: string) => undefined },
@@ -158,6 +160,37 @@ describe('a job', function () {
       assert.deepEqual([(await c.use(queue).notes()).length, failing()], [2, 1]);
     });
 
+    const problems = (): unknown[] =>
+      c.nodes.map(({ executive }) => executive.database.get('runtime.problem.queue.failing') !== undefined);
+    const [EVERYWHERE, NOWHERE] = [true, false].map((is) => [is, is, is]);
+
+    it('is a problem in the status until that command has committed, and again while it is retried', async () => {
+      const work: FakeAction = ({ attempt }) => (attempt > 2 ? hang() : assert.fail('refused'));
+      const [timer] = await begin(work, options, ['stubborn']);
+      await c.run(5000);
+      assert.deepEqual([problems(), failing()], [EVERYWHERE, 2]);
+      await c.use(queue).schedule(0, 'note');
+      await c.run(20_000);
+      await restart(c, 2);
+      await c.run(MARGIN_MS);
+      assert.deepEqual([problems(), failing()], [NOWHERE, 1]);
+      await c.use(queue).call('$retry', timer);
+      await c.run(MARGIN_MS);
+      assert.deepEqual(problems(), EVERYWHERE);
+      await c.use(queue).call('$drop', timer);
+      await c.run(MARGIN_MS);
+      assert.deepEqual([problems(), failing()], [NOWHERE, 0]);
+    });
+
+    it('stays a problem if an operator drops that command, whatever happens to other jobs', async () => {
+      const [timer] = await begin(() => assert.fail('refused'), options, ['stubborn']);
+      await c.run(5000);
+      assert.equal(await c.use(queue).call('$drop', timer! + 1), true);
+      await c.use(queue).add('handled');
+      await c.run(20_000);
+      assert.deepEqual([problems(), failing(), (await c.use(queue).notes()).length], [EVERYWHERE, 2, 1]);
+    });
+
     it('may have arguments of up to 490,000 bytes', async () => {
       const name = 'x'.repeat(490_000 - 'j["work",""]'.length);
       await begin(() => assert.fail('refused'), options, [name]);
@@ -238,6 +271,27 @@ describe('a job', function () {
         await restart(c, other);
       }
       assert.deepEqual([runs(), signals[0]!.aborted], [['a 1'], false]);
+    });
+
+    it('keeps its lease while the disks are full, so that no node can renew it', async () => {
+      await begin(() => undefined, { ...options, maxAttempts: 1 });
+      // The member with the lowest id writes first once the disks have room, so it must not be the holder.
+      c.actions.fake(queue, { work: untilAborted });
+      c.leave(1);
+      await c.run(5000);
+      await c.use(queue, 2).add('b');
+      await c.run(MARGIN_MS);
+      c.start(1);
+      await c.run(10_000);
+      for (const id of c.ids) c.disk(id).full = true;
+      await c
+        .use(queue, 2, { timeout: 1000 })
+        .later()
+        .catch(() => undefined);
+      await c.run(90_000);
+      for (const id of c.ids) c.disk(id).full = false;
+      await c.run(60_000);
+      assert.deepEqual([runs(), failing()], [['a 1', 'b 1'], 0]);
     });
 
     it('is charged from the second loss of a node in a row, and so reaches maxAttempts', async () => {

@@ -183,6 +183,17 @@ export class JobNode {
     return leased[0]!;
   }
 
+  /** Writes each of this node's next `count` records when it is due. Returns the milliseconds that have passed. */
+  checkLeases(count: number): number {
+    const { time } = this.queue;
+    const began = time.now();
+    for (let left = count; left > 0; left--) {
+      time.advance(this.wakesIn());
+      this.step();
+    }
+    return time.now() - began;
+  }
+
   end(attempt: Attempt, outcome: Outcome): void {
     this.pool.listener.ended(attempt, outcome);
   }

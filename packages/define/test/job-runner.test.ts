@@ -81,8 +81,7 @@ describe('an attempt that a node has leased', () => {
     q.start();
     q.time.advance(20_000);
     q.start();
-    q.time.advance(20_000);
-    q.two.step();
+    q.two.checkLeases(10);
     q.two.take();
     q.one.runner.abortUnleased();
     assert.deepEqual(q.one.pool.aborts, ['1: its node has lost the lease on its job']);
@@ -107,8 +106,7 @@ describe('an attempt that a node has leased', () => {
   it('keeps its lease when an earlier attempt, whose lease the node had lost, ends', () => {
     const q = new JobQueue();
     const stale = q.start();
-    q.time.advance(40_000);
-    q.two.step();
+    q.two.checkLeases(10);
     q.one.take();
     q.one.report(stale, FAILED);
     q.one.step();

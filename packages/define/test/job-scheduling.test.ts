@@ -205,7 +205,7 @@ describe('the lease on a job', () => {
     it(`lasts 40 seconds, and is renewed ten seconds before it expires, with a timeout of ${timeout} ms`, () => {
       const q = new JobQueue({ timeout });
       q.start();
-      assert.deepEqual([q.one.wakesIn(), q.two.wakesIn()], [30_000, 40_000]);
+      assert.deepEqual([q.one.wakesIn(), q.two.wakesIn()], [30_000, 31_000]);
       q.time.advance(29_999);
       q.one.step();
       assert.equal(q.dueIn(1), 10_001);
@@ -238,7 +238,8 @@ describe('the lease on a job', () => {
     const q = new JobQueue({ concurrency: 1 });
     q.add();
     q.store.apply([writeLine(LEASES, `[[-1,2,1,${q.time.now() + 20_000}]]`)]);
-    assert.deepEqual([q.one.wakesIn(), q.commit(({ writes }) => abortAttempt(writes, -1))], [20_000, false]);
+    assert.deepEqual([q.one.wakesIn(), q.commit(({ writes }) => abortAttempt(writes, -1))], [11_000, false]);
+    assert.deepEqual([q.one.checkLeases(9), q.one.pool.orders], [19_000, []]);
     assert.deepEqual([q.one.take().run, q.slots, q.failure(1)], [1, 1, undefined]);
   });
 
@@ -249,19 +250,52 @@ describe('the lease on a job', () => {
     q.start();
     q.time.advance(10_000);
     q.one.step();
-    assert.equal(q.two.wakesIn(), 30_000);
+    assert.equal(q.two.wakesIn(), 21_000);
   });
 
-  it('prevents a second attempt even if the timer of its job is due', () => {
+  it('prevents a second attempt even if the timer of its job is due, and lets the later jobs pass', () => {
     const q = new JobQueue();
     q.start();
     q.commit(({ writes, now }) => moveTimer(writes, 1, now));
-    assert.deepEqual(q.two.step().leased, []);
+    q.add();
+    assert.deepEqual([timersOf(q.two.step().leased), q.two.wakesIn()], [[2], 10_000]);
+  });
+
+  it('ends after 40 seconds, and not before, if its node does not renew it in a working ring', () => {
+    const q = new JobQueue();
+    q.start();
+    assert.deepEqual([q.two.checkLeases(9), q.slots], [39_000, 1]);
+    q.time.advance(999);
+    q.two.step();
+    assert.deepEqual([q.slots, q.two.checkLeases(1), q.slots], [1, 1, 0]);
+  });
+
+  it('survives stalls of any length, even if another node writes first after each', () => {
+    const q = new JobQueue({ maxAttempts: 1 });
+    const attempt = q.start();
+    for (let renewals = 0; renewals < 3; renewals++) {
+      for (let stalls = 0; stalls < 9; stalls++) {
+        q.time.advance(60_000);
+        assert.deepEqual([q.two.step().leased, q.two.step().leased, q.two.wakesIn()], [[], [], 1000]);
+      }
+      q.one.step();
+      assert.deepEqual([q.dueIn(1), q.two.wakesIn(), q.failure(1)], [40_000, 31_000, undefined]);
+    }
+    q.one.report(attempt, { kind: 'completed', hasSignal: true });
+    assert.equal(q.dueIn(1), undefined);
+  });
+
+  it('ends after a stall if its node then lets the rest of its margin pass', () => {
+    const q = new JobQueue();
+    q.start();
+    q.two.checkLeases(3);
+    q.time.advance(60_000);
+    assert.deepEqual([q.two.checkLeases(6), q.slots, q.two.checkLeases(1), q.slots], [5000, 1, 1000, 0]);
   });
 
   const losses: Record<string, (q: JobQueue) => JobNode> = {
     'has left the ring': (q) => ((q.view.members = [2]), q.two),
-    'has not renewed it': (q) => (q.time.advance(40_000), q.two),
+    'has not renewed it': (q) => (q.two.checkLeases(9), q.time.advance(1000), q.two),
     'has restarted': (q) => new JobNode(q, 1),
   };
   for (const [how, lose] of Object.entries(losses))
@@ -321,13 +355,26 @@ describe('the lease on a job', () => {
     for (const outcome of [COMPLETED, { kind: 'completed', hasSignal: true } as const, FAILED]) {
       const q = new JobQueue();
       const stale = q.start();
-      q.time.advance(40_000);
-      q.two.step();
+      q.two.checkLeases(10);
       q.two.take();
       q.one.report(stale, outcome);
       const dueIn = outcome === COMPLETED ? undefined : 40_000;
       assert.deepEqual([q.slots, q.dueIn(1), q.failure(1)], [1, dueIn, undefined]);
     }
+  });
+
+  it('is needed for a success once the job is given up, unless an operator has retried the job', () => {
+    const afterLateSuccess = (isRetried: boolean): unknown[] => {
+      const q = new JobQueue({ maxAttempts: 1 });
+      const stale = q.start();
+      q.two.checkLeases(10);
+      if (isRetried) q.commit(({ writes, now }) => retryAction(writes, 1, now));
+      q.one.report(stale, COMPLETED);
+      return [q.dueIn(1) && hasFailedForGood(q, 1), q.failure(1)?.error];
+    };
+    const error = 'node 1 has not reported its result; node 1 has completed the job afterwards';
+    assert.deepEqual(afterLateSuccess(false), [true, error]);
+    assert.deepEqual(afterLateSuccess(true), [undefined, undefined]);
   });
 
   it('keeps its slot after a plain cancel, until the attempt ends or its node is lost', () => {

@@ -199,9 +199,11 @@ export class Jobs {
   }
 
   /** Waits until no job is running or will be retried. Returns the attempts and errors of those that were given up. */
-  async settled(): Promise<Map<string, { attempts: number; error: string }>> {
+  async settled(
+    node = this.deployment.running[0]!,
+  ): Promise<Map<string, { attempts: number; error: string }>> {
     const { deployment } = this;
-    const runDir = deployment.runDir(deployment.running[0]!);
+    const runDir = deployment.runDir(node);
     await using inspector = await EngineInspector.connect({ name: NAME }, { runDir });
     const pending = async (): Promise<unknown[]> =>
       (await inspector.timers({ limit: 1000 })).items.filter(({ state }) => state !== 'givenUp');

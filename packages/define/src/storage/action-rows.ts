@@ -58,9 +58,11 @@ export interface ActionFailure {
   /** The error message of the last attempt. */
   readonly error: string;
   /** The node of the last attempt. Absent in the rows of earlier releases. */
-  readonly node?: NodeId;
+  readonly node?: NodeId | undefined;
   /** Whether that node has left without reporting a result, so that the attempt may have crashed it. */
   readonly lost?: boolean | undefined;
+  /** Whether the job is given up, and its `onGiveUp` has committed. */
+  readonly handled?: boolean | undefined;
 }
 
 export function actionId(keyspace: Keyspace, timer: number): string | undefined {
@@ -133,6 +135,17 @@ export function setInterruptions(writes: WriteSet, timer: number, row: Interrupt
   writes.set(Prefix.interruptions + timer, row.count > 0 || row.isolated ? JSON.stringify(row) : undefined);
 }
 
+/** Returns the job for which this timer runs `onGiveUp`, if it is such a timer. */
+export function jobHandledBy(keyspace: Keyspace, timer: number): number | undefined {
+  const text = keyspace.get(Prefix.interruptions + timer);
+  return text === undefined ? undefined : (JSON.parse(text) as { handles?: number }).handles;
+}
+
+/** The timer of a command has no interruptions. Its link uses that row, which every release deletes with the timer. */
+export function setJobHandledBy(writes: WriteSet, timer: number, job: number): void {
+  writes.set(Prefix.interruptions + timer, JSON.stringify({ count: 0, handles: job }));
+}
+
 /** Asks the node that runs an attempt of this job to abort it. Returns false if no attempt is running. */
 export function abortAttempt(writes: WriteSet, timer: number): boolean {
   for (const [key, text] of pairsWith(writes, Prefix.leases)) {
@@ -165,8 +178,7 @@ export function retryAction(writes: WriteSet, timer: number, now: number): boole
   const failure = failureOf(writes, timer);
   if (failure === undefined || timerWith(writes, timer) === undefined) return false;
   if (leasesOf(writes, failure.action).some((lease) => lease.timer === timer)) return true;
-  const { node: _, ...onAnyNode } = failure;
-  setFailure(writes, timer, onAnyNode);
+  setFailure(writes, timer, { ...failure, node: undefined, handled: undefined });
   moveTimer(writes, timer, now);
   return true;
 }

@@ -1,13 +1,13 @@
-import type { Cluster } from '@coterie/contract';
+import type { Cluster, NodeId } from '@coterie/contract';
 import type { Keyspace } from '../../storage/keyspace.js';
 import type { Peers } from '../peers.js';
 import type { Batch } from '../tables/batch.js';
 import { firstTimerOf, timerWith, type AgreedTimer } from '../../storage/timer-queue.js';
-import { dueOn, recordLoss, recordUnfinished } from '../work/failures.js';
+import { dueOn, recordLoss, recordSuccess, recordUnfinished } from '../work/failures.js';
 import type { Action } from '../../definition/action.js';
 import {
   actionId,
-  cancelTimer,
+  allLeases,
   failureOf,
   interruptionsOf,
   leasesOf,
@@ -19,10 +19,9 @@ import {
 import type { Version } from '../../definition/version.js';
 import type { ActionRunner } from './action-runner.js';
 import type { Attempt } from './attempt.js';
+import { LateRenewals, LEASE_MARGIN_MS } from './late-renewals.js';
 
 const LEASE_MS = 40_000;
-/** A node renews a lease this long before it expires, so that the renewal can reach the other members. */
-const LEASE_MARGIN_MS = 10_000;
 /** For each member, a node waits this long before it takes more than its share. It exceeds the stagger of `Alarm`. */
 const SHARE_WAIT_MS = 150;
 const ROOM_POLL_MS = 1000;
@@ -52,6 +51,7 @@ export function emptyPlan(): ActionPlan {
 export class ActionScheduler {
   /** For each action with a free slot, the time since which this node has seen one. */
   private readonly vacancies = new Map<Action, number>();
+  private readonly lateRenewals = new LateRenewals();
 
   constructor(
     private readonly version: Pick<Version, 'actions' | 'maxAttempts'>,
@@ -74,6 +74,7 @@ export class ActionScheduler {
 
   run(batch: Batch): ActionPlan {
     const plan = emptyPlan();
+    this.lateRenewals.retain(() => allLeases(batch.writes));
     for (const action of this.version.actions.values()) {
       const before = leasesOf(batch.writes, action.name);
       const leases = this.report(batch, action, before, plan).flatMap((lease) =>
@@ -125,11 +126,14 @@ export class ActionScheduler {
     return node === this.cluster.nodeId ? this.runner.attemptOf(timer, number) : undefined;
   }
 
-  /** Returns when this node has to renew, change or end a lease. */
+  private isOtherMember(node: NodeId): boolean {
+    return node !== this.cluster.nodeId && this.cluster.view.members.includes(node);
+  }
+
+  /** Returns when this node has to renew, change, check or end a lease. */
   private nextChangeOf(lease: Lease): number {
     const { node, expires, mark } = lease;
-    const { nodeId, view } = this.cluster;
-    if (node !== nodeId) return view.members.includes(node) ? expires : 0;
+    if (this.isOtherMember(node)) return this.lateRenewals.nextCheckOf(lease);
     const attempt = this.attemptOf(lease);
     if (attempt === undefined || mark !== this.markOf(lease, attempt)) return 0;
     const mustAbort = mark === 'cancelled' && attempt.phase !== 'revoked' && attempt.phase !== 'ended';
@@ -146,6 +150,7 @@ export class ActionScheduler {
   /** Makes the change that {@link nextChangeOf} has announced. Returns the new lease, or none if it has ended. */
   private change(batch: Batch, lease: Lease, { cancelled }: ActionPlan): Lease[] {
     const { writes, now } = batch;
+    if (this.isOtherMember(lease.node) && !this.lateRenewals.check(lease, now)) return [lease];
     const attempt = this.attemptOf(lease);
     if (attempt === undefined) return (recordLoss(batch, lease), []);
     const mark = this.markOf(lease, attempt);
@@ -169,7 +174,7 @@ export class ActionScheduler {
       if (actionId(writes, timer) !== id) continue;
       // A success counts even if another node has taken over, unless the attempt may have noticed that and given up.
       if (outcome.kind === 'completed' && (lease !== undefined || !outcome.hasSignal))
-        cancelTimer(writes, timer);
+        recordSuccess(batch, this.cluster.nodeId, timer);
       else if (lease === undefined) continue;
       else if ('error' in outcome) recordUnfinished(batch, lease.node, attempt, outcome);
       else if (timerWith(writes, timer) !== undefined) moveTimer(writes, timer, Math.min(due, now));
@@ -183,8 +188,13 @@ export class ActionScheduler {
     const isOnlyChance = this.version.maxAttempts.get(action.name) === 1;
     while (batch.hasRoom) {
       const next = this.next(writes, action, leases, now);
-      if (next === undefined || next.startsAt > now || leases.some(({ timer }) => timer === next.id)) return;
+      if (next === undefined || next.startsAt > now) return;
       const { id: timer, due, line } = next;
+      // A lease can outlast its expiry. Its job must not hold up the queue meanwhile.
+      if (leases.some((lease) => lease.timer === timer)) {
+        moveTimer(writes, timer, now + LEASE_MARGIN_MS);
+        continue;
+      }
       // Another version of the code may have set the timer for a command of this name, which has no id.
       const id = actionId(writes, timer) ?? setActionId(writes, timer, batch.runtime.environment.randomId());
       const failure = failureOf(writes, timer);

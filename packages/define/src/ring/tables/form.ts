@@ -24,6 +24,7 @@ import { Prefix } from '../../storage/keyspace.js';
 import { handlerLimitMs, type Version } from '../../definition/version.js';
 import { TABLES_VERSION, type CallBatch, type Step } from '../../wire/index.js';
 import { Backlog } from '../work/backlog.js';
+import { UnhandledFailures } from '../work/unhandled-failures.js';
 import { workProblems } from '../work/work-report.js';
 import { allSchemas } from '../../definition/catalog.js';
 import { Executor } from './executor.js';
@@ -47,6 +48,7 @@ export class TablesForm implements Form {
   private readonly gauges: SizeGauges;
   private readonly schemaReport: ProblemReport;
   private readonly work: ProblemReport;
+  private readonly failures: UnhandledFailures;
   private readonly trials: Trials;
   private readonly executor: Executor;
   /** Whether this node has just started, or a member has left. */
@@ -85,8 +87,12 @@ export class TablesForm implements Form {
     this.gauges = new SizeGauges(engine.name, ports, replica, this.runtime.schemas);
     const mismatches = schemaProblems(engine.name, replica, this.runtime.schemas);
     this.schemaReport = new ProblemReport(engine.name, ports, mismatches, () => replica.complete);
-    const stuckWork = workProblems(engine.name, () => replica.tables.store, replica.peers);
-    this.work = new ProblemReport(engine.name, ports, stuckWork);
+    this.failures = new UnhandledFailures(
+      () => replica.tables.store,
+      () => this.work.changed(),
+    );
+    const stuckWork = workProblems(engine.name, () => replica.tables.store, replica.peers, this.failures);
+    this.work = new ProblemReport(engine.name, ports, stuckWork, () => replica.complete);
     this.backlog = new Backlog(engine.name, [...version.actions.keys()], ports, {
       store: () => replica.tables.store,
       now: () => sender.now(),
@@ -208,6 +214,7 @@ export class TablesForm implements Form {
       answers.length + events.length > 0 || changesLeases || writes.some((write) => write[0] === Prefix.row);
     // Another node ends a lease that this node has failed to renew.
     if (changesLeases && session.node !== this.ports.Cluster.nodeId) this.runner.abortUnleased();
+    this.failures.applied(writes);
     if (writes.length > 0) this.report();
     return {
       events,

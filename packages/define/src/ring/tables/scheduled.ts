@@ -1,4 +1,4 @@
-import { cancelTimer, failureOf, moveTimer } from '../../storage/action-rows.js';
+import { cancelTimer, failureOf, jobHandledBy, moveTimer } from '../../storage/action-rows.js';
 import { invoke, resolve, synchronous, type Invocation } from '../../handlers/invocation.js';
 import type { Trials } from '../isolation/trials.js';
 import { LimitError } from '../../wire/limit-error.js';
@@ -9,7 +9,7 @@ import { Prefix, firstWith, type Keyspace, type Pair } from '../../storage/keysp
 import { firstTimers, nextTimerId, type AgreedTimer } from '../../storage/timer-queue.js';
 import type { Version } from '../../definition/version.js';
 import { explain } from '../../handlers/explain.js';
-import { dueOn, recordFailure, recordObstacle } from '../work/failures.js';
+import { dueOn, recordFailure, recordHandled, recordObstacle } from '../work/failures.js';
 import { isTerminal } from '../../definition/terminal-error.js';
 import type { Aborted, Batch } from './batch.js';
 import { CronJobs } from './cron-jobs.js';
@@ -119,6 +119,7 @@ export class Scheduled {
     if (verdict === 'wait') return false;
     if (isSuspect) suspects.left--;
     const number = (failureOf(batch.writes, timer.id)?.attempts ?? 0) + 1;
+    const job = jobHandledBy(batch.writes, timer.id);
     const result = batch.transact(`timer ${timer.id} ${number}`, '', ({ writes }) => {
       if (verdict !== 'run') throw verdict;
       cancelTimer(writes, timer.id);
@@ -128,6 +129,7 @@ export class Scheduled {
       return '';
     });
     if (typeof result !== 'string') this.failed(batch, timer, number, result);
+    else if (job !== undefined) recordHandled(batch, job);
     return true;
   }
 

@@ -2,11 +2,14 @@ import { attempt as tryTo, type NodeId } from '@coterie/contract';
 import { DEFAULT_BACKOFF, MAX_GIVE_UP_BYTES } from '../../definition/action.js';
 import type { Attempt, Unfinished } from '../actions/attempt.js';
 import {
+  cancelTimer,
   failureOf,
   interruptionsOf,
   moveTimer,
   setFailure,
   setInterruptions,
+  setJobHandledBy,
+  type ActionFailure,
   type Lease,
 } from '../../storage/action-rows.js';
 import { Prefix, type Keyspace } from '../../storage/keyspace.js';
@@ -57,9 +60,32 @@ function giveUp(batch: Batch, { command: name, line }: AgreedTimer, attempt: Fai
   const call =
     Buffer.byteLength(line) <= MAX_GIVE_UP_BYTES &&
     tryTo(() => writeValue([command, attempt.error, ...(parseValue(line) as unknown[]).slice(1)]));
-  if (call) addTimer(batch.writes, batch.now, command, call);
+  if (call) setJobHandledBy(batch.writes, addTimer(batch.writes, batch.now, command, call), attempt.timer);
   const error = call ? attempt.error : `its arguments are too large to run ${command}; ${attempt.error}`;
   keep(batch, name, { ...attempt, error }, NEVER);
+}
+
+/** Records that the `onGiveUp` of a job has committed, unless an operator has retried or dropped the job since. */
+export function recordHandled({ writes }: Batch, timer: number): void {
+  const failure = finalFailureOf(writes, timer);
+  if (failure !== undefined) setFailure(writes, timer, { ...failure, handled: true });
+}
+
+/**
+ * Removes a completed job. A job that was given up meanwhile stays, because the program or an operator may have acted
+ * on its failure. Its error then tells them that a retry would repeat the work.
+ */
+export function recordSuccess({ writes }: Batch, node: NodeId, timer: number): void {
+  const failure = finalFailureOf(writes, timer);
+  if (failure === undefined) return void cancelTimer(writes, timer);
+  const error = `${failure.error}; node ${node} has completed the job afterwards`;
+  setFailure(writes, timer, { ...failure, error });
+}
+
+/** Returns the failure of a job only if the job is given up. */
+function finalFailureOf(keyspace: Keyspace, timer: number): ActionFailure | undefined {
+  const failure = failureOf(keyspace, timer);
+  return failure && timerWith(keyspace, timer)?.due === NEVER ? failure : undefined;
 }
 
 /** Records an attempt that has not completed its job. An interrupted job returns to its place in the queue. */
