@@ -92,8 +92,9 @@ export const errors = declareErrors({
   },
   COTERIE_E_SERVICE_VALUE: {
     meaning:
-      "An action uses a service that runs in the node's process, and a value cannot be passed between that process and the action's process. Examples of such values are a database cursor, a method of a class instance, and the result of a callback that the service does not await.",
-    remedy: 'Provide the service with "perProcess: true", or pass plain data.',
+      "An action uses a service that runs in the node's process, and a value cannot be passed between that process and the action's process. Such values are the instances of classes, such as a database cursor, and the result of a callback that the service does not await.",
+    remedy:
+      'Provide the service with "perProcess: true", or pass plain data. If a listener returns a value by accident, put its body in braces.',
   },
   COTERIE_E_SIDE_EFFECT: {
     meaning:
@@ -106,12 +107,6 @@ export const errors = declareErrors({
       "An engine cannot serialise, read or migrate its state. Either the engine's code does not support the version of the state, or the state contains something other than plain data.",
     remedy:
       "Install a version of the engine that supports the state's version. Do not store functions or class instances in the state.",
-  },
-  COTERIE_W_SERVICE_VALUE: {
-    meaning:
-      "An action passed a value to a service that runs in the node's process, and the service receives only part of the value. For example, a class instance arrives without its class. In a test, the warning means that the call would behave differently or fail in production.",
-    remedy:
-      'Set "perProcess: true" where you provide the service, so that it runs in the action\'s process. Alternatively, pass only plain data and callbacks. A callback then returns a promise, which the service must await.',
   },
 });
 

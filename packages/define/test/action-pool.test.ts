@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict';
-import { mock } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import { FakeChild, PING_MS, PoolBench, restoreChildren } from './fake-children.js';
 
@@ -274,27 +273,6 @@ describe('the pool of processes for actions', () => {
       ['the action work', 'an action'].map(
         (who) => `${who} has failed after the end of its attempt: late. Is an "await" missing?`,
       ),
-    );
-  });
-
-  it('warns once of each value that a service has received incompletely, for up to 100 values', () => {
-    const warn = mock.method(b.log, 'warn');
-    const child = b.running('a');
-    for (let count = 0; count < 202; count++) child.say({ kind: 'loss', attempt: 1, loss: `${count >> 1}` });
-    assert.equal(new Set(b.log.lines.map(({ message }) => message)).size, 100);
-    assert.deepEqual(
-      [b.log.lines.length, warn.mock.calls[0]!.arguments.at(1)],
-      [100, { code: 'COTERIE_W_SERVICE_VALUE' }],
-    );
-  });
-
-  it('emits that warning on the process in a test, where nobody reads the log', () => {
-    b = new PoolBench({ ports: { TestHost: {} } });
-    const emit = mock.method(process, 'emitWarning', () => undefined);
-    b.running('a').say({ kind: 'loss', attempt: 1, loss: 'a class' });
-    assert.deepEqual(
-      [emit.mock.calls[0]?.arguments[1], b.log.lines],
-      [{ code: 'COTERIE_W_SERVICE_VALUE' }, []],
     );
   });
 });

@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict';
 import { EventEmitter, once } from 'node:events';
 import { Readable } from 'node:stream';
+import { setImmediate as turn } from 'node:timers/promises';
 import { inspect } from 'node:util';
 import { deserialize, serialize } from 'node:v8';
+import { runInNewContext } from 'node:vm';
 import { CoterieError, CsError } from '@coterie/contract';
 import { ServiceError } from '@coterie/contract/client';
 import { until } from '@coterie/test-support';
@@ -14,11 +16,11 @@ import { References } from '../dist/workers/services/references.js';
 
 const copy = <T>(value: T): T => deserialize(serialize(value)) as T;
 
-/** An object of the node as the child sees it, the node's side, and the warnings and stray errors of both. */
+/** An object of the node as the child sees it, the node's side, and the errors that no call could throw. */
 function seenByChild<T extends object>(object: T): [T, RemoteObjects, string[]] {
   const reports: string[] = [];
   const report = (what: unknown): void => void reports.push(String(what));
-  const shared = { user: () => ({ run: <R>(work: () => R) => work(), warn: report }), strayError: report };
+  const shared = { strayError: report };
   const node: RemoteObjects = new RemoteObjects({
     ...shared,
     send: (message) => setImmediate(() => child.receive(copy(message))),
@@ -26,6 +28,7 @@ function seenByChild<T extends object>(object: T): [T, RemoteObjects, string[]] 
   const child = new RemoteObjects({
     ...shared,
     send: (message) => setImmediate(() => node.receive(copy(message))),
+    user: () => ({ run: (work) => work(), fail: report }),
     block: (operation) => copy(node.perform(copy(operation))),
   });
   return [child.unpack(copy(node.share(object))) as T, node, reports];
@@ -123,7 +126,7 @@ describe('an injected object in the process of an action', () => {
   });
 });
 
-describe('a callback that a service calls during its method', () => {
+describe('a callback of an action', () => {
   const rows = [1, 2, 3];
   const seen: unknown[] = [];
   type Callback = (row: number) => unknown;
@@ -133,59 +136,111 @@ describe('a callback that a service calls during its method', () => {
       query: ({ where }: { where: Callback }) => rows.filter(where),
       map: (change: Callback) => rows.map(change),
       each: (visit: Callback) => rows.forEach(visit),
+      eachOf: (keep: Callback, visit: Callback) => rows.filter(keep).forEach(visit),
+      run: (work: Callback) => work(1),
       subscribe: (listener: Callback) => (listener(0), (): void => undefined),
       start: (work: Callback) => void (async () => seen.push(await work(1)))(),
+      refuseIf: (isBad: Callback) => assert.ok(!isBad(1), 'refused'),
+      total: async (priceOf: Callback) => Number(priceOf(1)),
+      store: async (make: Callback) => JSON.stringify(make(1)),
       filterAtOnce: async (keep: Callback) => rows.filter(keep),
-      filterLater: async (keep: Callback) => (await Promise.resolve(rows)).filter(keep),
+      filterLater: async (keep: Callback) => (await turn(rows)).filter(keep),
       filterAwaiting: async (keep: Callback) => {
         const verdicts = rows.map(keep);
-        await new Promise(setImmediate);
+        await turn();
+        await turn();
         return (await Promise.all(verdicts)).flatMap((verdict, at) => (verdict ? [rows[at]] : []));
       },
       download: async (progress: Callback) => (progress(50), 'done'),
     })[0];
+  const NOT_AWAITED = { code: 'COTERIE_E_SERVICE_VALUE', message: /add braces.*perProcess/ };
+  const VALUES = [true, false, 0, '', null, new Date(0), {}, Object];
 
   beforeEach(() => void (seen.length = 0));
 
-  it('fails the call if a synchronous method needs its result', () => {
-    for (const keep of [(row: number) => row > 1, (row: number) => row % 2, (): null => null]) {
-      assert.throws(() => service().filter(keep), NAMES_OPTION);
-      assert.throws(() => service().query({ where: keep }), NAMES_OPTION);
-      assert.throws(() => service().map(keep), NAMES_OPTION);
-    }
-    assert.throws(() => service().each((row) => row > 1), NAMES_OPTION);
-  });
-
-  it('fails the call if an async method does not await it as a predicate', async () => {
-    await assert.rejects(
-      service().filterAtOnce((row) => row > 1),
-      NAMES_OPTION,
-    );
-    await assert.rejects(
-      service().filterLater((row) => row > 1),
-      NAMES_OPTION,
-    );
-  });
-
-  it('causes a warning if an async method ignores another result, which a listener may have by accident', async () => {
-    const list = async (visit: Callback) => ((await Promise.resolve(rows)).forEach(visit), rows);
-    for (const [result, warnings] of [
-      [new Date(0), 3],
-      [null, 3],
-      [1, 3],
-      [undefined, 0],
-    ] as const) {
-      const [port, , reports] = seenByChild({ list });
-      assert.deepEqual(await port.list(() => result), rows);
-      assert.equal(reports.filter((report) => report.includes('in place of its result')).length, warnings);
+  it('fails a synchronous method that does not await its value', () => {
+    for (const value of VALUES) {
+      const callback = (): unknown => value;
+      for (const method of ['filter', 'map', 'each', 'run', 'subscribe'] as const)
+        assert.throws(() => service()[method](callback), NOT_AWAITED);
+      assert.throws(() => service().query({ where: callback }), NOT_AWAITED);
     }
   });
 
-  it('has run when a synchronous method returns, if it has no result or is a listener', () => {
+  it('fails an async method that does not await its value', async () => {
+    for (const value of VALUES)
+      for (const method of ['filterAtOnce', 'filterLater', 'download'] as const)
+        await assert.rejects(
+          service()[method](() => value),
+          NOT_AWAITED,
+        );
+  });
+
+  it('fails each of the concurrent methods that share it, but no later method that awaits it', async () => {
+    const port = service();
+    const keep: Callback = (row) => row > 1;
+    await Promise.all([1, 2].map(() => assert.rejects(port.filterLater(keep), NOT_AWAITED)));
+    assert.deepEqual(await port.filterAwaiting(keep), [2, 3]);
+  });
+
+  it('fails a method also with undefined, if it only reads a field', () => {
+    type User = { deletedAt?: Date; left?: { at: Date } };
+    const [users] = seenByChild({ find: (matches: (user: User) => unknown) => [{}, {}].filter(matches) });
+    for (const source of [
+      '(user) => user.deletedAt',
+      'u=>u.left?.at',
+      '({ deletedAt }) => deletedAt',
+      '(user) => user.deletedAt || user.left',
+      'function (user) {\n  return user.deletedAt;\n}',
+      '(user) => { return user.deletedAt; }',
+    ])
+      assert.throws(() => users.find(runInNewContext(`(${source})`)), NOT_AWAITED, source);
+    for (const source of [
+      '() => {}',
+      '() =>  undefined',
+      '(user) => void user.deletedAt',
+      '(user) => [].forEach(Object, user)',
+      '(user) => { user.deletedAt; }',
+      '() => { return undefined; }',
+      '(() => {}).bind(null)',
+    ])
+      users.find(runInNewContext(`(${source})`));
+  });
+
+  it('names the mistake if the promise in place of its value makes the method throw', async () => {
+    assert.throws(
+      () => service().refuseIf(() => false),
+      (error: Error) => /add braces/.test(error.message) && /refused/.test(String(error.cause)),
+    );
+    for (const method of ['total', 'store'] as const)
+      await assert.rejects(
+        service()[method](async () => 1),
+        NAMES_OPTION,
+      );
+  });
+
+  it('throws its own error from a method that has not awaited it, and from no later method', async () => {
+    const port = service();
+    let fails = true;
+    const keep = (): void => assert.ok(!fails, 'broken');
+    assert.throws(() => port.filter(keep), /broken/);
+    await assert.rejects(port.filterLater(keep), /broken/);
+    fails = false;
+    port.each(keep);
+  });
+
+  it('does not run for the rows that a wrong answer has selected', () => {
+    const visit: Callback = (row) => void seen.push(row);
+    assert.throws(() => service().eachOf((row) => row > 2, visit), NOT_AWAITED);
+    assert.deepEqual(seen, []);
+  });
+
+  it('has run when a synchronous method returns, if it has no result', () => {
     service().each((row) => void seen.push(row));
-    service().each((row) => seen.push(row));
-    service().subscribe((row) => seen.push(row));
-    assert.deepEqual(seen, [1, 2, 3, 1, 2, 3, 0]);
+    service().subscribe((row) => {
+      seen.push(row);
+    });
+    assert.deepEqual(seen, [1, 2, 3, 0]);
   });
 
   it('may have a result that the service awaits, also after the method has returned', async () => {
@@ -197,10 +252,27 @@ describe('a callback that a service calls during its method', () => {
   });
 
   it('may report the progress of an async method, which does not wait for it', async () => {
-    assert.equal(await service().download((percent) => seen.push(percent)), 'done');
+    assert.equal(await service().download((percent) => void seen.push(percent)), 'done');
     assert.equal(await service().download(() => new Promise(() => undefined)), 'done');
     assert.deepEqual(seen, [50]);
   });
+
+  for (const [what, listener, awaits, errors] of [
+    ['a value that the service ignores', () => 1, false, /^CoterieError.*add braces/],
+    ['a value that the service awaits', () => 1, true, /^$/],
+    ['nothing', () => undefined, false, /^$/],
+    ['a promise', async () => 1, false, /^$/],
+    ['by throwing, which is logged once', () => assert.fail('broken'), false, /^[^,]*broken$/],
+  ] as const)
+    it(`is judged when a service calls it outside of a method, and it returns ${what}`, async () => {
+      const real = { listener: (): unknown => undefined };
+      const [port, , reports] = seenByChild(real);
+      port.listener = listener;
+      const result = real.listener();
+      if (awaits) await result;
+      for (let turns = 0; turns < 4; turns++) await turn();
+      assert.match(reports.join(), errors);
+    });
 });
 
 describe('a value between an action and a service in its node', () => {
@@ -236,8 +308,8 @@ describe('a value between an action and a service in its node', () => {
       ])
         assert.deepEqual(pass(value), value);
       assert.equal(
-        JSON.stringify(pass({ url, price: new Money() })),
-        `{"url":"${url.href}","price":"250 EUR"}`,
+        JSON.stringify(pass(runInNewContext('({ list: [{ at: new Date(0) }] })'))),
+        '{"list":[{"at":"1970-01-01T00:00:00.000Z"}]}',
       );
       assert.equal(pass(new Headers({ a: 'b' })).get('a'), 'b');
       assert.equal(String(pass(new URLSearchParams('a=b'))), 'a=b');
@@ -256,9 +328,9 @@ describe('a value between an action and a service in its node', () => {
         assert.deepEqual(passed, error);
         assert.deepEqual([passed.cause, passed.stack], [error.cause, error.stack]);
       }
-      const laden = pass(Object.assign(new Error('no'), { tag: Symbol('own'), socket: new Readable() }));
-      assert.equal(laden.message, 'no');
-      assert.throws(() => laden.tag, NAMES_OPTION);
+      const attached = { tag: Symbol('own'), socket: new Readable(), response: { price: new Money() } };
+      const laden = pass(Object.assign(new (class Declined extends Error {})('no'), attached));
+      assert.deepEqual([laden.message, laden.tag, laden.response.price.currency], ['no', undefined, 'EUR']);
     });
 
     it(`aborts ${pass.name} if it is a signal`, async () => {
@@ -286,33 +358,66 @@ describe('a value between an action and a service in its node', () => {
     assert.equal(received.aborted, true);
   });
 
-  it('gives a service the fields of an instance, and an error for all else', () => {
-    const money = inNode(new Money());
-    assert.deepEqual(money, { currency: 'EUR' });
-    for (const use of [() => money.cents, () => money.format(), () => inNode({ body: new Readable() })])
-      assert.throws(use, NAMES_OPTION);
+  it('is refused before the service runs if it is an instance of a class, or has a key of its own process', () => {
+    const [list] = seenByChild<unknown[]>([]);
+    for (const [value, message] of [
+      [new Money(), /instance of Money/],
+      [{ prices: new Map([[1, [new Money()]]]) }, /instance of Money/],
+      [{ body: new Readable() }, /instance of Readable/],
+      [new (class Rows extends Array {})(), /instance of Rows/],
+      [new (class {})(), /anonymous class/],
+      [Object.create({ limit: 1 }), /instance of Object/],
+      [{ [Symbol('own')]: 1 }, /key Symbol\(own\)/],
+    ] as const)
+      assert.throws(() => list.push(value), { ...NAMES_OPTION, message });
+    assert.equal(list.length, 0);
   });
 
-  it('can be stored if it is a subclass of a collection, or an instance in a set', () => {
+  it('reaches an action as a proxy if it is an instance, and as data if it is a subclass of a collection', () => {
     class Rows extends Array<number> {}
-    const stored = writeValue(inChild([Rows.of(1), new Set([new Money()])]));
-    assert.deepEqual(readValue(stored), [[1], new Set([{ currency: 'EUR' }])]);
+    assert.deepEqual(readValue(writeValue(inChild(Rows.of(1)))), [1]);
+    const [money] = inChild(new Set([new Money()]));
+    assert.deepEqual([money!.cents, money!.format(), inChild(new Money()).cents], [250, '250 EUR', 250]);
   });
 
-  it('is the original again if it comes back unchanged', async () => {
-    class Declined extends Error {}
-    const [service, , reports] = seenByChild({
+  it('may be any result of a callback, which the service can hand back but not use', async () => {
+    const [service] = seenByChild({
       run: async <T>(work: () => T) => await work(),
-      convert: (money: Money) => Object.assign(money, { currency: 'USD' }),
+      use: async (work: () => object | Promise<object>, how: number) =>
+        [JSON.stringify, Object.keys, (of: object) => 'a' in of, (of: object) => Object.assign(of, { a: 1 })][
+          how
+        ]!(await work()),
     });
-    for (const value of [new Money(), new Readable(), new Response('text')])
+    for (const value of [new Money(), new Readable(), new Response('text'), { [Symbol('own')]: 1 }]) {
       assert.equal(await service.run(() => value), value);
+      assert.equal((await service.run(async () => ({ value, count: 1 }))).value, value);
+      for (const how of [0, 1, 2, 3])
+        await assert.rejects(
+          service.use(() => value, how),
+          NAMES_OPTION,
+        );
+    }
+  });
+
+  it('is the original again if it is an error that comes back, with the fields that the service has set', async () => {
+    class Declined extends Error {
+      readonly price = new Money();
+    }
+    const [service] = seenByChild({
+      retry: (work: () => Promise<never>) =>
+        work().catch((error: Error) =>
+          Promise.reject(Object.assign(error, { attempts: 3, message: 'gave up' })),
+        ),
+    });
+    const declined = new Declined('no');
     await assert.rejects(
-      service.run(() => Promise.reject(new Declined())),
-      Declined,
+      service.retry(() => Promise.reject(declined)),
+      (error) => error === declined,
     );
-    assert.deepEqual(reports, []);
-    assert.equal(service.convert(new Money()).currency, 'USD');
+    assert.deepEqual(
+      [declined.message, Reflect.get(declined, 'attempts'), declined.price.cents],
+      ['gave up', 3, 250],
+    );
   });
 
   it('can be enumerated, printed, stored and frozen if it is a proxy', () => {
@@ -350,19 +455,5 @@ describe('a value between an action and a service in its node', () => {
     assert.equal(references.exported(release.id), Money);
     references.release(release);
     assert.equal(references.exported(release.id), undefined);
-  });
-
-  it('is reported if the service may have got less than the action has passed', async () => {
-    const [list, , reports] = seenByChild<unknown[]>([2, 1]);
-    assert.throws(() => list.sort(() => 0), NAMES_OPTION);
-    await until(() => reports.splice(0).length > 0);
-    list.push(new Money(), { [Symbol('own')]: 1 });
-    assert.throws(() => list.find(() => false), NAMES_OPTION);
-    list.find(() => assert.fail('ignored'));
-    await until(() => reports.length === 4);
-    assert.match(
-      reports.join(),
-      /Money arrives without its class.*Symbol\(own\).*gives it a promise.*ignored/,
-    );
   });
 });

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
-import { mock } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
-import { Logger, Owner, extensionPoint, token } from '@coterie/contract';
+import { Logger, extensionPoint, token } from '@coterie/contract';
 import { codeOrigin } from '@coterie/contract/host';
 import { PoolBench, restoreChildren, type Context } from './fake-children.js';
 
@@ -80,22 +79,14 @@ describe("an attempt in the node's thread", () => {
     assert.deepEqual([fakes, b.ranInThread], [['queue.work'], []]);
   });
 
-  for (const TestHost of [undefined, {}])
-    it(`receives ${TestHost ? 'watched services in a test, unless production runs them in its process' : 'the real services'}`, async () => {
-      const inject = { mailer: MAILER, hooks: extensionPoint('Hooks'), log: Logger, owner: Owner };
-      const service = new Service();
-      const objects = (): object => ({ mailer: service, hooks: [service], log: service, owner: service });
-      const { b, context } = await started({ ports: { TestHost }, inject, objects });
-      const { mailer, hooks, log, owner } = context as unknown as Record<string, Service> & {
-        hooks: Service[];
-      };
-      assert.deepEqual(
-        [mailer, hooks[0], log, owner].map((each) => each instanceof Service && each === service),
-        [!TestHost, !TestHost, true, true],
-      );
-      const warnings: unknown[] = [];
-      mock.method(process, 'emitWarning', (message: string) => warnings.push(message));
-      for (const each of [mailer, hooks[0]]) Reflect.apply(each!.send, each, [Symbol('own')]);
-      assert.deepEqual([warnings.length > 0, b.ended], [TestHost !== undefined, []]);
+  it('receives the real services outside of a test', async () => {
+    const service = new Service();
+    const objects = (): object => ({ mailer: service, hooks: [service] });
+    const { context } = await started({
+      inject: { mailer: MAILER, hooks: extensionPoint('Hooks') },
+      objects,
     });
+    assert.equal(context['mailer'], service);
+    assert.equal((context['hooks'] as Service[])[0], service);
+  });
 });

@@ -163,7 +163,7 @@ describeWith([program('setpriv')], 'The services of an action, in a daemon', fun
     it('name perProcess for a cursor and for a parser', async () => {
       assert.match(String(await resultOf('cursor')), /an instance of Cursor cannot pass .*perProcess/);
       await fail('parse');
-      assert.match(log(), /action parse .*is not a function .*perProcess/);
+      assert.match(log(), /action parse .*has not awaited.*perProcess/);
     });
 
     it('take and give signals', async () => {
@@ -280,12 +280,8 @@ describe('The services of an action, in a member', function () {
     assert.match(await outputOf(joins, 'real'), /^result submitted,7$/m);
   });
 
-  it('warn under join.local of what would fail in production', async () => {
+  it('fail under join.local with what would fail in production', async () => {
     const said = await outputOf('const [member] = await join.local(1, { engines });', 'cursor');
-    assert.match(said, /^result submitted$/m);
-    assert.match(
-      said,
-      /COTERIE_W_SERVICE_VALUE.*shared.query: in production, an instance of Cursor .*perProcess/,
-    );
+    assert.match(said, /^result .*an instance of Cursor cannot pass .*perProcess/m);
   });
 });

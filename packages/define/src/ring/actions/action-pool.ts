@@ -23,9 +23,6 @@ const PROCESS_BYTES = 120 * 2 ** 20;
 const TICK_MS = 500;
 /** After this many ticks behind other attempts, an attempt needs a further process or another node. */
 const PATIENCE_TICKS = 2;
-const LOSS_CODE = 'COTERIE_W_SERVICE_VALUE';
-/** Each kind of loss is reported once, up to this many. */
-const MAX_LOSSES = 100;
 
 export interface PoolListener extends Pick<ProcessOwner, 'timedOut' | 'ended'> {
   hasSlot(action: Action): boolean;
@@ -47,7 +44,6 @@ export class ActionPool {
   private readonly retry: LoadRetry;
   private readonly ticker: Timer;
   private readonly complaints: Complaints;
-  private readonly losses = new Set<string>();
   private processes: ActionProcess[] = [];
   /** The attempts that wait for a process, and the ticks for which each has waited. */
   private readonly waiting = new Map<Attempt, number>();
@@ -81,7 +77,6 @@ export class ActionPool {
         isPerProcess: (token) => perProcess.has(token),
       },
       services,
-      warn: (message) => this.warn(message),
       hostOf: (service) => loopback.host(service),
       strayError: (error, action) => this.strayError(error, action),
       loaded: () => this.loadEnded(undefined),
@@ -211,15 +206,6 @@ export class ActionPool {
     } catch (error) {
       this.loadEnded(`its process cannot start: ${describe(error).message}`);
     }
-  }
-
-  private warn(loss: string): void {
-    if (this.losses.has(loss) || this.losses.size >= MAX_LOSSES) return;
-    this.losses.add(loss);
-    const message = `an action of ${this.engine.name}: ${loss}`;
-    // The log of a test is rarely read.
-    if (this.ports.TestHost) process.emitWarning(message, { code: LOSS_CODE });
-    else this.ports.Logger.warn(message, { code: LOSS_CODE });
   }
 
   private strayError(error: string, action: string | undefined): void {

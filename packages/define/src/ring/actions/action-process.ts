@@ -191,7 +191,8 @@ export class ActionProcess {
     this.running.delete(number);
     this.evicted.delete(attempt);
     this.blockedMs = 0;
-    this.owner.ended(attempt, outcomeOf(this.services.end(number, failure), hasSignal));
+    this.services.end(number);
+    this.owner.ended(attempt, outcomeOf(failure, hasSignal));
     this.started(number);
   }
 

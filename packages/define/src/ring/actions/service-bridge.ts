@@ -1,15 +1,9 @@
 import { Owner } from '@coterie/contract';
 import { describeToken, type PerProcessServices } from '@coterie/contract/host';
 import { explain } from '../../handlers/explain.js';
-import type { AttemptFailure } from '../../workers/actions/attempt.js';
 import type { AttemptOperation, FromChild, StartMessage } from '../../workers/actions/protocol.js';
-import { type Packed, REMEDY } from '../../workers/services/packed.js';
-import {
-  type ObjectMessage,
-  type Outcome,
-  RemoteObjects,
-  type ServiceUser,
-} from '../../workers/services/remote-objects.js';
+import type { Packed } from '../../workers/services/packed.js';
+import { type ObjectMessage, type Outcome, RemoteObjects } from '../../workers/services/remote-objects.js';
 import { AttemptScope, type Injection } from './attempt-scope.js';
 import { ProcessOwners } from './process-owners.js';
 
@@ -17,16 +11,13 @@ export interface BridgePorts {
   readonly injection: Injection;
   readonly services: PerProcessServices | undefined;
   strayError(error: string, action?: string): void;
-  warn(message: string): void;
 }
 
 /** The node's side of the services that one process of actions uses. */
 export class ServiceBridge {
   private readonly objects: RemoteObjects;
   private readonly owners: ProcessOwners;
-  private readonly attempts = new Map<number | undefined, { readonly scope: AttemptScope; loss?: string }>();
-  /** The attempt whose operation is being performed. */
-  private performer: number | undefined;
+  private readonly attempts = new Map<number | undefined, AttemptScope>();
 
   constructor(
     private readonly ports: BridgePorts,
@@ -36,7 +27,6 @@ export class ServiceBridge {
     this.owners = new ProcessOwners(ports.injection.owner, ports.services, stopProcess);
     this.objects = new RemoteObjects({
       send,
-      user: () => this.userOf(this.performer),
       strayError: (error) => ports.strayError(explain(error)),
     });
   }
@@ -50,7 +40,7 @@ export class ServiceBridge {
     const { injection } = this.ports;
     const share = (value: unknown): Packed => this.objects.share(value);
     const scope = new AttemptScope(injection);
-    this.attempts.set(attempt, { scope });
+    this.attempts.set(attempt, scope);
     const injected = new Map<string, Packed | Packed[]>();
     let owner: Owner | undefined;
     for (const [key, token] of Object.entries(injection.tokens)) {
@@ -63,29 +53,24 @@ export class ServiceBridge {
   }
 
   scopeOf(attempt: number): AttemptScope | undefined {
-    return this.attempts.get(attempt)?.scope;
+    return this.attempts.get(attempt);
   }
 
-  /** Releases what an attempt has acquired. Returns its failure, with the loss that may have caused it. */
-  end(attempt: number, failure: AttemptFailure | undefined): AttemptFailure | undefined {
-    const { scope, loss } = this.attempts.get(attempt) ?? {};
+  /** Releases what an attempt has acquired. */
+  end(attempt: number): void {
+    const scope = this.attempts.get(attempt);
     this.attempts.delete(attempt);
     scope?.end();
-    if (failure === undefined || loss === undefined || failure.error.includes(REMEDY)) return failure;
-    return { ...failure, error: `${failure.error} (perhaps because ${loss}. ${REMEDY})` };
   }
 
   perform(operation: AttemptOperation, write: (outcome: Outcome) => void): void {
-    const scope = this.attempts.get(operation.attempt)?.scope;
+    const scope = this.attempts.get(operation.attempt);
     const perform = (): Outcome => this.objects.perform(operation);
-    this.performer = operation.attempt;
     const outcome = this.asAction(() => scope?.run(perform) ?? perform());
-    this.performer = undefined;
     this.objects.deliver(outcome, write);
   }
 
-  receive(message: ObjectMessage | Extract<FromChild, { kind: 'loss' | 'uncaught' }>): void {
-    if (message.kind === 'loss') return this.userOf(message.attempt).warn(message.loss);
+  receive(message: ObjectMessage | Extract<FromChild, { kind: 'uncaught' }>): void {
     if (message.kind !== 'uncaught') return this.asAction(() => this.objects.receive(message));
     const error = Object.assign(new Error(message.message), { name: message.name, stack: message.stack });
     this.ports.services?.passOn(this.ports.injection.owner, 'an action', error);
@@ -93,23 +78,12 @@ export class ServiceBridge {
 
   close(): void {
     this.asAction(() => this.objects.close());
-    for (const { scope } of this.attempts.values()) scope.end();
+    for (const scope of this.attempts.values()) scope.end();
     this.owners.end('the process of its actions has ended');
   }
 
   /** The stray errors of a child owner suspend no engine. */
   private asAction<T>(work: () => T): T {
     return this.owners.engine.inNode.owner.run('an action', work);
-  }
-
-  private userOf(attempt: number | undefined): ServiceUser {
-    return {
-      run: (work) => work(),
-      warn: (loss) => {
-        const running = this.attempts.get(attempt);
-        if (running !== undefined) running.loss ??= loss;
-        this.ports.warn(`at a service in the node, ${loss}. ${REMEDY}`);
-      },
-    };
   }
 }

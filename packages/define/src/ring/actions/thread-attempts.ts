@@ -1,5 +1,3 @@
-import { Logger, Owner } from '@coterie/contract';
-import { describeToken } from '@coterie/contract/host';
 import type { Version } from '../../definition/version.js';
 import { explain } from '../../handlers/explain.js';
 import { LocalAttempt, type AttemptFailure } from '../../workers/actions/attempt.js';
@@ -8,12 +6,12 @@ import type { Ports } from '../ports.js';
 import type { ProcessOwner } from './action-process.js';
 import { outcomeOf, type Attempt, type Execution } from './attempt.js';
 import { AttemptScope } from './attempt-scope.js';
-import { BoundaryCheck } from './boundary-check.js';
+import { TestBridge } from './test-bridge.js';
 
 /** Runs attempts in the ring's thread, for a node that has no child process for them. */
 export class ThreadAttempts {
   private readonly contexts: ActionContexts;
-  private readonly check: BoundaryCheck | undefined;
+  private readonly bridge: TestBridge | undefined;
 
   constructor(
     private readonly owner: ProcessOwner,
@@ -23,7 +21,7 @@ export class ThreadAttempts {
     this.contexts = new ActionContexts(owner.engine, owner.injection.tokens, (service) =>
       owner.hostOf(service),
     );
-    this.check = ports.TestHost && new BoundaryCheck((message) => owner.warn(message));
+    this.bridge = ports.TestHost && new TestBridge(owner);
   }
 
   start(attempt: Attempt, order: AttemptOrder): Execution {
@@ -46,7 +44,9 @@ export class ThreadAttempts {
     const local = new LocalAttempt({ ended, late, soon, nextTurn: soon });
     local.start(() => {
       const injected = this.injected(scope);
-      return scope.run(() => this.contexts.run(run, order, local, (key) => injected[key]));
+      const work = (): unknown =>
+        scope.run(() => this.contexts.run(run, order, local, (key) => injected[key]));
+      return this.bridge === undefined ? work() : this.bridge.run(local.escaped, work);
     });
     return {
       abort(reason, isTimeout) {
@@ -66,18 +66,12 @@ export class ThreadAttempts {
   }
 
   private injected(scope: AttemptScope): Record<string, unknown> {
-    const { check } = this;
-    const { injection } = this.owner;
-    const objectOf = (key: string, token: symbol): unknown => {
-      const value = scope.get(key);
-      if (check === undefined || token === Logger || token === Owner || injection.isPerProcess(token))
-        return value;
-      return describeToken(token).isExtensionPoint
-        ? (value as unknown[]).map((each) => check.watch(each, key))
-        : check.watch(value, key);
-    };
+    const { bridge } = this;
     return Object.fromEntries(
-      Object.entries(injection.tokens).map(([key, token]) => [key, objectOf(key, token)]),
+      Object.entries(this.owner.injection.tokens).map(([key, token]) => {
+        const service = scope.get(key);
+        return [key, bridge === undefined ? service : bridge.proxyOf(token, service)];
+      }),
     );
   }
 }

@@ -12,18 +12,17 @@ import { explain } from '../../handlers/explain.js';
 import { describe } from '../../handlers/invocation.js';
 import { LocalAttempt } from './attempt.js';
 import { ActionContexts } from './context.js';
-import { FrameParser, FrameWriter, frameOf } from './frames.js';
+import { FrameParser, FrameWriter } from './frames.js';
 import { ChildLinks } from './links.js';
 import {
   MESSAGES_FD,
   OPERATIONS_FD,
-  type AttemptOperation,
+  frameOfOperation,
   type FromChild,
   type StartMessage,
   type ToChild,
 } from './protocol.js';
 import { Timeouts } from './timeouts.js';
-import { cannotPass } from '../services/packed.js';
 import { type Dependent, ProcessServices } from '../services/process-services.js';
 import { RemoteObjects, type Operation, type Outcome, type ServiceUser } from '../services/remote-objects.js';
 import { isClaimedByOwner } from '../services/remote-owner.js';
@@ -44,25 +43,17 @@ const late = (error: unknown, action?: string): void =>
 const outcomes = new FrameParser<Outcome>();
 const users = new AsyncLocalStorage<User>();
 
-function userOf(attempt: number | undefined, enter: User['run'] = (work) => work()): User {
-  const user: User = {
-    attempt,
-    run: (work) => users.run(user, () => enter(work)),
-    warn: (loss) => send({ kind: 'loss', attempt, loss }),
-  };
+function userOf(
+  attempt: number | undefined,
+  fail: User['fail'],
+  enter: User['run'] = (work) => work(),
+): User {
+  const user: User = { attempt, fail, run: (work) => users.run(user, () => enter(work)) };
   return user;
 }
 
-function frameOfOperation(operation: Operation): Buffer {
-  try {
-    return frameOf({ ...operation, attempt: users.getStore()?.attempt } satisfies AttemptOperation);
-  } catch (error) {
-    throw cannotPass(`an argument (${explain(error)})`);
-  }
-}
-
 function block(operation: Operation): Outcome {
-  const frame = frameOfOperation(operation);
+  const frame = frameOfOperation({ ...operation, attempt: users.getStore()?.attempt });
   for (let at = 0; at < frame.length;) at += writeSync(OPERATIONS_FD, frame, at);
   for (;;) {
     const chunk = Buffer.allocUnsafe(4000);
@@ -92,36 +83,38 @@ class ActionHost extends SystemHost {
 }
 
 function serve({ actions, spec }: Version): void {
-  const user = (): User => users.getStore() ?? userOf(undefined);
+  const user = (): User => users.getStore() ?? userOf(undefined, late);
   const objects = new RemoteObjects({ send, block, user, strayError: late });
   const links = new ChildLinks(send);
   const hostOf = (service: number): SystemHost =>
     new ActionHost((listener) => links.connect(service, listener));
-  const services = new ProcessServices(hostOf, (owner, where, work) =>
-    userOf(undefined, (code) => owner.run(where, code)).run(work),
-  );
+  const injected = <T>(token: symbol, proxy: T): T => objects.injected(token, proxy);
+  const services = new ProcessServices({ hostOf, injected }, (owner, where, work) => {
+    const fail = (error: Error): void => owner.bind(where, () => Promise.reject(error))();
+    return userOf(undefined, fail, (code) => owner.run(where, code)).run(work);
+  });
   const running = new Map<number, LocalAttempt>();
   const timeouts = new Timeouts((attempt, isDoubtful) => send({ kind: 'timedOut', attempt, isDoubtful }));
   let contexts: ActionContexts;
 
   const workOf = (message: StartMessage, local: LocalAttempt): (() => unknown) => {
-    const { attempt, order, injected } = message;
+    const { attempt, order } = message;
     const { run } = actions.get(order.name)!;
     if (spec.inject === undefined) return () => contexts.run(run, order, local, () => undefined);
     const owner = services.ownerFor(dependent, objects.unpack(message.owner) as ChildOwner);
     const ofNode = new Map(
-      Array.from(injected, ([key, value]) => [
+      Array.from(message.injected, ([key, value]) => [
         key,
         Array.isArray(value) ? value.map((each) => objects.unpack(each)) : objects.unpack(value),
       ]),
     );
     const serviceOf = (key: string): unknown =>
-      ofNode.has(key) ? ofNode.get(key) : owner.get(spec.inject![key]!);
+      ofNode.has(key) ? injected(spec.inject![key]!, ofNode.get(key)) : owner.get(spec.inject![key]!);
     return async () => {
       await services.startFor(dependent);
       // The owner of an aborted attempt has ended.
       if (local.abortReason !== undefined) throw local.abortReason;
-      return userOf(attempt).run(() => contexts.run(run, order, local, serviceOf));
+      return userOf(attempt, local.escaped).run(() => contexts.run(run, order, local, serviceOf));
     };
   };
 

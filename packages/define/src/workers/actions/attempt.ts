@@ -93,16 +93,19 @@ export class LocalAttempt {
     }
   }
 
+  /** Takes an error that the function could not catch. It fails the attempt, unless the outcome is already decided. */
+  readonly escaped = (error: unknown): void => {
+    // Background work often rejects when the signal aborts at the return, and that loses no write.
+    const isOfReturn = error === RETURNED || (error as Error | undefined)?.cause === RETURNED;
+    if (this.phase !== 'running' && (!this.hasFailedCall || isOfReturn)) return this.host.late(error);
+    if (this.phase !== 'ended' && this.abortReason === undefined) return this.fail(error);
+    // An aborted attempt keeps its slot until its function has returned, but it must not succeed.
+    this.obtainSignal();
+    this.host.late(error);
+  };
+
   private claiming(work: () => void): void {
-    claimingStrayErrors((error) => {
-      // Background work often rejects when the signal aborts at the return, and that loses no write.
-      const isOfReturn = error === RETURNED || (error as Error | undefined)?.cause === RETURNED;
-      if (this.phase !== 'running' && (!this.hasFailedCall || isOfReturn)) return this.host.late(error);
-      if (this.phase !== 'ended' && this.abortReason === undefined) return this.fail(error);
-      // An aborted attempt keeps its slot until its function has returned, but it must not succeed.
-      this.obtainSignal();
-      this.host.late(error);
-    }, work);
+    claimingStrayErrors(this.escaped, work);
   }
 
   private endWhenIdle(): void {

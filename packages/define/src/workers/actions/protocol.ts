@@ -1,7 +1,9 @@
 import type { EngineDescription } from '../../definition/spec.js';
+import { explain } from '../../handlers/explain.js';
 import type { AttemptFailure } from './attempt.js';
 import type { AttemptOrder } from './context.js';
-import type { Packed } from '../services/packed.js';
+import { frameOf } from './frames.js';
+import { cannotPass, type Packed } from '../services/packed.js';
 import type { ObjectMessage, Operation } from '../services/remote-objects.js';
 
 /* Between a node and a process that runs its actions. */
@@ -13,6 +15,15 @@ export const OPERATIONS_FD = 4;
 
 export interface AttemptOperation extends Operation {
   readonly attempt: number | undefined;
+}
+
+/** @throws CoterieError COTERIE_E_SERVICE_VALUE if the arguments are too large */
+export function frameOfOperation(operation: Operation | AttemptOperation): Buffer {
+  try {
+    return frameOf(operation);
+  } catch (error) {
+    throw cannotPass(`an argument (${explain(error)})`);
+  }
 }
 
 /** A message about one connection of an action's client. Its requests and events stay encoded. */
@@ -75,6 +86,5 @@ export type FromChild =
   | { readonly kind: 'strayError'; readonly error: string; readonly action: string | undefined }
   /** Any uncaught error of a process that has services, one of which may have raised it. */
   | { readonly kind: 'uncaught'; readonly name: string; readonly message: string; readonly stack: string }
-  | { readonly kind: 'loss'; readonly attempt: number | undefined; readonly loss: string }
   | LinkRequest
   | ObjectMessage;

@@ -2,6 +2,7 @@ import { types } from 'node:util';
 import { CoterieError } from '@coterie/contract';
 import { ServiceError } from '@coterie/contract/client';
 import { isTerminal, TerminalError } from '../../definition/terminal-error.js';
+import { classNameOf, isError } from './packed.js';
 
 /** A class whose instances are copied as such. Their fields and items are filled in afterwards. */
 export interface BaseClass {
@@ -11,7 +12,7 @@ export interface BaseClass {
   make(seed: unknown): object;
 }
 
-const ERRORS = [TypeError, RangeError, SyntaxError, ReferenceError, URIError, EvalError, Error];
+const ERRORS = [TypeError, RangeError, SyntaxError, ReferenceError, URIError, EvalError];
 
 const instanceOf =
   (type: abstract new (...args: never[]) => object) =>
@@ -66,6 +67,7 @@ const BASE_CLASSES: readonly BaseClass[] = [
   },
   { name: 'AggregateError', has: instanceOf(AggregateError), make: () => new AggregateError([]) },
   ...ERRORS.map((type) => ({ name: type.name, has: instanceOf(type), make: () => new type() })),
+  { name: 'Error', has: isError, make: () => new Error() },
   {
     name: 'null',
     has: (value) => Reflect.getPrototypeOf(value) === null,
@@ -79,6 +81,14 @@ const BY_NAME = new Map(BASE_CLASSES.map((base) => [base.name, base]));
 export function baseClassOf(value: object): BaseClass {
   if (Reflect.getPrototypeOf(value) === Object.prototype) return baseClassNamed('Object');
   return BASE_CLASSES.find((base) => base.has(value))!;
+}
+
+/** Whether a copy of the object would lack its class. An error is copied nevertheless. */
+export function hasOwnClass(value: object): boolean {
+  const className = classNameOf(value);
+  if (className === undefined || isError(value)) return false;
+  const { name } = baseClassOf(value);
+  return name === 'Object' || name !== className;
 }
 
 export function baseClassNamed(name: string): BaseClass {

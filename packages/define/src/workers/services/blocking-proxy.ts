@@ -1,5 +1,5 @@
 import { inspect } from 'node:util';
-import { packKey } from './packed.js';
+import { cannotPass, packKey } from './packed.js';
 
 type Name = string | symbol;
 
@@ -24,6 +24,22 @@ export function emptyInstanceOf(className: string): object {
     Object.defineProperty(function () {}, 'name', { value: className }),
     [],
   ) as object;
+}
+
+/** Stands in the node for an object that stays with an action. A service can keep it and hand it back, but not use it. */
+export function handleFor(what: string): object {
+  const refuse = (): never => {
+    throw cannotPass(what);
+  };
+  return new Proxy(emptyInstanceOf('Handle'), {
+    // A promise that resolves with the handle reads `then`.
+    get: (_, key) => (key === 'then' ? undefined : refuse()),
+    set: refuse,
+    has: refuse,
+    deleteProperty: refuse,
+    ownKeys: refuse,
+    getOwnPropertyDescriptor: refuse,
+  });
 }
 
 /**

@@ -1,18 +1,11 @@
-import { CoterieError } from '@coterie/contract';
-import { cannotPass, REMEDY } from './packed.js';
-
-// A method that uses the result of a callback without awaiting it is recognised in these cases:
-// - A synchronous method calls a callback that returns a boolean, a string or a function.
-// - A synchronous method returns an array or other plain data, and has called a callback that returns anything but
-//   `undefined` or a promise.
-// - An async method resolves with a value, and has called a callback that returns a boolean.
-
-export const SYNCHRONOUS_CALLBACK =
-  'a callback runs later than the service calls it, and gives it a promise in place of its result';
+/* The node's half of the rule for callbacks: it notices the results that a service does not await. */
+import { cannotPass } from './packed.js';
 
 /** What a service gets from the callback of an action. It notices a service that takes it for the result itself. */
 export class CallbackResult extends Promise<unknown> {
   isAwaited = false;
+  /** Called when the service first awaits this result. */
+  onAwait: (() => void) | undefined;
 
   // `await` and `return` in an async function call `then` only in a later microtask, but read these properties at once.
   static {
@@ -21,6 +14,7 @@ export class CallbackResult extends Promise<unknown> {
       ['then', Promise.prototype.then],
     ] as const) {
       const get = function (this: CallbackResult): unknown {
+        if (!this.isAwaited) this.onAwait?.();
         this.isAwaited = true;
         return value;
       };
@@ -28,7 +22,7 @@ export class CallbackResult extends Promise<unknown> {
     }
   }
 
-  /** Handles a rejection without counting as the service's use of the result. */
+  /** Handles a rejection without counting as the service's use of the result. Call it before you set `onAwait`. */
   onRejection(handler: (error: unknown) => void): void {
     void this.catch(handler);
     this.isAwaited = false;
@@ -44,18 +38,34 @@ export class CallbackResult extends Promise<unknown> {
 }
 
 /**
- * Whether a service seems to have depended on the result of a callback, although it did not await that result. A
- * predicate or a factory is asked for its result. A listener such as `(row) => rows.push(row)` returns a number or an
- * object by accident, so those count only if the method has made data of them, as `filter` and `map` do.
+ * Counts the results of one callback that a service has not awaited. A method to which the callback was passed may
+ * await them until it ends. At any other time, the service has to await a result at once.
  */
-export function wasNeeded(result: unknown, hasReturnedData: boolean): boolean {
-  if (result === undefined || result instanceof Promise) return false;
-  return hasReturnedData || ['boolean', 'string', 'function'].includes(typeof result);
-}
+export class CallbackWatch {
+  private methods = 0;
+  private unawaited = { count: 0 };
 
-export function resultNotAwaited(): Error {
-  return new CoterieError(
-    'COTERIE_E_SERVICE_VALUE',
-    `a service in the node has called a callback without awaiting its result, and has received a promise in place of that result. ${REMEDY}. If the service does not need the result, make the callback return nothing`,
-  );
+  /** @param ignored called if the service has ignored a result outside of a method */
+  constructor(private readonly ignored: () => void) {}
+
+  beginMethod(): void {
+    this.methods++;
+  }
+
+  /** Returns whether the service has ignored a result. */
+  endMethod(): boolean {
+    const { count } = this.unawaited;
+    // Concurrent methods may share the callback, and a result does not show which of them has asked for it.
+    if (--this.methods === 0) this.unawaited = { count: 0 };
+    return count > 0;
+  }
+
+  add(result: CallbackResult): void {
+    const { unawaited } = this;
+    unawaited.count++;
+    result.onAwait = () => void unawaited.count--;
+    if (this.methods > 0) return;
+    this.beginMethod();
+    void Promise.resolve().then(() => this.endMethod() && this.ignored());
+  }
 }

@@ -1,4 +1,5 @@
 /* The form in which values pass between a node and the process of its actions. */
+import { types } from 'node:util';
 import { CoterieError } from '@coterie/contract';
 import '../../errors.js';
 
@@ -24,18 +25,8 @@ export interface Copy {
   /** Those of an array or a set, or the keys and values of a map in turn. */
   items?: readonly Part[];
   readonly fields: [key: Key, value: Part, enumerable: boolean][];
-  omitted?: Omitted;
-  /** Refers to the original, so that a copy which comes back unchanged is the original again. */
+  /** Refers to the original of an error, so that an error which comes back has its class again. */
   origin?: Packed;
-}
-
-/** What a copy lacks. To use one of these members is an error. */
-export interface Omitted {
-  readonly className: string;
-  readonly members: readonly (readonly [key: Key, isMethod: boolean])[];
-  /** The results of `JSON.stringify` and `toString`, if the class defines them. */
-  readonly json: string | undefined;
-  readonly text: string | undefined;
 }
 
 /** An object of the sender, or with `returned` one of the receiver. */
@@ -82,9 +73,13 @@ export function isObject(value: unknown): value is object {
   return typeof value === 'function' || (typeof value === 'object' && value !== null);
 }
 
-/** Returns undefined for a plain object. */
+/** Returns undefined for a plain object, also for one of another realm, such as a test of Jest sees. */
 export function classNameOf(value: object): string | undefined {
   const prototype = Reflect.getPrototypeOf(value);
-  if (prototype === null || prototype === Object.prototype) return undefined;
-  return String(prototype.constructor?.name || 'Object');
+  if (prototype === null || Reflect.getPrototypeOf(prototype) === null) return undefined;
+  return String(prototype.constructor?.name || 'an anonymous class');
+}
+
+export function isError(value: unknown): value is Error {
+  return value instanceof Error || types.isNativeError(value);
 }

@@ -1,14 +1,12 @@
 import { EventEmitter } from 'node:events';
-import { inspect, types } from 'node:util';
+import { types } from 'node:util';
 import { attempt } from '@coterie/contract';
 import { baseClassOf } from './base-classes.js';
 import {
   cannotPass,
-  classNameOf,
   type Copy,
+  isError,
   isObject,
-  type Key,
-  type Omitted,
   type Packed,
   type PackedSymbol,
   packKey,
@@ -18,27 +16,22 @@ import {
 const MAX_DEPTH = 250;
 /** These pass also if they are inherited or not enumerable. */
 const ERROR_FIELDS: readonly (string | symbol)[] = ['name', 'message', 'stack', 'code', 'cause', 'errors'];
-/** Code that only prints a value reads these. */
-const UNGUARDED: readonly (string | symbol)[] = ['constructor', Symbol.toStringTag, inspect.custom];
 
 /** Where a value is, within the one that is packed. */
 export interface Position {
   readonly depth: number;
-  readonly inArray?: boolean;
-  readonly inMapOrSet?: boolean;
-  readonly inError?: boolean;
+  readonly inCollection?: boolean;
+  /** Whether the value is part of an error or of a log line. These have to arrive, whatever is attached to them. */
+  readonly inReport?: boolean;
 }
 
 export interface PackerPorts {
-  /** Returns undefined for an object that has to be copied. */
+  /**
+   * Returns undefined for an object that has to be copied.
+   * @throws CoterieError COTERIE_E_SERVICE_VALUE
+   */
   referenceTo(value: object, position: Position): Packed | undefined;
-  /** Whether the value is the copy of an object of the receiver. */
-  hasOrigin(value: object): boolean;
-  originOf(value: object): Packed;
-  /** Gets each loss that cannot be made an error, because it is often harmless. */
-  warn(loss: string): void;
-  /** A service will use its arguments, but often only hands the result of a callback back. */
-  readonly packsArguments: boolean;
+  originOf(error: Error): Packed;
 }
 
 /** Packs the values of one message. */
@@ -66,15 +59,9 @@ export class Packer {
   }
 
   private copy(value: object, position: Position): Packed {
-    if (isFlatRow(value) && !this.ports.hasOrigin(value)) return { as: 'verbatim', value };
+    if (isFlatRow(value)) return { as: 'verbatim', value };
     const base = baseClassOf(value);
-    const className = classNameOf(value) ?? base.name;
-    const isError = value instanceof Error;
-    const inner = { ...position, depth: position.depth + 1, ...(isError && { inError: true }) };
-    const isArgument = this.ports.packsArguments && !inner.inError;
-    // A driver that has accepted a cursor is left in an undefined state when one of its methods throws.
-    if (isArgument && isStream(value)) throw cannotPass(`an instance of ${className}`);
-
+    const inner = { ...position, depth: position.depth + 1, ...(isError(value) && { inReport: true }) };
     const copy: Copy = {
       as: 'copy',
       base: base.name,
@@ -83,30 +70,17 @@ export class Packer {
     };
     this.copies.set(value, copy);
     const items = itemsOf(value);
-    const ofItem = items && {
-      ...inner,
-      ...(Array.isArray(value) ? { inArray: true } : { inMapOrSet: true }),
-    };
+    const ofItem = items && { ...inner, inCollection: true };
     if (items !== undefined) copy.items = items.map((item) => this.packPart(item, ofItem!));
 
-    const members = inheritedMembers(value, base.name);
     for (const key of fieldKeysOf(value)) {
       const packedKey = packKey(key);
+      if (packedKey === undefined) continue;
       const enumerable = Object.prototype.propertyIsEnumerable.call(value, key);
-      if (packedKey === undefined) {
-        if (enumerable && (className === 'Object' || className === 'null') && !inner.inError)
-          this.ports.warn(`an object arrives without its key ${String(key)}`);
-        continue;
-      }
       const field = this.packField(value, key, enumerable, inner);
-      if (field === undefined) members.push([packedKey, isMethod(value, key)]);
-      else copy.fields.push([packedKey, field, enumerable]);
+      if (field !== undefined) copy.fields.push([packedKey, field, enumerable]);
     }
-    if (isArgument && className !== base.name)
-      this.ports.warn(`an instance of ${className} arrives without its class and methods`);
-    if (className !== base.name || members.length > 0) copy.omitted = omittedOf(value, className, members);
-    if (isError || copy.omitted !== undefined || this.ports.hasOrigin(value))
-      copy.origin = this.ports.originOf(value);
+    if (isError(value)) copy.origin = this.ports.originOf(value);
     return copy;
   }
 
@@ -118,9 +92,10 @@ export class Packer {
     position: Position,
   ): Part | undefined {
     const pack = (): Part => this.packPart(Reflect.get(value, key), position);
-    // An error has to arrive, whatever is attached to it.
-    if (value instanceof Error && (enumerable || ERROR_FIELDS.includes(key))) return attempt(pack);
-    if (enumerable && !isStream(value)) return pack();
+    if (!position.inReport) return enumerable ? pack() : attempt(pack);
+    if (isError(value) ? enumerable || ERROR_FIELDS.includes(key) : enumerable && !isStream(value))
+      return attempt(pack);
+    // The objects in the other fields, such as the socket of a response, would lead to much of the process's heap.
     const field = Reflect.getOwnPropertyDescriptor(value, key)!;
     return 'value' in field && !isObject(field.value) ? attempt(pack) : undefined;
   }
@@ -161,7 +136,7 @@ function isStream(value: object): boolean {
   );
 }
 
-export function itemsOf(value: object): readonly unknown[] | undefined {
+function itemsOf(value: object): readonly unknown[] | undefined {
   // This keeps holes, and calls no constructor of a subclass.
   if (Array.isArray(value)) return ([] as unknown[]).concat(value);
   if (types.isMap(value)) return [...value].flat();
@@ -171,39 +146,5 @@ export function itemsOf(value: object): readonly unknown[] | undefined {
 function fieldKeysOf(value: object): readonly (string | symbol)[] {
   const keys = Reflect.ownKeys(value);
   if (Array.isArray(value)) return keys.slice(keys.lastIndexOf('length') + 1);
-  return value instanceof Error
-    ? [...new Set([...keys, ...ERROR_FIELDS.filter((key) => key in value)])]
-    : keys;
-}
-
-/** The members of the classes between an object and its base class. */
-function inheritedMembers(value: object, base: string): [Key, boolean][] {
-  const members: [Key, boolean][] = [];
-  for (
-    let level = Reflect.getPrototypeOf(value);
-    level !== null && level !== Object.prototype;
-    level = Reflect.getPrototypeOf(level)
-  ) {
-    if (base !== 'Object' && level.constructor?.name === base) break;
-    for (const key of Reflect.ownKeys(level)) {
-      const packed = UNGUARDED.includes(key) ? undefined : packKey(key);
-      if (packed !== undefined) members.push([packed, isMethod(level, key)]);
-    }
-  }
-  return members;
-}
-
-function isMethod(holder: object, key: string | symbol): boolean {
-  return typeof Reflect.getOwnPropertyDescriptor(holder, key)?.value === 'function';
-}
-
-function omittedOf(value: { toString(): string }, className: string, members: Omitted['members']): Omitted {
-  const resultOf = (method: string, call: () => string): string | undefined =>
-    members.some(([key]) => key === method) ? attempt(call) : undefined;
-  return {
-    className,
-    members,
-    json: resultOf('toJSON', () => JSON.stringify(value)),
-    text: resultOf('toString', () => String(value)),
-  };
+  return isError(value) ? [...new Set([...keys, ...ERROR_FIELDS.filter((key) => key in value)])] : keys;
 }

@@ -6,9 +6,8 @@ import {
   type ProvisionSource,
 } from '@coterie/contract/host';
 import { unlessAborted } from '@coterie/contract/portable';
-import type { ClientHost } from '../../client/host.js';
 import { explain } from '../../handlers/explain.js';
-import { RemoteOwner } from './remote-owner.js';
+import { RemoteOwner, type RemoteOwnerPorts } from './remote-owner.js';
 
 const START_TIMEOUT_MS = 10_000;
 
@@ -41,7 +40,7 @@ export class ProcessServices {
 
   /** @param runAs runs work so that the callbacks which it passes to the node are the owner's code too */
   constructor(
-    private readonly hostOf: (service: number) => ClientHost,
+    private readonly ports: Omit<RemoteOwnerPorts, 'localService'>,
     private readonly runAs: <T>(owner: Owner, where: string, work: () => T) => T,
   ) {}
 
@@ -65,7 +64,7 @@ export class ProcessServices {
   ownerFor({ providers, inNode }: Dependent, remote: ChildOwner): RemoteOwner {
     const localService = (token: symbol): Instance['viewFor'] | undefined =>
       this.instances.get(providers.get(token)!)?.viewFor;
-    return new RemoteOwner(remote, { hostOf: this.hostOf, localService }, (where, error) =>
+    return new RemoteOwner(remote, { ...this.ports, localService }, (where, error) =>
       inNode.report(where, error instanceof Error ? error : explain(error)),
     );
   }

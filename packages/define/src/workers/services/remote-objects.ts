@@ -1,14 +1,27 @@
 import { types } from 'node:util';
-import { attempt, CoterieError } from '@coterie/contract';
+import * as contract from '@coterie/contract';
+import { attempt, CoterieError, Logger } from '@coterie/contract';
 import { explain } from '../../handlers/explain.js';
-import { blockingProxy, emptyInstanceOf, type Trap, TRAPS } from './blocking-proxy.js';
-import { CallbackResult, resultNotAwaited, SYNCHRONOUS_CALLBACK, wasNeeded } from './callback-result.js';
-import { MethodCall } from './method-call.js';
-import { cannotPass, classNameOf, isObject, type Packed, type Reference } from './packed.js';
+import { hasOwnClass } from './base-classes.js';
+import { blockingProxy, emptyInstanceOf, handleFor, type Trap, TRAPS } from './blocking-proxy.js';
+import { type Answer, CallbackAnswers, resultNotAwaited } from './callback-answers.js';
+import { CallbackResult, CallbackWatch } from './callback-result.js';
+import {
+  cannotPass,
+  classNameOf,
+  isError,
+  isObject,
+  type Packed,
+  packKey,
+  type Reference,
+} from './packed.js';
 import { Packer, type Position } from './packer.js';
 import { References, type Released } from './references.js';
 import { RemoteSignals, type SignalEnded } from './remote-signals.js';
 import { Unpacker } from './unpacker.js';
+
+/** Contains the tokens of the built-in services. Those services need no result that they do not await. */
+const BUILT_IN = new Set<unknown>(Object.values(contract));
 
 export interface Operation {
   readonly id: number;
@@ -20,7 +33,9 @@ export interface Outcome {
   readonly threw: boolean;
   readonly value: Packed;
   /** The callbacks that a synchronous method has called. The child runs them before the method returns there. */
-  readonly calls?: readonly (Called & { readonly isAwaited: boolean })[];
+  readonly calls?: readonly Called[];
+  /** The callbacks of the method that have given it a result which it has not awaited. */
+  readonly ignored?: readonly number[];
 }
 
 /** A call for which the sender does not block. Its result settles `promise`, which the sender numbers below 0. */
@@ -32,32 +47,35 @@ interface Called {
 
 /** The operation that the node is performing, and the calls of the callbacks that were passed to it. */
 interface Performing {
-  readonly method: MethodCall;
-  readonly calls: [Called, CallbackResult][];
+  readonly callbacks: Set<object>;
+  readonly calls: Called[];
 }
 
 export type ObjectMessage =
   | Released
   | SignalEnded
   | { readonly kind: 'settled'; readonly promise: number; readonly outcome: Outcome }
+  /** Outside of any method, a service has called this callback without awaiting the result. */
+  | { readonly kind: 'ignored'; readonly id: number }
   | Called;
 
 /** Whoever uses a service at present, such as one attempt. */
 export interface ServiceUser {
   /** Runs a callback that this user has passed. */
   run<T>(work: () => T): T;
-  /** Gets a difference from a direct call, which may be harmless. */
-  warn(loss: string): void;
+  /** Gets the error for a mistake that no call of this user can throw. */
+  fail(error: Error): void;
 }
 
 export interface Channel {
   /** @throws for a message that cannot be serialised */
   send(message: ObjectMessage): void;
-  user(): ServiceUser;
   /** Gets the error of a callback whose result the service has ignored. */
   strayError(error: unknown): void;
   /** Given only in the child: performs an operation in the node, and waits for the outcome. */
   readonly block?: (operation: Operation) => Outcome;
+  /** Given only in the child. */
+  readonly user?: () => ServiceUser;
 }
 
 /**
@@ -75,8 +93,12 @@ export class RemoteObjects {
   private readonly isNode: boolean;
   private lastPromise = 0;
   private performing: Performing | undefined;
-  /** The async method to which each callback was passed last, until that method has ended. */
-  private readonly methods = new WeakMap<object, MethodCall>();
+  private readonly watches = new WeakMap<object, CallbackWatch>();
+  private readonly answers = new CallbackAnswers();
+  /** The tokens of the proxies for built-in services and for their methods. */
+  private readonly builtIn = new WeakMap<object, symbol>();
+  /** The callbacks that were last passed to a built-in service. */
+  private readonly listeners = new WeakSet<object>();
   private closed: Outcome | undefined;
 
   constructor(private readonly channel: Channel) {
@@ -102,21 +124,32 @@ export class RemoteObjects {
     return this.unpacker().unpack(packed);
   }
 
+  /** Tells the child for which token it has received a service. Returns that service. */
+  injected<T>(token: symbol, service: T): T {
+    if (BUILT_IN.has(token) && isObject(service)) this.builtIn.set(service, token);
+    return service;
+  }
+
   /** Performs an operation for which the child blocks. */
   perform(operation: Operation): Outcome {
-    const { method, calls } = (this.performing = { method: new MethodCall(), calls: [] } as Performing);
+    const { callbacks, calls } = (this.performing = { callbacks: new Set(), calls: [] } as Performing);
     const { threw, result } = this.run(operation);
     this.performing = undefined;
-    if (!threw && result instanceof Promise && method.callbacks.size > 0) {
-      for (const [called] of calls) this.channel.send(called);
-      return this.outcomeOf(false, this.watched(method, result));
+    const end = (): number[] =>
+      [...callbacks].flatMap((each) =>
+        this.watches.get(each)!.endMethod() ? this.references.idOfProxy(each)! : [],
+      );
+    // A method that merely returns the result of its callback is synchronous.
+    if (!threw && callbacks.size > 0 && types.isPromise(result) && !(result instanceof CallbackResult)) {
+      for (const called of calls) this.channel.send(called);
+      return { threw, value: this.exportPromise(result, end) };
     }
-    // Packing a result would count as awaiting it.
-    const made = calls.map(([called, { isAwaited }]) => ({ ...called, isAwaited }));
+    // This comes first, because packing a result would count as awaiting it.
+    const ignored = end();
     // An action may change the URL that a service holds.
     const isHeld = !threw && operation.trap === 'get' && result instanceof URL;
     const outcome = isHeld ? { threw, value: this.export(result) } : this.outcomeOf(threw, result);
-    return made.length === 0 ? outcome : { ...outcome, calls: made };
+    return calls.length === 0 ? outcome : { ...outcome, calls, ignored };
   }
 
   /** Writes an outcome, or else the reason why it cannot be written. */
@@ -135,7 +168,12 @@ export class RemoteObjects {
       case 'signalEnded':
         return this.signals.receive(message);
       case 'called':
-        return void this.runCallback(message);
+        return this.runCallback(message);
+      case 'ignored': {
+        const callback = this.references.exported(message.id)!;
+        if (this.answers.takeValue(callback)) this.users.get(callback)!.fail(resultNotAwaited());
+        return;
+      }
       case 'settled':
         this.promises.get(message.promise)?.(message.outcome);
         this.promises.delete(message.promise);
@@ -163,40 +201,38 @@ export class RemoteObjects {
     }
   }
 
-  /** Returns the callback's result, or undefined if it has thrown. */
-  private runCallback({ promise, operation }: Called): unknown {
-    const user = this.users.get(this.references.exported(operation.id)!) ?? this.channel.user();
-    return user.run(() => {
+  private runCallback({ promise, operation }: Called): void {
+    const callback = this.references.exported(operation.id)!;
+    const isListener = this.listeners.has(callback);
+    this.users.get(callback)!.run(() => {
       const { threw, result } = this.run(operation);
       const value = !threw && isThenable(result) ? Promise.resolve(result) : result;
+      if (!isListener) this.answers[threw ? 'threw' : 'returned'](callback, value);
       this.settle(promise, this.outcomeOf(threw, value));
-      return threw ? undefined : value;
     });
   }
 
-  private async watched(method: MethodCall, pending: Promise<unknown>): Promise<unknown> {
-    for (const callback of method.callbacks) this.methods.set(callback, method);
-    let result: unknown;
-    try {
-      result = await pending;
-    } finally {
-      for (const each of method.callbacks) if (this.methods.get(each) === method) this.methods.delete(each);
-    }
-    // The promise of `subscribe` resolves with nothing or with a function.
-    const isAnswer = result !== undefined && typeof result !== 'function';
-    if (isAnswer && (await method.hasIgnoredPredicate())) throw resultNotAwaited();
-    return result;
-  }
-
-  private packer({ packsArguments = false } = {}): Packer {
+  /** @param referenceTo decides about the objects that are neither functions, proxies, signals nor promises */
+  private packer(referenceTo = this.keptBack): Packer {
     return new Packer({
-      packsArguments,
-      warn: (loss) => this.channel.user().warn(loss),
-      referenceTo: (value, position) => this.referenceTo(value, position),
-      hasOrigin: (value) => this.origins.has(value),
-      originOf: (value) => this.export(this.origins.get(value) ?? value),
+      referenceTo: (value, position) => {
+        if (typeof value === 'function' || this.references.idOfProxy(value) !== undefined)
+          return this.export(value);
+        if (value instanceof AbortSignal) return this.signals.pack(value);
+        if (!types.isPromise(value)) return referenceTo(value, position);
+        // Nobody would handle its rejection.
+        if (position.inReport) throw cannotPass('a promise in an error');
+        return this.exportPromise(value);
+      },
+      originOf: (error) => this.export(this.origins.get(error) ?? error),
     });
   }
+
+  /** A service often only hands the result of a callback back, as `Locks.request` does, so any result may pass. */
+  private readonly keptBack = (value: object, position: Position): Packed | undefined =>
+    (this.isNode ? staysInNode(value, position) : !position.inReport && lossOf(value) !== undefined)
+      ? this.export(value)
+      : undefined;
 
   private unpacker(): Unpacker {
     return new Unpacker({ origins: this.origins, resolve: (reference) => this.resolve(reference) });
@@ -214,32 +250,22 @@ export class RemoteObjects {
     this.deliver(result, (outcome) => this.channel.send({ kind: 'settled', promise, outcome }));
   }
 
-  private referenceTo(value: object, position: Position): Packed | undefined {
-    if (typeof value === 'function' || this.references.idOfProxy(value) !== undefined)
-      return this.export(value);
-    if (value instanceof AbortSignal) return this.signals.pack(value);
-    if (value instanceof Promise) return this.exportPromise(value, position);
-    return this.isNode && !this.origins.has(value) && staysInNode(value, position)
-      ? this.export(value)
-      : undefined;
-  }
-
   private export(value: object): Reference {
     const known = this.references.idOfProxy(value);
     if (known !== undefined) return { as: 'returned', id: known };
     const id = this.references.export(value);
     if (typeof value !== 'function') return { as: 'instance', id, className: classNameOf(value) };
-    if (!this.isNode) this.users.set(value, this.channel.user());
+    if (!this.isNode) this.users.set(value, this.channel.user!());
     return { as: 'function', id };
   }
 
-  private exportPromise(promise: Promise<unknown>, { depth, inError }: Position): Reference {
-    // Nobody would handle its rejection.
-    if (inError) throw cannotPass('a promise in an error');
-    if (promise instanceof CallbackResult && depth > 0) this.channel.user().warn(SYNCHRONOUS_CALLBACK);
+  /** @param end ends the method that has returned the promise, and returns the callbacks that it has ignored */
+  private exportPromise(promise: Promise<unknown>, end?: () => number[]): Reference {
     const id = ++this.lastPromise;
-    const settle = (threw: boolean) => (result: unknown) =>
-      this.closed ?? this.settle(id, this.outcomeOf(threw, result));
+    const settle = (threw: boolean) => (result: unknown) => {
+      const ending = end && { ignored: end() };
+      if (this.closed === undefined) this.settle(id, { ...this.outcomeOf(threw, result), ...ending });
+    };
     void promise.then(settle(false), settle(true));
     return { as: 'promise', id };
   }
@@ -258,44 +284,94 @@ export class RemoteObjects {
       }
       default: {
         const proxy = this.references.import(reference.id, () => this.proxyOf(reference));
-        if (this.isNode) this.users.set(proxy, this.channel.user());
-        this.performing?.method.callbacks.add(proxy);
+        const watch = this.watches.get(proxy);
+        if (watch !== undefined && this.performing?.callbacks.has(proxy) === false) {
+          this.performing.callbacks.add(proxy);
+          watch.beginMethod();
+        }
         return proxy;
       }
     }
   }
 
   private expect(id: number, resolve: (value: unknown) => void, reject: (error: unknown) => void): void {
-    const settle = ({ threw, value }: Outcome): void => (threw ? reject : resolve)(this.unpack(value));
+    const start = this.answers.count;
+    const settle = (outcome: Outcome): void => {
+      const result = this.unpack(outcome.value);
+      const failure = this.failureOf(outcome, result, start);
+      if (failure === undefined) resolve(result);
+      else reject(failure.error);
+    };
     if (this.closed === undefined) this.promises.set(id, settle);
     else settle(this.closed);
+  }
+
+  /**
+   * Returns what a method throws in the action: its own error, unless it has ignored the answer of a callback.
+   * @param start the number of answers when the method began
+   */
+  private failureOf(outcome: Outcome, result: unknown, start: number): { error: unknown } | undefined {
+    const answer = this.ignoredAnswer(outcome, start);
+    if (answer === undefined) return outcome.threw ? { error: result } : undefined;
+    return answer.thrown ?? { error: resultNotAwaited(outcome.threw ? { cause: result } : undefined) };
+  }
+
+  private ignoredAnswer({ ignored }: Outcome, start: number): Answer | undefined {
+    return (
+      ignored &&
+      this.answers.since(
+        start,
+        ignored.map((id) => this.references.exported(id)!),
+      )
+    );
   }
 
   private proxyOf(reference: Reference): object {
     const { id } = reference;
     const callback = (...args: unknown[]): unknown => this.callBack(id, callback, args);
-    if (this.isNode) return callback;
     const className = reference.as === 'instance' ? reference.className : undefined;
+    if (this.isNode) {
+      if (reference.as === 'instance')
+        return handleFor(
+          className === undefined ? 'an object with a symbol as a key' : `an instance of ${className}`,
+        );
+      this.watches.set(callback, new CallbackWatch(() => this.channel.send({ kind: 'ignored', id })));
+      return callback;
+    }
     const instance = className === undefined ? {} : emptyInstanceOf(className);
-    return blockingProxy(reference.as === 'function' ? callback : instance, (trap, ...args) =>
-      this.ask(id, trap, args),
+    const proxy: object = blockingProxy(
+      reference.as === 'function' ? callback : instance,
+      (trap, ...args) => {
+        // All methods share the proxies of `call`, `apply` and `bind`, so those take the token from their `this`.
+        if (trap === 'get' && (args[0] as string) in Function.prototype) return this.ask(id, trap, args);
+        const ofThis = trap === 'apply' ? this.builtIn.get(args[0] as object) : undefined;
+        return this.ask(id, trap, args, this.builtIn.get(proxy) ?? ofThis);
+      },
     );
+    return proxy;
   }
 
-  private ask(id: number, trap: Trap, args: readonly unknown[]): unknown {
-    const packer = this.packer({ packsArguments: true });
+  /** @param builtIn the token of the service, if it is built in */
+  private ask(id: number, trap: Trap, args: readonly unknown[], builtIn?: symbol): unknown {
+    const packer = this.packer(refuseLoss);
+    const position = { depth: 0, inReport: builtIn === Logger };
     // The `this` of a call is often just the object in which an action keeps the function.
     const packSelf = (self: unknown): Packed => attempt(() => this.pack(self)) ?? packer.pack(undefined);
-    const packed = args.map((arg, at) => (trap === 'apply' && at === 0 ? packSelf(arg) : packer.pack(arg)));
-    const { threw, value, calls } = this.channel.block!({ id, trap, args: packed });
-    const result = this.unpack(value);
-    const isData = !threw && typeof result === 'object' && value.as !== 'instance';
-    let isWrong = false;
-    for (const call of calls ?? [])
-      if (wasNeeded(this.runCallback(call), isData) && !call.isAwaited) isWrong = true;
-    if (threw) throw result;
-    if (isWrong) throw resultNotAwaited();
-    return result;
+    const packed = args.map((arg, at) =>
+      trap === 'apply' && at === 0 ? packSelf(arg) : packer.pack(arg, position),
+    );
+    for (const arg of args) if (typeof arg === 'function') this.listeners[builtIn ? 'add' : 'delete'](arg);
+    const start = this.answers.count;
+    const outcome = this.channel.block!({ id, trap, args: packed });
+    const result = this.unpack(outcome.value);
+    for (const call of outcome.calls ?? []) {
+      // After a wrong answer, the method has made its further calls with wrong arguments.
+      if (this.ignoredAnswer(outcome, start) === undefined) this.runCallback(call);
+      else this.settle(call.promise, this.outcomeOf(false, undefined));
+    }
+    const failure = this.failureOf(outcome, result, start);
+    if (failure !== undefined) throw failure.error;
+    return builtIn !== undefined && typeof result === 'function' ? this.injected(builtIn, result) : result;
   }
 
   private callBack(id: number, callback: object, args: readonly unknown[]): Promise<unknown> {
@@ -303,27 +379,30 @@ export class RemoteObjects {
     const packer = this.packer();
     const packed = this.closed === undefined ? [undefined, ...args].map((arg) => packer.pack(arg)) : [];
     const called: Called = { kind: 'called', promise, operation: { id, trap: 'apply', args: packed } };
-    const performing = this.performing?.method.callbacks.has(callback) ? this.performing : undefined;
-    if (this.closed === undefined && performing === undefined) this.channel.send(called);
-    const method = performing?.method ?? this.methods.get(callback);
-    let hasReturned!: (returned: { readonly value: unknown }) => void;
-    const returned = new Promise<{ readonly value: unknown }>((resolve) => (hasReturned = resolve));
-    const result: CallbackResult = new CallbackResult((resolve, reject) => {
-      const fulfilled = (value: unknown): void => {
-        if (!result.isAwaited && wasNeeded(value, method !== undefined))
-          this.users.get(callback)!.warn(SYNCHRONOUS_CALLBACK);
-        hasReturned({ value });
-        resolve(value);
-      };
-      this.expect(promise, fulfilled, (error) => (hasReturned({ value: undefined }), reject(error)));
-    });
+    if (this.performing?.callbacks.has(callback)) this.performing.calls.push(called);
+    else if (this.closed === undefined) this.channel.send(called);
+    const result = new CallbackResult((resolve, reject) => this.expect(promise, resolve, reject));
     result.onRejection((error) => {
       if (!result.isAwaited && this.closed === undefined) this.channel.strayError(error);
     });
-    performing?.calls.push([called, result]);
-    method?.called({ result, returned });
+    this.watches.get(callback)!.add(result);
     return result;
   }
+}
+
+/** Describes an object of an action whose copy would behave differently. Returns undefined for data. */
+function lossOf(value: object): string | undefined {
+  if (hasOwnClass(value)) return `an instance of ${classNameOf(value)}`;
+  if (classNameOf(value) !== undefined) return undefined;
+  const key = Object.getOwnPropertySymbols(value).find(
+    (each) => packKey(each) === undefined && Object.prototype.propertyIsEnumerable.call(value, each),
+  );
+  return key && `an object with the key ${String(key)}`;
+}
+
+function refuseLoss(value: object, { inReport }: Position): undefined {
+  const loss = inReport ? undefined : lossOf(value);
+  if (loss !== undefined) throw cannotPass(loss);
 }
 
 function isThenable(value: unknown): boolean {
@@ -331,17 +410,14 @@ function isThenable(value: unknown): boolean {
 }
 
 /** Whether an object of the node has state or behaviour, so that an action gets a proxy and no copy. */
-export function staysInNode(value: object, { inArray, inMapOrSet }: Position): boolean {
+function staysInNode(value: object, { inCollection }: Position): boolean {
   if ([Array.isArray, types.isMap, types.isSet, types.isDate].some((is) => is(value))) return false;
-  if (value instanceof Error || value instanceof URL) return false;
-  // Released actions store the instances in a map as data.
-  if (classNameOf(value) !== undefined) return !inMapOrSet;
+  if (isError(value) || value instanceof URL) return false;
+  if (classNameOf(value) !== undefined) return true;
   const fields = Object.getOwnPropertyDescriptors(value);
   const keys = Reflect.ownKeys(fields) as string[];
   // A `Counter` is such a cell, which its user assigns to. In a collection, anything but a number is a row.
   const isCell =
-    keys.length === 1 &&
-    keys[0] === 'value' &&
-    (!(inArray || inMapOrSet) || typeof fields['value']!.value === 'number');
+    keys.length === 1 && keys[0] === 'value' && (!inCollection || typeof fields['value']!.value === 'number');
   return isCell || keys.some((key) => !('value' in fields[key]!) || typeof fields[key].value === 'function');
 }

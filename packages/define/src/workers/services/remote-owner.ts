@@ -4,6 +4,8 @@ import { CLIENT_HOSTS, type ClientHost } from '../../client/host.js';
 
 export interface RemoteOwnerPorts {
   readonly hostOf: (service: number) => ClientHost;
+  /** Gets each service that stays in the node, and returns it. */
+  injected<T>(token: symbol, proxy: T): T;
   /** Returns a function that makes a view of the token's service, if this process has its own instance. */
   localService(token: symbol): ((user: Owner) => unknown) | undefined;
 }
@@ -74,7 +76,10 @@ export class RemoteOwner implements ChildOwner {
   get<T>(token: Token<T>): T {
     if (!this.views.has(token)) {
       const viewFor = this.ports.localService(token);
-      this.views.set(token, viewFor === undefined ? this.remote.get(token) : viewFor(this));
+      this.views.set(
+        token,
+        viewFor === undefined ? this.ports.injected(token, this.remote.get(token)) : viewFor(this),
+      );
     }
     return this.views.get(token) as T;
   }

@@ -1,12 +1,9 @@
-import { isDeepStrictEqual } from 'node:util';
-import { attempt } from '@coterie/contract';
 import { baseClassNamed } from './base-classes.js';
-import { cannotPass, type Copy, type Omitted, type Part, type Reference, unpackKey } from './packed.js';
-import { itemsOf } from './packer.js';
+import { type Copy, isObject, type Part, type Reference, unpackKey } from './packed.js';
 
 export interface UnpackerPorts {
   resolve(reference: Reference): unknown;
-  /** For each copy, the proxy of its original. */
+  /** For each copy of an error, the proxy of its original. */
   readonly origins: WeakMap<object, object>;
 }
 
@@ -24,7 +21,10 @@ export class Unpacker {
       case 'symbol':
         return unpackKey(packed);
       case 'copy':
-        return this.copies.get(packed) ?? this.withOrigin(packed, this.build(packed));
+        return (
+          this.copies.get(packed) ??
+          (packed.origin?.as === 'returned' ? this.restore(packed) : this.build(packed))
+        );
       default:
         return this.ports.resolve(packed);
     }
@@ -41,49 +41,24 @@ export class Unpacker {
     });
     for (const [key, field, enumerable] of copy.fields)
       define(value, unpackKey(key), this.unpack(field), enumerable);
-    if (copy.omitted !== undefined) addGuards(value, copy.omitted);
+    if (copy.origin !== undefined) this.ports.origins.set(value, this.unpack(copy.origin) as object);
     return value;
   }
 
-  private withOrigin(copy: Copy, value: object): object {
-    if (copy.origin === undefined) return value;
-    const origin = this.unpack(copy.origin) as object;
-    if (copy.origin.as !== 'returned') {
-      this.ports.origins.set(value, origin);
-      return value;
+  /** Returns the original of an error that comes back, with the fields that the other process has set. */
+  private restore(copy: Copy): object {
+    const error = this.unpack(copy.origin!) as object;
+    this.copies.set(copy, error);
+    for (const [packedKey, field, enumerable] of copy.fields) {
+      const [key, value] = [unpackKey(packedKey), this.unpack(field)];
+      const own: unknown = Reflect.get(error, key);
+      // The copy of an attached object may have lost its class.
+      if (!isObject(own) && own !== value) define(error, key, value, enumerable);
     }
-    const contents = (of: object): unknown[] => [
-      baseClassNamed(copy.base).seedOf?.(of),
-      itemsOf(of),
-      copy.fields.map(([key]): unknown => Reflect.get(of, unpackKey(key))),
-    ];
-    if (!attempt(() => isDeepStrictEqual(contents(value), contents(origin)))) return value;
-    this.copies.set(copy, origin);
-    return origin;
+    return error;
   }
 }
 
-function define(target: object, key: string | symbol, value: unknown, enumerable = false): void {
+function define(target: object, key: string | symbol, value: unknown, enumerable: boolean): void {
   Reflect.defineProperty(target, key, { value, enumerable, writable: true, configurable: true });
-}
-
-/**
- * Adds members that throw, so that a receiver which needs more than the fields gets no wrong result. They are not
- * enumerable, so the copy remains plain data.
- */
-function addGuards(copy: object, { className, members, json, text }: Omitted): void {
-  const isPlain = Reflect.getPrototypeOf(copy) === Object.prototype;
-  for (const [packedKey, isMethod] of members) {
-    const key = unpackKey(packedKey);
-    // A collection or an error still works with the method of its base class.
-    if (isPlain ? Object.hasOwn(copy, key) : key in copy) continue;
-    const refuse = (): never => {
-      throw cannotPass(`${className}.${String(key)}`);
-    };
-    const set = (value: unknown): void => define(copy, key, value, true);
-    if (isMethod) define(copy, key, refuse);
-    else Reflect.defineProperty(copy, key, { configurable: true, get: refuse, set });
-  }
-  if (json !== undefined) define(copy, 'toJSON', (): unknown => JSON.parse(json));
-  if (text !== undefined) define(copy, 'toString', () => text);
 }
