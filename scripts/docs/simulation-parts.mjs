@@ -1,7 +1,7 @@
 /** The generated part of docs/internals/verification.md: the figures of the campaign in docs/internals/simulation.json. */
 import { fillIn } from './fill-in.mjs';
 
-/** @param results the file that `coterie sim --results` has written @param table prints a head and rows */
+/** @param results the file that `npm run sim -- --results` has written @param table prints a head and rows */
 export function simulationParts(page, results, table) {
   return fillIn(page, 'campaign', table(['Figure', 'Value'], figures(results)) + failures(results));
 }

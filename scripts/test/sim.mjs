@@ -1,6 +1,6 @@
 /**
- * `npm run sim -- OPTION...` is `coterie sim` with a results file of its own, so that the same command resumes a
- * campaign.
+ * `npm run sim -- OPTION...` runs the ring's campaign with a results file of its own, so that the same command resumes
+ * the campaign.
  */
 import { rmSync } from 'node:fs';
 import { Progress } from '../../test/support/dist/progress.js';
@@ -36,6 +36,5 @@ if (progress?.file !== undefined) {
     rmSync(results, { force: true });
   });
 }
-process.argv.splice(2, Infinity, 'sim', ...args);
-// The type checker would follow a literal path into the bundle.
-await import(import.meta.resolve('../../packages/cli/bin/coterie.js'));
+process.argv.splice(2, Infinity, ...args);
+await import('../../test/support/dist/ring-campaign/command/main.js');

@@ -7,19 +7,19 @@ import { join } from 'node:path';
 import { ROOT } from '@coterie/test-support';
 
 const at = (path: string) => join(ROOT, `${path}`);
-const coterie = at('packages/cli/bin/coterie.js');
+const program = at('test/support/dist/ring-campaign/command/main.js');
 const preload = new URL('./planted/preload.js', import.meta.url).href;
 const schedules = at('test/simulation/schedules');
 const BATCH = 5;
 
-describe('coterie sim with a planted bug', function () {
+describe('npm run sim with a planted bug', function () {
   this.timeout(600_000);
 
   let folder: string;
   before(() => (folder = mkdtempSync(join(tmpdir(), 'coterie-violation-'))));
   after(() => rmSync(folder, { recursive: true }));
 
-  /** Runs `coterie sim` with these arguments, and with this bug in all its processes. */
+  /** Runs `npm run sim` with these arguments, and with this bug in all its processes. */
   async function sim(bug: string | undefined, ...args: string[]): Promise<{ code: number; out: string }> {
     const env = { ...process.env };
     if (bug !== undefined)
@@ -27,7 +27,7 @@ describe('coterie sim with a planted bug', function () {
         COTERIE_PLANTED_BUG: bug,
         NODE_OPTIONS: `--conditions=coterie-modules --import ${preload}`,
       });
-    const child = spawn(process.execPath, [coterie, 'sim', ...args], { cwd: folder, env });
+    const child = spawn(process.execPath, [program, ...args], { cwd: folder, env });
     let out = '';
     for (const stream of [child.stdout, child.stderr])
       stream.on('data', (bytes: Buffer) => (out += bytes.toString()));
@@ -66,8 +66,8 @@ describe('coterie sim with a planted bug', function () {
     assert.ok(seed !== undefined, campaign.out);
     assert.match(campaign.out, /^ *[0-9]+\.[0-9]{3} \d\.\d +deliver +\S/m);
     const property = violated(campaign.out);
-    const again = `To reproduce it: coterie sim --schedule ${join(folder, `coterie-sim-${seed}.json`)}`;
-    assert.ok(campaign.out.includes(`\nTo reproduce it: coterie sim --replay ${seed}\n`));
+    const again = `To reproduce it: npm run sim -- --schedule ${join(folder, `coterie-sim-${seed}.json`)}`;
+    assert.ok(campaign.out.includes(`\nTo reproduce it: npm run sim -- --replay ${seed}\n`));
     assert.ok(campaign.out.includes(`\n${again}\n`));
 
     const replayed = await sim(bug, '--replay', seed);

@@ -2,7 +2,7 @@ import { Help } from '@oclif/core';
 
 /** The words that can follow `coterie`, by task. Those of a user's plugins come last. */
 const TASKS: Readonly<Record<string, readonly string[]>> = {
-  DEVELOP: ['generate', 'dev', 'exec', 'sim', 'check'],
+  DEVELOP: ['generate', 'dev', 'exec', 'check'],
   'USE ENGINES': ['call', 'inspect', 'action', 'lock', 'db', 'cpg', 'groups', 'sam'],
   'REPAIR DATA': ['set-row', 'delete-row', 'drop-table', 'export', 'import'],
   'SET UP AND CHANGE A CLUSTER': [

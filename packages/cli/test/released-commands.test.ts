@@ -39,7 +39,6 @@ const released: Readonly<Record<string, string>> = {
   'sam start': 'ID --node= --run-dir=',
   'sam stop': 'ID --node= --run-dir=',
   shutdown: '--force --node= --run-dir=',
-  sim: '--count= --exhaustive --from= --replay= --results= --schedule= --seeds= --workers= --json',
   status: '--node= --run-dir= --json',
 };
 

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
-import { impossible, ringEvents, ringStates, runSchedule } from '@coterie/testkit';
+import { runSchedule } from '@coterie/test-support/ring-campaign/index';
+import { impossible, ringEvents, ringStates } from '@coterie/testkit/internal';
 
 describe('coverage', () => {
   /** The pairs that a run met, as text. */

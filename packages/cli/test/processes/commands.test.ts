@@ -135,14 +135,12 @@ describe('The command line', function () {
     const node = ['--disable-warning=DEP0205', '--import', absent];
     const run = (...args: string[]) => new Coterie(args, folder, '', node);
     assert.equal(await run('--help').code(), 0);
-    for (const args of [['sim'], ['check', absent]]) {
-      const command = run(...args);
-      assert.equal(await command.code(), 1);
-      assert.match(
-        command.err,
-        /^COTERIE_E_USAGE: this command needs the package @coterie\/testkit: install it/,
-      );
-    }
+    const command = run('check', absent);
+    assert.equal(await command.code(), 1);
+    assert.match(
+      command.err,
+      /^COTERIE_E_USAGE: this command needs the package @coterie\/testkit: install it/,
+    );
   });
 
   it('creates projects without overwriting files', async () => {

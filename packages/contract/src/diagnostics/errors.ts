@@ -422,15 +422,6 @@ export const errors = {
     remedy:
       'Check with "coterie status" that the node has joined a ring. If it has, allow more time with --timeout.',
   },
-  COTERIE_E_SIM_RESULTS: {
-    meaning:
-      'The simulation cannot add its results to this file. Either the file cannot be parsed or written, or its results come from different code or a different transport.',
-    remedy: 'Specify another file, or move the existing file away.',
-  },
-  COTERIE_E_SIM_SCHEDULE: {
-    meaning: 'No simulated schedule has this name, or the file does not contain a schedule.',
-    remedy: 'Use the name or the file that "coterie sim" has printed.',
-  },
   COTERIE_E_STATE_READ: {
     meaning: 'The daemon cannot read a file in its state folder, or the file is damaged.',
     remedy: 'Check the owner and the permissions of the folder that the message names, and check the disk.',

@@ -1,8 +1,14 @@
 import assert from 'node:assert/strict';
 import { oneIn, rotate } from '@coterie/test-support';
-import { describeRun, runCampaign, runSchedule, runScript, type Script } from '@coterie/testkit';
+import {
+  describeRun,
+  runCampaign,
+  runSchedule,
+  runScript,
+  type Script,
+} from '@coterie/test-support/ring-campaign/index';
 
-/** The batches of seeds. `coterie sim` runs others, and more. */
+/** The batches of seeds. `npm run sim` runs others, and more. */
 const SEEDS = { firsts: Array.from({ length: 18 }, (_, i) => 1000 + 10 * i), batch: 10 };
 
 describe('random schedules', function () {

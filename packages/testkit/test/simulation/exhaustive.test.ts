@@ -1,12 +1,7 @@
 import assert from 'node:assert/strict';
 import { oneIn } from '@coterie/test-support';
-import {
-  exhaustiveNames,
-  exhaustiveScenarios,
-  runNamed,
-  type Trace,
-  type TraceEvent,
-} from '@coterie/testkit';
+import { exhaustiveNames, exhaustiveScenarios, runNamed } from '@coterie/test-support/ring-campaign/index';
+import type { Trace, TraceEvent } from '@coterie/testkit';
 
 /** One schedule in so many is part of the tests. */
 const SHARE = 150;

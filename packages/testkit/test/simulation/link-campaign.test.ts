@@ -1,5 +1,11 @@
 import assert from 'node:assert/strict';
-import { decodeScript, exhaustiveNames, runNamed, runSchedule, runScript } from '@coterie/testkit';
+import {
+  decodeScript,
+  exhaustiveNames,
+  runNamed,
+  runSchedule,
+  runScript,
+} from '@coterie/test-support/ring-campaign/index';
 
 /** One of so many systematic schedules is run. */
 const EACH = 2000;

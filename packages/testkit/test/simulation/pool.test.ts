@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { Pool, type Answer } from '@coterie/testkit';
+import { Pool, type Answer } from '@coterie/test-support/ring-campaign/index';
 
 interface Job {
   readonly does: 'answer' | 'crash' | 'abort' | 'hang' | 'slow';

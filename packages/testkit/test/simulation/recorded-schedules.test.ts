@@ -1,5 +1,11 @@
 import assert from 'node:assert/strict';
-import { describeRun, runSchedule, runScript, type Run, type Script } from '@coterie/testkit';
+import {
+  describeRun,
+  runSchedule,
+  runScript,
+  type Run,
+  type Script,
+} from '@coterie/test-support/ring-campaign/index';
 
 const SILENT = { every: 100, chance: 0, size: 50, share: 1, seed: 1 };
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { Results, runCampaign, type ResultsData } from '@coterie/testkit';
+import { Results, runCampaign, type ResultsData } from '@coterie/test-support/ring-campaign/index';
 
 describe('results of a campaign', function () {
   this.timeout(600_000);
@@ -60,7 +60,7 @@ describe('results of a campaign', function () {
 
   it('of other code are not continued', () => {
     new Results({ version: 'v0', hash: '0123456789abcdef' }).save(file);
-    assert.throws(() => Results.open(file), { code: 'COTERIE_E_SIM_RESULTS', message: /of other code: v0/ });
+    assert.throws(() => Results.open(file), { message: /of other code: v0/ });
   });
 
   for (const [what, text, reason] of [
@@ -71,7 +71,7 @@ describe('results of a campaign', function () {
     it(`are not read from ${what}`, () => {
       const results = { ...new Results().toJSON(), seeds: [[1]] };
       writeFileSync(file, text ?? JSON.stringify(results));
-      assert.throws(() => Results.open(file), { code: 'COTERIE_E_SIM_RESULTS', message: reason });
+      assert.throws(() => Results.open(file), { message: reason });
     });
   }
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { explore } from '@coterie/test-support';
-import { describeRun, runSchedule } from '@coterie/testkit';
+import { describeRun, runSchedule } from '@coterie/test-support/ring-campaign/index';
 
 /** One seed in this many runs twice, to check that both runs give the same trace. */
 const REPEAT = 100;

@@ -1,5 +1,5 @@
 import type { NodeId } from '@coterie/sdk';
-import { runScript, type Script, type Step } from '@coterie/testkit';
+import { runScript, type Script, type Step } from '@coterie/test-support/ring-campaign/index';
 import { drawPlan, runPlan, type Plan } from '../../resignations.js';
 import { lines } from './script.js';
 

@@ -1,5 +1,5 @@
 import type { NodeId } from '@coterie/sdk';
-import { runSchedule, type Fault, type Script } from '@coterie/testkit';
+import { runSchedule, type Fault, type Script } from '@coterie/test-support/ring-campaign/index';
 import { PromptnessCheck, applyFault, keepsRing, lines, script, talk, TOKEN_MS } from './script.js';
 
 type Conditions = Extract<Fault, { kind: 'link' }>['conditions'];

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { runSchedule } from '@coterie/testkit';
+import { runSchedule } from '@coterie/test-support/ring-campaign/index';
 import { PromptnessCheck, lines, script, talk } from './script.js';
 
 const MESSAGE_TYPE = 1;

@@ -1,19 +1,12 @@
-import { ROOT_URL } from '@coterie/test-support';
-import type { Script, Violation } from '@coterie/testkit';
-import type * as apply from '../../../../packages/testkit/dist/campaign/apply.js';
-import type * as failover from '../../../../packages/testkit/dist/campaign/failover-check.js';
-import type { FaultTarget } from '../../../../packages/testkit/dist/campaign/fault-target.js';
-import type * as promptness from '../../../../packages/testkit/dist/campaign/promptness-check.js';
-import type * as run from '../../../../packages/testkit/dist/campaign/run.js';
-import type * as schedule from '../../../../packages/testkit/dist/campaign/schedule.js';
+import type { FaultTarget } from '@coterie/test-support/ring-campaign/fault-target';
+import { conclude } from '@coterie/test-support/ring-campaign/run';
+import { setting } from '@coterie/test-support/ring-campaign/schedule';
+import type { Script } from '@coterie/test-support/ring-campaign/script';
+import type { Violation } from '@coterie/testkit';
 
-const internal = (name: string): Promise<unknown> =>
-  import(new URL(`packages/testkit/dist/campaign/${name}.js`, ROOT_URL).href);
-export const { applyFault } = (await internal('apply')) as typeof apply;
-export const { keepsRing } = (await internal('failover-check')) as typeof failover;
-export const { PromptnessCheck } = (await internal('promptness-check')) as typeof promptness;
-const { conclude } = (await internal('run')) as typeof run;
-const { setting } = (await internal('schedule')) as typeof schedule;
+export { applyFault } from '@coterie/test-support/ring-campaign/apply';
+export { keepsRing } from '@coterie/test-support/ring-campaign/failover-check';
+export { PromptnessCheck } from '@coterie/test-support/ring-campaign/promptness-check';
 
 export const TOKEN_MS = 500;
 
