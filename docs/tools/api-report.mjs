@@ -14,7 +14,7 @@ const surface = [
   [/^member$/, undefined],
   [/^http$/, undefined],
   [/^web$/, undefined],
-  [/^testkit$/, undefined],
+  [/^testkit$/, /^\.(\/simulation)?$/],
   [/^cli-kit$/, /^\.$/],
   [/^engine-/, /^\.\/(client|objects)$/],
 ];
