@@ -1,16 +1,15 @@
 import type { Finding } from '@coterie/cli-kit';
+import { isTooOld, OLDEST_RELEASE } from '@coterie/core/project';
 
-/** The releases that this command does not support. */
-const TOO_OLD = /^0\.1\.[0-8]$/;
 const RELEASE = 'runtime.ring.version';
 
 /** Returns a warning if the daemon's release is too old for this command, and otherwise undefined. */
 export function oldDaemonFinding(release: string): Finding | undefined {
-  if (!TOO_OLD.test(release)) return undefined;
+  if (!isTooOld(release)) return undefined;
   return {
     severity: 'warning',
     what: `The daemon runs Coterie ${release}, which this command does not support.`,
-    hint: 'Use the command that came with the daemon, or upgrade the daemon to 0.1.9.',
+    hint: `Use the command that came with the daemon, or upgrade the daemon to ${OLDEST_RELEASE}.`,
   };
 }
 

@@ -11,15 +11,15 @@ import { oldDaemonFinding, oldDaemonNotice } from '../dist/old-daemon.js';
 describe('The release of a daemon', () => {
   const pretend = pretending();
 
-  it('is too old for the CLI from 0.1.0 to 0.1.8', () => {
-    for (const release of ['0.1.0', '0.1.8']) {
+  it('is too old for the CLI from 0.1.0 to 0.1.9', () => {
+    for (const release of ['0.1.0', '0.1.9']) {
       const { severity, what } = oldDaemonFinding(release)!;
       assert.deepEqual([severity, what.includes(` ${release},`)], ['warning', true]);
     }
   });
 
-  it('is supported from 0.1.9 on, even if its number contains an old one', () => {
-    for (const release of ['0.1.9', '0.1.10', '0.1.80', '0.2.0', '10.1.0'])
+  it('is supported from 0.1.10 on, even if its number contains an old one', () => {
+    for (const release of ['0.1.10', '0.1.11', '0.1.80', '0.2.0', '10.1.0'])
       assert.equal(oldDaemonFinding(release), undefined, release);
   });
 
@@ -41,8 +41,8 @@ describe('The release of a daemon', () => {
       pretend(Channel, { open: async () => ({ ask, connected: async () => ({ call }) }) });
       return oldDaemonNotice('/none');
     };
-    assert.match((await noticeFor('0.1.8'))!, /runs Coterie 0\.1\.8,.* upgrade the daemon/);
+    assert.match((await noticeFor('0.1.9'))!, /runs Coterie 0\.1\.9,.* upgrade the daemon/);
     assert.match((await noticeFor(undefined))!, /runs Coterie 0\.1\.0,/);
-    assert.equal(await noticeFor('0.1.9'), undefined);
+    assert.equal(await noticeFor('0.1.10'), undefined);
   });
 });

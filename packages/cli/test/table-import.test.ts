@@ -40,7 +40,7 @@ class Table {
       next,
       growthBytes: rows.length,
       uniqueValues,
-      ...(releasing.length > 0 && { releasing }),
+      releasing,
     };
   }
 }

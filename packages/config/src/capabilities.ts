@@ -1,6 +1,6 @@
 import type { DeclaredSettings, TotemTransportSettings } from '@coterie/contract';
 import type { TransportCapabilities, TransportKeys } from '@coterie/contract/manifest';
-import { DEFAULT_TRANSPORT, impliedCapabilities, undeclared } from './compatibility.js';
+import { DEFAULT_TRANSPORT, undeclared } from './compatibility.js';
 import type { LoadInput } from './configuration.js';
 import { valueOf, type Section } from './corosync-conf.js';
 import { cryptoOf, needsKey } from './crypto.js';
@@ -29,7 +29,7 @@ export function transportNamed(
   { capabilities }: Pick<LoadInput, 'capabilities'>,
 ): ChosenTransport {
   const declared = capabilities?.get(name) ?? undeclared.get(name) ?? {};
-  return { name, links: 1, ...impliedCapabilities(declared), ...declared };
+  return { name, links: 1, ...declared };
 }
 
 /** The name of the encryption in use. Undefined if `crypto_cipher` and `crypto_hash` describe it. */

@@ -53,6 +53,9 @@ export const undeclared: ReadonlyMap<string, TransportCapabilities> = new Map<st
     {
       links: 8,
       encryption: true,
+      cipher: 'configured',
+      secondaryKey: true,
+      learnsMembers: true,
       reconfigure: true,
       maxNodeId: 0xffff,
       netmtu: {
@@ -77,15 +80,6 @@ export const undeclared: ReadonlyMap<string, TransportCapabilities> = new Map<st
 /** Returns whether the transport stands in for corosync's kronosnet, because it has all of its keys. */
 export function hasCorosyncKeys({ totem = {} }: { readonly totem?: object }): boolean {
   return Object.keys(corosyncKeys.totem).every((key) => key in totem);
-}
-
-/** Returns what a fork of transport-knet can do without declaring it. */
-export function impliedCapabilities(declared: TransportCapabilities): TransportCapabilities {
-  // A fork may have renamed the keys. Its default netmtu still shows knet's frames.
-  const hasFrames = declared.netmtu?.default === undeclared.get('knet')!.netmtu!.default;
-  return declared.encryption && (hasCorosyncKeys(declared) || hasFrames)
-    ? { cipher: 'configured', secondaryKey: true, learnsMembers: true }
-    : {};
 }
 
 /** What corosync shows of {@link corosyncKeys} below `runtime.config.totem.`, whatever the transport is. */

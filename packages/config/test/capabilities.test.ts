@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { value } from '@coterie/contract';
 import type { TransportCapabilities } from '@coterie/contract/manifest';
-import { impliedCapabilities, undeclared } from '../dist/compatibility.js';
+import { undeclared } from '../dist/compatibility.js';
 import { coreSchemas, keyFileOf, planReload, totemSchemaFor } from '../dist/index.js';
 import { retune } from '../dist/runtime-keys.js';
 import { keyFile, load, loaded, messagesOf, nodelist, problemsOf } from './files.js';
@@ -184,10 +184,7 @@ describe('the transports of this project', () => {
 
   // So the tests that name a transport without its manifest hold for the manifest too.
   it('declare the capabilities that their names imply without a manifest', () => {
-    const released = [...undeclared].map(
-      ([name, each]) => [name, { ...each, ...impliedCapabilities(each) }] as const,
-    );
-    assert.deepEqual(new Map(declared), new Map(released));
+    assert.deepEqual(new Map(declared), undeclared);
   });
 
   it('share one validator of totem, which the build compiles', () => {

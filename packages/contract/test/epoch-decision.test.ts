@@ -337,7 +337,7 @@ describe('The absent nodes of a ring', () => {
       decide({ 1: holderOf(last(), GIVES_UP), 4: reportOf({ flags }) }, { idle: [2], suspended: [3] }).absent;
     assert.deepEqual(absent(GIVES_UP), [3]);
     assert.deepEqual(absent(Flag.givesUpVoters), [2, 3], 'discovery lists a replica that is not on the ring');
-    assert.deepEqual(absent(Flag.allPresent), [2, 3], 'a member of 0.1.9 waits for both');
+    assert.deepEqual(absent(Flag.allPresent), [2, 3], 'a member without the flag waits for both');
   });
 
   it('include the non-voters of the last epoch only while its state is missing, or it has no voters', () => {

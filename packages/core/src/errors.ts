@@ -3,9 +3,9 @@ import { declareErrors } from '@coterie/contract';
 export const errors = declareErrors({
   COTERIE_E_RELEASE_TOO_OLD: {
     meaning:
-      'Another node, or the SDK that a plugin or an engine brings with it, has a release before 0.1.9. This release cannot work with it.',
+      'Another node, or the SDK that a plugin or an engine brings with it, has a release before 0.1.10. This release cannot work with it.',
     remedy:
-      'Upgrade the node or the SDK that the message names to 0.1.9 first, one release at a time. Then continue with this release.',
+      'Upgrade the node or the SDK that the message names to 0.1.10 first, one release at a time. Then continue with this release.',
   },
   COTERIE_E_PLUGIN_CHOICE: {
     meaning:

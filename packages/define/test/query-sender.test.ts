@@ -166,18 +166,11 @@ describe("The sender of a client's queries", () => {
     assert.deepEqual(sent(), ['1 ignore']);
   });
 
-  it('parks a linearizable query that may not wait, but only if this node is known to have fences', () => {
-    fill(25);
-    add({ linearizable: true });
-    assert.deepEqual(sent(), ['26 linearizable defer']);
-    defer(25);
-    sent();
-    add({ linearizable: true });
+  it('parks a linearizable query only if it may not wait on the node', () => {
+    fill(23);
+    add({ linearizable: true }, 2);
     add();
-    assert.deepEqual(sent(), ['28 defer', 'fence 2 linearizable']);
-    connect();
-    add({ linearizable: true });
-    assert.equal(sent().at(-1), '29 linearizable defer');
+    assert.deepEqual(sent(), ['24 linearizable', '26 defer', 'fence 1 linearizable']);
   });
 
   it('repeats refused queries with their own consistency, and no others', () => {

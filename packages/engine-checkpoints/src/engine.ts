@@ -134,7 +134,7 @@ export class CheckpointsEngine extends TableReader implements Engine {
   onSynchronised(): void {
     this.complete = true;
     this.followers.tell(this.stale);
-    this.recovery.synchronised();
+    this.recovery.advance();
     // The message that told when these end may have got lost with its ring.
     for (const record of this.tables.unsettled) this.retain(record);
   }

@@ -14,8 +14,6 @@ import { EntryCollector, piecesOf } from './entry-stream.js';
 import { OfferMessage, RecoverMessage, RingMessage } from './ring-messages.js';
 import type { MemoryCopy, Tables } from './tables.js';
 
-/** The first wire version in which the members recover the tables in memory. */
-const RECOVERY_WIRE = 3;
 /** How often a waiting node looks whether the absent nodes have been removed from the nodelist. */
 const CHECK_INTERVAL_MS = 1000;
 
@@ -78,19 +76,6 @@ export class MemoryRecovery {
 
   ringChanged(): void {
     this.round = new Round();
-  }
-
-  /** A member of release 0.1.9 would neither wait for the tables in memory nor add them, so they are given up. */
-  synchronised(): void {
-    const { cluster } = this.ports;
-    if (cluster.wire < RECOVERY_WIRE && this.tables.lacksTables) {
-      this.tables.lacksTables = false;
-      if (this.absent.length > 0 || this.copy !== undefined)
-        cluster.agreement?.custody?.lost(
-          'a member runs 0.1.9, so the tables that were in memory only are gone',
-        );
-    }
-    this.advance();
   }
 
   /** Makes this node's offer if that is due, and otherwise tells the operator what the tables wait for. */

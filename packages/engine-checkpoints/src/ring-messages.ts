@@ -55,7 +55,7 @@ export const DeleteMessage = struct({ ...PROPOSAL, table: safeU64, ifVersion: sa
 export const CatchUpMessage = struct(PROPOSAL);
 /** The table that nobody has had open since the change `closed` ends at `until`. The first of these messages counts. */
 export const RetainMessage = struct({ table: safeU64, closed: safeU64, until: f64 });
-/** From wire version 3 on: the number of the last change in the sender's copy of the tables in memory, or 0 without one. */
+/** The number of the last change in the sender's copy of the tables in memory, or 0 without one. */
 export const OfferMessage = struct({ accepted: Accepted, last: safeU64 });
-/** From wire version 3 on: a piece of the best copy. Together, the pieces are its entries, each after its size. */
+/** A piece of the best copy. Together, the pieces are its entries, each after its size. */
 export const RecoverMessage = struct({ accepted: Accepted, isLast: u32, data: rest });

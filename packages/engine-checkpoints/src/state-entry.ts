@@ -56,7 +56,7 @@ export type StateEntry = Section | TableRecord | LastChange;
 
 const Kind = { last: 0, table: 1, section: 2 } as const;
 
-/** `lacksTables` is one byte or none. Release 0.1.9 ignores it. */
+/** `lacksTables` is one byte or none. */
 const LastFields = struct({ kind: u32, last: safeU64, lacksTables: rest });
 const TableFields = struct({
   kind: u32,

@@ -148,7 +148,7 @@ export const Version = struct({ version: safeU64 });
 /** `size`: the most bytes to read, at most {@link MAX_PIECE}. */
 const READ = { table: safeU64, offset: safeU64, size: u32, ...KEY };
 export const Read = struct(READ);
-/** A {@link Read} that may end with {@link MUST_BE_CURRENT}. Release 0.1.9 ignores that byte. */
+/** A {@link Read} that may end with {@link MUST_BE_CURRENT}. */
 export const GuardedRead = struct({ ...READ, guard: rest });
 /** Makes a node answer TRY_AGAIN if other nodes may have changed the tables without it. */
 export const MUST_BE_CURRENT = 1;

@@ -38,7 +38,7 @@ class Node {
   constructor(members = [1, 2, 3], more: object = {}) {
     const view = { ring: RING, members };
     const agreement = { custody: this.custody };
-    this.cluster = { nodeId: 1, wire: 3, nodes: [1, 2, 3], view, agreement, ...more };
+    this.cluster = { nodeId: 1, nodes: [1, 2, 3], view, agreement, ...more };
     const database = {
       track: (key: string, isPrefix: boolean, changed: (change: object) => void) => {
         assert.deepEqual([key, isPrefix], ['runtime.force_state', false]);
@@ -89,7 +89,7 @@ describe('The offer of the tables in memory', () => {
     const node = new Node();
     for (const isWritable of [false, true, true]) {
       node.isWritable = isWritable;
-      node.recovery.synchronised();
+      node.recovery.advance();
       assert.deepEqual([node.offers, node.problem], [isWritable ? [0] : [], undefined]);
     }
     assert.deepEqual(node.nextOffers(), [0]);
@@ -204,20 +204,7 @@ describe('The copy of the tables in memory', () => {
     assert.match(all.log.lines[0]!.message, /start empty/);
   });
 
-  it('is given up on a ring with release 0.1.9, and reported as lost if one may exist', () => {
-    const outcome = (node: Node, wire: number): unknown[] => {
-      node.cluster.wire = wire;
-      node.recovery.synchronised();
-      node.recovery.synchronised();
-      return [node.tables.lacksTables, node.losses.length];
-    };
-    assert.deepEqual(outcome(new Node([1, 2]), 3), [true, 0]);
-    assert.deepEqual(outcome(new Node([1, 2]), 2), [false, 1]);
-    assert.deepEqual(outcome(new Node().keep(COPY), 2), [false, 1]);
-    assert.deepEqual(outcome(new Node(), 2), [false, 0]);
-    for (const agreement of [undefined, {}]) {
-      assert.deepEqual(outcome(new Node([1, 2], { agreement }), 2), [false, 0]);
-      assert.ok(new Node([1, 2], { agreement }).hear(0, 0).receive(1));
-    }
+  it('ends without a report of its loss if the engine has no custody', () => {
+    for (const agreement of [undefined, {}]) assert.ok(new Node([1, 2], { agreement }).hear(0, 0).receive(1));
   });
 });

@@ -34,7 +34,7 @@ export const Key = message({ key: KeyName });
 export const Set = message({ key: KeyName, length: safeU64, type: slot(u8), value: bytes('length') });
 /** `length` is the size in bytes of the client's buffer. With 0 the client gets only type and length. */
 export const Get = message({ key: KeyName, length: safeU64 });
-/** A {@link Get} that may end with {@link MUST_BE_CURRENT}. corosync and release 0.1.9 ignore that byte. */
+/** A {@link Get} that may end with {@link MUST_BE_CURRENT}. corosync ignores that byte, and its libraries omit it. */
 export const GuardedGet = message({ key: KeyName, length: safeU64, guard: rest });
 /** Makes a node answer TRY_AGAIN if other nodes may have changed the cluster map without it. */
 export const MUST_BE_CURRENT = 1;

@@ -33,7 +33,7 @@ export const ROOT = 0xffffffff00000000n;
 export const ObjectHandle = message({ object: u64 });
 /** The name of a key or of a child of an object. An empty name in a search finds all children. */
 export const NameIn = message({ object: u64, name: KeyName });
-/** A read that may end with the byte `MUST_BE_CURRENT`, which release 0.1.9 ignores. */
+/** A read that may end with the byte `MUST_BE_CURRENT`. */
 export const GuardedName = message({ object: u64, name: KeyName, guard: rest });
 export const Search = message({ search: safeU64 });
 export const Found = message({ object: u64, name: KeyName });

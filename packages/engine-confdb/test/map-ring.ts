@@ -35,6 +35,7 @@ export class MapNode implements Cluster {
   /** The listeners that wait until every member has received a change. */
   readonly unstable: ((stable: boolean) => void)[] = [];
   readonly wire = 2;
+  readonly lease = Infinity;
   view: View;
   synchronising = false;
   quorate = true;

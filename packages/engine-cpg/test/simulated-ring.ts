@@ -223,6 +223,7 @@ export class SimulatedNode {
         return node.synchronising;
       },
       quorate: true,
+      lease: Infinity,
       wire: 1,
       room: () => node.room > 0,
       shutdown: (reason) => assert.fail(reason),

@@ -167,6 +167,7 @@ export class LabNode {
       view: { ring: { representative: this.nodeId, sequence: 0 }, members: [this.nodeId] },
       synchronising: false,
       quorate: true,
+      lease: Infinity,
       wire: 1,
       multicast: (fn, codec, value) => {
         if (this.full) return false;

@@ -43,9 +43,9 @@ async function stop(c: SimulatedCluster, ...ids: NodeId[]): Promise<void> {
   assert.ok(await c.runUntil(() => ids.every((id) => c.alive(id) === undefined)));
 }
 
-describe('A node of a release before 0.1.9', () => {
+describe('A node of a release before 0.1.10', () => {
   for (const [release, shown] of [
-    ['0.1.8', '0.1.8'],
+    ['0.1.9', '0.1.9'],
     [undefined, '0.1.0'],
   ])
     it(`stops a new node that joins its ring, and continues: ${shown}`, async () => {
@@ -57,26 +57,26 @@ describe('A node of a release before 0.1.9', () => {
       const standing = c.disk(3).read('notes_3.standing');
       assert.ok(standing);
 
-      start(c, '0.1.10', 3);
+      start(c, '0.1.11', 3);
       const newcomer = c.node(3);
       assert.ok(await c.runUntil(() => !newcomer.alive));
       assert.equal(newcomer.ending!.reason, 'COTERIE_E_RELEASE_TOO_OLD');
       assert.deepEqual(refusals(newcomer), [
-        `node 1 runs ${shown}, and node 2 runs ${shown}; upgrade them to 0.1.9 first`,
+        `node 1 runs ${shown}, and node 2 runs ${shown}; upgrade them to 0.1.10 first`,
       ]);
       assert.deepEqual(c.disk(3).read('notes_3.standing'), standing);
       await c.use(notes, 2).add('afterwards');
       assert.deepEqual(await c.use(notes, 2).all(), ['all', 'without 3', 'afterwards']);
     });
 
-  /** Nodes 1 and 2 are new and serve. Node 3 has just started with 0.1.8, and has missed a write. */
+  /** Nodes 1 and 2 are new and serve. Node 3 has just started with 0.1.9, and has missed a write. */
   async function joinedByOldNode(): Promise<SimulatedCluster> {
     const c = cluster({ nodes: 3, plugins: PLUGINS });
-    start(c, '0.1.10', 1, 2, 3);
+    start(c, '0.1.11', 1, 2, 3);
     await c.use(notes, 1).add('all');
     await stop(c, 3);
     await c.use(notes, 1).add('without 3');
-    start(c, '0.1.8', 3);
+    start(c, '0.1.9', 3);
     return c;
   }
 
@@ -92,7 +92,7 @@ describe('A node of a release before 0.1.9', () => {
     }
     assert.deepEqual(members(c), ['1 2', '1 2', '3']);
     for (const id of [1, 2])
-      assert.deepEqual(refusals(c.node(id)), ['node 3 runs 0.1.8; upgrade it to 0.1.9 first']);
+      assert.deepEqual(refusals(c.node(id)), ['node 3 runs 0.1.9; upgrade it to 0.1.10 first']);
     assert.deepEqual(c.disk(3).read('notes_3.standing'), standing);
   });
 
@@ -100,18 +100,18 @@ describe('A node of a release before 0.1.9', () => {
     const c = await joinedByOldNode();
     await c.run(5000);
     await stop(c, 1, 2);
-    start(c, '0.1.10', 1);
+    start(c, '0.1.11', 1);
     await c.run(5000);
-    start(c, '0.1.10', 2);
+    start(c, '0.1.11', 2);
     assert.equal(await c.use(notes, 2).add('restarted'), 3);
     assert.deepEqual(members(c), ['1 2', '1 2', '3']);
   });
 
   it('does not stop a new node that has quorum alone', async () => {
     const c = cluster({ nodes: 2, plugins: PLUGINS, nodelist: { 1: { quorum_votes: 2 } } });
-    start(c, '0.1.10', 1);
+    start(c, '0.1.11', 1);
     await c.run(15_000);
-    start(c, '0.1.8', 2);
+    start(c, '0.1.9', 2);
     await c.run(5000);
     assert.deepEqual(members(c), ['1', '2']);
     assert.equal(refusals(c.node(1)).length, 1);
@@ -121,18 +121,18 @@ describe('A node of a release before 0.1.9', () => {
     ['leave', 3000],
     ['crash', 65_000],
   ] as const)
-    it(`joins once it has 0.1.9, after a ${how}`, async () => {
+    it(`joins once it has 0.1.10, after a ${how}`, async () => {
       const c = await joinedByOldNode();
       await c.run(5000);
       c[how](3);
       assert.ok(await c.runUntil(() => c.alive(3) === undefined));
-      start(c, '0.1.9', 3);
+      start(c, '0.1.10', 3);
       await c.settled(limit);
       assert.equal(await c.use(notes, 3).add('upgraded'), 3);
     });
 });
 
-describe('An engine with an SDK before 0.1.9', () => {
+describe('An engine with a bundled SDK before 0.1.9', () => {
   /** Returns a replicated engine whose synchroniser `change` may alter. */
   function engine(change: (sync: Synchroniser) => void = () => undefined): SimulatedPlugin[] {
     @ServiceEngine({ name: 'plain', service: 2001 })
@@ -154,19 +154,19 @@ describe('An engine with an SDK before 0.1.9', () => {
         delete (sync as unknown as { epochs: { node: { lastEpoch?: number } } }).epochs.node.lastEpoch,
     );
     const c = cluster({ nodes: 3, plugins: (id) => (id === 3 ? old : engine()) });
-    start(c, '0.1.10', 1, 2, 3);
+    start(c, '0.1.11', 1, 2, 3);
     assert.equal(await c.use(notes, 3).add('served'), 1);
     await c.run(15_000);
-    assert.equal(held(c, 3), 'plain is suspended: its SDK is too old; upgrade that SDK to 0.1.9 first');
+    assert.equal(held(c, 3), 'plain is suspended: its SDK is too old; upgrade that SDK to 0.1.10 first');
     assert.equal(held(c, 1), undefined);
   });
 
-  it('on a node of 0.1.9 makes a running ring leave that node out', async () => {
+  it('on a node of 0.1.10 makes a running ring leave that node out', async () => {
     const old = engine((sync) => {
       const connect = sync.connect!.bind(sync);
       sync.connect = (real: Cluster) => {
         const multicast = real.multicast.bind(real);
-        // Release 0.1.8 sets all of the six fixed flags but this one.
+        // Release 0.1.9 sets all of the six fixed flags but this one.
         const outdated = (report: Report) => ({ ...report, flags: report.flags & ~(1 << 25) });
         real.multicast = (fn, codec, message) =>
           multicast(fn, codec, fn === REPORT ? (outdated(message as Report) as never) : message);
@@ -174,17 +174,17 @@ describe('An engine with an SDK before 0.1.9', () => {
       };
     });
     const c = cluster({ nodes: 3, plugins: (id) => (id === 3 ? old : engine()) });
-    start(c, '0.1.10', 1, 2);
+    start(c, '0.1.11', 1, 2);
     await c.run(15_000);
     await c.use(notes, 1).add('before');
-    start(c, '0.1.9', 3);
-    // The executive of 0.1.9 refuses no report.
+    start(c, '0.1.10', 3);
+    // The executive of 0.1.10 refuses no report.
     (c.node(3).executive as unknown as { node: NodeParts }).node.engineRouter.onOutdatedReport = () =>
       undefined;
     await c.run(5000);
     assert.deepEqual(members(c), ['1 2', '1 2', '3']);
     assert.deepEqual(refusals(c.node(1)), [
-      'node 3 runs the engine plain with an old SDK; upgrade it to 0.1.9 first',
+      'node 3 runs the engine plain with an old SDK; upgrade it to 0.1.10 first',
     ]);
     assert.equal(await c.use(notes, 2).add('afterwards'), 2);
     assert.equal(held(c, 1), undefined);

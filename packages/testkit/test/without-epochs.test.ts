@@ -53,7 +53,7 @@ async function rollOut(
     const voters = order.filter((id) => c.node(id).executive.database.get('quorum.provider'));
     assert.deepEqual(writers, voters.length === 1 ? [] : voters, 'the nodes that accept writes');
     written.push(written.length + 1);
-    // Without a provider, only a node of 0.1.9 accepts writes. The last node to restart stands in for such a node.
+    // Without a provider, no node is quorate. The last node to restart writes nevertheless, as an engine may.
     engine(writers[0] ?? order.at(-1)!).cluster.multicast(0, raw, Uint8Array.of(written.length));
     await c.run(300);
     for (const each of c.ids) assert.deepEqual([...engine(each).all], written, `node ${each}`);

@@ -182,14 +182,11 @@ export class GroupLink {
   private receive(data: Uint8Array, from: Process): void {
     const { sequences } = this;
     const message = decode(data) as Message;
-    const { origin, sequence, follows, question, answer } = message;
+    const { origin, sequence, question, answer } = message;
     if (origin === sequences.origin) this.forget(() => this.forgotten < sequence);
-    // The adapter of `@acme/web` shares the group, and sends no envelope.
-    if (follows !== undefined) {
-      if (sequences.isDuplicate(message)) return;
-      const gap = sequences.accept(message, this.options.audienceOf(message));
-      if (gap !== undefined && this.options.hadClients(gap.time)) this.ask(message, gap);
-    }
+    if (sequences.isDuplicate(message)) return;
+    const gap = sequences.accept(message, this.options.audienceOf(message));
+    if (gap !== undefined && this.options.hadClients(gap.time)) this.ask(message, gap);
     if (question?.to === sequences.origin) {
       const losses = sequences.log.lossesOf(new Map(question.known), question.before);
       this.send({ answer: { to: origin, question: sequence, losses } });
@@ -199,9 +196,8 @@ export class GroupLink {
   }
 
   /** Asks the sender of the message that has revealed a gap whom the missed operations addressed. */
-  private ask({ origin, sequence, answers }: Envelope, { time, known }: Gap): void {
+  private ask({ origin, sequence }: Envelope, { time, known }: Gap): void {
     const everybody: Loss[] = [[null, null, 0, time]];
-    if (!answers) return this.events.missed(everybody);
     const [number, askedAt] = [this.sequences.sent + 1, Date.now()];
     const settle = (losses?: readonly Loss[]): void => {
       // The answer was written between the question and now, so these times err on the side of a reconnect.

@@ -14,8 +14,8 @@ export interface Envelope {
   readonly origin: string;
   readonly sequence: number;
   readonly follows: readonly (readonly [origin: string, sequence: number, ageMs: number])[];
-  /** Whether the sender answers the question of whom the missed operations addressed. */
-  readonly answers?: boolean;
+  /** Without this field, a server of 0.1.10 asks no question after a gap, and reconnects all its clients. */
+  readonly answers?: true;
 }
 
 /** Operations that were missed before a message. */

@@ -46,7 +46,7 @@ describe('The budgets of the engine web', function () {
     it(title, async () => {
       const [c, one, two] = await running(heapOf);
       await times(30, (at) => logIn(one, `user ${at}`));
-      // `@acme/web` reports no use, so its sessions count as used.
+      // A session that was saved without a report of its use counts as used.
       await one.saveSession('earlier', JSON_OF_1_KB, HOUR_MS, false);
       await times(1000, (at) => visit(at % 2 ? one : two, `crawler ${at}`));
       await times(200, (at) => cache(one, `page ${at}`));

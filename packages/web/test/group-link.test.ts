@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { mock } from 'node:test';
 import { setImmediate as turn, setTimeout as sleep } from 'node:timers/promises';
-import { decode, encode } from '../dist/codec.js';
 import { GroupLink, type Groups, type Process } from '../dist/group-link.js';
 import { socketsThatMissed, recordDeparture } from '../dist/missed-clients.js';
 import type { Loss } from '../dist/operation-log.js';
@@ -168,13 +167,6 @@ describe("The link of Socket.IO's adapter to its group", () => {
       assert.deepEqual([cut.heard, cut.missedRooms], [['before', 'next'], [null]]);
     });
 
-    it('reports all rooms at once if the sender does not answer questions', () => {
-      sender.link.send({ text: 'next' });
-      sender.sent[0] = encode({ ...(decode(sender.sent[0]!) as object), answers: undefined });
-      sender.deliver(cut);
-      assert.deepEqual([cut.heard, cut.missedRooms, cut.sent], [['before', 'next'], [null], []]);
-    });
-
     it('reports all rooms if the sender has dropped a missed operation from its log', () => {
       for (let count = 0; count < 30; count++) send('x'.repeat(100_000));
       send('next', cut);
@@ -187,13 +179,6 @@ describe("The link of Socket.IO's adapter to its group", () => {
       send('next', cut);
       assert.deepEqual([cut.heard, cut.missedRooms, cut.sent], [['before', 'next'], [], []]);
     });
-  });
-
-  it('passes on a message without an envelope', async () => {
-    const server = new Server(1);
-    await server.link.starting;
-    server.handlers!.onDeliver(encode({ text: 'plain' }), { nodeId: 2, pid: 1 });
-    assert.deepEqual([server.heard, server.missed], [['plain'], []]);
   });
 
   it('confirms a burst of messages without iterating over the ones that wait', async () => {

@@ -87,24 +87,6 @@ describe('The handlers of the engine web', () => {
         assert.equal(removePage(s, 'sessions', '', null), 'b');
       }),
     );
-
-    it(
-      'sum up the bytes of the cache alone as nodes with @acme/web do',
-      test((s) => {
-        const sums: unknown[] = [];
-        for (const [name, id, text] of [
-          ['hits', 'a', 'x'],
-          ['cache', 'a', 'x'],
-          ['cache', 'b', 'x'],
-          ['cache', 'a', 'xyz'],
-        ] as const) {
-          put(s, name, id, { value: [id, text], expires: 12_000 });
-          sums.push(s.usage.get('cache'));
-        }
-        for (const name of ['hits', 'cache'] as const) remove(s, name, 'a');
-        assert.deepEqual([...sums, s.usage.get('cache')], [undefined, 119, 238, 240, 119]);
-      }),
-    );
   });
 
   describe('for sessions', () => {

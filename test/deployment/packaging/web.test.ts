@@ -85,7 +85,7 @@ describe('The web adapters in a new project with the tarball', function () {
   });
 
   it('can be required, and have types', async () => {
-    const entries = ['', '/durable', '/keyv', '/rate-limit', '/session', '/socket.io'];
+    const entries = ['', '/keyv', '/rate-limit', '/session', '/socket.io'];
     const required = entries.map((entry) => `...Object.keys(require('coterie/web${entry}'))`).join();
     assert.equal(
       await registry.type(cwd, `node -p "[${required}].join(' ')"`),

@@ -75,9 +75,9 @@ export const defects: readonly Defect[] = [
     code: 'COTERIE_E_SDK_DUPLICATE',
   },
   {
-    title: 'brings an SDK of a release before 0.1.9',
+    title: 'brings an SDK of a release before 0.1.10',
     odd: {
-      files: { 'node_modules/@coterie/sdk/package.json': '{ "name": "@coterie/sdk", "version": "0.1.8" }' },
+      files: { 'node_modules/@coterie/sdk/package.json': '{ "name": "@coterie/sdk", "version": "0.1.9" }' },
     },
     code: 'COTERIE_E_RELEASE_TOO_OLD',
   },

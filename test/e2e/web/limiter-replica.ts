@@ -14,7 +14,7 @@ const { index, peers, folder, checkout } = JSON.parse(process.argv[2]!) as Repli
 const load = (path: string): Promise<unknown> => import(pathToFileURL(`${checkout}/dist/${path}.js`).href);
 const { join } = (await load('index')) as typeof import('coterie');
 const { EngineInspector } = (await load('sdk/define')) as typeof import('coterie/sdk/define');
-const { web } = (await load('web/durable')) as typeof import('coterie/web/durable');
+const { web } = (await load('web/index')) as typeof import('coterie/web');
 const { RateLimitStore } = (await load('web/rate-limit')) as typeof import('coterie/web/rate-limit');
 const { SessionStore } = (await load('web/session')) as typeof import('coterie/web/session');
 const member = await join({

@@ -126,7 +126,7 @@ export class TableImport {
           throw new LineError(line, `it has the same ${fields} as line ${earlier}, which must be unique`);
       }
     });
-    for (const at of trial.releasing ?? [])
+    for (const at of trial.releasing)
       if (this.releasing.length <= MAX_CONFLICTS) this.releasing.push(rows[at]!);
     return trial;
   }

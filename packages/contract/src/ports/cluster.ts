@@ -48,10 +48,9 @@ export interface Cluster {
   /**
    * The milliseconds for which the other members cannot evict this node, or 0 if they may already have done so. Each
    * visit of the token renews this lease, and it is infinite on a ring of one node. A node that was paused is still
-   * {@link quorate} when it resumes, so answer a read from local state only while the lease is above 0. Only a test's
-   * fake may omit it.
+   * {@link quorate} when it resumes, so answer a read from local state only while the lease is above 0.
    */
-  readonly lease?: number;
+  readonly lease: number;
   /** The port that synchronisers use. Undefined for service numbers below 64. */
   readonly agreement?: Agreement;
   /**

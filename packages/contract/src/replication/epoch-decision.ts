@@ -43,7 +43,7 @@ import { Flag, allHave, has, longestList, type Report } from './report.js';
 // - During a rollout, a ring in which no member's vote counts waits for the other nodes of the history's last epoch,
 //   because they may have continued without it. It does not wait for a node that has delegated its vote. The wait lasts
 //   only while a process of that epoch is on the ring. Once those processes have been replaced, the ring continues and
-//   logs that data may have been lost. So does a ring in which a node of 0.1.9 runs the engine.
+//   logs that data may have been lost.
 
 /** Why a ring begins an epoch. `reset`: the latest state was in memory only, and is gone. */
 export type StartReason = 'founded' | 'continued' | 'reset' | 'forced';

@@ -54,20 +54,20 @@ export const Flag = {
   /** The member's process was a member of the last epoch that it knows, under its present id or a former one. */
   tookPart: 67108864,
   /**
-   * The member waits if it may have missed an epoch during a rollout. It counts only if all members have it, because a
-   * member of 0.1.9 would continue. An ephemeral state never waits.
+   * The member waits if it may have missed an epoch during a rollout. It counts only if all members have it, which is
+   * also the rule of 0.1.10. An ephemeral state never waits.
    */
   awaitsLaterEpoch: 134217728,
   /**
    * The member does not wait for a replica without the engine that has taken over a voter's id. It counts only if all
-   * members have it, because a member of 0.1.9 would wait.
+   * members have it, which is also the rule of 0.1.10.
    */
   givesUpVoters: 268435456,
 } as const;
 
 /**
- * Bits 14, 15, 17, 20, 21 and 25 of the flags, which every report sets. A member of 0.1.9 applies older rules unless
- * all reports have them, and would then reach another decision than this node.
+ * Bits 14, 15, 17, 20, 21 and 25 of the flags, which every report sets. A node of 0.1.10 refuses the sender of a
+ * report that lacks one of them.
  */
 export const CURRENT_RULES = 0x232c000;
 
@@ -81,7 +81,7 @@ const Encoded = extended(
     /** The last configuration step of this ring's epoch that the member has saved. */
     saved: u32,
     /**
-     * Members of 0.1.9 accept no further field, so with `Flag.moved` the former id replaces the wall clock. Only a
+     * Members of 0.1.10 accept no further field, so with `Flag.moved` the former id replaces the wall clock. Only a
      * founding reads the clock, and a ring with a member that has moved founds nothing.
      */
     wallOrFormerId: safeU64,

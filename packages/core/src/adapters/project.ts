@@ -3,6 +3,7 @@ import { dirname, join, resolve } from 'node:path';
 import { addedProject, findProject, readPackageJson } from '../plugins/installed.js';
 import { packageFiles } from './package-files.js';
 
+export { isTooOld, OLDEST_RELEASE } from '../oldest-release.js';
 export { choicesOf, isChoice, type PluginChoices } from '../plugins/choices.js';
 export { exportOf } from '../plugins/exported.js';
 export {

@@ -40,7 +40,7 @@ const FOREIGN_GATE = 63;
 
 /**
  * The service number under which a node offers the executive's own wire version. No engine has it. Version 1 resends
- * messages that a configuration change has cut, which a node of 0.1.9 does only if all members make this offer.
+ * messages that a configuration change has cut.
  * Version 2 adds direct acknowledgements and the early hold of the token, which corosync nodes do not support.
  */
 const EXECUTIVE = 0;
@@ -209,7 +209,7 @@ export class Synchronisation {
   refuseSdk({ identity, participation }: RunningEngine, member: NodeId): void {
     if (this.round === undefined) return;
     this.abort();
-    // If this node has sent its barrier, members of 0.1.9 activate the engine without it.
+    // If this node has sent its barrier, the old member may activate the engine without it.
     participation.active = false;
     this.events.tooOld(new Map([[member, `the engine ${identity.name} with an old SDK`]]));
   }

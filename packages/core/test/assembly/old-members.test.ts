@@ -3,7 +3,7 @@ import { ManualTime } from '@coterie/test-support/manual-time';
 import { OldMembers } from '../../dist/assembly/old-members.js';
 
 describe('A node that meets a member of a release that is too old', () => {
-  const WHY = 'node 2 runs 0.1.8; upgrade it to 0.1.9 first';
+  const WHY = 'node 2 runs 0.1.8; upgrade it to 0.1.10 first';
   const PARTS = ['refuse 2 60000', `gather ${WHY}`];
   const LOGGED = `log ${WHY} COTERIE_E_RELEASE_TOO_OLD`;
   let state: { view: { members: number[] }; nodes: number[]; quorateIn: number };

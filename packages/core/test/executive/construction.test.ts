@@ -76,7 +76,7 @@ describe('A node that is being constructed', () => {
   });
 
   it('leaves out an engine whose SDK is too old, and logs an error', () => {
-    const held = 'its SDK is too old; upgrade that SDK to 0.1.9 first';
+    const held = 'its SDK is too old; upgrade that SDK to 0.1.10 first';
     assert.deepEqual(construct({ custodian: { node: {} } }), {
       runs: false,
       held,

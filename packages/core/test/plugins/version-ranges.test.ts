@@ -71,12 +71,12 @@ describe('The compatibility of a plugin', () => {
   it('allows a copy of the SDK with the same major version, or before 1.0 with the same minor version', () => {
     for (const [version, own, expected] of [
       ['1.0.0', '1.4.2', 'warning W_SDK_DUPLICATE'],
-      ['0.1.9', '0.1.10', 'warning W_SDK_DUPLICATE'],
+      ['0.1.10', '0.1.11', 'warning W_SDK_DUPLICATE'],
       ['0.2.0', '0.1.10', 'error E_SDK_DUPLICATE'],
       ['2.1.0', '1.1.0', 'error E_SDK_DUPLICATE'],
-      ['0.1.9', '1.1.9', 'error E_SDK_DUPLICATE'],
+      ['0.1.10', '1.1.10', 'error E_SDK_DUPLICATE'],
       [undefined, '1.0.0', 'error E_SDK_DUPLICATE'],
-      ['0.1.8', '0.1.10', 'error E_RELEASE_TOO_OLD'],
+      ['0.1.9', '0.1.10', 'error E_RELEASE_TOO_OLD'],
     ] as const)
       assert.deepEqual(withCopy({ version }, own), [expected], `${version} in ${own}`);
   });

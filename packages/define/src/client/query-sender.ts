@@ -43,8 +43,6 @@ export class QuerySender {
   readonly listenBarrier = new ListenBarrier();
   private readonly parked: ParkedQueries;
   private link: ContextLink | undefined;
-  /** Whether the node on this link has deferred a query, and so knows fences. */
-  private hasFences = false;
   /** The queries in flight on this link. */
   private readonly asked = new Set<number>();
   /** The pending queries that may overtake those which wait for a command. */
@@ -73,7 +71,6 @@ export class QuerySender {
     if (link === undefined) return;
     link.on(EventId.result, QueryResult, (result) => this.queried(result));
     link.on(EventId.deferred, Deferred, ({ query }) => {
-      this.hasFences = true;
       this.defer(query);
       this.owner.flushSoon();
     });
@@ -85,7 +82,6 @@ export class QuerySender {
     this.asked.clear();
     this.parked.reset();
     this.listenBarrier.reset();
-    this.hasFences = false;
     this.queries.rewind();
   }
 
@@ -126,7 +122,7 @@ export class QuerySender {
     const linearizable = !isFenced && (options.linearizable ?? false);
     const { reads } = this;
     const mayWait = this.asked.size < WAITING_WINDOW;
-    if (linearizable && !mayWait && this.hasFences) return this.defer(query);
+    if (linearizable && !mayWait) return this.defer(query);
     const onUnsafe = isFenced || (stale && !linearizable) ? 'ignore' : mayWait ? undefined : 'defer';
     const send = (): void =>
       link.send(RequestId.query, QueryRequest, { query, call: line, linearizable, onUnsafe }, [context]);

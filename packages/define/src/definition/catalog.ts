@@ -37,7 +37,7 @@ export interface CatalogIndex extends IndexSchema {
 /**
  * An index that only the code which declares it can compute. An index on fields that a migration changes is computed
  * through `up`, until no row has an earlier shape than `since`. An index with paths or null entries stays derived,
- * because 0.1.9 would compute other entries.
+ * because 0.1.10 stores and announces it as such.
  */
 export interface DerivedIndex extends CatalogIndex {
   readonly since: number;

@@ -43,7 +43,7 @@ export class Sender {
   };
 
   /** The milliseconds for which no command can be acknowledged without this node. */
-  readonly lease = (): number => this.ports.Cluster.lease ?? Infinity;
+  readonly lease = (): number => this.ports.Cluster.lease;
 
   /** The agreed time. */
   readonly now = (): number => this.clock.now();

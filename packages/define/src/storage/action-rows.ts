@@ -28,7 +28,7 @@ export interface Lease {
   readonly since?: number | undefined;
 }
 
-/** `since` is stored as its distance from `expires`, which stays right when release 0.1.9 shifts the engine's time. */
+/** `since` is stored as its distance from `expires`, which stays right when the engine's time is shifted. */
 type StoredLease = readonly [
   timer: number,
   node: NodeId,

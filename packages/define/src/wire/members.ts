@@ -28,9 +28,9 @@ export interface CodeSummary {
   /** The expressions of the cron jobs. */
   readonly cron: Readonly<Record<string, string>>;
   readonly durable: boolean;
-  /** Absent if the node stores the data. Nodes of 0.1.9 never send it. */
+  /** Absent if the node stores the data. */
   readonly memoryReason?: MemoryReason | undefined;
-  /** Whether a side effect in a command throws on the node. Absent in 0.1.9, where it takes its course. */
+  /** Whether a side effect in a command throws on the node. 0.1.10 permits side effects unless all members send it. */
   readonly refusesEffects?: boolean;
 }
 

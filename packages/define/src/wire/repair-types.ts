@@ -44,8 +44,8 @@ export interface LoadTrial extends LoadCounts {
    * text form of the values. Equal values produce equal text.
    */
   readonly uniqueValues: readonly (readonly (readonly [fields: string, values: string])[])[];
-  /** The indexes of the rows that would give up a unique value. Absent if the node has release 0.1.9. */
-  readonly releasing?: readonly number[];
+  /** The indexes of the rows that would give up a unique value. */
+  readonly releasing: readonly number[];
 }
 
 /** All rows of a table at one moment. */

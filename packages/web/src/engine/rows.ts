@@ -16,7 +16,6 @@ export function put(context: Context, name: Name, id: string, row: Omit<Row, 'ti
   const rows = rowsOf(context, name);
   const old = rows.get(id);
   account(context, name, id, old === undefined ? 0 : bytesOf(id, old.value), bytesOf(id, row.value));
-  if (name === 'cache') countAsBefore(context, id, old?.value, row.value);
   const keepsTimer = old !== undefined && old.expires > context.now && row.expires >= old.expires;
   if (old !== undefined && !keepsTimer) context.cancel(old.timer);
   const timer = keepsTimer ? old.timer : context.after(row.expires - context.now, 'expire', name, id);
@@ -28,7 +27,6 @@ export function remove(context: Context, name: Name, id: string): boolean {
   const row = context[name].get(id);
   if (row === undefined) return false;
   account(context, name, id, bytesOf(id, row.value), 0);
-  if (name === 'cache') countAsBefore(context, id, row.value, undefined);
   context.cancel(row.timer);
   context[name].delete(id);
   return row.expires > context.now;
@@ -71,11 +69,4 @@ export function expire(context: Context, name: Name, id: string): void {
     // A full budget evicts the markers before any session.
     sessions.set(id, { value: '', expires, unusedSince: 0, timer });
   }
-}
-
-/** Maintains the sum by which nodes with `@acme/web` limit the cache, with their formula. */
-function countAsBefore({ usage }: Context, id: string, before: unknown, after: unknown): void {
-  const sizeOf = (entry: unknown): number =>
-    entry === undefined ? 0 : 100 + Buffer.byteLength(JSON.stringify([id, id, entry]));
-  usage.set('cache', (usage.get('cache') ?? 0) + sizeOf(after) - sizeOf(before));
 }

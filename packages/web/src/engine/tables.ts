@@ -69,7 +69,7 @@ export const tables = {
   compact: table<Layout>(),
   cache: table<Row<Cached>>().index('timer'),
   budgets: table<Usage>(),
-  /** `cache` has the bytes of the cache as `@acme/web` counts them, and `salt` that of the shared counters. */
+  /** Only earlier releases write this table. Its row `salt` belongs to the shared counters, and `cache` is not read. */
   usage: table<number>(),
 };
 

@@ -1,5 +1,5 @@
 /*
- * Counts the bytes of each table. Nodes with `@acme/web` and an operator's repairs change rows without counting them.
+ * Counts the bytes of each table. An operator's repairs change rows without counting them, and so did earlier releases.
  * The number of rows shows that, and the following writes then recount the table, a page each.
  */
 import { rowsOf, type Context, type Name, type Usage } from './tables.js';

@@ -76,8 +76,8 @@ export interface InspectedTimer {
   /** Whether the work waits for its time, a slot or a process, is running, or has failed for good. */
   readonly state: 'waiting' | 'running' | 'givenUp';
   /**
-   * For how long the attempt has been running, in milliseconds. Absent during a change of the ring, and if the node that
-   * runs the attempt has release 0.1.9.
+   * For how long the attempt has been running, in milliseconds. Absent during a change of the ring, and if the attempt
+   * began before release 0.1.10.
    */
   readonly runningMs?: number;
 }

@@ -96,7 +96,8 @@ export class StateReplica {
 
   /**
    * Every member runs every command, and a command that threw on only some of them would make their states diverge. So
-   * a side effect takes its course next to a member of 0.1.9, and in a journal, which was then written next to one.
+   * a side effect takes its course next to a member that omits `refusesEffects`, and in a journal, which an earlier
+   * release may have written.
    */
   private admitsEffect(): boolean {
     if (this.replaying || !this.allRefuseEffects()) return true;

@@ -53,7 +53,7 @@ function duplicates(engine: string, { tables: { catalog, store } }: Replica): Pr
       const prefix = duplicatesPrefix(index.id);
       const found: string[] = [];
       for (const [mark] of pairsWith(store, prefix)) {
-        // A node of 0.1.9 leaves the mark behind when it removes a duplicate.
+        // Stored data can contain a mark whose duplicate release 0.1.9 has removed.
         const rows = duplicateRows(store, index, mark.slice(prefix.length));
         if (rows !== undefined && found.push(rows) === MAX_DUPLICATES_COUNTED) break;
       }
