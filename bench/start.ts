@@ -46,7 +46,7 @@ async function daemonAndStatus(cwd: string): Promise<Record<string, number>> {
   const [conf, runDir, state] = [join(folder, 'corosync.conf'), join(folder, 'run'), join(folder, 'state')];
   writeFileSync(
     conf,
-    `totem {\nversion: 2\ncluster_name: bench\ninterface {\nlinknumber: 0\nmcastport: ${await freeUdpPort()}\n}\n}
+    `totem {\nversion: 2\ncluster_name: bench\ncrypto_cipher: none\ninterface {\nlinknumber: 0\nmcastport: ${await freeUdpPort()}\n}\n}
 nodelist {\nnode {\nring0_addr: 127.0.0.1\nnodeid: 1\nname: n1\n}\n}
 quorum {\nprovider: corosync_votequorum\n}
 logging {\nto_stderr: yes\nto_syslog: no\n}\n`,

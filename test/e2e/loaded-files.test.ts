@@ -91,7 +91,7 @@ describeWith([program('setpriv')], 'The files that a start loads', function () {
     const [conf, runDir, log] = [join(folder, 'corosync.conf'), join(folder, 'run'), join(folder, 'log')];
     writeFileSync(
       conf,
-      `totem {\nversion: 2\ncluster_name: files\ninterface {\nlinknumber: 0\nmcastport: ${await freeUdpPort()}\n}\n}
+      `totem {\nversion: 2\ncluster_name: files\ncrypto_cipher: none\ninterface {\nlinknumber: 0\nmcastport: ${await freeUdpPort()}\n}\n}
 nodelist {\nnode {\nring0_addr: 127.0.0.1\nnodeid: 1\nname: n1\n}\n}
 quorum {\nprovider: corosync_votequorum\n}
 logging {\nto_stderr: yes\nto_syslog: no\n}\n`,

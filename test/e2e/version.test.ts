@@ -132,7 +132,7 @@ describe('npm version patch, with npm run release,', function () {
       const node = `node {\nnodeid: 1\nring0_addr: 127.0.0.1\nring0_port: ${await freeUdpPort()}\n}`;
       writeFileSync(
         join(daemon, 'one.conf'),
-        `totem {\nversion: 2\ncluster_name: next\n}\nnodelist {\n${node}\n}\nquorum {\nprovider: corosync_votequorum\n}\n`,
+        `totem {\nversion: 2\ncluster_name: next\ncrypto_cipher: none\n}\nnodelist {\n${node}\n}\nquorum {\nprovider: corosync_votequorum\n}\n`,
       );
       const log = join(daemon, 'log');
       const logged = () => readFileSync(log, 'utf8');

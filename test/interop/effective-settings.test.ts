@@ -90,7 +90,7 @@ describeWith(needs, 'a setting has the value that corosync reads', function () {
         section(
           'totem',
           'version: 2',
-          ...(settings['totem'] ? [keyFile] : []),
+          settings['totem'] ? keyFile : 'crypto_cipher: none',
           section('interface', 'linknumber: 0'),
         ),
         `nodelist {\n${section('node', node(1))}\nnode {\n${node(2)}\nname: two\n}\n}`,

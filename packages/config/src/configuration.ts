@@ -137,6 +137,8 @@ export interface KeyFile {
   readonly bytes?: Uint8Array;
   /** Why the file could not be read. */
   readonly fault?: string;
+  /** Whether the file exists although it could not be read. */
+  readonly exists?: boolean;
   readonly readableByOthers: boolean;
 }
 

@@ -1,4 +1,6 @@
 import type { Encryption } from '@coterie/contract';
+import type { ChosenTransport } from './capabilities.js';
+import { DEFAULT_TRANSPORT } from './compatibility.js';
 import type { TotemSection } from './totem-section.js';
 
 /** The settings that decide how packets are protected. */
@@ -18,4 +20,13 @@ export function cryptoOf({ secauth, crypto_cipher: cipher, crypto_hash: hash }: 
 /** Returns whether packets are encrypted or authenticated. */
 export function needsKey({ cipher, hash }: Encryption): boolean {
   return cipher !== 'none' || hash !== 'none';
+}
+
+/**
+ * Returns whether the releases of corosync disagree about these settings. Without a cipher, 3.1 does not encrypt,
+ * whereas the default build of 3.2 uses aes256. That build runs only knet, and refuses `crypto_hash: none`.
+ */
+export function leavesCipherOpen(entries: CryptoEntries, { name, encryption }: ChosenTransport): boolean {
+  const { secauth, crypto_cipher: cipher, crypto_hash: hash } = entries;
+  return name === DEFAULT_TRANSPORT && !!encryption && (secauth ?? cipher) === undefined && hash !== 'none';
 }

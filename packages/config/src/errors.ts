@@ -19,9 +19,9 @@ export const errors = declareErrors({
   },
   COTERIE_E_CONFIG_PLAINTEXT: {
     meaning:
-      'A line of the configuration asks for encryption, but does not turn it on. Examples are "secauth: yes", a misspelt "crypto_cipher", and a "keyfile" without a cipher.',
+      'A line of the configuration asks for encryption, but does not turn it on. Examples are "secauth: yes", a misspelt "crypto_cipher", a "keyfile" without a cipher, and "secauth: on" together with "crypto_cipher: none" and "crypto_hash: none". The error is also reported if a key exists and a knet configuration names no cipher, because corosync 3.2 then encrypts and corosync 3.1 does not.',
     remedy:
-      'To keep running without encryption, remove the line and set "crypto_cipher: none". To encrypt the packets, set "crypto_cipher: aes256" and "crypto_hash: sha256" on every node. Nodes with and without encryption cannot form a ring, so stop all nodes for that change.',
+      'To keep running without encryption, remove the line that asks for it, if there is one, and set "crypto_cipher: none". To encrypt the packets, set "crypto_cipher: aes256" and "crypto_hash: sha256" on every node. If the file already names another hash than "none", keep that hash. Nodes with and without encryption cannot form a ring, so stop all nodes for that change.',
   },
   COTERIE_E_CONFIG_REMOVED: {
     meaning: 'A comment in corosync.conf records that this machine was removed from its cluster.',

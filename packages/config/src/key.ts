@@ -1,7 +1,7 @@
 import { chosenTransport } from './capabilities.js';
 import type { KeyFile, LoadInput, Source } from './configuration.js';
 import { parseCorosyncConf, sectionsOf, valueOf } from './corosync-conf.js';
-import { cryptoOf, needsKey, type CryptoEntries } from './crypto.js';
+import { cryptoOf, leavesCipherOpen, needsKey, type CryptoEntries } from './crypto.js';
 import type { Interpreted } from './interpret.js';
 import type { Problems } from './problems.js';
 import { SharedKey } from './shared-key.js';
@@ -15,7 +15,10 @@ const STATE_DIR = '/var/lib/corosync';
 const MIN_KEY_BYTES = 128;
 const MAX_KEY_BYTES = 4096;
 
-/** The file with the shared key, for {@link LoadInput.key}. Returns undefined if the configuration needs no key. */
+/**
+ * Returns the file with the shared key, for {@link LoadInput.key}. Returns undefined if the configuration needs no key,
+ * and if the existence of a key would not make it ambiguous.
+ */
 export function keyFileOf(source: Source & Pick<LoadInput, 'capabilities'>): string | undefined {
   const { root, problems } = parseCorosyncConf(source);
   if (problems.failed) return undefined;
@@ -24,7 +27,9 @@ export function keyFileOf(source: Source & Pick<LoadInput, 'capabilities'>): str
   const crypto = {
     ...{ secauth: read('secauth'), crypto_cipher: read('crypto_cipher'), crypto_hash: read('crypto_hash') },
   } as CryptoEntries;
-  if (!chosenTransport(totem, source).encryption || !needsKey(cryptoOf(crypto))) return undefined;
+  const transport = chosenTransport(totem, source);
+  const isSealed = transport.encryption && needsKey(cryptoOf(crypto));
+  if (!isSealed && !leavesCipherOpen(crypto, transport)) return undefined;
   const file = read('keyfile');
   if (file === undefined) return read('key') === undefined ? DEFAULT_FILE : undefined;
   const folder = valueOf(sectionsOf(root, 'system'), 'state_dir') ?? STATE_DIR;

@@ -4,7 +4,7 @@ import { chosenTransport, ownCipher, type ChosenTransport } from './capabilities
 import { hasCorosyncKeys, LENIENT_SECTIONS } from './compatibility.js';
 import type { Configuration, Loaded, LoadInput, SectionSchema, SystemSettings } from './configuration.js';
 import { parseCorosyncConf, sectionsOf, type Section } from './corosync-conf.js';
-import { cryptoOf, needsKey } from './crypto.js';
+import { cryptoOf, leavesCipherOpen, needsKey } from './crypto.js';
 import { accessKeys, databaseKeys } from './database-keys.js';
 import { didYouMean } from './did-you-mean.js';
 import { checkHostNames, ipVersionOf } from './host-names.js';
@@ -94,7 +94,7 @@ function check(root: Section, input: LoadInput, problems: Problems): MutableConf
   checkLogging(sections.get('logging') as Interpreted, problems);
   const system = systemSettings(sections.get('system') as Interpreted, problems);
   const isInstalled = checkInstalled(totem, transport, input.transports, problems);
-  if (isInstalled && !checkWantedEncryption(root, totem.value as TotemSection, transport, problems))
+  if (isInstalled && !checkWantedEncryption(root, totem, transport, input.key, problems))
     checkCrypto(totem, transport, problems);
   checkNozzle(root, transport, problems);
   const nodes = checkNodelist(root, nodelist, totem, transport, input, problems);
@@ -108,6 +108,8 @@ function check(root: Section, input: LoadInput, problems: Problems): MutableConf
   checkHostNames(nodes, local, input.host, ipVersion, problems);
   const isSealed = isInstalled && transport.encryption && needsKey(cryptoOf(totem.value as TotemSection));
   const key = isSealed ? sharedKey(totem, input, problems) : undefined;
+  // This key was read only to find out whether it exists.
+  if (!isSealed && leavesCipherOpen(totem.value as TotemSection, transport)) input.key?.bytes?.fill(0);
   // Plugins can ask for sections.
   delete totem.value['key'];
   const access = accessKeys(root, input.host, problems);

@@ -41,7 +41,18 @@ describe('Among the files of a configuration', () => {
     it('yields the reason for which it cannot be read, without its path', () => {
       const file = join(folder, 'a, b\nc');
       const fault = 'ENOENT: no such file or directory';
-      assert.deepEqual(readKeyFile(file), { file, fault, readableByOthers: false });
+      assert.deepEqual(readKeyFile(file), { file, fault, exists: false, readableByOthers: false });
+    });
+
+    it('is known to exist although this user may not read it', () => {
+      const file = write('key', 'abc');
+      pretend(fs, {
+        openSync: () => {
+          throw new Error(`EACCES: permission denied, open '${file}'`);
+        },
+      });
+      const fault = 'EACCES: permission denied';
+      assert.deepEqual(readKeyFile(file), { file, fault, exists: true, readableByOthers: false });
     });
 
     it('is opened without blocking and closed again, and leaves no copy of the key in a buffer', () => {

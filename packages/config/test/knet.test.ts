@@ -180,12 +180,8 @@ describe('the key of a cluster', () => {
     assert.deepEqual(cryptoOf(['secauth: on']), ['aes256', 'sha256', 7]);
     assert.deepEqual(cryptoOf(['secauth: on', 'crypto_cipher: aes128']), ['aes128', 'sha256', 7]);
     assert.deepEqual(cryptoOf(['crypto_cipher: aes192', 'crypto_hash: sha512']), ['aes192', 'sha512', 7]);
-    assert.deepEqual(cryptoOf(['crypto_hash: md5']), ['none', 'md5', 7]);
-    assert.deepEqual(cryptoOf(['crypto_cipher: none', 'crypto_hash: none', 'secauth: on']), [
-      'none',
-      'none',
-      undefined,
-    ]);
+    assert.deepEqual(cryptoOf(['crypto_cipher: none', 'crypto_hash: md5']), ['none', 'md5', 7]);
+    assert.deepEqual(cryptoOf(['crypto_cipher: none', 'crypto_hash: none']), ['none', 'none', undefined]);
     const bare = totem('crypto_cipher: aes256');
     assert.deepEqual(problemsOf(bare + twoLinks, withKey), ['4 E CRYPTO_HASH']);
   });

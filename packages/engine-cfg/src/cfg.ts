@@ -28,6 +28,7 @@ import { refusalOf, Reload, type ClusterReload } from './cluster-reload.js';
 import { KeyRollover, type RolloverRing } from './key-rollover.js';
 import { SeveralLinks, SingleLink, type LinkReport } from './link-report.js';
 import { addressesTail, linksTail, ringStatusTail } from './link-wire.js';
+import { hasCipher } from './protection.js';
 import { ShutdownPoll } from './shutdown-poll.js';
 
 /** Messages between members (corosync: exec/cfg.c). */
@@ -228,6 +229,7 @@ export class CfgEngine implements Engine {
       nodeId: cluster.nodeId,
       members: () => cluster.view.members,
       waitingMembers: () => clusterReload.participants,
+      encrypts: () => hasCipher(this.database),
       report: (phase) => this.outbox.send(Message.crypto, lib.Crypto, { phase }),
       readAgain: () => {
         this.log.info('reloads the configuration, because the other members did so before this node joined');

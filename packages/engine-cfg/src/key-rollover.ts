@@ -10,6 +10,8 @@ export interface RolloverRing {
   members(): readonly NodeId[];
   /** The members that wait for each other, which corosync nodes do not; undefined until that is known. */
   waitingMembers(): readonly NodeId[] | undefined;
+  /** Whether the file that this node has read last selects a cipher. */
+  encrypts(): boolean;
   /** Reports a phase to all members, this one included. */
   report(phase: number): void;
   /** Reads this node's file again, because the others did that while this node was away. */
@@ -106,7 +108,8 @@ export class KeyRollover {
 
   private use(): void {
     this.change.use();
-    this.log.info('this node now encrypts with the new key');
+    if (this.ring.encrypts()) this.log.info('this node now encrypts with the new key');
+    else this.log.info('this node now uses the new settings, and sends its packets unencrypted');
     this.enter('uses');
   }
 

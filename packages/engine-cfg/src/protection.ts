@@ -1,4 +1,4 @@
-import type { ErrorCode, NodeId, Protection } from '@coterie/sdk';
+import type { Database, ErrorCode, NodeId, Protection } from '@coterie/sdk';
 import './errors.js';
 
 const CODE: ErrorCode = 'COTERIE_E_KEYS_DIFFER';
@@ -31,4 +31,10 @@ export function findOutliers(protections: ReadonlyMap<NodeId, Protection>): Read
 
 function how(method = 'none'): string {
   return method === 'none' ? 'unencrypted' : `protected with ${method}`;
+}
+
+/** Returns whether the configuration in force selects a cipher (totem_get_crypto in totemconfig.c). */
+export function hasCipher(database: Pick<Database, 'get'>): boolean {
+  const named = database.get('runtime.config.transport.cipher') ?? database.get('totem.crypto_cipher');
+  return named === undefined ? database.get('totem.secauth')?.value === 'on' : named.value !== 'none';
 }

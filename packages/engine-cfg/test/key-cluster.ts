@@ -102,6 +102,7 @@ export class CoterieMember extends Member {
         this.ring.settled
           ? ids(this.ring.members.filter((each) => each instanceof CoterieMember))
           : undefined,
+      encrypts: () => true,
       report: (phase: number) => this.say(phase),
       readAgain: () => void this.reading++,
     };

@@ -29,7 +29,8 @@ export function corosyncConf(
     // corosync derives the multicast group from the name, and each run on this machine needs another group.
     `cluster_name: interop-${process.pid}`,
     `transport: ${transport}`,
-    ...(transport === 'knet' || encrypted ? [] : ['crypto_cipher: none', 'crypto_hash: none']),
+    // Without these lines, a key in /etc/corosync on this machine would make a file for knet ambiguous.
+    ...(encrypted ? [] : ['crypto_cipher: none', 'crypto_hash: none']),
     ...more,
     ...(token === undefined ? [] : [`token: ${token}`, 'token_coefficient: 0']),
   ];

@@ -1,4 +1,4 @@
-import { closeSync, constants, fstatSync, openSync, readSync } from 'node:fs';
+import { closeSync, constants, existsSync, fstatSync, openSync, readSync } from 'node:fs';
 import { SPECIAL_FILE } from '@coterie/contract/internal';
 import type { KeyFile } from '../configuration.js';
 
@@ -24,6 +24,7 @@ export function readKeyFile(file: string): KeyFile {
     return {
       file,
       fault: (error as Error).message.replace(/^(\w+: [^,]*), .*$/s, '$1'),
+      exists: existsSync(file),
       readableByOthers: false,
     };
   } finally {
