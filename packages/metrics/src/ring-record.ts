@@ -13,6 +13,7 @@ const LABELS: Readonly<Record<GatherReason, string>> = {
   forced: 'interface change',
   engineRestarted: 'interface change',
   shortenTimeouts: 'interface change',
+  timeoutsChanged: 'interface change',
   resynchronise: 'interface change',
   consensusTimeout: 'consensus timeout',
   tokenLostInGather: 'the consensus timeout expired',

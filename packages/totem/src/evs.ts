@@ -1,4 +1,4 @@
-import type { GatherReason, NodeId, QuorumForecast, RingId } from '@coterie/contract';
+import type { GatherReason, GatherRequest, NodeId, QuorumForecast, RingId } from '@coterie/contract';
 
 /** A configuration of the ring, as it is delivered to the layer above. Node ids are unsigned and in ascending order. */
 export interface Configuration {
@@ -45,9 +45,9 @@ export interface TotemUpcalls {
    */
   timeoutsAdapted?(token: number | undefined): void;
   /**
-   * Called when this node no longer needs the timeouts that were lengthened for it. Only a new ring can shorten them.
+   * Called repeatedly while this node needs other timeouts than the ring has agreed on. Only a new ring can change them.
    */
-  timeoutsExcessive?(): void;
+  timeoutsOutdated?(reason: GatherRequest): void;
   /**
    * Called when a node, perhaps this one, is quarantined. It is called without evidence when that has ended, or any
    * withdrawal of this node.

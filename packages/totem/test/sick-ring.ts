@@ -28,6 +28,8 @@ export class SickRing {
   readonly impaired = new Set<NodeId>();
   /** The nodes that have yet to get their votes. */
   readonly lackingVotes = new Set<NodeId>();
+  /** Whether a node forms a new ring after its timeouts were reloaded, as the executive makes it. */
+  followsReloads = true;
   private readonly quorate = new Set<SimulatedNode>();
   private readonly drops = new Map<NodeId, (from: NodeId, to: NodeId) => boolean>();
 
@@ -40,6 +42,9 @@ export class SickRing {
     world.upcalls = (node) => ({
       quorum: () => ({ possible: (nodes) => 2 * nodes.length > size, resign: () => this.resigned(node) }),
       quarantined: (id, evidence) => void (evidence && this.blamed.set(id, evidence)),
+      timeoutsOutdated: (reason) => {
+        if (reason === 'timeoutsChanged' && this.followsReloads) this.totem(node.id).gather(reason);
+      },
       lacksVote: () => this.lackingVotes.has(node.id),
       isImpaired: () => this.impaired.has(node.id),
     });

@@ -28,13 +28,15 @@ export type ShutdownReason = 'asked' | 'killed' | 'configVersion';
  * - `engineRestarted`: an engine has failed and restarted.
  * - `resynchronise`: this node has broken off a synchronisation, for example because a member's release is too old.
  * - `shortenTimeouts`: the ring members lengthened their timeouts because of pauses, and the pauses have ended.
+ * - `timeoutsChanged`: this node's configured timeouts have changed, and the ring members have to agree on them.
  */
 export type GatherRequest =
   | 'interfaceChanged'
   | 'forced'
   | 'engineRestarted'
   | 'resynchronise'
-  | 'shortenTimeouts';
+  | 'shortenTimeouts'
+  | 'timeoutsChanged';
 
 /**
  * The reason why a node enters the gather state, in which it begins to form a new ring. A suffix such as `InCommit`

@@ -209,8 +209,11 @@ export class NodeParts {
     });
     const emit = (event: NodeEvent): void => observations.emit(event);
     state.onSet(() => emit({ kind: 'quorum', quorate: state.verdict, why: state.reason }));
-    const timeouts = () =>
-      this.lengthened.token === undefined ? settings() : { ...settings(), ...totem.failureTimeouts };
+    // The ring may have agreed on longer timeouts than this node has configured.
+    const timeouts = () => {
+      const [own, { token, consensus }] = [settings(), totem.failureTimeouts];
+      return { ...own, token: Math.max(own.token, token), consensus: Math.max(own.consensus, consensus) };
+    };
     this.progress = new ProgressWatch({ ...offer, totem, synchronisation, emit, log, settings: timeouts });
     this.monitor = new Monitor(observations, {
       ...{ ...observed, clock, timers, log, database, connections },
@@ -291,8 +294,8 @@ export class NodeParts {
           this.commitAge();
         },
         timeoutsAdapted: (milliseconds) => this.lengthened.changed(milliseconds),
-        timeoutsExcessive: () => {
-          if (!this.state.synchronising && !this.state.leaving) this.gather('shortenTimeouts');
+        timeoutsOutdated: (reason) => {
+          if (!this.state.synchronising && !this.state.leaving) this.gather(reason);
         },
         quarantined: (node, evidence) => {
           this.monitor.sick.quarantined(node, evidence);

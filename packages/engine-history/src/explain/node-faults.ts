@@ -122,6 +122,7 @@ const requests = new Map<GatherReason | undefined, Cause>([
   ['interfaceChanged', 'cut'],
   ['engineRestarted', 'failure'],
   ['shortenTimeouts', 'pause'],
+  ['timeoutsChanged', 'operator'],
 ]);
 
 export const asked: Rule = (witness) => {

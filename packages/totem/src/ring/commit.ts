@@ -115,7 +115,7 @@ export function keepCommitToken(r: RingContext, token: CommitToken): void {
   token.nodeId = r.me;
   token.tokenSeq = (token.tokenSeq + 1) >>> 0;
   const next = token.members[(token.members.indexOf(r.me) + 1) % token.members.length]!;
-  r.arena.reserve(commitTokenSize(token.members.length, token.failureTimeout, token.adaptiveToken));
+  r.arena.reserve(commitTokenSize(token.members.length, token));
   r.keepToken(next, encodeCommitToken(token, r.arena.slab.view, r.arena.offset));
   r.counters.memb_commit_token_tx++;
 }

@@ -21,7 +21,7 @@ import type { Absence, FailureReason } from './failure/context.js';
 import { DiskWait } from './failure/disk-wait.js';
 import { Disturbances } from './failure/disturbances.js';
 import { ExcludedNodes } from './failure/excluded-nodes.js';
-import { FailureTimeout, tokenLossTimeout } from './failure/failure-timeout.js';
+import { FailureTimeout } from './failure/failure-timeout.js';
 import { Keepalive } from './failure/keepalive.js';
 import { Lease } from './failure/lease.js';
 import { MissedJoins } from './failure/missed-joins.js';
@@ -370,7 +370,7 @@ export class RingContext {
   }
 
   get tokenLossTimeout(): number {
-    return tokenLossTimeout(this.settings);
+    return this.failureTimeout.tokenLoss;
   }
 
   /** Stores the packet in the arena as the token (ORF or commit) for transmission and retransmission to `target`. */

@@ -28,6 +28,7 @@ const ownReasons = {
   forced: 'a program has set runtime.force_gather',
   engineRestarted: 'an engine has failed and restarted',
   shortenTimeouts: 'this node no longer needs the lengthened timeouts',
+  timeoutsChanged: 'the configured timeouts of this node have changed',
   resynchronise: 'this node has broken off the synchronisation, so the members synchronise again',
 } as const;
 

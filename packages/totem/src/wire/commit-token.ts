@@ -11,6 +11,19 @@ const FAILURE_SIZE = 8;
 /** The letters `Slow`, which precede the token timeout in 16 bits. */
 const ADAPTIVE_MARK = 0x776f6c53;
 const ADAPTIVE_SIZE = 6;
+/** The letters `Time`, which precede the {@link Timeouts}. They follow the other additions. */
+const TIMEOUTS_MARK = 0x656d6954;
+const TIMEOUTS_SIZE = 16;
+/** The longest timer there is, in milliseconds. */
+export const MAX_TIMEOUT_MS = 2 ** 31 - 1;
+
+/** The configured timeouts that determine a lease, in milliseconds. */
+export interface Timeouts {
+  readonly token: number;
+  readonly consensus: number;
+  /** The timeout that `heartbeat_failures_allowed` sets, or {@link MAX_TIMEOUT_MS} without that setting. */
+  readonly heartbeat: number;
+}
 
 /**
  * Describes which messages of its old ring a member has. All fields are 0 until the commit token has visited that
@@ -48,16 +61,21 @@ export interface CommitToken {
   failureTimeout?: number;
   /** The longest token timeout that a member needs. It takes the place of the failure timeout if there is none. */
   adaptiveToken?: number;
+  /** The longest timeouts of the members that have voted. Absent if one of them has not. */
+  timeouts?: Timeouts | undefined;
 }
+
+type Additions = Pick<CommitToken, 'failureTimeout' | 'adaptiveToken' | 'timeouts'>;
 
 export type DecodedCommitToken =
   | { readonly token: CommitToken; readonly reason?: never }
   | { readonly token?: never; readonly reason: DropReason };
 
 /** The size of a commit token in bytes. */
-export function commitTokenSize(memberCount: number, failureTimeout = 0, adaptiveToken = 0): number {
+export function commitTokenSize(memberCount: number, additions: Additions = {}): number {
+  const { failureTimeout = 0, adaptiveToken = 0, timeouts } = additions;
   const addition = failureTimeout > 0 ? FAILURE_SIZE : adaptiveToken > 0 ? ADAPTIVE_SIZE : 0;
-  return FIXED_SIZE + (4 + ENTRY_SIZE) * memberCount + addition;
+  return FIXED_SIZE + (4 + ENTRY_SIZE) * memberCount + addition + (timeouts ? TIMEOUTS_SIZE : 0);
 }
 
 /** Reads a packet that `checkHeader` says is a commit token. */
@@ -88,6 +106,11 @@ export function decodeCommitToken(view: DataView, offset: number, length: number
     token.failureTimeout = view.getUint32(offset + end + 4, true);
   if (length >= end + ADAPTIVE_SIZE && view.getUint32(offset + end, true) === ADAPTIVE_MARK)
     token.adaptiveToken = view.getUint16(offset + end + 4, true);
+  const at = commitTokenSize(count, token);
+  if (length >= at + TIMEOUTS_SIZE && view.getUint32(offset + at, true) === TIMEOUTS_MARK) {
+    const read = (field: number): number => Math.min(view.getUint32(offset + at + field, true), MAX_TIMEOUT_MS);
+    token.timeouts = { token: read(4), consensus: read(8), heartbeat: read(12) };
+  }
   const reason = checkCommitToken(token);
   return reason === undefined ? { token } : { reason };
 }
@@ -114,7 +137,7 @@ function checkCommitToken(token: CommitToken): DropReason | undefined {
 
 /** Writes the packet and returns its size. */
 export function encodeCommitToken(token: CommitToken, view: DataView, offset: number): number {
-  const { members, entries, failureTimeout = 0, adaptiveToken = 0 } = token;
+  const { members, entries, failureTimeout = 0, adaptiveToken = 0, timeouts } = token;
   writeHeader(view, offset, PacketType.commitToken, 0, token.nodeId);
   view.setUint32(offset + 13, token.tokenSeq, true);
   writeRing(view, offset + 17, token.representative, token.ringSequence);
@@ -133,7 +156,15 @@ export function encodeCommitToken(token: CommitToken, view: DataView, offset: nu
     view.setUint32(end, ADAPTIVE_MARK, true);
     view.setUint16(end + 4, adaptiveToken, true);
   }
-  return commitTokenSize(members.length, failureTimeout, adaptiveToken);
+  const size = commitTokenSize(members.length, token);
+  if (timeouts !== undefined) {
+    const at = offset + size - TIMEOUTS_SIZE;
+    view.setUint32(at, TIMEOUTS_MARK, true);
+    view.setUint32(at + 4, timeouts.token, true);
+    view.setUint32(at + 8, timeouts.consensus, true);
+    view.setUint32(at + 12, timeouts.heartbeat, true);
+  }
+  return size;
 }
 
 function writeEntry(view: DataView, offset: number, entry: CommitEntry): void {

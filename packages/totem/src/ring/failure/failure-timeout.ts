@@ -1,8 +1,9 @@
 import type { NodeId } from '@coterie/contract';
 import type { TotemSettings } from '../../settings.js';
-import type { CommitToken } from '../../wire/commit-token.js';
+import { MAX_TIMEOUT_MS, type CommitToken, type Timeouts } from '../../wire/commit-token.js';
 import type { NodeSet } from '../node-set.js';
 import { AdaptiveTimeout, lengthened } from './adaptive-timeout.js';
+import { AgreedTimeouts, retimed } from './agreed-timeouts.js';
 import type { FailureContext } from './context.js';
 
 /**
@@ -11,7 +12,8 @@ import type { FailureContext } from './context.js';
  *
  * The members agree on F in the commit token. A member without the setting would learn too late that it is cut off, so
  * it restores the long timeouts for all. Between two rings, a node resigns early if either has agreed on F, and evicts
- * early only if both have. The same rule applies to the timeouts that {@link AdaptiveTimeout} lengthens.
+ * early only if both have. The same rule applies to the {@link AgreedTimeouts}, which F shortens, and to the timeouts
+ * that {@link AdaptiveTimeout} lengthens.
  */
 export class FailureTimeout {
   /**
@@ -23,6 +25,8 @@ export class FailureTimeout {
   /** This node's vote in the last attempt, and the agreed value. */
   private voted = 0;
   private latest = Infinity;
+  /** The milliseconds after which the token counts as lost. */
+  tokenLoss = 0;
   /** The longest lease that other members may rely on, in milliseconds. */
   longestLease = 0;
   /** The longest consensus timeout to which other members may have lengthened theirs. */
@@ -32,6 +36,7 @@ export class FailureTimeout {
   /** The token timeout in force, if it is longer than the configured one. */
   private lengthenedToken: number | undefined;
   readonly adaptive: AdaptiveTimeout;
+  private readonly timeouts = new AgreedTimeouts(() => timeoutsOf(this.configured));
 
   constructor(
     private readonly r: FailureContext<'joins'> & { settings: TotemSettings },
@@ -52,12 +57,18 @@ export class FailureTimeout {
     const others = token.membIndex === 0 ? own : (token.failureTimeout ?? 0);
     token.failureTimeout = own === 0 || others === 0 ? 0 : Math.max(own, others);
     this.adaptive.vote(token);
+    // Without a quorum provider there are no leases. A node that ignores renewals, as corosync does, would not vote.
+    const { upcalls, peers } = this.r;
+    const hasLeases = upcalls.quorum?.() !== undefined && token.members.length > 1;
+    const isFutile = token.membIndex === 0 && token.members.some((id) => peers.ignoresRenewals.has(id));
+    this.timeouts.vote(token, !hasLeases || isFutile);
   }
 
   /** Takes the agreed value from the commit token's second rotation. It cannot be lower than this node's vote. */
   agreed(token: CommitToken): void {
     const { failureTimeout = 0 } = token;
     this.adaptive.agreed(token);
+    this.timeouts.agreed(token);
     this.latest = this.voted === 0 || failureTimeout < this.voted ? Infinity : failureTimeout;
     this.shortest = Math.min(this.shortest, this.latest);
     this.longest = Math.max(this.longest, this.latest);
@@ -65,13 +76,34 @@ export class FailureTimeout {
   }
 
   installed(): void {
-    const { adaptive, configured, r } = this;
+    const { adaptive, configured, longestLease, r } = this;
     const before = adaptive.longest;
     adaptive.installed();
-    if (before > Math.max(adaptive.longest, configured.token))
-      this.formerLeaseEnd = Math.max(this.formerLeaseEnd, r.ports.clock.now() + this.longestLease);
+    const wereLonger = this.timeouts.installed();
     this.shortest = this.longest = this.latest;
     this.apply();
+    if (before > Math.max(adaptive.longest, configured.token) || (wereLonger && this.longestLease < longestLease))
+      this.formerLeaseEnd = Math.max(this.formerLeaseEnd, r.ports.clock.now() + longestLease);
+    this.report();
+  }
+
+  /** Logs why failures take longer to detect than this node's configuration says. */
+  private report(): void {
+    const { token, consensus } = this.r.settings;
+    const own = shortened(lengthened(this.configured, this.adaptive.shortest), this.shortest);
+    if (token + consensus > own.token + own.consensus)
+      this.r.ports.log.info(
+        `another member has longer timeouts, so the ring uses a token timeout of ${token} ms and a consensus timeout of ${consensus} ms`,
+      );
+  }
+
+  /** Whether a reload has changed this node's vote so that a new ring could have other timeouts. */
+  get isOutdated(): boolean {
+    const [now, next] = (this.timeouts.prospect ?? []).map((timeouts) => {
+      const { token, consensus } = shortened(retimed(this.configured, timeouts), this.shortest);
+      return [token, consensus, Math.min(token, timeouts.heartbeat)].join();
+    });
+    return now !== next;
   }
 
   /**
@@ -79,23 +111,30 @@ export class FailureTimeout {
    * but disagrees gets the configured consensus timeout.
    */
   overdue(nodes: NodeSet, waited: number): NodeSet {
-    const { r, configured, shortest } = this;
+    const { r, shortest } = this;
+    const { consensus } = this.timeouts.shortest;
     if (this.longestConsensus > r.settings.consensus && waited < this.longestConsensus) return [];
-    if (r.settings.consensus >= configured.consensus) return nodes;
+    if (r.settings.consensus >= consensus) return nodes;
     const now = r.ports.clock.now();
     // After its own pause, a node waits for joins before it declares others failed.
     if (now - r.joins.pausedAt < shortest / 2) return [];
     const isSilent = (id: NodeId): boolean => !r.peers.hasRecentJoin(id, now, shortest / 2);
-    return waited >= configured.consensus ? nodes : nodes.filter(isSilent);
+    return waited >= consensus ? nodes : nodes.filter(isSilent);
   }
 
   private apply(): void {
-    const { r, configured, adaptive } = this;
-    r.settings = shortened(lengthened(configured, adaptive.shortest), this.shortest);
-    const lenient = shortened(lengthened(configured, adaptive.longest), this.longest);
-    this.longestLease = tokenLossTimeout(lenient) + lenient.consensus;
-    this.longestConsensus = (lenient.token > configured.token ? lenient : r.settings).consensus;
-    const token = r.settings.token > configured.token ? r.settings.token : undefined;
+    const { r, configured, adaptive, timeouts } = this;
+    const { shortest, longest } = timeouts;
+    const strict = (base: Timeouts): TotemSettings =>
+      shortened(lengthened(retimed(configured, base), adaptive.shortest), this.shortest);
+    r.settings = strict(shortest);
+    const lenient = shortened(lengthened(retimed(configured, longest), adaptive.longest), this.longest);
+    this.tokenLoss = Math.min(tokenLossTimeout(r.settings), timeouts.exist ? shortest.heartbeat : Infinity);
+    const longestLoss = timeouts.exist ? Math.min(lenient.token, longest.heartbeat) : 0;
+    this.longestLease = Math.max(longestLoss, tokenLossTimeout(lenient)) + lenient.consensus;
+    const { consensus } = lenient.token > longest.token ? lenient : strict(longest);
+    this.longestConsensus = Math.max(consensus, r.settings.consensus);
+    const token = r.settings.token > shortest.token ? r.settings.token : undefined;
     if (token === this.lengthenedToken) return;
     this.lengthenedToken = token;
     r.upcalls.timeoutsAdapted?.(token);
@@ -106,10 +145,19 @@ export class FailureTimeout {
  * Returns the milliseconds after which the token counts as lost: the token timeout, or the heartbeat timeout if that is
  * shorter.
  */
-export function tokenLossTimeout(settings: TotemSettings): number {
-  const { token, tokenRetransmit, heartbeatFailuresAllowed, maxNetworkDelay } = settings;
-  if (heartbeatFailuresAllowed === 0) return token;
-  return Math.min(token, heartbeatFailuresAllowed * tokenRetransmit + maxNetworkDelay);
+function tokenLossTimeout(settings: TotemSettings): number {
+  return Math.min(settings.token, heartbeatTimeout(settings));
+}
+
+function heartbeatTimeout({ tokenRetransmit, heartbeatFailuresAllowed, maxNetworkDelay }: TotemSettings): number {
+  if (heartbeatFailuresAllowed === 0) return MAX_TIMEOUT_MS;
+  return Math.min(MAX_TIMEOUT_MS, heartbeatFailuresAllowed * tokenRetransmit + maxNetworkDelay);
+}
+
+/** Returns a node's vote. A failure timeout shortens the retransmissions, and with them the heartbeat timeout. */
+function timeoutsOf(settings: TotemSettings): Timeouts {
+  const { token, consensus, failureTimeout } = settings;
+  return { token, consensus, heartbeat: heartbeatTimeout(shortened(settings, failureTimeout || Infinity)) };
 }
 
 function shortened(settings: TotemSettings, failure: number): TotemSettings {

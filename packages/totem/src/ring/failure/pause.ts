@@ -55,6 +55,8 @@ export class PauseDetector {
     adaptive.paused(paused);
     r.quarantine.sample();
     r.upcalls.sampled?.(interval, paused, late);
-    if (r.state === 'operational' && adaptive.isExcessive) r.upcalls.timeoutsExcessive?.();
+    if (r.state !== 'operational') return;
+    if (adaptive.isExcessive) r.upcalls.timeoutsOutdated?.('shortenTimeouts');
+    else if (r.failureTimeout.isOutdated) r.upcalls.timeoutsOutdated?.('timeoutsChanged');
   }
 }

@@ -1,0 +1,86 @@
+import assert from 'node:assert/strict';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { LocksClient } from '@coterie/engine-locks/client';
+import { Deployment, type StartOptions } from '@coterie/test-support/members/deployment';
+import { releasedProject } from '@coterie/test-support/projects/released';
+
+const SOURCE = `
+import { defineEngine, table } from '@coterie/sdk/define';
+export const plugin = defineEngine({
+  name: 'app',
+  tables: { sessions: table() },
+  commands: { put: ({ sessions }, number) => void sessions.set('ann', number) },
+  queries: { get: ({ sessions }) => sessions.get('ann') },
+});`;
+
+const SHORT_MS = 1500;
+const LONG_MS = 5000;
+
+const withToken = (token: number): StartOptions => ({
+  sections: `quorum {\nprovider: corosync_votequorum\n}\ntotem {\ntoken: ${token}\ntoken_coefficient: 0\n}`,
+});
+
+async function restart(deployment: Deployment, node: number, options: StartOptions): Promise<void> {
+  await deployment.stop(node);
+  deployment.start(node, options);
+  await deployment.ready(node);
+}
+
+/** Changes the token timeout in the file of one node, and reloads all nodes. */
+async function reload(deployment: Deployment, node: number, token: number): Promise<void> {
+  const file = join(deployment.engineFolder(node), '../../corosync.conf');
+  writeFileSync(file, readFileSync(file, 'utf8').replace(/^token: \d+$/m, `token: ${token}`));
+  await deployment.coterie(node, 'reload');
+  assert.match(await deployment.coterie(node, 'db', 'get', 'runtime.config.totem.token'), new RegExp(`${token}`));
+}
+
+/** Pauses node 3 until the others have continued without it. Neither its lock nor its reads may outlast that. */
+async function pauseThirdNode(deployment: Deployment): Promise<void> {
+  await using holder = await LocksClient.connect({ runDir: deployment.runDir(3) });
+  await using successor = await LocksClient.connect({ runDir: deployment.runDir(1) });
+  const [writer, reader] = [deployment.client(1), deployment.client(3)];
+  await writer.call('put', 1);
+  assert.equal(await reader.call('get'), 1);
+  const held = await holder.acquire('leader');
+  deployment.process(3).kill('SIGSTOP');
+  await Promise.all([successor.acquire('leader'), writer.call('put', 2)]);
+  const hasTwoHolders = !held.signal.aborted;
+  const read = reader.call('get');
+  // The request reaches the node's socket before it resumes.
+  await sleep(200);
+  deployment.process(3).kill('SIGCONT');
+  assert.deepEqual({ hasTwoHolders, read: await read }, { hasTwoHolders: false, read: 2 });
+}
+
+describe('Daemons with unequal token timeouts', function () {
+  this.timeout(300_000);
+
+  it('give no stale read and no second lock holder after a restart with a longer timeout', () =>
+    Deployment.of('daemon', SOURCE, withToken(SHORT_MS), async (deployment) => {
+      await restart(deployment, 3, withToken(LONG_MS));
+      await pauseThirdNode(deployment);
+    }));
+
+  it('give no stale read and no second lock holder after a reload', () =>
+    Deployment.of('daemon', SOURCE, withToken(SHORT_MS), async (deployment) => {
+      await reload(deployment, 3, LONG_MS);
+      // Without this wait, the pause could begin while the short timeouts still apply.
+      await sleep(SHORT_MS);
+      await pauseThirdNode(deployment);
+      assert.match(deployment.log(1), /token timeout of 5000 ms/);
+    }));
+
+  it('keep their own timeouts while a node runs the previous release, and agree once it is upgraded', async () => {
+    const checkout = await releasedProject();
+    await Deployment.of('daemon', SOURCE, withToken(SHORT_MS), async (deployment) => {
+      await restart(deployment, 2, { ...withToken(SHORT_MS), checkout });
+      await restart(deployment, 3, withToken(2000));
+      await deployment.client(2).call('put', 1);
+      assert.doesNotMatch(deployment.log(1), /token timeout of 2000 ms/);
+      await restart(deployment, 2, withToken(SHORT_MS));
+      await deployment.until(() => /token timeout of 2000 ms/.test(deployment.log(2)), 'the agreement');
+    });
+  });
+});
