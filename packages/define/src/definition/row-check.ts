@@ -1,4 +1,4 @@
-import { isDeepStrictEqual } from 'node:util';
+import { isDeepStrictEqual, types } from 'node:util';
 import { prototypeOf } from '../wire/prototype.js';
 import { declaredFields } from './declared-fields.js';
 import { schemaGraph, type JsonSchema } from './schema-graph.js';
@@ -48,11 +48,19 @@ export function rowCheck(schema: ArgumentSchema, indexed: readonly string[]): Ro
       if (hasFields(given) && hasFields(output) && Array.isArray(given) === Array.isArray(output))
         for (const key of Object.keys({ ...given, ...output }))
           compare(given[key], output[key], [...path, key]);
-      else if (!isDeepStrictEqual(given, output))
+      else if (!isEqual(given, output))
         throw fault('would be converted by the schema, and a table converts nothing');
     };
     compare(row, declaredFields(check(row), row, graph), []);
   };
+}
+
+/** `isDeepStrictEqual` alone is slow for dates, and takes quadratic time for a Set of objects. */
+function isEqual(given: unknown, output: unknown): boolean {
+  if (types.isDate(given) && types.isDate(output)) return Object.is(given.getTime(), output.getTime());
+  const isAlike = [types.isSet, types.isMap].some((is) => is(given) && is(output));
+  const itemsOf = (collection: unknown): unknown[] => [...(collection as Iterable<unknown>)];
+  return (isAlike && isDeepStrictEqual(itemsOf(given), itemsOf(output))) || isDeepStrictEqual(given, output);
 }
 
 /** The items of an array may have moved, so any of them counts. */

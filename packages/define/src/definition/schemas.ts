@@ -3,6 +3,7 @@ import type { ArgumentSchema, EngineDescription } from './spec.js';
 import { declaredFields } from './declared-fields.js';
 import { droppedField } from './dropped-fields.js';
 import { compileSchema } from './json-schemas.js';
+import { privateCopy } from './private-copy.js';
 import { schemaGraph } from './schema-graph.js';
 import { toPlainJson } from '../wire/plain-json.js';
 
@@ -66,7 +67,8 @@ export type ResultCheck = (result: unknown, isForUser: boolean) => unknown;
  */
 export function argumentCheck(schemas: readonly ArgumentSchema[] | true): ArgumentCheck {
   if (schemas === true) return (args) => args;
-  const checks = schemas.map(checkOf);
+  // Arguments have just been parsed, and the handler receives only the schema's output.
+  const checks = schemas.map(inPlaceCheck);
   return (args, lossless) => {
     if (args.length > checks.length)
       throw new TypeError(`${args.length} arguments, for ${checks.length} at most`);
@@ -156,7 +158,13 @@ function resultSchemaOf(schema: ArgumentSchema): object {
   return { anyOf: [rest, { type: 'null' }], ...($defs !== undefined && { $defs }) };
 }
 
+/** Returns a check that never changes its argument, which may be a row that the transaction is about to save. */
 export function checkOf(schema: ArgumentSchema): Check {
+  const check = inPlaceCheck(schema);
+  return schema !== true && '~standard' in schema ? (value) => check(privateCopy(value)) : check;
+}
+
+function inPlaceCheck(schema: ArgumentSchema): Check {
   if (schema === true) return (value) => value;
   return '~standard' in schema ? standardCheck(schema['~standard'] as Standard) : jsonCheck(schema);
 }
