@@ -4,14 +4,20 @@ import { declaredFields } from './declared-fields.js';
 import { schemaGraph, type JsonSchema } from './schema-graph.js';
 import { checkOf, jsonSchemaOf } from './schemas.js';
 import type { ArgumentSchema } from './spec.js';
+import { strictFieldRemover } from './strict-fields.js';
 
 type Fields = Readonly<Record<string, unknown>>;
 
 /**
  * @param stored returns the row as it was before the change, or undefined for a new row
+ * @param mayKeep whether the row may have a further unknown field at this path
  * @throws TypeError for an invalid row
  */
-export type RowCheck = (row: unknown, stored?: () => unknown) => void;
+export type RowCheck = (
+  row: unknown,
+  stored?: () => unknown,
+  mayKeep?: (path: readonly string[]) => boolean,
+) => void;
 
 /**
  * Compiles the schema of a table. A row is stored as it is, so it is also invalid if the schema would return something
@@ -39,9 +45,12 @@ export function rowCheck(schema: ArgumentSchema, indexed: readonly string[]): Ro
   if (unknown !== undefined && properties && !additionalProperties && !patternProperties && !isComposed)
     throw new TypeError(`it lacks the indexed field ${unknown}`);
   const graph = schema === true || '~standard' in schema ? [] : [schemaGraph(schema)];
-  return (row, stored) => {
+  const withoutKept = strictFieldRemover(jsonSchemaOf(schema));
+  return (whole, stored, mayKeep) => {
+    const isKept = (path: readonly string[]): boolean => hasField(stored?.(), path) || mayKeep?.(path) === true;
+    const row = withoutKept(whole, isKept);
     const compare = (given: unknown, output: unknown, path: readonly string[]): void => {
-      if (Object.is(given, output) || (output === undefined && hasField(stored?.(), path))) return;
+      if (Object.is(given, output) || (output === undefined && isKept(path))) return;
       const fault = (what: string): TypeError => new TypeError(`/${path.join('/')} ${what}`);
       if (output === undefined) throw fault('is unknown to the schema');
       if (given === undefined) throw fault('is missing, and a table applies no defaults');

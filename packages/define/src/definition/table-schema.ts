@@ -1,10 +1,12 @@
 import { createHash } from 'node:crypto';
 import { rowCheck, type RowCheck } from './row-check.js';
+import { fitOf, type RowFit } from './row-fit.js';
 import type { EngineTableOptions, IndexOptions, RowMigration, TableTypes } from './table.js';
 
 const NAME = /^[a-zA-Z]\w{0,39}$/;
 const NAME_RULE = 'a name is a letter, then up to 39 letters, digits and _';
 const DIGEST_CHARS = 12;
+const MAX_KEY_FIELDS = 8;
 
 export interface IndexSchema {
   readonly fields: readonly string[];
@@ -34,6 +36,10 @@ export interface TableSchema {
   readonly indexes: readonly DeclaredIndex[];
   /** Throws if a row does not fit the table's schema. */
   readonly check?: RowCheck | undefined;
+  /** The fields whose values are the key of each row. */
+  readonly key?: readonly string[] | undefined;
+  /** Absent if the table has neither a schema nor key fields. */
+  readonly fit?: RowFit | undefined;
 }
 
 type AnyRow = Record<string, unknown>;
@@ -72,18 +78,25 @@ export function schemasOf(
       demand(Array.isArray(migration.keeps ?? []), `table ${name}: "keeps" is a list of fields`);
     }
     const declared = all.map((index) => declare(index, migrations));
+    const key = type.keyFields;
+    demandHere(
+      key === undefined ||
+        (key.length > 0 && key.length <= MAX_KEY_FIELDS && key.every((field) => typeof field === 'string')),
+      `"key" takes the names of 1 to ${MAX_KEY_FIELDS} fields`,
+    );
     let check: TableSchema['check'];
     try {
       check =
         type.schema &&
         rowCheck(
           type.schema,
-          all.flatMap(({ fields }) => fields),
+          [...all.flatMap(({ fields }) => fields), ...(key ?? [])],
         );
     } catch (error) {
       demandHere(false, `its schema is invalid: ${(error as Error).message}`);
     }
-    return { name, storedAs, shape: migrations.length, migrations, indexes: declared, check };
+    const fit = fitOf(type.schema ?? true, key, migrations);
+    return { name, storedAs, shape: migrations.length, migrations, indexes: declared, check, key, fit };
   });
   for (const schema of schemas) {
     const first = storedIn(schemas, schema.storedAs)!;

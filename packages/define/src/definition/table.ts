@@ -230,6 +230,7 @@ export interface TableType<Row, K, Indexes = AnyIndex> {
   readonly [holds]?: readonly [K, Row, Indexes];
   readonly options: object;
   readonly schema?: object | true | undefined;
+  readonly keyFields?: readonly string[] | undefined;
 }
 
 /**
@@ -241,7 +242,19 @@ export interface TableBuilder<Row, K, Indexes = AnyIndex> extends TableType<Row,
   readonly index: IndexAdder<Row, K, Indexes>;
   /** Adds a unique index. When a command returns, no two rows may have the same value in this index. */
   readonly unique: IndexAdder<Row, K, Indexes>;
+  /**
+   * Declares the fields that form the key, which gives the key its type: the value of one field, or a tuple of the
+   * values of several fields. The table refuses a row under any other key.
+   */
+  key<F extends [OwnKeyField<Row>, ...OwnKeyField<Row>[]]>(
+    ...fields: F
+  ): TableBuilder<Row, KeyOf<Row, F>, Indexes>;
 }
+
+type OwnKeyField<Row> = KeyField<Row, never> & keyof Row;
+type KeyOf<Row, F> = F extends [infer Only]
+  ? FieldType<Row, Only>
+  : { readonly [At in keyof F]: FieldType<Row, F[At]> };
 
 interface IndexAdder<Row, K, Indexes> {
   <F extends [FieldName<Row>, ...FieldName<Row>[]]>(
@@ -318,12 +331,14 @@ export function table(first: object | true = {}, second?: object): object {
 function builderOf(
   options: Partial<Record<'indexes' | 'unique', unknown[]>>,
   schema: object | true | undefined,
+  keyFields?: readonly string[],
 ): object {
   const adding =
     (list: 'indexes' | 'unique') =>
     (...fields: unknown[]): object =>
-      builderOf({ ...options, [list]: [...(options[list] ?? []), fields] }, schema);
-  return { options, schema, index: adding('indexes'), unique: adding('unique') };
+      builderOf({ ...options, [list]: [...(options[list] ?? []), fields] }, schema, keyFields);
+  const key = (...fields: string[]): object => builderOf(options, schema, fields);
+  return { options, schema, keyFields, key, index: adding('indexes'), unique: adding('unique') };
 }
 
 export type TableTypes = Readonly<Record<string, TableType<unknown, unknown>>>;
