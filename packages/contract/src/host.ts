@@ -28,7 +28,7 @@ export { ImportableEngines, LoadedModules } from './ports/importable-engines.js'
 export { type MemoryLimits, type MemoryUser, NodeMemory } from './ports/node-memory.js';
 export { Terminator } from './ports/terminator.js';
 export { procStat } from './system/proc-stat.js';
-export { systemMemory } from './system/system-memory.js';
+export { availableMemory, systemMemory } from './system/system-memory.js';
 
 // For the files that users write
 export { decodeText, isMisdecoded, NOT_TEXT } from './system/decode-text.js';

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { cgroupLimit } from '../dist/system/cgroup-limit.js';
+import { cgroupHeadroom, cgroupLimit } from '../dist/system/cgroup-memory.js';
 import { memoryLimitsOf } from '../dist/system/system-memory.js';
 
 const MIB = 1024 * 1024;
@@ -43,5 +43,41 @@ describe('the memory limit of a cgroup', () => {
       limitWith({ '/proc/self/cgroup': '4:memory:/docker/abc\n0::/\n', '/memory/memory.stat': stat }),
       700,
     );
+  });
+});
+
+describe('the memory that a cgroup can still allocate', () => {
+  const headroomWith = (files: Record<string, string>): number =>
+    cgroupHeadroom((path) => files[path.replace('/sys/fs/cgroup', '')]);
+
+  const v2 = {
+    '/proc/self/cgroup': '0::/pod/app\n',
+    '/pod/app/memory.max': '512\n',
+    '/pod/app/memory.high': 'max\n',
+    '/pod/app/memory.current': '500\n',
+    '/pod/app/memory.stat':
+      'anon 100\nfile 390\nshmem 15\ninactive_file 300\nactive_file 75\nslab_reclaimable 10\n',
+  };
+  const v1 = {
+    '/proc/self/cgroup': '4:memory:/pod/app\n0::/\n',
+    '/memory/pod/app/memory.usage_in_bytes': '500\n',
+    '/memory/pod/app/memory.stat':
+      'active_file 1\nhierarchical_memory_limit 512\ntotal_cache 400\ntotal_inactive_file 300\ntotal_active_file 85\n',
+  };
+
+  it('includes its page cache, but not its shared memory', () => {
+    assert.deepEqual([headroomWith(v1), headroomWith(v2)], [397, 397]);
+  });
+
+  it('is less if other cgroups have filled a parent', () => {
+    const parentV2 = { '/pod/memory.max': '600\n', '/pod/memory.current': '590\n' };
+    assert.equal(headroomWith({ ...v2, ...parentV2, '/pod/memory.stat': 'inactive_file 20\n' }), 30);
+    const parentV1 = { '/memory/pod/memory.stat': 'hierarchical_memory_limit 600\ntotal_active_file 20\n' };
+    assert.equal(headroomWith({ ...v1, ...parentV1, '/memory/pod/memory.usage_in_bytes': '590\n' }), 30);
+  });
+
+  it('ends where the kernel begins to throttle, and is unlimited without cgroups', () => {
+    const throttled = ['200', '100'].map((high) => headroomWith({ ...v2, '/pod/app/memory.high': high }));
+    assert.deepEqual([throttled, headroomWith({})], [[85, 0], Infinity]);
   });
 });

@@ -129,9 +129,10 @@ describe('the pool of processes for actions', () => {
     b.submit('b');
     b.run(5000);
     assert.deepEqual([b.jobs, b.ended, b.pool.hasRoom], [[['a']], [['b', UNSTARTED]], false]);
+    assert.equal(b.pool.lacksMemory, true);
     b.freeMib = 120;
     b.run(PING_MS);
-    assert.deepEqual([b.pool.hasRoom, b.roomsFreed], [true, 1]);
+    assert.deepEqual([b.pool.hasRoom, b.roomsFreed, b.pool.lacksMemory], [true, 1, false]);
     b.running('c');
     assert.deepEqual(b.jobs, [['a'], ['c']]);
   });
@@ -156,7 +157,9 @@ describe('the pool of processes for actions', () => {
     b.freeMib = 119;
     b.submit('second', ISOLATED);
     b.submit('b');
+    assert.equal(b.pool.lacksMemory, true);
     own.returns(1);
+    assert.equal(b.pool.lacksMemory, false);
     assert.deepEqual(b.jobs, [
       ['a', 'b'],
       ['first', 'second'],

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import childProcess from 'node:child_process';
 import { EventEmitter } from 'node:events';
 import { syncBuiltinESMExports } from 'node:module';
+import os from 'node:os';
 import { mock } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import { ManualTime, RecordedLog } from '@coterie/test-support';
@@ -130,7 +131,7 @@ export class PoolBench {
     mock.method(process, 'kill', (group: number) => {
       children.find(({ pid }) => pid === -group)!.killed = 'with its programs';
     });
-    mock.method(process, 'availableMemory', () => this.freeMib * 2 ** 20);
+    mock.method(os, 'freemem', () => this.freeMib * 2 ** 20);
     syncBuiltinESMExports();
     const Owner = ownerWith((token) =>
       Reflect.get(

@@ -1,7 +1,7 @@
-import { totalmem } from 'node:os';
+import { freemem, totalmem } from 'node:os';
 import { getHeapStatistics } from 'node:v8';
 import type { MemoryLimits, NodeMemory } from '../ports/node-memory.js';
-import { cgroupLimit } from './cgroup-limit.js';
+import { cgroupHeadroom, cgroupLimit } from './cgroup-memory.js';
 
 const MIB_BYTES = 1024 * 1024;
 /** The largest default of any Node.js. */
@@ -40,4 +40,12 @@ export function systemMemory(): NodeMemory {
     total: totalmem(),
   });
   return { ...limits, users: new Map() };
+}
+
+/**
+ * Returns the bytes that this process and its children can still allocate. Unlike `process.availableMemory`, it does
+ * not count the page cache of a container as used, and it considers the limits of parent cgroups.
+ */
+export function availableMemory(): number {
+  return Math.min(freemem(), cgroupHeadroom());
 }

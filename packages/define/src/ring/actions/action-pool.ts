@@ -1,4 +1,5 @@
 import { Complaints, reportProblem, type Timer } from '@coterie/contract';
+import { availableMemory } from '@coterie/contract/host';
 import type { LoadedCode } from '../../workers/launch.js';
 import type { EngineDescription } from '../../definition/spec.js';
 import type { Ports } from '../ports.js';
@@ -86,6 +87,14 @@ export class ActionPool {
     this.thread = new ThreadAttempts(this.owner, version, ports);
     this.retry = new LoadRetry(ports.Timers, () => this.spawn());
     this.ticker = ports.Timers.timer(() => this.tick());
+  }
+
+  /** Whether only a lack of memory keeps this node from starting a process that further jobs need. */
+  get lacksMemory(): boolean {
+    const { length } = this.processes;
+    if (this.hasMemory || length === 0 || length >= MAX_PROCESSES) return false;
+    const waiting = [...this.waiting.keys()];
+    return !this.hasRoom || waiting.some(({ isIsolated, action }) => isIsolated && this.mayIsolate(action));
   }
 
   submit(attempt: Attempt): void {
@@ -183,7 +192,7 @@ export class ActionPool {
   }
 
   private checkMemory(): boolean {
-    return (this.hasMemory = process.availableMemory() >= PROCESS_BYTES);
+    return (this.hasMemory = availableMemory() >= PROCESS_BYTES);
   }
 
   private tick(): void {

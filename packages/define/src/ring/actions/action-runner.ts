@@ -82,6 +82,11 @@ export class ActionRunner {
     return this.pool.hasRoom;
   }
 
+  /** See {@link ActionPool.lacksMemory}. */
+  get lacksMemory(): boolean {
+    return this.pool.lacksMemory;
+  }
+
   /** Whether the jobs of this action take long enough here to be worth sharing with other nodes. */
   isLoadedBy(action: Action): boolean {
     return this.loadOf(action).averageMs >= SHORT_MS;

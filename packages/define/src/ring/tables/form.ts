@@ -93,7 +93,8 @@ export class TablesForm implements Form {
     );
     const stuckWork = workProblems(engine.name, () => replica.tables.store, replica.peers, this.failures);
     this.work = new ProblemReport(engine.name, ports, stuckWork, () => replica.complete);
-    this.backlog = new Backlog(engine.name, [...version.actions.keys()], ports, {
+    this.backlog = new Backlog(engine.name, [...version.actions.values()], ports, {
+      lacksMemory: () => this.runner.lacksMemory,
       store: () => replica.tables.store,
       now: () => sender.now(),
     });

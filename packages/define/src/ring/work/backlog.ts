@@ -1,4 +1,5 @@
 import { reportProblem, type Timer } from '@coterie/contract';
+import type { Action } from '../../definition/action.js';
 import type { Ports } from '../ports.js';
 import { leasesOf } from '../../storage/action-rows.js';
 import { successor } from '../../storage/keyspace.js';
@@ -13,6 +14,8 @@ const SLICE_CHARS = 100_000;
 const SLICE_PAUSE_MS = 10;
 /** The status warns when the oldest job has waited this long, and longer than the oldest job had this long ago. */
 const GROWTH_MS = 30_000;
+/** A job that has a free slot, and has waited this long, has found no process on any node. */
+const PROCESS_WAIT_MS = 3000;
 
 /** Counts the jobs that are due and wait for a slot or a process, and warns when the workers fall behind. */
 export class Backlog {
@@ -25,9 +28,9 @@ export class Backlog {
 
   constructor(
     private readonly engine: string,
-    private readonly actions: readonly string[],
+    private readonly actions: readonly Action[],
     private readonly ports: Ports,
-    private readonly source: { store(): PagedStore; now(): number },
+    private readonly source: { store(): PagedStore; now(): number; lacksMemory(): boolean },
   ) {
     this.timer = ports.Timers.timer(() => {
       if ((this.counting ??= this.count()).next().done) this.counting = undefined;
@@ -40,15 +43,18 @@ export class Backlog {
   }
 
   stop(): void {
-    reportProblem(this.ports.Database, this.engine, 'backlog', undefined);
+    for (const kind of ['backlog', 'job_memory'])
+      reportProblem(this.ports.Database, this.engine, kind, undefined);
   }
 
   private *count(): Generator<void, void> {
     const { source } = this;
     const counts: ActionBacklog[] = [];
-    for (const name of this.actions) {
+    let needsProcess = false;
+    for (const { name, concurrency } of this.actions) {
       const now = source.now();
-      const waiting = leasesOf(source.store(), name).filter(({ mark }) => mark === 'waiting');
+      const leases = leasesOf(source.store(), name);
+      const waiting = leases.filter(({ mark }) => mark === 'waiting');
       const first = firstTimerOf(source.store(), name)?.due ?? now;
       const oldestMs = Math.round(now - Math.min(now, first, ...waiting.map(({ since = now }) => since)));
       const { prefix, dueBelow } = queueOf(name, now);
@@ -66,10 +72,21 @@ export class Backlog {
         if (from !== undefined) yield;
       }
       counts.push({ name, due, oldestMs });
+      needsProcess ||= oldestMs > PROCESS_WAIT_MS && leases.length - waiting.length < concurrency;
     }
     this.show(counts);
+    this.showLackOfMemory(needsProcess && source.lacksMemory());
     // A job becomes due without a write.
-    if (this.actions.some((name) => firstTimerOf(source.store(), name) !== undefined)) this.changed();
+    if (this.actions.some(({ name }) => firstTimerOf(source.store(), name) !== undefined)) this.changed();
+  }
+
+  private showLackOfMemory(holdsJobsBack: boolean): void {
+    const { Cluster, Database } = this.ports;
+    const problem = {
+      what: `Jobs of the engine ${this.engine} wait, because node ${Cluster.nodeId} has too little free memory to start a further process for them.`,
+      hint: 'Give that node, or its container, more memory. Until then, the jobs wait for the processes that are running.',
+    };
+    reportProblem(Database, this.engine, 'job_memory', holdsJobsBack ? problem : undefined);
   }
 
   private show(counts: readonly ActionBacklog[]): void {
