@@ -22,8 +22,8 @@ export function database<R = Row>(
   const catalog = { tables, nextIndexId: all.length, dropped: [] };
   return (work) => {
     const transaction = new Transaction(store, catalog, 0, '');
-    const result = work(new TableView(schema!, () => transaction) as unknown as EngineTable<R, RowKey>);
-    transaction.close();
+    const rows = new TableView(schema!, () => transaction) as unknown as EngineTable<R, RowKey>;
+    const result = transaction.run(() => work(rows));
     store.apply(transaction.writes.lines());
     return result;
   };

@@ -8,7 +8,6 @@ import { database } from './one-table.js';
 // oxlint-disable-next-line typescript/no-explicit-any
 type Any = any;
 const SHARED = /the row "\w+" of rows and the row "\w+" of rows share an object .* pass a copy/;
-const BOTH = /the row "a" of rows was changed both .* pass a copy/;
 
 describe('a row is a value', () => {
   let store: PagedStore;
@@ -16,7 +15,7 @@ describe('a row is a value', () => {
   const all = (): unknown => run((rows) => Object.fromEntries(rows));
   beforeEach(() => (run = database<Any>((store = new PagedStore()), table({ indexes: ['status'] }))));
 
-  it('is copied by "get" after "set", so that rows from one template stay apart', () => {
+  it('stays apart from the other rows of its template', () => {
     const template = { tags: [] };
     run((rows) => {
       for (const key of 'ab') rows.set(key, { ...template });
@@ -40,7 +39,7 @@ describe('a row is a value', () => {
     assert.deepEqual(all(), { a: { status: 'open', notes: 2 } });
   });
 
-  it('saves a change to the given object, and then one to a copy that was taken afterwards', () => {
+  it('saves a change to the given object, and then one through "get"', () => {
     run((rows) => {
       const row = { x: 0, y: 0 };
       rows.set('a', row);
@@ -50,16 +49,54 @@ describe('a row is a value', () => {
     assert.deepEqual(all(), { a: { x: 1, y: 2 } });
   });
 
-  for (const looksUp of [false, true])
-    it(`fails if the given object and its copy both change${looksUp ? ', with a lookup between' : ''}`, () => {
-      const work = (rows: Any): void => {
-        const row = { status: 'new', x: 0 };
-        rows.set('a', row).get('a').status = 'open';
-        if (looksUp) rows.by('status').count();
-        row.x = 1;
-      };
-      assert.throws(() => run(work), BOTH);
+  it('stays one object while a helper gets, changes and sets it', () => {
+    run((rows) => rows.set('a', { balance: 100, orders: 0 }));
+    const charge = (rows: Any, amount: number): void => {
+      const account = rows.get('a');
+      account.balance -= amount;
+      rows.set('a', account);
+    };
+    run((rows) => {
+      const account = rows.get('a');
+      for (const amount of [40, 40, 40]) if (account.balance >= amount) charge(rows, amount);
+      account.orders++;
     });
+    assert.deepEqual(all(), { a: { balance: 20, orders: 1 } });
+    run((rows) => {
+      const account = rows.get('a');
+      for (const amount of [1, 2]) charge(rows, amount);
+      rows.set('a', account);
+    });
+    assert.deepEqual(all(), { a: { balance: 17, orders: 1 } });
+  });
+
+  it('shows an index the object that has replaced the row, and not the earlier one', () => {
+    run((rows) => {
+      const open = (): number => rows.by('status').count({ prefix: 'open' });
+      const [first, second] = [{ status: 'new' }, { status: 'new' }];
+      rows.set('a', first);
+      assert.equal(open(), 0);
+      rows.set('a', second);
+      first.status = 'open';
+      assert.equal(open(), 0);
+      second.status = 'open';
+      assert.equal(open(), 1);
+      rows.delete('a');
+      second.status = 'opened';
+      assert.equal(open(), 0);
+    });
+    assert.deepEqual(all(), {});
+  });
+
+  it('may change under a new key after its old key has got another object', () => {
+    run((rows) => rows.set('a', { moves: 0 }));
+    run((rows) => {
+      const row = rows.get('a');
+      rows.set('a', { moves: -1 }).set('b', row);
+      row.moves++;
+    });
+    assert.deepEqual(all(), { a: { moves: -1 }, b: { moves: 1 } });
+  });
 
   const CHANGES: Readonly<Record<string, (rows: Any) => void>> = {
     'a row that was read, and stored under a second key'(rows) {

@@ -1,50 +1,251 @@
 import assert from 'node:assert/strict';
-import { partsOf, refuseSharedChanges, type HeldRow } from '../dist/handlers/held-rows.js';
-import { encodeKey } from '../dist/storage/keys.js';
-import { writeValue } from '../dist/wire/values.js';
+import { defineEngine, event, table } from '@coterie/sdk/define';
+import { started } from './defined-engines.js';
+import { database } from './one-table.js';
 
-describe('An object that two rows of a command share', () => {
-  let shared: { count: number };
-  beforeEach(() => (shared = { count: 0 }));
+// oxlint-disable-next-line typescript/no-explicit-any
+type Any = any;
 
-  /** Returns the function that saves the row at the end of the command. */
-  function held(how: 'set' | 'get', value: object, key = 'a', table = 'rows'): () => HeldRow {
-    const given = how === 'set' ? { parts: partsOf(value), encoded: writeValue(value) } : undefined;
-    return () =>
-      ({ table, key: encodeKey(key), given, handles: [{ value, encoded: writeValue(value) }] }) as never;
+describe('An object that a command passes to "set"', () => {
+  let run: ReturnType<typeof database<Any>>;
+  const all = (): unknown => run((rows) => Object.fromEntries(rows));
+  /** Returns how often the handler has run. */
+  const runsOf = (work: (rows: Any) => unknown): number => {
+    let runs = 0;
+    run((rows) => (runs++, work(rows)));
+    return runs;
+  };
+  beforeEach(() => (run = database<Any>(undefined, table())));
+
+  const KINDS: Readonly<Record<string, readonly [make: () => Any, change: (value: Any) => unknown]>> = {
+    'an object': [() => ({ a: 1, b: 2 }), (value) => (delete value.a, (value.c = 3), value.b++)],
+    'an object without a prototype': [
+      () => Object.assign(Object.create(null), { a: 1 }),
+      (value) => value.a++,
+    ],
+    'an array': [() => [1, [2]], (value) => value.push(value.shift(), 3)],
+    'a Map': [() => new Map([[1, [2]]]), (value) => value.set(3, 4).get(1).push(5)],
+    'a Set': [() => new Set([1, 2]), (value) => value.add(3).delete(1)],
+    'a Date': [() => new Date(1), (value) => value.setTime(value.getTime() + 1)],
+    'a Buffer': [() => Buffer.from([200, 1]), (value) => value[0]++],
+  };
+  for (const [kind, [make, change]] of Object.entries(KINDS)) {
+    const changed = (times = 1): unknown => {
+      const value = make();
+      while (times-- > 0) change(value);
+      return value;
+    };
+
+    it(`is what "get" returns, and gets its content back afterwards, if it is ${kind}`, () => {
+      const template = make();
+      run((rows) => {
+        assert.equal(rows.set('a', template).get('a'), template);
+        change(template);
+      });
+      assert.deepEqual([all(), template], [{ a: changed() }, make()]);
+      assert.equal(JSON.stringify(template), JSON.stringify(make()));
+    });
+
+    it(`is a template for each row of a loop, if it is ${kind}`, () => {
+      const template = make();
+      run((rows) => ['a', 'b', 'c'].forEach((key) => change(rows.set(key, template).get(key))));
+      assert.deepEqual([all(), template], [{ a: changed(), b: changed(), c: changed() }, make()]);
+    });
+
+    it(`may contain ${kind} of a template, which a change through "get" never reaches`, () => {
+      const runs = runsOf((rows) => {
+        const template = { part: make() };
+        for (const key of 'ab') change(rows.set(key, { ...template }).get(key).part);
+        assert.deepEqual(template, { part: make() });
+      });
+      assert.deepEqual([all(), runs], [{ a: { part: changed() }, b: { part: changed() } }, 1]);
+    });
+
+    it(`may contain ${kind} that changes both directly and through "get"`, () => {
+      run((rows) => {
+        const part = make();
+        change(rows.set('a', { part }).get('a').part);
+        change(part);
+      });
+      assert.deepEqual(all(), { a: { part: changed(2) } });
+    });
   }
-  const check = (...rows: (() => HeldRow)[]): void =>
-    refuseSharedChanges(rows.map((save) => ({ rows: [save()] })));
 
-  it('must not change after `set`, whether the other row has another key or another table', () => {
-    const first = held('set', { shared });
-    const others = [held('set', [shared], 'b'), held('get', new Map([[1, shared]]), 'a', 'others')];
-    check(first, ...others);
-    shared.count++;
-    assert.throws(
-      () => check(first, others[0]!),
-      /^TypeError: the row "a" of rows and the row "b" of rows share/,
+  it('is a template for the rows of a loop that changes only some of them', () => {
+    const template = { roles: [] };
+    run((rows) => {
+      for (const key of ['admin', 'guest']) {
+        rows.set(key, template);
+        if (key === 'admin') rows.get(key).roles.push('root');
+      }
+    });
+    assert.deepEqual(
+      [all(), template],
+      [{ admin: { roles: ['root'] }, guest: { roles: [] } }, { roles: [] }],
     );
-    assert.throws(() => check(others[1]!, first), /"a" of rows and the row "a" of others share/);
   });
 
-  it('may stay as it is while another part of its row changes', () => {
-    const value = { own: { count: 0 }, shared };
-    const rows = [held('set', value), held('set', { shared }, 'b')];
-    value.own.count++;
-    assert.doesNotThrow(() => check(...rows));
+  it('is a template for rows that are all set before the first is changed', () => {
+    const runs = runsOf((rows) => {
+      const template = { count: 0 };
+      rows.set('a', template).set('b', template).set('c', template);
+      rows.get('a').count = 1;
+      rows.get('c').count = 3;
+    });
+    assert.deepEqual([all(), runs], [{ a: { count: 1 }, b: { count: 0 }, c: { count: 3 } }, 1]);
   });
 
-  it('may change if both rows are the same one', () => {
-    const rows = [held('set', { shared }), held('get', { shared })];
-    shared.count++;
-    assert.doesNotThrow(() => check(...rows));
+  it('resets a row if it is a template, and keeps the change if the command has made it', () => {
+    const template = { tags: [] };
+    run((rows) => {
+      for (const [key, source] of Object.entries({ reset: template, kept: { tags: [] } })) {
+        rows
+          .set(key, { ...source })
+          .get(key)
+          .tags.push('x');
+        rows.set(key, { ...source });
+      }
+    });
+    assert.deepEqual(all(), { kept: { tags: ['x'] }, reset: { tags: [] } });
   });
 
-  it('is found in objects and collections, but not within bytes and dates', () => {
-    const [bytes, date] = [Uint8Array.of(1), Object.assign(new Date(0), { shared })];
-    const set = new Set([shared]);
-    const value = { none: null, text: 'a', bytes, date, set };
-    assert.deepEqual(partsOf(value), [value, bytes, date, set, shared]);
+  it('is copied if it is frozen, so that the row can change', () => {
+    run((rows) => {
+      const row = rows.set('a', Object.freeze({ count: 0, tags: Object.freeze([]) })).get('a');
+      row.count = row.tags.push('x');
+    });
+    assert.deepEqual(all(), { a: { count: 1, tags: ['x'] } });
+  });
+
+  it('gets its content back if the command fails', () => {
+    const template = { count: 0, tags: [] };
+    const { tags } = template;
+    assert.throws(() => run((rows) => (rows.set('a', template).get('a').count++, assert.fail('no'))), /no/);
+    assert.deepEqual(template, { count: 0, tags: [] });
+    assert.equal(template.tags, tags);
+  });
+
+  it('may be changed through "get" and then stored under a second key', () => {
+    run((rows) => {
+      const row = rows.set('a', { count: 0 }).get('a');
+      row.count++;
+      rows.set('history', row);
+    });
+    assert.deepEqual(all(), { a: { count: 1 }, history: { count: 1 } });
+  });
+
+  it('may be part of another row, which a change through "get" does not reach', () => {
+    run((rows) => rows.set('a', { list: [] }).set('b', { list: [1], owner: { name: 'Ada' } }));
+    const runs = runsOf((rows) => {
+      const [a, b] = [rows.get('a'), rows.get('b')];
+      a.list = b.list;
+      rows.set('a', a).get('a').list.push(2);
+      rows.set('c', b.owner).get('c').name = 'Bo';
+    });
+    const b = { list: [1], owner: { name: 'Ada' } };
+    assert.deepEqual([all(), runs], [{ a: { list: [1, 2] }, b, c: { name: 'Bo' } }, 1]);
+  });
+
+  it('may be another row, which is then replaced', () => {
+    run((rows) => rows.set('a', { count: 0 }));
+    run((rows) => {
+      rows.set('clone', rows.get('a')).get('clone').count++;
+      rows.set('a', { ...rows.get('a'), isCloned: true });
+    });
+    assert.deepEqual(all(), { a: { count: 0, isCloned: true }, clone: { count: 1 } });
+  });
+
+  it('is what "get" returns if the command has taken it out of another row', () => {
+    run((rows) => rows.set('queue', [{ tries: 0 }]));
+    const tries = run((rows) => {
+      const job = rows.get('queue').shift();
+      rows.set('running', job).get('running').tries++;
+      return job.tries;
+    });
+    assert.deepEqual([all(), tries], [{ queue: [], running: { tries: 1 } }, 1]);
+  });
+
+  it('does not make an ordinary command run twice', () => {
+    const runs = runsOf((rows) => {
+      const row = { count: 0, tags: [] as string[] };
+      rows.set('a', row).get('a').tags.push('x');
+      row.count++;
+      rows.set('a', row).set('a', { ...rows.get('a') });
+      const moved = rows.get('a');
+      rows.set('b', moved).delete('a');
+      rows.get('b').tags.push('y');
+      moved.count++;
+    });
+    assert.deepEqual([all(), runs], [{ b: { count: 2, tags: ['x', 'y'] } }, 1]);
+  });
+
+  for (const setsAgain of [false, true])
+    it(`fails a loop that changes it under each key${setsAgain ? ' and sets it again' : ''}, if the command has made it`, () => {
+      const work = (rows: Any): void => {
+        const row = { list: [] };
+        for (const key of 'ab') {
+          rows.set(key, row).get(key).list.push(key);
+          if (setsAgain) rows.set(key, rows.get(key));
+        }
+      };
+      assert.throws(() => run(work), /share an object .* pass a copy/);
+      assert.deepEqual(all(), {});
+    });
+
+  it('fails the command if it outlives the command and changes after "get" has copied it', () => {
+    const list: number[] = [];
+    assert.throws(
+      () => run((rows) => (rows.set('a', { list }).get('a'), list.push(1))),
+      /the row "a" of rows has a copy of an object that outlives the command.* pass a copy/,
+    );
+  });
+});
+
+describe('A command of an engine that passes objects to "set"', () => {
+  const TEMPLATE = { count: 0, list: [] as string[] };
+  const lists = defineEngine({
+    name: 'lists',
+    tables: { lists: table<typeof TEMPLATE>(), history: table<typeof TEMPLATE>() },
+    events: { made: event<string>() },
+    internal: { count: ({ lists }, key: string) => void lists.get(key)!.count++ },
+    commands: {
+      make({ lists, emit, after }, keys: string[]) {
+        for (const key of keys) lists.set(key, TEMPLATE).get(key)!.list.push(key);
+        emit('made', keys.join(''));
+        after(10, 'count', keys[0]!);
+        return lists.get(keys[0]!);
+      },
+      refuse({ lists }) {
+        const row = lists.set('x', { ...TEMPLATE }).get('x')!;
+        row.count = 7;
+        throw Object.assign(new Error('refused'), { row });
+      },
+      archive({ lists, history }, key: string) {
+        const row = lists.get(key)!;
+        history.set(key, row);
+        row.count++;
+      },
+    },
+    queries: { all: ({ lists }) => Object.fromEntries(lists) },
+  });
+
+  it('has the events, timers and answer of one run, although it has run twice', async () => {
+    const c = await started([lists], { nodes: 1 });
+    const client = c.use(lists);
+    const events: string[] = [];
+    client.on('made', (keys) => void events.push(keys));
+    assert.deepEqual(await client.make(['a', 'b']), { count: 0, list: ['a'] });
+    await c.run(1000);
+    assert.deepEqual(await client.all(), { a: { count: 1, list: ['a'] }, b: { count: 0, list: ['b'] } });
+    assert.deepEqual([events, TEMPLATE], [['ab'], { count: 0, list: [] }]);
+    await assert.rejects(client.archive('a'), /"a" of history and the row "a" of lists share/);
+  });
+
+  it('reports a row in its error as the row was when it threw', async () => {
+    const c = await started([lists], { nodes: 1 });
+    await assert.rejects(c.use(lists).refuse(), (error: Any) => {
+      assert.deepEqual(error.cause.row, { count: 7, list: [] });
+      return true;
+    });
   });
 });

@@ -178,7 +178,7 @@ export interface EngineTable<Row, K = string, Indexes = AnyIndex> extends Readon
   K,
   Indexes
 > {
-  /** Adds a row, or replaces the row that has this key, and returns the table. A later `get` returns a copy of `row`. */
+  /** Adds a row, or replaces the row that has this key, and returns the table. As in a `Map`, `get` then returns `row` itself. */
   set(key: K, row: Row): this;
   /** Deletes the row with this key. Returns false if there was no such row. */
   delete(key: K): boolean;

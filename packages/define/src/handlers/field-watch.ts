@@ -27,19 +27,23 @@ export class FieldWatch<Row extends { readonly value: unknown }> {
     for (const row of rows) this.add(row, false);
   }
 
-  /** @param isStored whether the row is unchanged since it was read or written */
+  /**
+   * Watches the object that the row has now.
+   * @param isStored whether the row is unchanged since it was read or written
+   */
   add(row: Row, isStored = true): void {
-    if (typeof row.value !== 'object' || row.value === null) return;
-    this.places.set(row, this.rows.push(row) - 1);
-    this.objects.push(row.value as Record<string, unknown>);
-    for (const column of this.columns) column.push(UNKNOWN);
-    if (isStored) this.note(row);
+    const { value } = row;
+    const isObject = typeof value === 'object' && value !== null;
+    if (!isObject && !this.places.has(row)) return;
+    const at = this.places.get(row) ?? this.rows.push(row) - 1;
+    this.places.set(row, at);
+    this.objects[at] = isObject ? (value as Record<string, unknown>) : {};
+    for (const column of this.columns) column[at] = UNKNOWN;
+    if (isStored) this.note(at);
   }
 
-  /** Records the row's current values as the stored ones. */
-  note(row: Row): void {
-    const at = this.places.get(row);
-    if (at === undefined) return;
+  /** Records the current values of the row at this place as the stored ones. */
+  private note(at: number): void {
     this.index.fields.forEach((field, number) => {
       const value = this.read(this.objects[at]!, field);
       this.columns[number]![at] = value instanceof Date ? [value.getTime()] : value;
@@ -60,7 +64,7 @@ export class FieldWatch<Row extends { readonly value: unknown }> {
         )
           continue;
         store(rows[at]!);
-        this.note(rows[at]!);
+        this.note(at);
       }
     });
   }

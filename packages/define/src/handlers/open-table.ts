@@ -4,7 +4,8 @@ import type { CatalogIndex, CatalogTable } from '../definition/catalog.js';
 import { refuseHidden } from '../definition/index-values.js';
 import type { DeclaredIndex, TableSchema } from '../definition/table-schema.js';
 import { FieldWatch } from './field-watch.js';
-import { partsOf, titleOf, type Handle, type HeldRow } from './held-rows.js';
+import { titleOf, type HeldRow } from './held-rows.js';
+import { RowObjects } from './row-objects.js';
 import { decodeRow, downgradeRow, encodeRow, shapeOf, storedRow } from './rows.js';
 import { MAX_INLINE_BYTES, MAX_INLINE_ROWS, StoredTable } from './stored-table.js';
 
@@ -13,22 +14,21 @@ export class OpenTable extends StoredTable {
   /** Whether the table was cleared, so that {@link writes} is a separate write set. */
   isCleared = false;
   private readonly held = new Map<string, HeldRow>();
-  /** The rows that were read and then replaced. The handler may have changed them in place before that. */
-  private readonly replaced: HeldRow[] = [];
   /** A watch for each index that was read, by index id. */
-  private watches: Map<number, FieldWatch<Handle>> | undefined;
+  private watches: Map<number, FieldWatch<HeldRow>> | undefined;
 
   constructor(
     schema: TableSchema,
     catalog: CatalogTable,
     writes: WriteSet,
     private readonly readOnly: boolean,
+    private readonly objects = new RowObjects(),
   ) {
     super(schema, catalog, writes);
   }
 
   get rows(): Iterable<HeldRow> {
-    return [...this.held.values(), ...this.replaced];
+    return this.held.values();
   }
 
   stored(key: string): string | undefined {
@@ -40,13 +40,12 @@ export class OpenTable extends StoredTable {
     if (stored === undefined) return undefined;
     if (this.readOnly) return decodeRow(schema, stored);
     const known = this.held.get(key);
-    if (known !== undefined) {
-      const { handles, given } = known;
-      if (given !== undefined) this.save(handles[0]!);
-      const last = handles.at(-1)!;
-      const isCopy = given === undefined || (handles.length > 1 && last.encoded === known.encoded);
-      return isCopy ? last.value : this.addHandle(known, storedRow(known.encoded));
+    if (known?.given !== undefined) {
+      this.save(known);
+      this.objects.separate(known);
+      this.watch(known);
     }
+    if (known !== undefined) return known.value;
     const isCurrent = shapeOf(stored) === schema.shape;
     // A migrated row is encoded and parsed again, because `up` may put the same object into every row.
     const row = this.rowOf(
@@ -59,31 +58,31 @@ export class OpenTable extends StoredTable {
     if (isCopied) row.encoded = encodeRow(value, schema.shape);
     if (isCurrent) row.indexed = this.indexedOf(value);
     this.held.set(key, row);
-    return this.addHandle(row, value);
+    row.value = value;
+    this.objects.read(row);
+    this.watch(row);
+    return value;
   }
 
   set(key: string, value: unknown): void {
-    const row = this.rowOf(key, this.stored(key), '');
-    const old = this.held.get(key);
-    row.indexed = old?.indexed;
+    const row = this.held.get(key) ?? this.rowOf(key, this.stored(key), '');
     this.store(row, encodeRow(value, this.schema.shape), value);
-    if (old !== undefined && old.given === undefined) this.replaced.push(old);
-    if (typeof value === 'object') row.given = { parts: partsOf(value), encoded: row.encoded };
     this.held.set(key, row);
-    this.addHandle(row, value);
+    this.objects.give(row, value);
+    this.watch(row);
   }
 
   /** Like {@link set}, for a row that is not held and that nobody changes afterwards. */
   replace(key: string, stored: string | undefined, value: unknown): void {
     const row = this.rowOf(key, stored, '');
-    this.store(row, encodeRow(value, this.schema.shape), value);
+    this.store(row, encodeRow(value, this.schema.shape), (row.value = value));
     this.validate(row);
   }
 
   delete(key: string): boolean {
     const stored = this.stored(key);
     this.write(key, stored, undefined, this.held.get(key)?.indexed);
-    this.held.delete(key);
+    this.release(key);
     return stored !== undefined;
   }
 
@@ -100,16 +99,9 @@ export class OpenTable extends StoredTable {
   refresh({ id }: CatalogIndex, declared: DeclaredIndex): void {
     const { held } = this;
     if (held.size === 0) return;
-    const watches = (this.watches ??= new Map<number, FieldWatch<Handle>>());
-    if (!watches.has(id))
-      watches.set(
-        id,
-        new FieldWatch(
-          declared,
-          [...held.values()].flatMap(({ handles }) => handles),
-        ),
-      );
-    watches.get(id)!.forEachChanged((handle) => held.get(handle.row.key) === handle.row && this.save(handle));
+    const watches = (this.watches ??= new Map<number, FieldWatch<HeldRow>>());
+    if (!watches.has(id)) watches.set(id, new FieldWatch(declared, held.values()));
+    watches.get(id)!.forEachChanged((row) => row.value !== undefined && this.save(row));
   }
 
   /** A command's cursor sees the writes that are made between its steps. */
@@ -125,7 +117,7 @@ export class OpenTable extends StoredTable {
    */
   override close(): void {
     for (const row of this.held.values()) {
-      for (const handle of row.handles) if (typeof handle.value === 'object') this.save(handle);
+      if (typeof row.value === 'object') this.save(row);
       this.validate(row);
     }
     super.close();
@@ -134,7 +126,7 @@ export class OpenTable extends StoredTable {
   protected override detach(): void {
     super.detach();
     this.isCleared = true;
-    this.held.clear();
+    for (const key of this.held.keys()) this.release(key);
     this.watches = undefined;
   }
 
@@ -143,36 +135,33 @@ export class OpenTable extends StoredTable {
     return {
       table,
       key,
-      original: (this.held.get(key) ?? { original: stored }).original,
+      value: undefined,
+      original: stored,
       stored,
       encoded,
       indexed: undefined,
-      handles: [],
       given: undefined,
-      written: undefined,
+      isWritten: false,
     };
   }
 
-  private addHandle(row: HeldRow, value: unknown): unknown {
-    const handle = { row, value, encoded: row.encoded };
-    row.handles.push(handle);
-    this.watches?.forEach((watch) => watch.add(handle));
-    return value;
+  private release(key: string): void {
+    const row = this.held.get(key);
+    if (row !== undefined) row.value = row.given = undefined;
+    this.held.delete(key);
+  }
+
+  /** Tells all watches that a row is stored. One that has not seen this state would miss a change back to the previous one. */
+  private watch(row: HeldRow): void {
+    this.watches?.forEach((watch) => watch.add(row));
   }
 
   /** Stores what the handler has changed in place. */
-  private save(handle: Handle): void {
-    const { row, value } = handle;
-    const encoded = encodeRow(value, this.schema.shape);
-    if (encoded === handle.encoded) return;
-    if (handle.encoded !== row.encoded)
-      throw new TypeError(
-        `${titleOf(row)} was changed both in the object that was passed to "set" and in its copy from "get": change only one of them, or pass a copy to "set"`,
-      );
-    this.store(row, encoded, value);
-    handle.encoded = encoded;
-    // Update all watches: one that has not seen this state would miss a change back to the previous one.
-    this.watches?.forEach((watch) => watch.note(handle));
+  private save(row: HeldRow): void {
+    const encoded = encodeRow(row.value, this.schema.shape);
+    if (encoded === row.encoded) return;
+    this.store(row, encoded, row.value);
+    this.watch(row);
   }
 
   private store(row: HeldRow, encoded: string, value: unknown): void {
@@ -182,19 +171,16 @@ export class OpenTable extends StoredTable {
     row.indexed = this.write(row.key, row.stored, stored, row.indexed, isCurrent ? value : undefined);
     row.stored = stored;
     row.encoded = encoded;
-    row.written = value;
+    row.isWritten = true;
   }
 
   /** A row may be incomplete in the middle of a command, so this runs at its end. */
   private validate(row: HeldRow): void {
-    if (row.written === undefined) return;
+    if (!row.isWritten) return;
     let before: unknown;
     try {
-      this.schema.check?.(
-        row.written,
-        () => (before ??= row.original && decodeRow(this.schema, row.original)),
-      );
-      for (const index of this.schema.indexes) refuseHidden(index, row.written);
+      this.schema.check?.(row.value, () => (before ??= row.original && decodeRow(this.schema, row.original)));
+      for (const index of this.schema.indexes) refuseHidden(index, row.value);
     } catch (cause) {
       throw new TypeError(`${titleOf(row)} is invalid: ${(cause as Error).message}`, { cause });
     }

@@ -77,6 +77,8 @@ export class Runtime {
     try {
       return claimingStrayErrors(this.stray, () => timeLimit.run(work));
     } finally {
+      // A handler that was terminated has not run its own `finally`.
+      this.transaction?.objects.restore();
       this.transaction = undefined;
     }
   }

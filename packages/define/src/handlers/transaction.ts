@@ -1,18 +1,19 @@
+import { attempt } from '@coterie/contract';
 import type { Effects, Emitted } from './invocation.js';
 import { LimitError } from '../wire/limit-error.js';
 import { pairsWith, type Keyspace } from '../storage/keyspace.js';
 import { WriteSet } from '../storage/write-set.js';
 import type { Identity } from '../definition/identity.js';
-import { MAX_VALUE_BYTES } from '../wire/values.js';
+import { copyOf, MAX_VALUE_BYTES } from '../wire/values.js';
 import { alterCatalog, indexPrefix, named, type Catalog } from '../definition/catalog.js';
-import { refuseSharedChanges } from './held-rows.js';
 import { OpenTable } from './open-table.js';
+import { RowObjects } from './row-objects.js';
 import { TemporaryError } from './rows.js';
 import type { IndexSchema, TableSchema } from '../definition/table-schema.js';
 
 /** One run of a handler. It writes only to its own write set, so to drop it is to roll it back. */
 export class Transaction implements Effects {
-  readonly writes: WriteSet;
+  writes: WriteSet;
   readonly events: Emitted[] = [];
   /** What the transaction has to wait for. If set, it has no result, even if its handler has caught the error. */
   blocked: string | undefined;
@@ -22,11 +23,12 @@ export class Transaction implements Effects {
   storesAnswer = false;
   /** The end user of the call. */
   auth: Identity | undefined;
+  objects = new RowObjects();
   private readonly tables: OpenTable[] = [];
 
   /** @param caller undefined for a query */
   constructor(
-    base: Keyspace,
+    private readonly base: Keyspace,
     public catalog: Catalog,
     readonly now: number,
     readonly caller: string | undefined,
@@ -42,7 +44,7 @@ export class Transaction implements Effects {
     if (catalog.clearing !== undefined) this.block(`the table ${schema.name} is being cleared`);
     if (catalog.shape > shape)
       throw new TemporaryError(`the code of this node lacks migration ${catalog.shape} of ${schema.name}`);
-    const table = new OpenTable(schema, catalog, this.writes, this.caller === undefined);
+    const table = new OpenTable(schema, catalog, this.writes, this.caller === undefined, this.objects);
     this.tables.push(table);
     return table;
   }
@@ -61,6 +63,34 @@ export class Transaction implements Effects {
   }
 
   /**
+   * Runs a command, twice if `row-objects.ts` needs that, and closes the transaction.
+   * @param work must serialise its result, because borrowed objects are restored afterwards
+   * @throws what `work` or {@link close} throws
+   */
+  run<T>(work: () => T): T {
+    const { objects, catalog } = this;
+    let next: RowObjects | undefined;
+    try {
+      const result = work();
+      if ((next = objects.forSecondRun()) === undefined) {
+        this.close();
+        return result;
+      }
+    } catch (error) {
+      if ((next = objects.forSecondRun()) === undefined) throw objects.hasBorrowed ? detached(error) : error;
+    } finally {
+      objects.restore();
+    }
+    this.objects = next;
+    this.catalog = catalog;
+    this.writes = new WriteSet(this.base);
+    this.events.length = this.tables.length = 0;
+    this.blocked = undefined;
+    this.hasBriefKey = this.storesAnswer = false;
+    return this.run(work);
+  }
+
+  /**
    * Completes the write set.
    * @throws Error if the transaction must not be committed
    */
@@ -72,7 +102,7 @@ export class Transaction implements Effects {
       if (index !== undefined) this.waitFor(table.schema, index);
       if (table.isCleared) this.stage(table);
     }
-    refuseSharedChanges(this.tables);
+    this.objects.check(this.tables);
   }
 
   /** Stages the current rows of a cleared table, and leaves the rest to `ring/tables/clearing.ts`. */
@@ -87,4 +117,12 @@ export class Transaction implements Effects {
         this.writes.set(indexPrefix(stagingId) + key.slice(prefix.length), stored, null);
     });
   }
+}
+
+/** Copies the data in the fields of an error, which is serialised only after the borrowed objects have been restored. */
+function detached(error: unknown): unknown {
+  if (typeof error === 'object' && error !== null)
+    for (const key of Object.keys(error))
+      attempt(() => Reflect.set(error, key, copyOf(Reflect.get(error, key))));
+  return error;
 }

@@ -98,8 +98,7 @@ export class Batch {
     const transaction = (runtime.transaction = new Transaction(this.writes, this.catalog, this.now, caller));
     try {
       runtime.timeLimit.begin(job, attempts);
-      const answer = body(transaction);
-      transaction.close();
+      const answer = transaction.run(() => body(transaction));
       return this.accept(transaction, answer);
     } catch (error) {
       return { error, blocked: transaction.blocked };

@@ -84,15 +84,17 @@ async function serve(version: Version): Promise<never> {
 function run(runtime: Runtime, { kind, line, caller, now }: TrialOrder): void {
   const keyspace = new RemoteKeyspace();
   const isQuery = kind === 'query';
-  runtime.transaction = new Transaction(keyspace, readCatalog(keyspace), now, isQuery ? undefined : caller);
-  const invocation = resolve(
-    line,
-    runtime.version,
-    isQuery ? kind : 'timer',
-    kind === 'timer' ? 'none' : 'lossless',
-  );
-  if (typeof invocation !== 'string') runtime.answer(invocation);
-  runtime.transaction.close();
+  const transaction = new Transaction(keyspace, readCatalog(keyspace), now, isQuery ? undefined : caller);
+  runtime.transaction = transaction;
+  transaction.run(() => {
+    const invocation = resolve(
+      line,
+      runtime.version,
+      isQuery ? kind : 'timer',
+      kind === 'timer' ? 'none' : 'lossless',
+    );
+    if (typeof invocation !== 'string') runtime.answer(invocation);
+  });
 }
 
 export async function main(source: EngineSource): Promise<void> {
