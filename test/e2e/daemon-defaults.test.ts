@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { mkdirSync, readFileSync, readdirSync, renameSync, writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ROOT } from '@coterie/test-support';
 import { Deployment, NAME } from '@coterie/test-support/members/deployment';
@@ -71,7 +71,7 @@ describe('A daemon with default settings', function () {
       assert.equal(run('-t').status, 0);
     }));
 
-  it('loses no row in a roll from the previous release, and in a rollback with its files aside', async () => {
+  it('loses no row in a roll from the previous release, and in a rollback to it', async () => {
     const released = await releasedProject();
     await Deployment.of('daemon', SOURCE, { checkout: released }, async (deployment) => {
       const { nodes } = deployment;
@@ -83,10 +83,9 @@ describe('A daemon with default settings', function () {
         }
         for (const node of nodes) assert.deepEqual(await call(deployment, node, 'keys'), written);
       };
-      const roll = async (checkout: string, prepare?: (folder: string) => void): Promise<void> => {
+      const roll = async (checkout: string): Promise<void> => {
         for (const node of nodes) {
           await deployment.stop(node);
-          prepare?.(deployment.stateDir(node));
           deployment.start(node, { checkout });
           await deployment.ready(node);
           await writeEverywhere();
@@ -100,12 +99,7 @@ describe('A daemon with default settings', function () {
       for (const node of nodes) await deployment.ready(node);
       await writeEverywhere();
 
-      await roll(released, (folder) => {
-        const aside = `${folder}-aside`;
-        mkdirSync(aside);
-        for (const file of readdirSync(folder).filter((name) => name.startsWith(`${NAME}_`)))
-          renameSync(join(folder, file), join(aside, file));
-      });
+      await roll(released);
     });
   });
 });

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { freeUdpPorts, temporaryFolder } from '@coterie/test-support';
 import {
@@ -199,7 +199,7 @@ describe('A member with default settings', function () {
     assert.doesNotMatch(shown, /Finish the rollout/);
   });
 
-  it('loses no row or session in a roll from the previous release, and in a rollback with its files aside', async () => {
+  it('loses no row or session in a roll from the previous release, and in a rollback to it', async () => {
     const old = projectOf(await releasedProject());
     try {
       const members = onPorts(await freeUdpPorts(3));
@@ -217,10 +217,9 @@ describe('A member with default settings', function () {
         for (const replica of replicas)
           assert.deepEqual(await read(replica), { rows: written, sessions: written });
       };
-      const roll = async (project: MemberProject, prepare?: (folder: string) => void): Promise<void> => {
+      const roll = async (project: MemberProject): Promise<void> => {
         for (const node of nodes) {
           await stop(replicas[node - 1]!);
-          prepare?.(folderOf(node));
           replicas[node - 1] = startNode(node, project);
           await replicas[node - 1]!.says(/^ready$/m);
           await writeEverywhere();
@@ -234,12 +233,7 @@ describe('A member with default settings', function () {
       for (const node of nodes) replicas[node - 1] = startNode(node, app);
       await writeEverywhere();
 
-      await roll(old, (folder) => {
-        const aside = `${folder}-aside`;
-        mkdirSync(aside);
-        for (const file of readdirSync(folder).filter((name) => /^(notes|web)_\d+\./.test(name)))
-          renameSync(join(folder, file), join(aside, file));
-      });
+      await roll(old);
     } finally {
       await old.remove();
     }

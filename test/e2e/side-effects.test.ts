@@ -60,30 +60,21 @@ describe('A side effect in a command', function () {
       assert.equal(await map.get('cluster.direct'), undefined);
     }));
 
-  it('of an engine with a state is refused only once no member runs the previous release', async () => {
+  it('of an engine with a state is refused alike by this release and the previous one, also in a replay', async () => {
     const checkout = await releasedProject();
     await Deployment.of('member', WITH_STATE, async (deployment) => {
       const counts = (): Promise<unknown[]> =>
         Promise.all(deployment.nodes.map((node) => deployment.client(node).call('counts')));
-      const replace = async (node: number, options = {}): Promise<void> => {
-        await deployment.stop(node);
-        deployment.start(node, options);
-        await deployment.ready(node);
-      };
-      const crashAll = async (): Promise<void> => {
-        await deployment.kill(...deployment.nodes);
-        for (const node of deployment.nodes) deployment.start(node);
-        for (const node of deployment.nodes) await deployment.ready(node);
-      };
-      await replace(3, { checkout });
-      for (const node of [1, 3]) await deployment.client(node).call('set');
-      assert.deepEqual(await counts(), Array(3).fill([2, 2]));
-      // The journals have the commands that took their course.
-      await crashAll();
-      await assert.rejects(deployment.client(1).call('set'), REFUSAL);
-      assert.deepEqual(await counts(), Array(3).fill([3, 2]));
-      await crashAll();
-      assert.deepEqual(await counts(), Array(3).fill([3, 2]));
+      await deployment.stop(3);
+      deployment.start(3, { checkout });
+      await deployment.ready(3);
+      for (const node of [1, 3]) await assert.rejects(deployment.client(node).call('set'), REFUSAL);
+      assert.deepEqual(await counts(), Array(3).fill([2, 0]));
+
+      await deployment.kill(...deployment.nodes);
+      for (const node of deployment.nodes) deployment.start(node);
+      for (const node of deployment.nodes) await deployment.ready(node);
+      assert.deepEqual(await counts(), Array(3).fill([2, 0]));
     });
   });
 });

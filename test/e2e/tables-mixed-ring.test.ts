@@ -3,20 +3,20 @@ import { Deployment, type StartOptions } from '@coterie/test-support/members/dep
 import { releasedProject } from '@coterie/test-support/projects/released';
 
 /** The query `differences` compares each index with what a scan of the rows gives. */
-const sourceOf = (nulls: string, isReleased: boolean): string => `
+const sourceOf = (nulls: string): string => `
 import { defineEngine, table } from '@coterie/sdk/define';
 const INDEXES = [
   [['tenant', 'paidAt'], (row) => row.paidAt != null || ${nulls === 'first'}],
   [['tenant', 'due'], (row) => row.due != null],
-  [['contact.email'], () => ${!isReleased}],
+  [['contact.email'], () => true],
 ];
 export const plugin = defineEngine({
   name: 'app',
   durable: true,
   tables: {
     invoices: table()
-      .index('tenant', 'paidAt'${isReleased ? '' : `, { nulls: '${nulls}' }`})
-      .index('tenant', 'due'${isReleased ? '' : `, { nulls: 'omit' }`})
+      .index('tenant', 'paidAt', { nulls: '${nulls}' })
+      .index('tenant', 'due', { nulls: 'omit' })
       .unique('contact.email'),
   },
   commands: {
@@ -60,8 +60,8 @@ describe('A ring with the previous release', function () {
   this.timeout(600_000);
 
   it('keeps each index equal to a rebuild, and its idempotency keys valid, in a rollout and a rollback', async () => {
-    const released = { checkout: await releasedProject(), source: sourceOf('omit', true) };
-    const current = { source: sourceOf('first', false) };
+    const released = { checkout: await releasedProject(), source: sourceOf('omit') };
+    const current = { source: sourceOf('first') };
     await Deployment.of('member', current.source, async (deployment) => {
       let round = 0;
       async function writeAndCompare(): Promise<void> {

@@ -40,7 +40,7 @@ describe('daemons without a quorum provider', function () {
   const configurationOf = (d: Deployment, node: number): string =>
     join(d.engineFolder(node), '../../corosync.conf');
 
-  /** Restarts a node with this release. */
+  /** Restarts a node, by default with this release. */
   async function upgrade(d: Deployment, node: number, options: object = {}): Promise<void> {
     await d.stop(node);
     d.skipLogs();
@@ -78,16 +78,16 @@ describe('daemons without a quorum provider', function () {
       assert.deepEqual(await d.client(1).call('all'), ['alone']);
     }));
 
-  it("refuse Coterie's own services, keep corosync's, and keep the state of 0.1.9 until the provider is added", async () =>
-    Deployment.of('daemon', SOURCE, { checkout: await releasedProject(), ...WITHOUT }, async (d) => {
+  it("refuse Coterie's own services, keep corosync's, and keep their state until the provider is added again", async () =>
+    Deployment.of('daemon', SOURCE, { checkout: await releasedProject() }, async (d) => {
       const at = { runDir: d.runDir(1) };
-      await d.until(() => d.nodes.every((node) => /members 1 2 3/.test(d.log(node))), 'one ring');
       await d.client(2).call('add', 'old');
       {
         await using database = await ConfdbClient.connect({ runDir: d.runDir(2) });
         await database.set('cluster.key', value.string('old'));
       }
 
+      for (const node of [2, 3]) await upgrade(d, node, { checkout: await releasedProject(), ...WITHOUT });
       await upgrade(d, 1, WITHOUT);
       await assert.rejects(d.client(1).call('add', 'refused'), NEEDS_PROVIDER);
       await assert.rejects(LocksClient.connect(at), NEEDS_PROVIDER);
@@ -104,16 +104,14 @@ describe('daemons without a quorum provider', function () {
         assert.equal(await quorum.quorate(), true);
       }
 
-      await d.client(2).call('add', 'mixed');
       await upgrade(d, 1);
-      await d.client(2).call('add', 'one voter');
       for (const node of [2, 3]) {
         await upgrade(d, node);
         await d.ready(node);
         await d.client(node).call('add', `node ${node}`);
       }
       for (const node of d.nodes)
-        assert.deepEqual(await d.client(node).call('all'), ['old', 'mixed', 'one voter', 'node 2', 'node 3']);
+        assert.deepEqual(await d.client(node).call('all'), ['old', 'node 2', 'node 3']);
       assert.match(await d.coterie(3, 'db', 'get', 'cluster.key'), /old/);
       await using locks = await LocksClient.connect(at);
       await (await locks.acquire('one')).release();

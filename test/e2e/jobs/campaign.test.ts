@@ -16,9 +16,6 @@ const HEALTHY: readonly (readonly [Kind, number, number])[] = [
   ['awaits', 0, 1500],
   ['blocks', 100, 1200],
   ['ignores', OPTIONS.timeout + 200, OPTIONS.timeout + 2500],
-];
-/** Release 0.1.9 loses these kinds of jobs. */
-const DELICATE: typeof HEALTHY = [
   ['derives', 0, 1500],
   ['locks', 0, 1500],
   ['forgets', 0, 500],
@@ -29,21 +26,17 @@ const FAULTY: readonly (readonly [Kind, number])[] = [
   ['crashes', 100],
   ['crashes', 400],
   ['hangs', 300],
-];
-const DELICATE_FAULTY: typeof FAULTY = [
   ['derives', 1e6],
   ['locks', 1e6],
   ['forgetsWrongCall', 0],
 ];
 
-/** @param isMixed whether some nodes run release 0.1.9, and so would lose the delicate jobs */
-function draw(random: Prng, isMixed: boolean): Job[] {
-  const healthy = isMixed ? HEALTHY : [...HEALTHY, ...DELICATE];
+function draw(random: Prng): Job[] {
   const jobs = Array.from({ length: 36 }, (_, at): Job => {
-    const [kind, least, most] = healthy[random.below(healthy.length)]!;
+    const [kind, least, most] = HEALTHY[random.below(HEALTHY.length)]!;
     return { name: `${kind} ${at}`, kind, ms: least + random.below(most - least) };
   });
-  for (const [at, [kind, ms]] of (isMixed ? FAULTY : [...FAULTY, ...DELICATE_FAULTY]).entries())
+  for (const [at, [kind, ms]] of FAULTY.entries())
     jobs.splice(random.below(jobs.length), 0, { name: `faulty ${at} ${kind}`, kind, ms });
   return jobs;
 }
@@ -96,7 +89,7 @@ describe('the job campaign', () => {
           await Deployment.of(host, jobsEngine(OPTIONS), { patience, ...earlier }, async (deployment) => {
             const random = new Prng(seed);
             const jobs = new Jobs(deployment);
-            const all = draw(random, isMixed);
+            const all = draw(random);
             await jobs.add(all);
             const faults = ['stop', 'stop', 'stop'];
             faults.splice(random.below(4), 0, 'kill');

@@ -2,12 +2,7 @@ import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { freeUdpPorts, rotate } from '@coterie/test-support';
-import {
-  KEY,
-  onPorts,
-  withoutFolder,
-  type MemberProgram,
-} from '@coterie/test-support/members/member-program';
+import { KEY, onPorts, type MemberProgram } from '@coterie/test-support/members/member-program';
 import { Project } from './project.js';
 
 const VOTERS = [3, 2, 1];
@@ -44,7 +39,7 @@ describe('A rollout after a canary without a vote has run a new engine', functio
   afterEach(() => project.remove());
 
   function start(node: number, version: { isNew: boolean; note?: string }): MemberProgram {
-    const folder = hasFolders ? `state-${node}` : withoutFolder().folder;
+    const folder = hasFolders ? `state-${node}` : false;
     const options = { cluster: 'test', key: KEY, members, node, folder, runDir: false, ...version };
     replicas.set(node, project.run(process.execPath, 'app.mjs', JSON.stringify(options)));
     return replicas.get(node)!;

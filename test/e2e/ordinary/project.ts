@@ -19,7 +19,6 @@ import {
   KEY,
   MemberProject,
   onPorts,
-  withoutFolder,
   type MemberProgram,
 } from '@coterie/test-support/members/member-program';
 
@@ -82,7 +81,7 @@ export class Project extends MemberProject {
       key: KEY,
       members: onPorts([await freeUdpPort()]),
       node: 1,
-      ...withoutFolder(),
+      folder: false,
     };
     const source = `import assert from 'node:assert/strict';
       import { join } from 'coterie';

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { pathToFileURL } from 'node:url';
 import { freeUdpPorts, ROOT, until } from '@coterie/test-support';
-import { withoutFolder } from '@coterie/test-support/members/member-program';
 import { releasedProject } from '@coterie/test-support/projects/released';
 import type { Member } from 'coterie';
 import type { SessionStore } from 'coterie/web/session';
@@ -29,7 +28,7 @@ for (const isMixed of [false, true])
           engines: [web],
           log: () => undefined,
         };
-        members.push(await join({ ...options, ...withoutFolder(project) } as never));
+        members.push(await join({ ...options, folder: false } as never));
         stores.push(new SessionStore(members[node], { ttl: ({ user }) => (user === 'brief' ? 1 : 3600) }));
       }
       await Promise.all(members.map(({ ready }) => ready));
@@ -57,6 +56,7 @@ for (const isMixed of [false, true])
           assert.equal(await userAfter(at, logout), undefined);
     });
 
-    // A node of the previous release leaves no marker when it runs the timer of a session.
-    if (!isMixed) it('saves the session', async () => assert.equal(await userAfter(0), 'ann'));
+    it('saves the session', async () => {
+      for (const at of [0, 1]) assert.equal(await userAfter(at), 'ann');
+    });
   });

@@ -144,14 +144,12 @@ for (const kind of ['Redis', 'this release', 'a ring with the previous release']
       }
     });
 
-    // A replica of the previous release cannot say which rooms an operation has addressed.
-    if (kind !== 'a ring with the previous release')
-      it('keeps the clients of a paused replica that a missed emit has not addressed', async () => {
-        const [ann, bob] = [await clientOf(2, 'ann'), await clientOf(2, 'bob')];
-        await settle();
-        await pause(2, () => call(0, 'tell', 'bob'));
-        assert.deepEqual([ann.disconnects, bob.disconnects + bob.notes.length], [0, 1]);
-      });
+    it('keeps the clients of a paused replica that a missed emit has not addressed', async () => {
+      const [ann, bob] = [await clientOf(2, 'ann'), await clientOf(2, 'bob')];
+      await settle();
+      await pause(2, () => call(0, 'tell', 'bob'));
+      assert.deepEqual([ann.disconnects, bob.disconnects + bob.notes.length], [0, 1]);
+    });
 
     for (const [name, argument] of [
       ['emit', 'missed'],

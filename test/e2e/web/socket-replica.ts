@@ -2,7 +2,6 @@
 import { createServer } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { pathToFileURL } from 'node:url';
-import { withoutFolder } from '@coterie/test-support/members/member-program';
 import { Server, type ServerOptions } from 'socket.io';
 
 export interface ReplicaOptions {
@@ -34,7 +33,7 @@ async function connect(): Promise<{ adapter: unknown; ready?: Promise<void>; clo
     node: index,
     key: false,
     engines: [web],
-    ...withoutFolder(backend),
+    folder: false,
   });
   const sessions = new SessionStore(member);
   // A replica that listens at once gets requests before its member is ready. They may time out at the first start.

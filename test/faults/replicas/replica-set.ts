@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { now, ROOT } from '@coterie/test-support';
-import { withoutFolder } from '@coterie/test-support/members/member-program';
 import { PATIENCE, type Site } from '../site.js';
 import { violations, type Operation } from './history.js';
 import type { Audit, Order } from './program.js';
@@ -67,7 +66,7 @@ export class ReplicaSet {
     const options = {
       ...{ cluster: 'replicas', node: id, key: '6f1d0c7b52e94a38b7c1d5e2f0a98b34' },
       members: Object.fromEntries(range(1, size).map((each) => [each, `member-${each}`])),
-      ...(folder ? { folder: join(site.folder, `volume-${id}`) } : withoutFolder(project)),
+      folder: folder ? join(site.folder, `volume-${id}`) : (false as const),
       settings: {
         totem: { token: how.token ?? 1000 },
         ...(project === ROOT ? { quorum: { handover_timeout: how.handoverMs ?? PATIENCE } } : {}),

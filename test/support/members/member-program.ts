@@ -120,23 +120,16 @@ export class MemberProject {
   }
 }
 
-/** The options of `join` that keep all data in memory. The previous release knows no `folder: false`, and needs none. */
-export function withoutFolder(checkout: string = process.env['SCENARIO_PROJECT'] ?? ROOT): {
-  folder?: false;
-} {
-  return checkout === ROOT ? { folder: false } : {};
-}
-
 /**
  * The statement that makes `member`. Members of a busy test machine get a token timeout that is long enough for it.
- * Unless the options name a folder, the member has none. Pass `folder: undefined` for a program of the previous release.
+ * Unless the options name a folder, the member has none.
  */
 export function joining(options: object): string {
   const all = {
     cluster: 'test',
     key: KEY,
     settings: { totem: { token: 2000 } },
-    ...withoutFolder(),
+    folder: false,
     ...options,
   };
   return `const member = await join(${JSON.stringify(all)});\n`;

@@ -19,7 +19,6 @@ import type { Ending, Launch, Setup } from '../driver.js';
 import { NAME } from '../ledger.js';
 import { CLUSTER } from '../schedule.js';
 import { Calls } from './calls.js';
-import { withoutFolder } from '@coterie/test-support/members/member-program';
 import { MEMBER_PROGRAM, writeProject } from './project.js';
 import { Volume } from './volume.js';
 
@@ -144,7 +143,7 @@ export class ProcessNode {
       },
       members: Object.fromEntries(listed.map((node) => [node, this.placeOf(node)])),
       engines: hasEngine ? [NAME] : [],
-      ...(this.setup.folders ? { folder: this.volume.folder } : withoutFolder(this.checkout)),
+      folder: this.setup.folders ? this.volume.folder : false,
     };
     return [MEMBER_PROGRAM, JSON.stringify(options)];
   }
