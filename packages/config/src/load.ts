@@ -29,6 +29,7 @@ import { checkTiming, deriveTiming, type TotemTiming } from './totem-timing.js';
 import { linkPort, type TotemSection } from './totem-section.js';
 import { checkCrypto, checkInstalled, transportSettings } from './transport.js';
 import { uidgidFile } from './uidgid-file.js';
+import { withUnownedMarks } from './unowned-keys.js';
 import { checkWantedEncryption } from './wanted-encryption.js';
 
 const NOZZLE = 'nozzle';
@@ -38,7 +39,7 @@ const NOZZLE = 'nozzle';
  * reported, in the order of their lines, not only the first.
  */
 export function loadConfiguration(input: LoadInput): Loaded {
-  const { root, problems } = parseCorosyncConf(input, secretSections(input));
+  const { root, problems } = parse(input);
   joinNodelists(root, problems);
   const grants = (input.uidgidFiles ?? []).map((source) => {
     const parsed = parseCorosyncConf(source);
@@ -52,6 +53,19 @@ export function loadConfiguration(input: LoadInput): Loaded {
     return { problems: all };
   for (const { keys } of grants) for (const [key, granted] of keys) configuration.keys.set(key, granted);
   return { configuration, problems: all };
+}
+
+/** Parses the file. The messages quote no line of a section that may hold a secret, because read-only users see them. */
+function parse(input: LoadInput): { root: Section; problems: Problems } {
+  const secret = secretSections(input);
+  const { root, problems } = parseCorosyncConf(input, secret);
+  if (problems.list.length === 0) return { root, problems };
+  const unowned = root.items.flatMap((item) =>
+    item.kind === 'section' && !isShared(item.name) && !input.pluginSchemas.has(item.name) ? item.name : [],
+  );
+  const masked = parseCorosyncConf(input, [...secret, ...unowned]).problems;
+  // The parser replaces an invalid name of a subsection in a secret section, which must not make the file valid.
+  return { root, problems: masked.failed === problems.failed ? masked : problems };
 }
 
 /** Whether corosync has the section too. */
@@ -116,11 +130,12 @@ function check(root: Section, input: LoadInput, problems: Problems): MutableConf
   const items = visible.items.filter(
     (item) => item.kind === 'entry' || schemas.has(item.name) || !input.withholds?.(item.name),
   );
-  const keys = problems.failed ? undefined : databaseKeys({ ...visible, items }, schemas, problems);
-  if (problems.failed || keys === undefined || local === undefined || settings === undefined) {
+  const written = problems.failed ? undefined : databaseKeys({ ...visible, items }, schemas, problems);
+  if (problems.failed || written === undefined || local === undefined || settings === undefined) {
     key?.wipe();
     return undefined;
   }
+  const keys = withUnownedMarks(written, schemas);
   for (const [name, granted] of access) keys.set(name, granted);
   addNodeKeys(keys, nodes, local);
   addTotemKeys(keys, transport, totem, settings, timing);

@@ -5,6 +5,7 @@ import type { Configuration, Loaded } from './configuration.js';
 import { formatProblem } from './problems.js';
 import { planReload, type Reload } from './reload.js';
 import { sameKey } from './shared-key.js';
+import { UNOWNED } from './unowned-keys.js';
 
 const UNLISTED: readonly string[] = [
   'COTERIE_E_CONFIG_LOCAL_NODE',
@@ -47,7 +48,7 @@ function changes(old: Configuration, { configuration, deleted, set }: Reload): s
   if (!sameKey(old.key, configuration.key)) changed.add('totem.keyfile');
   for (const path of changedSubsections(old, configuration))
     if (![...changed].some((key) => key.startsWith(`${path}.`))) changed.add(path);
-  return [...changed].sort();
+  return [...changed].filter((key) => !key.startsWith(UNOWNED)).sort();
 }
 
 /** The database holds only the last of repeated sections and settings, so it misses an edit of the others. */

@@ -5,6 +5,7 @@ import { checkMoves } from './moved-links.js';
 import { keepNetmtu } from './netmtu.js';
 import { Problems } from './problems.js';
 import { needsRestart, reloadedSettings } from './restart.js';
+import { UNOWNED } from './unowned-keys.js';
 
 /** The changes of a reload. If one of the problems is an error, nothing changes. */
 export interface Reload {
@@ -43,6 +44,8 @@ export function planReload(
   checkLocal(old, next, problems);
   checkMoves(old, next, problems);
   const keys = new Map(next.keys);
+  // A mark stays until the daemon restarts, because trackers still report the old values of a section that is removed.
+  for (const [key, mark] of old.keys) if (key.startsWith(UNOWNED)) keys.set(key, mark);
   for (const key of [...new Set([...old.keys.keys(), ...next.keys.keys()])].sort()) {
     if (needsRestart(key, old)) keepOld(key, old, keys, problems);
   }

@@ -129,10 +129,11 @@ describe('corosync.conf as people write and save it', () => {
 
   it('has one error for a brace in a command, with the way round it', () => {
     const section = (command: string) => `sam {\nprocess {\nname: web\ncommand: ${command}\n}\n}\n`;
+    const withSam = { pluginSchemas: new Map([['sam', { type: 'object' }]]) };
     for (const command of ['exec /usr/bin/web --port ${PORT}', '{ a; b; }', 'awk {print}']) {
       assert.deepEqual(problemsOf(good + section(command)), ['21 E SYNTAX']);
       assert.match(
-        messagesOf(good + section(command)),
+        messagesOf(good + section(command), withSam),
         /value of "command" contains "\{".*Write \$NAME for \$\{NAME\}/,
       );
     }

@@ -106,7 +106,8 @@ export class CmapEngine implements Engine {
   get({ key, length: room, guard }: Infer<typeof lib.GuardedGet>, client: Client<Session>): void {
     if (guard[0] === lib.MUST_BE_CURRENT && !this.replicated.isCurrent)
       return client.respond(MapRequest.get, CsError.TRY_AGAIN);
-    const stored = client.state.map.get(key);
+    const { map } = client.state;
+    const stored = map.visible(key, map.get(key), client);
     if (!stored) return client.respond(MapRequest.get, CsError.NOT_EXIST);
     const bytes = valueToBytes(stored);
     if (room > 0 && room < bytes.length) return client.respond(MapRequest.get, CsError.INVALID_PARAM);
@@ -132,7 +133,7 @@ export class CmapEngine implements Engine {
     const session = client.state;
     const key = session.next(handle);
     if (key === undefined) return client.respond(MapRequest.next, CsError.BAD_HANDLE);
-    const value = key === null ? undefined : session.map.get(key);
+    const value = key === null ? undefined : session.map.visible(key, session.map.get(key), client);
     if (key === null || !value) return client.respond(MapRequest.next, CsError.NO_SECTIONS);
     const item = { key, length: valueToBytes(value).length, type: value.type };
     client.respond(MapRequest.next, CsError.OK, lib.Item, item);
@@ -191,7 +192,8 @@ function change(client: Client<Session>, response: number, key: string, wanted: 
 function notify(client: Client<Session>, handle: bigint, flags: number, change: DatabaseChange): void {
   const event = TrackFlag[change.kind];
   if ((flags & event) === 0) return;
-  const { key, old, value } = change;
+  const { key } = change;
+  const [old, value] = [change.old, change.value].map((each) => client.state.map.visible(key, each, client));
   client.dispatch(CHANGE_EVENT, lib.Change, {
     handle,
     key,

@@ -10,6 +10,7 @@ import { apply, type Change, type ChangeDone } from './change.js';
 import { CLUSTER, TrackFlag } from './client-wire.js';
 import { CLUSTER_MAP, MAX_VALUE_BYTES, VALUE_SIZE } from './limits.js';
 import { type ReplicatedMap } from './replicated-map.js';
+import { isUnowned, MASK } from './unowned.js';
 import { valueToBytes } from './value-bytes.js';
 
 const STATISTICS = 'stats.';
@@ -58,6 +59,11 @@ export abstract class KeyMap {
 
   get(key: string): DatabaseValue | undefined {
     return this.shows(key) ? this.database.get(key) : undefined;
+  }
+
+  /** Returns a present or former value of the key as this client may see it. */
+  visible(key: string, stored: DatabaseValue | undefined, client: Client): DatabaseValue | undefined {
+    return stored && client.readOnly && isUnowned(key, this.database) ? MASK : stored;
   }
 
   /** The keys that start with `prefix`, in ascending order. */

@@ -111,7 +111,7 @@ export class ObjectTrackers {
     });
     for (const { client, asVersion14 } of this.concerned(object)) {
       if (asVersion14 && kind === 'delete' && this.isBeingDestroyed(object)) continue;
-      const stored = asVersion14 ? value : (value ?? old);
+      const stored = this.map.visible(key, asVersion14 ? value : (value ?? old), client);
       const shown = stored && client.state.readsText ? asText(key, stored) : stored;
       client.dispatch(ObjectsEvent.key, KeyEvent, event(shown));
     }

@@ -239,10 +239,10 @@ export class ObjectsEngine implements Engine {
     return client.state.readsText ? fromText(key, old, bytes) : valueFromBytes(old.type, bytes);
   }
 
-  /** Returns the value in the form that this client wants. */
+  /** Returns the value that this client may see, in the form that it wants. */
   private shown(client: Client<Session>, handle: bigint, name: string): DatabaseValue | undefined {
     const key = this.keyOf(handle, name);
-    const stored = key === undefined ? undefined : this.map.get(key);
+    const stored = key === undefined ? undefined : this.map.visible(key, this.map.get(key), client);
     return stored && client.state.readsText ? asText(key!, stored) : stored;
   }
 

@@ -18,6 +18,7 @@ import {
   childrenOf,
   describeWith,
   freeTcpPort,
+  freeUdpPort,
   prebuilds,
   program,
   root,
@@ -28,7 +29,13 @@ import {
 import type { Cluster } from '@coterie/test-support/cluster/cluster';
 import { readKey } from '@coterie/test-support/cluster/keys';
 import { startRing } from '@coterie/test-support/cluster/with-ring';
-import { PATIENCE } from '@coterie/test-support/members/member-program';
+import {
+  joining,
+  MemberProgram,
+  MemberProject,
+  onPorts,
+  PATIENCE,
+} from '@coterie/test-support/members/member-program';
 import { DaemonFolder } from '@coterie/test-support/projects/daemon-folder';
 import { coterieOn, writePlugin } from './small-plugins.js';
 
@@ -61,6 +68,44 @@ const MAIL = {
     queries: { count: ({ rows }) => rows.size },
   });`,
 };
+
+/** Prints the section `billing` as each part of the API returns it, and then the changes of all keys named `pin`. */
+const READ_DATABASE = `import { ConfdbClient } from '@coterie/engine-confdb/client';
+  import { ObjectClient } from '@coterie/engine-confdb/objects';
+  const print = (way, found) => console.log(way, JSON.stringify(found));
+  const [database, { root }] = [await ConfdbClient.connect(), await ObjectClient.connect()];
+  print('known', await database.get('totem.transport'));
+  print('get', await database.get('billing.password'));
+  for await (const entry of database.iterate('billing.')) print('iterate', entry);
+  for await (const object of root.find('billing')) {
+    print('object get', await object.get('password'));
+    for await (const entry of object.keys()) print('object keys', entry);
+  }
+  const trackers = { tracker: await database.track('vault.', { prefix: true }), 'object tracker': await root.track({ recursive: true }) };
+  console.log('tracks');
+  await Promise.all(Object.entries(trackers).map(async ([way, changes]) => {
+    for await (const { kind, key, old, value } of changes) if (/pin$/.test(key)) print(way, { kind, key, old, value });
+  }));`;
+
+/** @param shown text that proves that the output is the real one, and not a refusal */
+function assertLacks(needles: readonly string[], where: string, text: string, shown = /./): void {
+  const leaks = text.split('\n').filter((line) => needles.some((needle) => line.includes(needle)));
+  assert.deepEqual(leaks, [], where);
+  assert.ok(shown.test(text), `${where} lacks ${shown}:\n${text.slice(0, 2000)}`);
+}
+
+/** Returns the files below a folder that every user can read. */
+function openFiles(place: string): string[] {
+  return readdirSync(place, { withFileTypes: true }).flatMap((entry) => {
+    const path = join(place, entry.name);
+    if (entry.isDirectory()) return (statSync(path).mode & 0o001) === 0 ? [] : openFiles(path);
+    return entry.isFile() && (statSync(path).mode & 0o004) !== 0 ? path : [];
+  });
+}
+
+function commandLinesFrom(pid: number): string[] {
+  return [`/proc/${pid}/cmdline`, ...childrenOf(pid).flatMap(commandLinesFrom)];
+}
 
 describeWith(
   [root, prebuilds, ...['curl', 'unshare', 'openssl'].map(program)],
@@ -121,11 +166,8 @@ describeWith(
       return until(async () => (await statusFor(token)) === `${status}`, `${status} for ${token}`, PATIENCE);
     }
 
-    /** @param shown text that proves that the output is the real one, and not a refusal */
-    function assertClean(where: string, text: string, shown = /./): void {
-      const leaks = text.split('\n').filter((line) => needles.some((needle) => line.includes(needle)));
-      assert.deepEqual(leaks, [], where);
-      assert.ok(shown.test(text), `${where} lacks ${shown}:\n${text.slice(0, 2000)}`);
+    function assertClean(where: string, text: string, shown?: RegExp): void {
+      assertLacks(needles, where, text, shown);
     }
 
     function writeSecrets(): void {
@@ -149,6 +191,7 @@ describeWith(
         readers {\nuid: ${READER}\nengines: mail\n}
         metrics {\nlisten: 127.0.0.1:${ports.metrics}\n}
         mail {\ninline: ${secret('inline')}\nstored_file: ${file('password')}\nvariable_env: MAIL\n}
+        billing {\npassword: ${secret('unowned')}\n}
         http {
           engines: mail\nlisten: 127.0.0.1:${ports.http}
           token_file: ${file('tokens')}\nread_token_file: ${file('volume/tokens')}
@@ -220,7 +263,10 @@ describeWith(
       assert.doesNotMatch(cluster.node(1).log(), /HTTP_CREDENTIALS/);
       // Outside the daemon's mount, the file is an ordinary one.
       chmodSync(file('volume/tokens'), 0o600);
-      assert.match(await check(), /no errors\nexit code 0$/);
+      assert.match(
+        await check(),
+        /no errors\n.*no installed plugin has the section "billing".*\nexit code 0$/,
+      );
     });
 
     it('refuses a token file that anybody can read, until its mode is corrected', async () => {
@@ -307,6 +353,7 @@ describeWith(
       const good = readFileSync(conf, 'utf8');
       const mistakes = [
         good.replace('inline: ', 'inline '),
+        good.replace('password: ', 'password '),
         good.replace('inline: ', 'inlin: ').replace('policy: quit', 'policy: stop'),
         good.replace('environment: SERVICE', 'environment SERVICE'),
         good.replace('environment: SERVICE=', 'environment: '),
@@ -336,6 +383,7 @@ describeWith(
         ['status --json', /redacted/],
         ['sam list', /input: '\(redacted\)'/],
         ['db tree', /last_output/],
+        ['db get billing.password', /^\(redacted\)\n/],
         ['logs --json', /no login with/],
         ['history --all --json', /"kind"/],
         ['why', /exit code 0$/],
@@ -350,6 +398,60 @@ describeWith(
       ];
       for (const [command, shown] of commands)
         assertClean(command, await asReader(...command.split(' ')), shown);
+    });
+
+    it('masks the section of a plugin that it lacks for a reader, in every way to read the database', async () => {
+      const good = readFileSync(conf, 'utf8');
+      const added = `${good}\nvault {\npin: ${secret('added')}\n}\nstats {\npin: ${secret('beside-statistics')}\n}\n`;
+      const programs = [READER, 0].map((uid) => {
+        const options = { uid, gid: uid, env: environment(), cwd: ROOT };
+        return new MemberProgram(
+          spawn(process.execPath, ['--input-type=module', '-e', READ_DATABASE], options),
+        );
+      });
+      const allSay = (pattern: RegExp): Promise<unknown> =>
+        Promise.all(programs.map((each) => each.says(pattern)));
+      try {
+        await allSay(/^tracks$/m);
+        const steps = [
+          ['add', added],
+          ['modify', added.replace(secret('added'), secret('changed'))],
+          ['delete', good],
+        ] as const;
+        for (const [kind, text] of steps) {
+          writeFileSync(conf, text);
+          assert.doesNotMatch(await asRoot('reload'), /unowned\./);
+          for (const source of ['tracker', 'object tracker'])
+            await allSay(new RegExp(`^${source} .*${kind}.*pin`, 'm'));
+          if (kind === 'add')
+            assertClean('stats', await asReader('db', 'tree', '--map', 'stats'), /pin.*\(redacted\)/);
+        }
+      } finally {
+        for (const { child } of programs) child.kill();
+      }
+      const [reader, administrator] = programs as [MemberProgram, MemberProgram];
+      assertClean('a program', reader.said, /^known .*knet/m);
+      for (const way of ['get', 'iterate', 'object get', 'object keys', 'tracker', 'object tracker']) {
+        assert.match(reader.said, new RegExp(`^${way} .*\\(redacted\\)`, 'm'));
+        assert.match(administrator.said, new RegExp(`^${way} .*${MARKER}`, 'm'));
+      }
+    });
+
+    it("masks that section also for a reader who opens root's dashboard", async () => {
+      const options = { env: environment(), cwd: file('daemon') };
+      const dashboard = spawn(process.execPath, [CLI, 'dashboard', '--port', '0'], options);
+      try {
+        const [url] = /http\S+/.exec(String(await once(dashboard.stdout, 'data')))!;
+        const script = ['-e', `fetch('${url}database').then((answer) => answer.text()).then(console.log)`];
+        assertClean(
+          'the page of a reader',
+          await run(script, READER),
+          /"billing\.password"[^}]*\(redacted\)/,
+        );
+        assert.match(await run(script, 0), new RegExp(secret('unowned')));
+      } finally {
+        dashboard.kill();
+      }
     });
 
     it('has no secret in its metrics, on a dashboard or in a report', async () => {
@@ -387,18 +489,131 @@ describeWith(
       assert.match(await asRoot('backup', file('backup')), /backup/);
       for (const path of [conf, `${conf}.previous`, file('coterie.log'), file('backup')])
         assert.equal(statSync(path).mode & 0o007, 0, path);
-      const isOpen = (path: string): boolean => (statSync(path).mode & 0o004) !== 0;
-      const openFiles = (place: string): string[] =>
-        readdirSync(place, { withFileTypes: true }).flatMap((entry) => {
-          const path = join(place, entry.name);
-          if (entry.isDirectory()) return (statSync(path).mode & 0o001) === 0 ? [] : openFiles(path);
-          return entry.isFile() && isOpen(path) ? path : [];
-        });
-      const descendants = (pid: number): number[] => [pid, ...childrenOf(pid).flatMap(descendants)];
-      const commandLines = descendants(cluster.node(1).pid).map((pid) => `/proc/${pid}/cmdline`);
+      const commandLines = commandLinesFrom(cluster.node(1).pid);
       const paths = [...openFiles(folder), ...openFiles(cluster.folder), ...commandLines];
       assert.ok(paths.includes(cluster.node(1).logFile) && commandLines.length > 2);
       for (const path of paths) assertClean(path, attempt(() => readFileSync(path, 'latin1')) ?? '', /^/);
     });
   },
 );
+
+describe('a member with a marker in every kind of secret', function () {
+  this.timeout(5 * PATIENCE);
+  let project: MemberProject;
+  let member: MemberProgram;
+  let url: string;
+
+  const file = (name: string): string => join(project.folder, name);
+  const assertClean = (where: string, text: string, shown?: RegExp): void =>
+    assertLacks([MARKER], where, text, shown);
+  const mail = (): object => ({
+    inline: secret('inline'),
+    stored_file: file('password'),
+    variable_env: 'MAIL',
+  });
+  const call = (path: string, token: string, body?: string): Promise<Response> =>
+    fetch(`${url}/${path}`, {
+      headers: { authorization: `Bearer ${token}`, 'content-type': 'application/json' },
+      ...(body !== undefined && { method: 'POST', body }),
+    });
+
+  /** Starts a program that joins with these options, and then runs `code`. Only its owner can read its source. */
+  async function start(options: object, code = ''): Promise<MemberProgram> {
+    const members = onPorts([await freeUdpPort()]);
+    const all = {
+      members,
+      key: secret('key'),
+      secondaryKey: secret('next-key'),
+      folder: file('state'),
+      engines: '@',
+    };
+    const source = `import { plugin } from './mail/plugin.js';
+      process.env.MAIL = '${secret('variable')}';
+      ${joining({ ...all, ...options }).replace('"@"', '[plugin]')}${code}`;
+    const mask = process.umask(0o077);
+    try {
+      return project.start(source, (...command) => ['sh', '-c', 'umask 022 && exec "$@"', 'sh', ...command]);
+    } finally {
+      process.umask(mask);
+    }
+  }
+
+  before(async () => {
+    project = new MemberProject();
+    chmodSync(project.folder, 0o755);
+    writePlugin(project.folder, MAIL);
+    writeFileSync(file('password'), secret('stored'), { mode: 0o600 });
+    const port = await freeTcpPort();
+    url = `http://127.0.0.1:${port}`;
+    member = await start(
+      { settings: { mail: mail(), logging: { debug: 'on' } } },
+      `await member.ready;
+      const engines = member.http({ engines: [plugin], tokens: { full: '${secret('token')}' } });
+      const { createServer } = await import('node:http');
+      const { inspect } = await import('node:util');
+      createServer(async (request, response) => {
+        if (request.url !== '/member') return engines(request, response);
+        response.end(inspect([member, await member.health()], { depth: 6 }) + await member.metrics());
+      }).listen(${port}, '127.0.0.1', () => console.log('serves'));`,
+    );
+    await member.says(/^serves$/m);
+  });
+
+  after(() => project?.remove());
+
+  it('logs the usual failures without their secrets', async () => {
+    const refusal = await call('mail/count', secret('wrong-token'));
+    assert.equal(refusal.status, 401);
+    assertClean('the refusal', await refusal.text());
+    assert.ok((await call('mail/send', secret('token'), JSON.stringify([secret('row')]))).ok);
+    await member.says(/no login with .*redacted/);
+    assertClean('the log', member.said);
+  });
+
+  it('refuses the section of a plugin that it lacks, and other mistakes, without quoting a secret', async () => {
+    const mistakes: [object, RegExp][] = [
+      [{ settings: { mail: mail(), billing: { password: secret('unowned') } } }, /has the section "billing"/],
+      [{ settings: { mail: { ...mail(), inlin: secret('misspelt') } } }, /inlin/],
+      [
+        { settings: { mail: { ...mail(), stored_file: secret('pasted') } } },
+        /mail\.stored comes from the file/,
+      ],
+      [{ settings: { mail: mail() }, key: MARKER }, /key/],
+    ];
+    for (const [options, shown] of mistakes) {
+      const mistaken = await start(
+        { folder: file('other'), runDir: file('other-run'), ...options },
+        'await member.close();',
+      );
+      assert.equal(await mistaken.ended(), 1, mistaken.said);
+      assertClean(
+        `${shown}`,
+        mistaken.said,
+        new RegExp(`COTERIE_E_[^]*${shown.source}|${shown.source}[^]*COTERIE_E_`),
+      );
+    }
+  });
+
+  it('shows no secret in a command, in a report, in its metrics or when it is printed', async () => {
+    const commands: [string, RegExp][] = [
+      ['status --json', /"quorate"/],
+      ['db tree', /cluster_name/],
+      ['logs --json', /no login with/],
+      ['history --all --json', /"kind"/],
+      ['doctor --json', /"examined"/],
+      ['plugins --json', /mail/],
+      ['report report.tgz', /report\.tgz/],
+    ];
+    for (const [command, shown] of commands)
+      assertClean(command, (await project.coterie(...command.split(' '))).said, shown);
+    const report = execFileSync('tar', ['-xzOf', file('report.tgz')], { maxBuffer: 2 ** 28 });
+    assertClean('the report', report.toString(), /no login with/);
+    assertClean('the member', await (await fetch(`${url}/member`)).text(), /ready: true[^]*coterie_/);
+  });
+
+  it('has no secret in a file that everybody can read, or in the arguments of a process', () => {
+    const paths = [...openFiles(project.folder), ...commandLinesFrom(member.child.pid!)];
+    assert.ok(paths.includes(file('mail/plugin.js')));
+    for (const path of paths) assertClean(path, attempt(() => readFileSync(path, 'latin1')) ?? '', /^/);
+  });
+});

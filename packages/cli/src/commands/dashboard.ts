@@ -3,7 +3,7 @@ import { DaemonCommand, interruption, unlessHung } from '@coterie/cli-kit';
 import { QuorumClient } from '@coterie/engine-quorum/client';
 import { Flags } from '@oclif/core';
 import { Access } from '../dashboard/access.js';
-import { DatabaseReader } from '../dashboard/database.js';
+import { DatabaseReader, masked } from '../dashboard/database.js';
 import { readEngineData } from '../dashboard/engine-data.js';
 import { followRunDir } from '../dashboard/run-folder.js';
 import { DashboardServer } from '../dashboard/server.js';
@@ -49,7 +49,8 @@ export default class Dashboard extends DaemonCommand {
     await using server = await DashboardServer.listen(
       {
         since: (time) => watcher.since(time),
-        database: () => database.read(),
+        database: async (socket) =>
+          (await access?.isOwn(socket)) ? database.read() : masked(await database.read()),
         async engineData(query, socket) {
           if (!(await access?.isOwn(socket)))
             throw new Error('Only root and the user who has started the dashboard may see it.');

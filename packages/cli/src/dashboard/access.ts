@@ -39,7 +39,7 @@ export class Access {
     return this.verdicts.get(uid);
   }
 
-  /** Only its owner sees the engines' data, which the daemon hides from users who may only read. */
+  /** Only its owner sees the engines' data and the values of unknown sections, which the daemon hides from users who may only read. */
   async isOwn(socket: Socket): Promise<boolean> {
     const uid = await (this.owners.get(socket) ?? ownerOfPeer(socket));
     return typeof uid === 'number' && isOwner(uid);

@@ -1,6 +1,6 @@
 import { unlessHung } from '@coterie/cli-kit';
 import { ConfdbClient } from '@coterie/engine-confdb/client';
-import { showValue, typeName } from '@coterie/engine-confdb/internal';
+import { isUnowned, MASK, showValue, typeName } from '@coterie/engine-confdb/internal';
 import type { Listing } from '../../page/update.js';
 
 /** Milliseconds in which everybody who asks gets the same answer. */
@@ -20,6 +20,13 @@ export class DatabaseReader {
     });
     return this.reading;
   }
+}
+
+/** Returns the listing as the daemon would give it to a read-only user. */
+export function masked({ at, keys }: Listing): Listing {
+  const byKey = new Map(keys.map((row) => [row.key, row]));
+  const mask = { type: typeName(MASK.type), value: showValue(MASK) };
+  return { at, keys: keys.map((row) => (isUnowned(row.key, byKey) ? { ...row, ...mask } : row)) };
 }
 
 async function readAll(runDir: string, signal: AbortSignal): Promise<Listing> {

@@ -37,7 +37,8 @@ export interface DashboardPlace {
 /** What the server tells the page. */
 export interface Source {
   since(time: number): Promise<Update>;
-  database(): Promise<Listing>;
+  /** Resolves to the keys as the peer of the socket may see them. */
+  database(socket: Socket): Promise<Listing>;
   /** @throws Error also if the peer of the socket may not see it */
   engineData(query: URLSearchParams, socket: Socket): Promise<EngineData>;
 }
@@ -114,7 +115,7 @@ export class DashboardServer implements AsyncDisposable {
     } else if (file !== undefined) {
       this.send(response, 200, file.type, file.body);
     } else if (path === '/updates') void this.list(response, this.source.since(Number(query.get('after'))));
-    else if (path === '/database') void this.list(response, this.source.database());
+    else if (path === '/database') void this.list(response, this.source.database(request.socket));
     else if (path === '/data') void this.list(response, this.source.engineData(query, request.socket));
     else this.refuse(response, 404, 'Page not found.');
   }

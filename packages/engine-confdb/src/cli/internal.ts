@@ -2,3 +2,4 @@
 export { explainRefusal } from './database-command.js';
 export { readKeys } from '../client.js';
 export { plainValue, showValue, typeName } from './value.js';
+export { isUnowned, MASK } from '../unowned.js';
