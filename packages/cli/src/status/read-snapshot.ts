@@ -57,6 +57,7 @@ export function snapshot(keys: Keys, ring: RingStatus): Snapshot {
     discarded: text(keys, 'runtime.state.discarded')?.replace(/^\d+: /, ''),
     aside: engineTexts(keys, 'held').map(({ engine, text: reason }) => ({ engine, reason })),
     bugs: engineTexts(keys, 'diverged', 'failure'),
+    unconverted: engineTexts(keys, 'unconverted').map(({ engine, text: needs }) => ({ engine, needs })),
     pluginProblems: pluginProblems(keys),
     clocks: clockErrors(keys),
     failing: failingPrograms(keys),

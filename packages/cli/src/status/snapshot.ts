@@ -212,6 +212,8 @@ export interface Snapshot {
   readonly discarded: string | undefined;
   readonly aside: readonly SuspendedEngine[];
   readonly bugs?: readonly EngineBug[];
+  /** The engines whose data is still a `state`. Each needs a new `definition`, or a call of `migrate`. */
+  readonly unconverted?: readonly { readonly engine: string; readonly needs: string }[];
   readonly pluginProblems?: readonly PluginProblem[];
   readonly clocks?: readonly ClockError[];
   readonly failing: readonly FailingProgram[];

@@ -104,7 +104,7 @@ export interface EngineSpec<S, N extends string, C, Q, E, T, I, Old> {
   readonly service?: number;
   /**
    * Returns the initial state, which must be a new object that contains only plain data. Commands modify this object in
-   * place.
+   * place. This form of definition is being retired: see docs/reference/sdk-state.md for the way to tables.
    */
   readonly state: () => S;
   /**

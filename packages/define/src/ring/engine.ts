@@ -198,6 +198,7 @@ export class DefinedEngine implements Engine {
     this.clock.resume();
     this.tablesForm?.runner.abortUnleased();
     this.tablesForm?.synchronised();
+    this.stateForm.showConversion();
     this.watches.changed();
     this.announce();
   }
@@ -230,16 +231,18 @@ export class DefinedEngine implements Engine {
 
   stop(): void {
     this.tablesForm?.stop();
+    this.stateForm.stop();
     this.errorLog.clear();
   }
 
   dump(): unknown {
-    const { machine, state, tables, complete } = this.replica;
+    const { machine, state, tables, peers, complete } = this.replica;
     if (!complete) return { complete };
     const own = tables.started
       ? { revision: tables.revision, catalog: tables.catalog }
       : { version: state.machine.version?.number };
-    return { ...own, now: machine.now, callers: machine.callers.size };
+    const converted = peers.votersWith(({ isConverted }) => isConverted === true);
+    return { ...own, now: machine.now, callers: machine.callers.size, converted };
   }
 
   @Request(RequestId.attach, Attach, { flowControl: true, unmonitored: true })

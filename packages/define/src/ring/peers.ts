@@ -124,10 +124,10 @@ export class Peers {
   }
 
   /** Returns false if the send queue is full. */
-  announce(): boolean {
+  announce(isConverted: boolean): boolean {
     return (this.announced ||= this.cluster.multicast(MessageId.hello, Hello, {
       ring: this.ring!,
-      code: this.own,
+      code: { ...this.own, isConverted },
       clock: this.clock.summary(),
     }));
   }

@@ -166,7 +166,7 @@ export class Replica {
         peers.init(view);
         inner.init(view);
       },
-      process: () => (peers.announce() ? inner.process() : 'again'),
+      process: () => (peers.announce(this.usesTables) ? inner.process() : 'again'),
       activate: () => inner.activate(),
       abort: () => inner.abort(),
     };

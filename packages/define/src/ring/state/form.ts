@@ -1,4 +1,4 @@
-import type { Client } from '@coterie/contract';
+import { type Client, value } from '@coterie/contract';
 import { sharedSettings } from '../node-settings.js';
 import type { Applied, Form } from '../form.js';
 import type { Sender } from '../sender.js';
@@ -97,6 +97,7 @@ export class StateForm implements Form {
       const tables = importer?.delivered(step, machine);
       if (tables === undefined) return undefined;
       replica.adopt(tables);
+      this.showConversion();
       this.ports.Logger.info('has migrated its state to tables');
       return { events: [], significant: true };
     }
@@ -131,6 +132,24 @@ export class StateForm implements Form {
   reset(): void {
     this.results.reset();
     this.importer?.reset();
+  }
+
+  /**
+   * Tells `coterie status` what the engine still needs to run on tables: a new `definition`, or a call of `migrate`.
+   * This is not reported as a problem, because the rollout that converts the engine waits until there are none.
+   */
+  showConversion(): void {
+    const needs = this.importer === undefined ? 'definition' : 'migrate';
+    if (this.replica.usesTables) this.stop();
+    else this.ports.Database.set(this.conversionKey, value.string(needs));
+  }
+
+  stop(): void {
+    this.ports.Database.delete(this.conversionKey);
+  }
+
+  private get conversionKey(): string {
+    return `runtime.services.${this.versions.at(-1)!.spec.name}.unconverted`;
   }
 
   private get machine(): Machine {
