@@ -331,6 +331,7 @@ describe('a value between an action and a service in its node', () => {
       const attached = { tag: Symbol('own'), socket: new Readable(), response: { price: new Money() } };
       const laden = pass(Object.assign(new (class Declined extends Error {})('no'), attached));
       assert.deepEqual([laden.message, laden.tag, laden.response.price.currency], ['no', undefined, 'EUR']);
+      assert.equal(JSON.stringify(laden.response), '{"price":"250 EUR"}');
     });
 
     it(`aborts ${pass.name} if it is a signal`, async () => {

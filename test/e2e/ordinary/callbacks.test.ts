@@ -15,7 +15,7 @@ class List {
 }
 const Rows = token('Rows');
 export const lists = definePlugin({ name: 'lists', provides: [provide(Rows, { useClass: List })] });
-class Money { cents = 250; }
+class Money { cents = 250; card = 'secret'; toJSON() { return this.cents; } }
 class Declined extends Error {}
 const CASES = {
   find: (rows) => rows.find((user) => user.deletedAt),
@@ -85,6 +85,6 @@ describe('An action that passes a callback to a service in its node', function (
       '[true,true]',
       '"COTERIE_E_ARGUMENT"',
     ]);
-    assert.match(said, /declined.*cents: 250/);
+    assert.match(said, /declined {"price":250,"error":{"price":250}}/);
   });
 });

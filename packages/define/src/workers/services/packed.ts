@@ -27,6 +27,8 @@ export interface Copy {
   readonly fields: [key: Key, value: Part, enumerable: boolean][];
   /** Refers to the original of an error, so that an error which comes back has its class again. */
   origin?: Packed;
+  /** What `toJSON` of a class gives, in an error or a log line. It may hide fields that must not be logged. */
+  json?: string;
 }
 
 /** An object of the sender, or with `returned` one of the receiver. */

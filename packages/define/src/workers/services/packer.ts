@@ -1,7 +1,7 @@
 import { EventEmitter } from 'node:events';
 import { types } from 'node:util';
 import { attempt } from '@coterie/contract';
-import { baseClassOf } from './base-classes.js';
+import { baseClassOf, hasOwnClass } from './base-classes.js';
 import {
   cannotPass,
   type Copy,
@@ -80,6 +80,8 @@ export class Packer {
       const field = this.packField(value, key, enumerable, inner);
       if (field !== undefined) copy.fields.push([packedKey, field, enumerable]);
     }
+    if (inner.inReport && (isError(value) || hasOwnClass(value)) && 'toJSON' in value)
+      copy.json = attempt(() => JSON.stringify(value)) ?? 'null';
     if (isError(value)) copy.origin = this.ports.originOf(value);
     return copy;
   }

@@ -41,6 +41,8 @@ export class Unpacker {
     });
     for (const [key, field, enumerable] of copy.fields)
       define(value, unpackKey(key), this.unpack(field), enumerable);
+    const { json } = copy;
+    if (json !== undefined) define(value, 'toJSON', (): unknown => JSON.parse(json), false);
     if (copy.origin !== undefined) this.ports.origins.set(value, this.unpack(copy.origin) as object);
     return value;
   }
