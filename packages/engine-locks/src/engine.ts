@@ -4,6 +4,7 @@ import {
   Cluster,
   Counters,
   CsError,
+  Database,
   Delivery,
   HybridClock,
   Logger,
@@ -53,6 +54,8 @@ import { Watches } from './watches.js';
 /** Claims in one {@link wire.Listed}. */
 const LISTED_AT_ONCE = 1000;
 const ALL_FLAGS = Flag.ifAvailable | Flag.keep | Flag.steal;
+/** The keys under which corosync and Coterie list the programs that a daemon supervises. */
+const SUPERVISED_KEYS = 'resources.process.';
 
 /**
  * Locks for programs on all nodes. All members have the same {@link LockTable}, which changes in deliveries and when
@@ -89,7 +92,8 @@ export class LocksEngine implements Engine, ClaimListener {
     @inject(Timers) timers?: Timers,
     @inject(Votes, { optional: true }) votes?: Votes,
     @inject(Observations, { optional: true }) observations?: Observations,
-    @inject(Owner) owner?: Owner,
+    @inject(Owner) private readonly owner?: Owner,
+    @inject(Database) private readonly database?: Database,
   ) {
     this.fences = new HybridClock({ name: 'locks', since: 2, cluster, clock, storage, log });
     const replication = replicate(
@@ -137,6 +141,21 @@ export class LocksEngine implements Engine, ClaimListener {
     sessions.onEnd((ended, only) => this.sessionsEnded(ended, only));
     cluster.onQuorum((quorate) => this.quorumChanged(quorate));
     owner?.signal.addEventListener('abort', () => this.recall(owner));
+  }
+
+  /**
+   * Lets the holders end their work while the other engines end their jobs. A program that the daemon supervises has
+   * its own order and timeout for a stop, so with such programs the recall waits until the engines have finished.
+   */
+  quiesce(): Promise<void> {
+    const { owner, database } = this;
+    if (owner !== undefined && database?.keys(SUPERVISED_KEYS).length === 0) {
+      // The stop waits for this child later, together with the work of the services.
+      const child = owner.child();
+      this.recall(child);
+      void child.end('its node is stopping');
+    }
+    return Promise.resolve();
   }
 
   onSynchronised(): void {
@@ -280,6 +299,7 @@ export class LocksEngine implements Engine, ClaimListener {
 
   /** Asks the programs to end the work under their locks, and keeps the node from stopping until they have done so. */
   private recall(owner: Owner): void {
+    if (this.workEnded !== undefined) return;
     const ended = new Promise<void>((resolve) => (this.workEnded = resolve));
     for (const each of this.programs.recall((client) => this.followsRecall(client))) this.send(each);
     if (this.hasHolders) void owner.waitFor(ended);

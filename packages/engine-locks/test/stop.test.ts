@@ -2,12 +2,13 @@ import assert from 'node:assert/strict';
 import { LocksEngine } from '../dist/engine.js';
 import { STOP_WAIT_MS } from '../dist/timing.js';
 import { DeniedReason, LostReason } from '../dist/wire.js';
-import { CsError } from '@coterie/sdk';
+import { CsError, value } from '@coterie/sdk';
+import { defineEngine, type EngineDefinition } from '@coterie/sdk/define';
 import { program, started } from './cluster.js';
 
 /** Lets a program on node 1 hold a lock, for which a program on node 2 waits. */
-async function contended() {
-  const c = await started({ nodes: 3 });
+async function contended(...more: readonly EngineDefinition[]) {
+  const c = await started({ nodes: 3 }, ...more);
   const [holder, next] = [program(c, 1), program(c, 2)];
   holder.askForHeartbeats();
   const held = holder.claim('a');
@@ -42,6 +43,28 @@ describe('A node that stops', () => {
     const ms = await timeUntil(() => next.has(wanted));
     assert.ok(ms > STOP_WAIT_MS && ms < STOP_WAIT_MS + 1000, `${ms} ms`);
   });
+
+  for (const supervises of [false, true])
+    it(`recalls a lock ${supervises ? 'after its jobs have ended if it supervises programs' : 'while its jobs end'}`, async () => {
+      const queue = defineEngine({
+        name: 'queue',
+        durable: false,
+        tables: {},
+        actions: { work: () => undefined },
+        commands: { add: ({ after }) => after(0, 'work') },
+      });
+      const { c, holder, held, timeUntil, isGone } = await contended(queue);
+      c.actions.fake(queue, { work: () => new Promise(() => undefined) });
+      await c.use(queue, 1).add();
+      assert.ok(await c.runUntil(() => c.actions.runs[0]?.node === 1));
+      if (supervises)
+        c.node(1).executive.database.set('resources.process.web.state', value.string('running'));
+      c.leave(1);
+      await c.run(1000);
+      assert.equal(holder.has(held), supervises);
+      const seconds = 1 + Math.floor((await timeUntil(isGone)) / 1000);
+      assert.equal(seconds, supervises ? 12 : 7);
+    });
 
   it('does not wait for a program that holds no lock', async () => {
     const { c, holder, held, next, wanted, timeUntil, isGone } = await contended();

@@ -18,6 +18,8 @@ const SCRAPE_TIMEOUT_MS = 10_000;
 /** The interface through which a member controls its node, which runs in the same thread or in another thread. */
 export interface NodeHandle {
   readonly nodeId: NodeId;
+  /** True if this process runs the node, and does not share the node of another process. */
+  readonly runsNode?: boolean;
   connect(port: MessagePort, leases: boolean | undefined): void;
   leave(reason: string): void;
   /** Shows a problem of the program's HTTP server in the node's status. Pass undefined to clear the problem. */
@@ -195,15 +197,17 @@ export class Member implements AsyncDisposable {
 
   /**
    * Leaves the ring gracefully, disconnects the clients, and releases all of the member's resources. First it aborts the
-   * signals of the program's locks, and waits up to 5 s until the program has released these locks.
+   * signals of the program's locks, and waits up to 5 s until the program has released these locks. The running jobs end
+   * during the same time.
    */
   async close(): Promise<void> {
     const work = [...this.workToEnd].flatMap((endWork) => endWork() ?? []);
     this.workToEnd.clear();
     if (work.length > 0) this.workEnded = Promise.all(work);
-    if (this.workEnded !== undefined) await this.workEnded;
+    // A node that stops waits for the locks itself, and ends its jobs meanwhile.
+    if (this.workEnded !== undefined && this.node.runsNode !== true) await this.workEnded;
     this.node.leave('the program has closed its member');
-    await this.closed;
+    await Promise.all([this.closed, this.workEnded]);
   }
 
   [Symbol.asyncDispose](): Promise<void> {

@@ -70,6 +70,9 @@ export function startInWorker(options: MemberConfiguration, log: Log, joined: ()
     get nodeId() {
       return nodeId;
     },
+    get runsNode() {
+      return Atomics.load(flag, 0) === 1;
+    },
     connect: (port, leases) => say({ connect: port, leases }, port),
     leave,
     report: (problem) => say({ problem }),

@@ -5,5 +5,7 @@ import { NodeHost } from './node-host.js';
 
 /** Runs the member in this thread. */
 export function startInProgram(options: MemberConfiguration, log: Log, joined: () => void): NodeHandle {
-  return new NodeHost(options, log, { joined, running: () => undefined });
+  const running = (runsNode: boolean): void => void Object.assign(host, { runsNode });
+  const host = new NodeHost(options, log, { joined, running });
+  return host;
 }

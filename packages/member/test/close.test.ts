@@ -7,12 +7,14 @@ import { Member } from '../dist/member.js';
 describe('A member that is closed', () => {
   let member: Member;
   let leaves: number;
+  let node: { runsNode: boolean };
 
   beforeEach(() => {
     leaves = 0;
     let hasLeft!: (reason?: never) => void;
     const left = new Promise<undefined>((resolve) => (hasLeft = resolve));
-    member = new Member({ left, leave: () => (leaves++, hasLeft()) } as never);
+    node = Object.assign({ left, leave: () => (leaves++, hasLeft()) }, { runsNode: false });
+    member = new Member(node as never);
   });
 
   it('leaves at once if it has no work to end', async () => {
@@ -23,7 +25,19 @@ describe('A member that is closed', () => {
     await closed;
   });
 
-  it('asks once for the end of each work, and leaves only after all have ended, however often it is closed', async () => {
+  it('stops its own node at once, because that node waits for the work, and resolves when both have ended', async () => {
+    node.runsNode = true;
+    let end!: () => void;
+    let isClosed = false;
+    member.beforeClose(() => new Promise((resolve) => (end = resolve)));
+    const closed = member.close().then(() => (isClosed = true));
+    await turn();
+    assert.deepEqual([leaves, isClosed], [1, false]);
+    end();
+    await closed;
+  });
+
+  it('asks once for the end of each work, and leaves a shared node only after all have ended, however often it is closed', async () => {
     const ends: (() => void)[] = [];
     for (let i = 0; i < 2; i++) member.beforeClose(() => new Promise((resolve) => ends.push(resolve)));
     const closed = [member.close(), member.close()];
