@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { ManualTime } from '@coterie/test-support/manual-time';
 import { Queries, type Query } from '../dist/ring/queries.js';
 import { QueryGate } from '../dist/ring/query-gate.js';
 
@@ -132,7 +133,12 @@ describe("The queries of a node's clients", () => {
 describe('The gate for queries', () => {
   let isCurrent: boolean;
   let replica: { usesTables: boolean; machine: { started: boolean } };
-  let reads: { hasVersion: boolean; run(queries: Query[], stopped?: (query: Query) => void): void };
+  let reads: {
+    hasVersion: boolean;
+    run(queries: Query[], stopped?: (query: Query) => void): void;
+    runBesideUnsafe(queries: Query[]): void;
+  };
+  let time: ManualTime;
   /** Reports that a guarded query has met an unsafe write. */
   let stop: (query: Query) => void;
   let canEvaluate: boolean;
@@ -148,6 +154,7 @@ describe('The gate for queries', () => {
     replica = { usesTables: true, machine: { started: true } };
     reads = {
       hasVersion: true,
+      runBesideUnsafe: (queries) => void events.push(`beside unsafe ${linesOf(queries)}`),
       run(queries, stopped) {
         events.push(`${stopped ? 'guarded' : 'run'} ${linesOf(queries)}`);
         if (stopped) stop = stopped;
@@ -159,7 +166,8 @@ describe('The gate for queries', () => {
     };
     const evaluate = (queries: Query[]): unknown =>
       canEvaluate ? queries.map(({ line }) => ({ kind: `evaluated as ${line}` })) : undefined;
-    gate = new QueryGate(sender as never, replica as never, { evaluate } as never, { reads } as never);
+    time = new ManualTime();
+    gate = new QueryGate(sender as never, replica as never, { evaluate } as never, { reads } as never, time);
   });
 
   const kinds = (): Query[] => [
@@ -198,9 +206,41 @@ describe('The gate for queries', () => {
     assert.deepEqual(happened(), []);
     end(step, false);
     assert.deepEqual(
-      happened(),
-      kinds().map(({ line }) => `${line} unavailable`),
+      happened().sort(),
+      kinds()
+        .map(({ line }) => `${line} unavailable`)
+        .sort(),
     );
+  });
+
+  const TICK = '{"kind":"tick","isBarrier":false}';
+
+  for (const stable of [true, false])
+    it(`reads on after a failed step, and ${stable ? 'runs' : 'refuses'} a linearizable query whose barrier ${stable ? 'all' : 'not all'} members have`, () => {
+      const confirm = gate.barrierApplied();
+      end(gate.stepApplied(), false);
+      gate.run(kinds());
+      stop(query('unsafe'));
+      assert.deepEqual(happened(), [
+        TICK,
+        'run stale',
+        'guarded plain',
+        'fence unavailable',
+        'unsafe unavailable',
+      ]);
+      confirm(stable);
+      assert.deepEqual(happened(), [stable ? 'beside unsafe linearizable' : 'linearizable unavailable']);
+    });
+
+  it('sends a step each second after a failed one, until another is in flight', () => {
+    end(gate.stepApplied(), true);
+    time.advance(5000);
+    assert.deepEqual(happened(), []);
+    end(gate.stepApplied(), false);
+    time.advance(2000);
+    gate.stepApplied();
+    time.advance(5000);
+    assert.deepEqual(happened(), [TICK, TICK]);
   });
 
   it('refuses even a stale query on a node that is not current', () => {
@@ -210,12 +250,13 @@ describe('The gate for queries', () => {
   });
 
   it('refuses queries on a replaced state, and sends a step that will show whether it is safe', () => {
+    reads.hasVersion = false;
     gate.stateReplaced();
     gate.run([query('a')]);
     assert.deepEqual(happened(), ['{"kind":"tick","isBarrier":false}', 'a unavailable']);
     replica.machine.started = false;
     gate.run([query('a')]);
-    assert.deepEqual(happened(), ['guarded a']);
+    assert.deepEqual(happened(), ['run a']);
   });
 
   describe('with a query that has met an unsafe write', () => {
@@ -254,6 +295,12 @@ describe('The gate for queries', () => {
       assert.deepEqual(happened(), []);
       end(step, true);
       assert.deepEqual(happened(), ['a evaluated as a', 'b evaluated as b']);
+    });
+
+    it('refuses queries after a failed step, because it has no earlier version', () => {
+      end(gate.stepApplied(), false);
+      gate.run([query('a')]);
+      assert.deepEqual(happened(), [TICK, 'a unavailable']);
     });
 
     it('refuses queries that cannot be evaluated', () => {

@@ -54,7 +54,7 @@ describe('The client of a node', () => {
       add: (query: Query, usesTables: boolean) => added.push(query) && assert.ok(usesTables),
     };
     const dispatch = (id: number, _: unknown, event: object): unknown => events.push([id, event]);
-    Reflect.apply(DefinedEngine.prototype[method], { replica: { usesTables: true }, queries }, [
+    Reflect.apply(DefinedEngine.prototype[method], { replica: { usesTables: true }, queries, sender: {} }, [
       { query: 7, fence: 8, call: 'j["size"]', ...more },
       { readOnly: false, dispatch, ...client },
     ]);

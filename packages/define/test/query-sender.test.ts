@@ -73,6 +73,8 @@ describe("The sender of a client's queries", () => {
       flush: tell('flush'),
       flushSoon: tell('soon'),
       waitForQuorum: tell('quorum'),
+      pause: tell('pause'),
+      waitForDisks: tell('disks'),
       waitForIndex: () => (told.push('index'), waitsForIndex),
     });
     connect();
@@ -139,7 +141,7 @@ describe("The sender of a client's queries", () => {
     defer(1);
     sent();
     endFence(1, false);
-    assert.deepEqual([told, sent()], [['soon', 'quorum'], ['1 linearizable']]);
+    assert.deepEqual([told, sent()], [['soon', 'pause'], ['1 linearizable']]);
     defer(1);
     sent();
     endFence(2, true);

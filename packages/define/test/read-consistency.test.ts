@@ -88,10 +88,31 @@ describe('The version that queries read', () => {
     assert.deepEqual(state(), [2, '', [2]]);
   });
 
-  it('does not exist after a step that may be lost', () => {
+  it('stays after steps that may be lost, whose keys are unsafe until a later step is safe', () => {
+    assert.equal(safe.applied([])(true), false);
+    for (const writes of [['ra\t1'], ['c1\tcaller'], [], ['rb']])
+      assert.equal(safe.applied(writes)(false), false);
+    assert.deepEqual(state(), [1, 'ra\nrb\n', [1]]);
+    assert.deepEqual([safe.applied([])(true), safe.applied([])(true)], [true, false]);
+    assert.deepEqual(state(), [7, '', [7]]);
+  });
+
+  it('advances to a step that becomes safe after a later one has failed', () => {
     safe.applied([])(true);
-    safe.applied(['ra'])(false);
+    const earlier = safe.applied(['ra']);
+    safe.applied(['rb'])(false);
+    earlier(true);
+    assert.deepEqual(state(), [2, 'rb\n', [2]]);
+    assert.equal(safe.applied([])(true), true);
+  });
+
+  it('is released once failed steps have made all keys unsafe, and does not return before a later step is safe', () => {
+    safe.applied([])(true);
+    const earlier = safe.applied(['ra']);
+    for (const write of [ALL_KEYS, 'rb']) safe.applied([write])(false);
+    earlier(true);
     assert.deepEqual(state(), [undefined, '', []]);
+    assert.deepEqual([safe.applied([])(true), state()], [true, [5, '', [5]]]);
   });
 
   it('does not exist after the tables were replaced, even if a step on the old tables becomes safe', () => {

@@ -118,6 +118,7 @@ describe('the released messages of defineEngine', () => {
   pin('Fence', { fence: 2, linearizable: true }, '02000000000000000100000000000000');
   pin('FenceResult', { fence: 2, hasPassed: true }, '02000000000000000100000000000000');
   pin('QueryResult', { query: 3, outcome: { kind: 'unavailable' } }, '03000000000000000000000000000000');
+  pin('QueryResult', { query: 7, outcome: { kind: 'waitsForDisks' } }, '07000000000000000200000000000000');
   pin('QueryResult', { query: 7, outcome: { kind: 'waitsForIndex' } }, '07000000000000000100000000000000');
   pin(
     'EventBatch',

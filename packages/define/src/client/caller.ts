@@ -44,9 +44,10 @@ const MAX_SENT_CHARS = 2 * 1024 * 1024;
 
 const NO_QUORUM = 'the node has no quorum, or its ring changes';
 const NO_INDEX = 'an index is being built';
+const NO_SPACE = 'too many members cannot write to their disks';
 const REFUSALS: Readonly<Record<number, string>> = {
   [CsError.NOT_SUPPORTED]: 'durable state needs a state folder, a plugin with stores and a quorum provider',
-  [CsError.NO_SPACE]: 'too many members cannot write to their disks',
+  [CsError.NO_SPACE]: NO_SPACE,
   [CsError.ACCESS]: 'this user may only read',
 };
 
@@ -92,6 +93,8 @@ export class Caller {
       flush: () => this.flush(),
       flushSoon: () => this.flushSoon(),
       waitForQuorum: () => this.wait(NO_QUORUM),
+      pause: () => this.wait(this.waitReason),
+      waitForDisks: () => void (this.waitReason = NO_SPACE),
       waitForIndex: (query) => {
         if (this.evict(this.queries, query, NO_INDEX)) return false;
         this.waitReason = NO_INDEX;
@@ -293,11 +296,16 @@ export class Caller {
         this.waitReason = undefined;
         this.commands.rewind();
       } else if (error === CsError.NOT_EXIST) this.sessionExpired();
-      else if (error === CsError.TRY_AGAIN || error === CsError.NO_SPACE)
-        this.wait(REFUSALS[error] ?? NO_QUORUM);
+      else if (error === CsError.TRY_AGAIN) this.wait(NO_QUORUM);
       else {
         const what = `${this.engine.name}: ${REFUSALS[error] ?? 'the node refuses commands'}`;
-        this.commands.fail(() => new ServiceError('COTERIE_E_CLIENT_REQUEST', error, what));
+        // A command that may have run keeps waiting, because it gets its answer if the disks have room in time.
+        this.commands.fail(({ unresolvedSends }) =>
+          error === CsError.NO_SPACE && unresolvedSends > 0
+            ? undefined
+            : new ServiceError('COTERIE_E_CLIENT_REQUEST', error, what),
+        );
+        if (this.commands.size > 0) this.wait(NO_SPACE);
       }
       this.flush();
     });
@@ -403,7 +411,7 @@ export class Caller {
     this.host.waiting(this.commands.size + this.queries.size, isTransient && this.subscriptions.any);
   }
 
-  private wait(waitReason: string, milliseconds = this.resendDelay.next(this.host.now())): void {
+  private wait(waitReason: string | undefined, milliseconds = this.resendDelay.next(this.host.now())): void {
     this.waitReason = waitReason;
     if (!this.pause.running) this.pause.start(milliseconds);
   }

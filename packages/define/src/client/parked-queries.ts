@@ -8,7 +8,7 @@ import type { Fence } from '../wire/index.js';
 // of all deferred queries. When the fence is answered, the client sends the parked queries again as `stale` queries,
 // which do not wait.
 //
-// The client also parks queries that are waiting for an index or for a trial.
+// The client also parks queries that are waiting for an index, a trial or full disks.
 
 const RETRY_DELAY_MS = 50;
 
@@ -22,7 +22,7 @@ export class ParkedQueries {
   private needsBarrier = false;
   private readonly fenced = new Map<number, readonly number[]>();
   private lastFence = 0;
-  /** Those that wait for an index or a trial. A few at a time are probes, which ask whether that is over. */
+  /** Those that wait for an index, a trial or the disks. A few at a time are probes, which ask whether that is over. */
   private readonly blocked = new Set<number>();
   private readonly probes = new Set<number>();
   private readonly retry: Timer;

@@ -28,6 +28,10 @@ export interface QueryOwner {
   flushSoon(): void;
   /** Pauses all calls, because the node has no quorum. */
   waitForQuorum(): void;
+  /** Pauses all calls for a reason that the node has not named. The queries learn it when they are sent again. */
+  pause(): void;
+  /** Called for a query that has to wait until the disks have room. The other calls continue. */
+  waitForDisks(): void;
   /** Called for a query that has to wait for an index. Returns false if the query has failed instead. */
   waitForIndex(query: number): boolean;
 }
@@ -77,7 +81,7 @@ export class QuerySender {
     link.on(EventId.fenced, FenceResult, ({ fence, hasPassed }) => {
       this.parked.fenceEnded(fence, hasPassed);
       if (hasPassed) this.owner.flushSoon();
-      else this.owner.waitForQuorum();
+      else this.owner.pause();
     });
     this.asked.clear();
     this.parked.reset();
@@ -154,7 +158,11 @@ export class QuerySender {
       if (parked.has(query)) parked.ready.set(query, false);
       queries.rewind();
       this.owner.waitForQuorum();
-    } else if (queries.get(query) !== undefined && this.owner.waitForIndex(query)) {
+    } else if (
+      queries.get(query) !== undefined &&
+      (outcome.kind === 'waitsForDisks' || this.owner.waitForIndex(query))
+    ) {
+      if (outcome.kind === 'waitsForDisks') this.owner.waitForDisks();
       this.independent.delete(query);
       parked.block(query);
     }

@@ -137,7 +137,7 @@ export class DefinedEngine implements Engine {
       new TablesForm(description, latest, replica, environment, ports, sender, suspectHandlers);
     const importer = this.tablesForm && new Importer(this.tablesForm.runtime, replica.peers, ports, sender);
     this.stateForm = new StateForm(versions, replica, results, importer, ports, sender);
-    this.gate = new QueryGate(sender, replica, this.stateForm, this.tablesForm);
+    this.gate = new QueryGate(sender, replica, this.stateForm, this.tablesForm, ports.Timers);
     this.alarm = new Alarm(
       ports.Cluster,
       ports.Timers,
@@ -147,7 +147,7 @@ export class DefinedEngine implements Engine {
     );
     this.queries = new Queries({
       run: (queries) => this.gate.run(queries),
-      sendBarrier: () => sender.trySend({ kind: 'tick', isBarrier: true }),
+      sendBarrier: () => sender.sendBarrier(),
       lease: sender.lease,
       refusals: ports.Refusals,
     });
@@ -274,7 +274,11 @@ export class DefinedEngine implements Engine {
     const monitored = MonitoredCalls.of(client);
     const answer: Query['answer'] = (outcome) => {
       if (outcome.kind === 'answered') monitored?.queryAnswered(query, outcome.answer);
-      client.dispatch(EventId.result, QueryResult, { query, outcome });
+      const lacksSpace = outcome.kind === 'unavailable' && this.sender.refusal === CsError.NO_SPACE;
+      client.dispatch(EventId.result, QueryResult, {
+        query,
+        outcome: lacksSpace ? { kind: 'waitsForDisks' } : outcome,
+      });
     };
     const refusal = mayAsk(client, line) ? monitored?.query(query, line) : refuseDelegation(client);
     if (refusal !== undefined) return answer({ kind: 'answered', answer: refusal });
@@ -392,7 +396,10 @@ export class DefinedEngine implements Engine {
     if (applied?.significant !== true) this.sync.housekeeping?.();
     if (isOwn && step.kind === 'tick' && step.isBarrier) {
       if (applied === undefined) this.queries.reset();
-      else this.queries.barrierDelivered();
+      else {
+        this.ports.Stability.reached(this.gate.barrierApplied(), { durable: false });
+        this.queries.barrierDelivered();
+      }
     }
     if (isOwn && step.kind === 'settings') this.sender.settingsDelivered(step.json, applied !== undefined);
     if (applied === undefined) return client && refuseStep(client, step);
@@ -406,8 +413,8 @@ export class DefinedEngine implements Engine {
     const emit = applied.events.length > 0 ? this.listeners.queue(applied.events) : undefined;
     this.ports.Stability.reached((safe) => {
       stability.safe = safe;
-      publish?.(safe);
-      if (isVisible && publish !== undefined) this.watches.changed(safe ? applied.writes : undefined);
+      if (publish?.(safe) === true) this.watches.changed();
+      else if (isVisible && publish !== undefined) this.watches.changed(safe ? applied.writes : undefined);
       emit?.(safe);
       applied.reply?.(safe);
       if (step.kind === 'attach')

@@ -1,8 +1,11 @@
+import type { Timer, Timers } from '@coterie/contract';
 import { refuseQueries, type Query } from './queries.js';
 import type { Replica } from './replica.js';
 import type { Sender } from './sender.js';
 import type { StateForm } from './state/form.js';
 import type { TablesForm } from './tables/form.js';
+
+const PROBE_INTERVAL_MS = 1000;
 
 /** Whether the state after one step is safe. `safe` is undefined while that is unknown. */
 interface StepStability {
@@ -16,13 +19,23 @@ interface StepStability {
  */
 export class QueryGate {
   private lastStep: StepStability = { safe: true, waiting: undefined };
+  /** Whether all members have received this node's last barrier, whatever has become of it on their disks. */
+  private lastBarrier: StepStability = { safe: false, waiting: undefined };
+  /** Live queries have to learn when a failed write has become safe, even if nobody reads or writes. */
+  private readonly probing: Timer;
 
   constructor(
     private readonly sender: Sender,
     private readonly replica: Replica,
     private readonly stateForm: StateForm,
     private readonly tablesForm: TablesForm | undefined,
-  ) {}
+    timers: Timers,
+  ) {
+    this.probing = timers.timer(() => {
+      this.probe();
+      if (this.isInDoubt) this.probing.start(PROBE_INTERVAL_MS);
+    });
+  }
 
   /** Called when the replica has a state from a disk or another node, which is not known to be safe. */
   stateReplaced(): void {
@@ -34,17 +47,30 @@ export class QueryGate {
     return (this.lastStep = { safe: undefined, waiting: undefined });
   }
 
+  /** Called when a barrier of this node was applied. Returns the callback for whether all members have received it. */
+  barrierApplied(): (stable: boolean) => void {
+    const barrier: StepStability = (this.lastBarrier = { safe: undefined, waiting: undefined });
+    return (stable) => {
+      barrier.safe = stable;
+      this.release(barrier);
+    };
+  }
+
   release({ safe, waiting }: StepStability): void {
+    if (safe === false && !this.probing.running) this.probing.start(PROBE_INTERVAL_MS);
     if (waiting !== undefined) for (const resume of waiting.splice(0)) resume(safe === true);
   }
 
   run(queries: readonly Query[]): void {
     const { replica } = this;
-    if (!this.isOpen()) return refuseQueries(queries);
+    if (!this.sender.isCurrent()) return refuseQueries(queries);
+    this.probe();
     if (!replica.usesTables) {
-      const outcomes = this.stateForm.evaluate(queries);
+      const outcomes = this.isInDoubt ? undefined : this.stateForm.evaluate(queries);
       if (outcomes === undefined) return refuseQueries(queries);
-      return this.whenSafe(queries, () => queries.forEach((query, at) => query.answer(outcomes[at]!)));
+      return this.whenSafe((safe) =>
+        safe ? queries.forEach((query, at) => query.answer(outcomes[at]!)) : refuseQueries(queries),
+      );
     }
     const { reads } = this.tablesForm!;
     const waiting: Query[] = [];
@@ -65,22 +91,42 @@ export class QueryGate {
   }
 
   private runWhenSafe(queries: readonly Query[]): void {
-    if (this.isOpen()) this.whenSafe(queries, () => this.tablesForm!.reads.run(queries));
-    else refuseQueries(queries);
+    if (!this.sender.isCurrent()) return refuseQueries(queries);
+    this.whenSafe((safe) => (safe ? this.tablesForm!.reads.run(queries) : this.runAfterFailure(queries)));
   }
 
-  /** If the state is not known to be safe, this sends a step that will show it. */
-  private isOpen(): boolean {
-    const { lastStep, replica, sender } = this;
-    if (!sender.isCurrent()) return false;
-    if (lastStep.safe !== false || !replica.machine.started) return true;
-    sender.trySend({ kind: 'tick', isBarrier: false });
-    return false;
+  /**
+   * The last step has failed, as every step does while the disks are full. A linearizable query can do without it: once
+   * all members have received the barrier, this node has every answered write, and knows which keys are unsafe.
+   */
+  private runAfterFailure(queries: readonly Query[]): void {
+    const { reads } = this.tablesForm!;
+    const mayRun = ({ linearizable, mode }: Query): boolean => linearizable && mode !== 'fence';
+    refuseQueries(queries.filter((query) => !mayRun(query)));
+    const others = queries.filter(mayRun);
+    if (others.length > 0)
+      whenKnown(this.lastBarrier, (stable) =>
+        stable ? reads.runBesideUnsafe(others) : refuseQueries(others),
+      );
   }
 
-  private whenSafe(queries: readonly Query[], then: () => void): void {
-    const { lastStep } = this;
-    if (lastStep.safe !== undefined) return then();
-    (lastStep.waiting ??= []).push((safe) => (safe ? then() : refuseQueries(queries)));
+  /** Whether the state is not known to be safe, and no step in flight will show it. */
+  private get isInDoubt(): boolean {
+    return this.lastStep.safe === false && this.replica.machine.started;
   }
+
+  /** Sends a step that shows whether the state has become safe, if this node may write. */
+  private probe(): void {
+    if (this.isInDoubt) this.sender.trySend({ kind: 'tick', isBarrier: false });
+  }
+
+  private whenSafe(then: (safe: boolean) => void): void {
+    if (this.lastStep.safe === undefined) whenKnown(this.lastStep, then);
+    else then(!this.isInDoubt);
+  }
+}
+
+function whenKnown(stability: StepStability, then: (safe: boolean) => void): void {
+  if (stability.safe === undefined) (stability.waiting ??= []).push(then);
+  else then(stability.safe);
 }

@@ -67,6 +67,15 @@ export class Sender {
     return true;
   }
 
+  /** Returns whether it has sent a barrier. Queries on a safe version need one even while the disks are full. */
+  sendBarrier(): boolean {
+    const barrier = { kind: 'tick', isBarrier: true } as const;
+    if (this.refusal !== CsError.NO_SPACE || this.replica().safe.hold === undefined)
+      return this.trySend(barrier);
+    this.transmit(barrier);
+    return true;
+  }
+
   /** Announces this node's time, version and settings to a new ring. An engine that nobody has used sends nothing. */
   announce(): void {
     const { announcedTo } = this;

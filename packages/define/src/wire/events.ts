@@ -44,7 +44,10 @@ export const Again = inSlots<Again>(
 /** The outcome of a query. Unless `kind` is `answered`, the query must be retried. */
 export type QueryOutcome =
   | { readonly kind: 'answered'; readonly answer: string }
-  | { readonly kind: 'unavailable' | 'waitsForIndex' };
+  | { readonly kind: (typeof RETRY_KINDS)[number] };
+
+/** The position is the number on the wire. A client takes a number that it does not know for `unavailable`. */
+const RETRY_KINDS = ['unavailable', 'waitsForIndex', 'waitsForDisks'] as const;
 
 export interface QueryResult {
   readonly query: number;
@@ -52,13 +55,13 @@ export interface QueryResult {
 }
 export const QueryResult = inSlots<QueryResult>(
   ({ query, outcome }) =>
-    slots(query, Number(outcome.kind === 'waitsForIndex'), outcome.kind === 'answered' ? outcome.answer : ''),
+    outcome.kind === 'answered'
+      ? slots(query, 0, outcome.answer)
+      : slots(query, RETRY_KINDS.indexOf(outcome.kind), ''),
   ({ first, second, text }) => ({
     query: first,
     outcome:
-      text === ''
-        ? { kind: second === 1 ? 'waitsForIndex' : 'unavailable' }
-        : { kind: 'answered', answer: text },
+      text === '' ? { kind: RETRY_KINDS[second] ?? 'unavailable' } : { kind: 'answered', answer: text },
   }),
 );
 

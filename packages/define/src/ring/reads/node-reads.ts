@@ -5,7 +5,9 @@ import type { LoadedCode } from '../../workers/launch.js';
 import { resolve, type HandlerEnvironment } from '../../handlers/invocation.js';
 import type { Trials } from '../isolation/trials.js';
 import type { Ports } from '../ports.js';
-import type { Query } from '../queries.js';
+import { refuseQueries, type Query, type Watcher } from '../queries.js';
+import { isCovered } from '../../handlers/read-set.js';
+import { ALL_KEYS } from '../../handlers/unsafe-keys.js';
 import { isDebuggerAttached } from '../../handlers/time-limit/debugger.js';
 import { readValue, writeValue } from '../../wire/values.js';
 import { handlerLimitMs, type Version } from '../../definition/version.js';
@@ -95,6 +97,19 @@ export class NodeReads {
       else job.done(known);
     }
     this.distribute(jobs);
+  }
+
+  /**
+   * Runs linearizable queries on the last safe version although a later step has failed, and refuses those that read an
+   * unsafe key. It also refuses a name without a handler, because clients take its answer as proof that all is safe.
+   */
+  runBesideUnsafe(queries: readonly Query[]): void {
+    const { unsafeKeys } = this.source.safe;
+    const guarded: Query[] = [];
+    for (const query of queries)
+      if (!this.version.queries.has(queryName(query.line))) refuseQueries([query]);
+      else guarded.push(query.watcher === undefined ? query : guardedWatch(query, query.watcher, unsafeKeys));
+    this.run(guarded, (query) => refuseQueries([query]));
   }
 
   readonly report = (report: Report): void => {
@@ -217,4 +232,18 @@ export class NodeReads {
     reportProblem(this.ports.Database, name, 'queries', failure === undefined ? undefined : problem);
     this.distribute(jobs);
   }
+}
+
+/** A live query does not stop at unsafe keys, so this compares them with what it has read. */
+function guardedWatch(query: Query, watcher: Watcher, unsafeKeys: string): Query {
+  let isUnsafe = unsafeKeys === ALL_KEYS;
+  const read: Watcher['read'] = (intervals) => {
+    isUnsafe ||= unsafeKeys.split('\n').some((key) => key !== '' && isCovered(intervals, key));
+    if (!isUnsafe) watcher.read(intervals);
+  };
+  return {
+    ...query,
+    watcher: { ...watcher, read },
+    answer: (outcome) => (isUnsafe ? refuseQueries([query]) : query.answer(outcome)),
+  };
 }
