@@ -1,14 +1,12 @@
 import { EventEmitter } from 'node:events';
 import { CoterieError } from '@coterie/sdk';
 import { invalidArgument, refuseUnknownOptions } from '@coterie/sdk/portable';
+import { CallWindow } from './call-window.js';
 import { clientOf, idOf, idsOf, removeAll, type Client, type Node } from './client.js';
 import type { RenewBelow } from './engine/cache.js';
 import { numberOf } from './options.js';
 
 const MAX_TTL_MS = 100 * 365 * 24 * 3_600_000;
-/** A batch makes calls of at most this size at a time, so that none of them times out while it waits for the others. */
-const SLICE_CHARS = 4 * 2 ** 20;
-const MIN_CALL_CHARS = 2048;
 const REFUSED = [
   'COTERIE_E_CALL_INVALID',
   'COTERIE_E_CALL_TOO_LARGE',
@@ -25,6 +23,10 @@ export interface KeyvOptions {
 // oxlint-disable-next-line typescript/no-explicit-any
 export type BatchResult = any;
 
+type Entry = Readonly<{ key: string; value: string; ttl?: number }>;
+
+const isOutage = (error: unknown): boolean => !REFUSED.includes((error as CoterieError).code);
+
 /** The engine's last advice to each client. All caches compete for one budget, so their stores share it. */
 const advice = new WeakMap<Client, RenewBelow>();
 
@@ -39,6 +41,8 @@ export class KeyvStore extends EventEmitter {
   readonly opts: object = { dialect: 'redis', url: '' };
   private readonly client: Client;
   private readonly maxBytes: number;
+  private readonly writes = new CallWindow(isOutage);
+  private readonly batchReads = new CallWindow(isOutage);
 
   /** @param node a member, the promise that `join` returns, or the address of a daemon. Default: the local daemon. */
   constructor(node: Node = {}, options: KeyvOptions = {}) {
@@ -72,11 +76,11 @@ export class KeyvStore extends EventEmitter {
     // As in @keyv/redis, an entry without a ttl, or with 0 or NaN, does not expire.
     const ms = Math.max(0, Math.min(Math.ceil(given || Infinity), MAX_TTL_MS));
     const id = this.idOf(key);
-    const result = await this.client
-      .setCached(id, [key, text], ms, this.maxBytes)
+    const result = await this.writes
+      .run(() => this.client.setCached(id, [key, text], ms, this.maxBytes), text?.length)
       .catch(async (error: CoterieError) => {
         // Callers of keyv rarely check the result, so a refused value must not leave the old one in the cache.
-        if (REFUSED.includes(error.code)) await this.client.remove('cache', id);
+        if (!isOutage(error)) await this.client.remove('cache', id);
         throw error;
       });
     if (result === false)
@@ -86,41 +90,35 @@ export class KeyvStore extends EventEmitter {
   }
 
   async delete(key: string): Promise<boolean> {
-    return this.client.remove('cache', this.idOf(key));
+    const id = this.idOf(key);
+    return this.writes.run(() => this.client.remove('cache', id));
   }
 
   /** Reports a failure as an `error` event and as missing entries, because keyv 5 would not catch it. */
   async getMany(keys: readonly string[]): Promise<(string | undefined)[]> {
-    return inSlices(keys, (key) => this.get(key)).catch((error: unknown) => {
-      this.emit('error', error);
-      return keys.map(() => undefined);
-    });
+    return Promise.all(keys.map((key) => this.batchReads.run(() => this.get(key)))).catch(
+      (error: unknown) => {
+        this.emit('error', error);
+        return keys.map(() => undefined);
+      },
+    );
   }
 
   async hasMany(keys: readonly string[]): Promise<boolean[]> {
     return (await this.getMany(keys)).map((text) => text !== undefined);
   }
 
-  /** Resolves with a boolean for each entry. A refused entry causes an `error` event, and does not affect the others. */
-  async setMany(entries: readonly { key: string; value: string; ttl?: number }[]): Promise<BatchResult> {
-    const refusals: CoterieError[] = [];
-    const refused = (error: CoterieError): boolean => {
-      if (!REFUSED.includes(error.code)) throw error;
-      refusals.push(error);
-      return false;
-    };
-    const results = await inSlices(
-      entries,
-      ({ key, value, ttl }) => this.set(key, value, ttl).catch(refused),
-      ({ value }) => value?.length,
-    );
-    for (const error of refusals) this.emit('error', error);
-    return results;
+  /**
+   * Undefined for keyv 5, which has set `namespace`, and which then calls `set` for each entry. Several of its versions
+   * would pass keys without their namespace to this method, or values that are not serialised.
+   */
+  get setMany(): ((entries: readonly Entry[]) => Promise<BatchResult>) | undefined {
+    return Object.hasOwn(this, 'namespace') ? undefined : (entries) => this.setEach(entries);
   }
 
   /** Resolves with a boolean for each key. keyv 5, which has set `namespace`, expects one boolean for all keys. */
   async deleteMany(keys: readonly string[]): Promise<BatchResult> {
-    const results = await inSlices(keys, (key) => this.delete(key));
+    const results = await Promise.all(keys.map((key) => this.delete(key)));
     return 'namespace' in this ? results.every(Boolean) : results;
   }
 
@@ -135,25 +133,22 @@ export class KeyvStore extends EventEmitter {
     }
   }
 
+  /** Resolves with a boolean for each entry. A refused entry causes an `error` event, and does not affect the others. */
+  private async setEach(entries: readonly Entry[]): Promise<boolean[]> {
+    const refusals: unknown[] = [];
+    const refused = (error: unknown): boolean => {
+      if (isOutage(error)) throw error;
+      refusals.push(error);
+      return false;
+    };
+    const results = await Promise.all(
+      entries.map(({ key, value, ttl }) => this.set(key, value, ttl).catch(refused)),
+    );
+    for (const error of refusals) this.emit('error', error);
+    return results;
+  }
+
   private idOf(key: string): string {
     return idOf(this.namespace ?? '', key);
   }
-}
-
-/** Makes the calls of each slice concurrently, so that the client sends them together. Stops after a failure. */
-async function inSlices<Item, Result>(
-  items: readonly Item[],
-  call: (item: Item) => Promise<Result>,
-  charsOf?: (item: Item) => number,
-): Promise<Result[]> {
-  const results: Result[] = [];
-  while (results.length < items.length) {
-    const calls: Promise<Result>[] = [];
-    for (let at = results.length, chars = 0; at < items.length && chars < SLICE_CHARS; at++) {
-      chars += Math.max(MIN_CALL_CHARS, charsOf?.(items[at]!) ?? 0);
-      calls.push(call(items[at]!));
-    }
-    results.push(...(await Promise.all(calls)));
-  }
-  return results;
 }

@@ -124,7 +124,7 @@ describe('KeyvStore', () => {
         { key: 'a', value: 'last' },
         { key: 'c', value: 'C', ttl: 100 },
       ];
-      assert.deepEqual(await cache.setMany(entries), [true, true, true, true]);
+      assert.deepEqual(await cache.setMany!(entries), [true, true, true, true]);
       await site.pass(200);
       assert.deepEqual(await cache.getMany(['c', 'b', 'a']), [undefined, 'B', 'last']);
       assert.deepEqual(await cache.hasMany(['c', 'b']), [false, true]);
@@ -133,8 +133,22 @@ describe('KeyvStore', () => {
 
     it('tells keyv 5 only whether deleteMany has found all keys', async () => {
       const cache = cacheWith();
-      await cache.setMany(entriesFor('a', 'b'));
+      for (const key of ['a', 'b']) await cache.set(key, 'text');
       assert.deepEqual([await cache.deleteMany(['a']), await cache.deleteMany(['a', 'b'])], [true, false]);
+    });
+
+    it('offers keyv 5 no setMany, which some of its versions call with wrong keys or values', () => {
+      assert.equal(cacheWith().setMany, undefined);
+    });
+
+    it('applies more writes than it has in flight in their order', async () => {
+      const cache = cacheWith();
+      const text = 'x'.repeat(2 ** 19);
+      await Promise.all([
+        ...Array.from({ length: 10 }, (_, at) => cache.set(`${at % 2}`, at + text)),
+        cache.delete('0'),
+      ]);
+      assert.deepEqual([await cache.get('0'), (await cache.get('1'))?.[0]], [undefined, '9']);
     });
 
     it('has no method has, with which keyv 6 would store its entries under other keys', () => {
@@ -143,9 +157,11 @@ describe('KeyvStore', () => {
 
     it('reports a refused entry, and stores the others', async () => {
       const errors: unknown[] = [];
-      const cache = cacheWith({ maxBytes: 1000 }).on('error', ({ code }) => errors.push(code));
+      const cache = new KeyvStore(site.here.node, { maxBytes: 1000 }).on('error', ({ code }) =>
+        errors.push(code),
+      );
       const entries = [{ key: 'a', value: 'x'.repeat(1000) }, ...entriesFor('b')];
-      assert.deepEqual([await cache.setMany(entries), errors], [[false, true], ['COTERIE_E_CALL_FULL']]);
+      assert.deepEqual([await cache.setMany!(entries), errors], [[false, true], ['COTERIE_E_CALL_FULL']]);
     });
 
     it('makes a limited number of concurrent calls, and no more after a timeout', async () => {
@@ -158,7 +174,11 @@ describe('KeyvStore', () => {
           key: 'a',
           value: 'x'.repeat(length),
         });
-        await assert.rejects(cacheWith().setMany(entries), /TIMEOUT/);
+        await assert.rejects(new KeyvStore(site.here.node).setMany!(entries), /TIMEOUT/);
+        assert.equal(site.here.takeCalls().length, calls);
+        const cache = cacheWith();
+        const results = await Promise.allSettled(entries.map(({ key, value }) => cache.set(key, value)));
+        assert.ok(results.every(({ status }) => status === 'rejected'));
         assert.equal(site.here.takeCalls().length, calls);
       }
     });

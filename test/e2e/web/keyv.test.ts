@@ -20,6 +20,9 @@ after(() => member.close());
 const runner = { afterEach, beforeEach, expect, it: (title, test) => it(title, () => test({ expect })) };
 const store = () => new KeyvStore(member);`;
 
+/** These versions pass a store's `setMany` values that are not serialised, or keys without their namespace. */
+const FAULTY = ['5.3.0', '5.3.3', '5.3.4', '5.4.0', '5.5.2'];
+
 describe('The adapter for keyv', function () {
   this.timeout(300_000);
   let folder: string;
@@ -27,7 +30,12 @@ describe('The adapter for keyv', function () {
   // The suite brings Vitest and SQLite, and keyv 6 does not support Node.js 20: so a clone does not install them.
   before(async () => {
     folder = temporaryFolder('coterie-keyv-');
-    const packages = ['@keyv/test-suite@2.1.2', 'keyv@5', 'keyv6@npm:keyv@6'];
+    const packages = [
+      '@keyv/test-suite@2.1.2',
+      'keyv@5',
+      'keyv6@npm:keyv@6',
+      ...FAULTY.map((version) => `keyv-${version}@npm:keyv@${version}`),
+    ];
     await run('npm', [
       'install',
       '--prefix',
@@ -59,6 +67,20 @@ describe('The adapter for keyv', function () {
     const code = `import Keyv from 'keyv6'; import { keyvIteratorTests, keyvNamespaceTest } from '@keyv/test-suite';
       keyvNamespaceTest(runner, Keyv, store); keyvIteratorTests(runner, Keyv, store);`;
     assert.equal(await passes(code), 7);
+  });
+
+  it('replaces values with setMany in the versions of keyv 5 that misuse that method of a store', async () => {
+    const code = `import assert from 'node:assert/strict';
+      for (const version of ${JSON.stringify(FAULTY)})
+        it(version, async () => {
+          const { default: Keyv } = await import('keyv-' + version);
+          const own = store();
+          const cache = new Keyv({ store: own, namespace: version });
+          await cache.set('a', 'old');
+          assert.deepEqual(await cache.setMany([{ key: 'a', value: { n: 1 } }, { key: 'b', value: 'new' }]), [true, true]);
+          assert.deepEqual([await cache.get('a'), await cache.get('b'), await own.get('a')], [{ n: 1 }, 'new', undefined]);
+        });`;
+    assert.equal(await passes(code), FAULTY.length);
   });
 
   for (const [name, deleted] of [
