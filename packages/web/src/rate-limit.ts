@@ -1,7 +1,7 @@
-import { createHash } from 'node:crypto';
 import { invalidArgument, refuseUnknownOptions } from '@coterie/sdk/portable';
 import type { ClientRateLimitInfo, Options, Store } from 'express-rate-limit';
 import { clientOf, idOf, removeAll, type Client, type Node } from './client.js';
+import { claimPrefix, defaultPrefixOf } from './default-prefix.js';
 import { sharedPrefix } from './engine/shared-counters.js';
 import { numberOf } from './options.js';
 
@@ -9,13 +9,12 @@ import { numberOf } from './options.js';
 const DRIFT = 0.01;
 /** Further keys at their limit are not remembered, so their requests are counted by writes. */
 const MAX_EXHAUSTED_KEYS = 20_000;
-/** Each stored count contains the prefix, so a long one would waste the budget. */
-const DIGEST_CHARS = 8;
 
 export interface RateLimitOptions {
   /**
    * A key prefix that separates this limiter's counts from the counts of other limiters. By default, the prefix is made
-   * of the limiter's `windowMs` and `limit`, so only limiters that agree in both share their counts.
+   * of the limiter's `windowMs` and `limit`, so only limiters that agree in both share their counts. A prefix
+   * is required if two limiters have the same window, and different functions with the same source code as their limit.
    */
   readonly prefix?: string;
   /**
@@ -66,7 +65,10 @@ export class RateLimitStore implements Store {
   private sweepAt = 0;
 
   /** @param node a member, the promise that `join` returns, or the address of a daemon. Default: the local daemon. */
-  constructor(node: Node = {}, options: RateLimitOptions = {}) {
+  constructor(
+    private readonly node: Node = {},
+    options: RateLimitOptions = {},
+  ) {
     refuseUnknownOptions(options, ['prefix', 'exact']);
     this.client = clientOf(node);
     this.givenPrefix = options.prefix;
@@ -84,12 +86,13 @@ export class RateLimitStore implements Store {
     const isReused = this.defaultPrefix !== undefined;
     this.windowMs = isReused ? Math.max(this.windowMs, numberOf(windowMs)) : numberOf(windowMs);
     this.limit = !isReused && numberOf(limit) > 0 ? numberOf(limit) : undefined;
-    this.defaultPrefix = `${this.windowMs}-${nameOf(limit)}`;
+    this.defaultPrefix = defaultPrefixOf(this.windowMs, limit);
     if (!(this.windowMs >= 0 && this.windowMs <= Number.MAX_SAFE_INTEGER))
       throw (this.invalid = invalidArgument(`windowMs is a number of milliseconds, and not "${windowMs}"`));
     // The library admits every request if the limit is not a number, such as the NaN of an unset variable.
     if (typeof limit !== 'function' && !('then' in Object(limit)) && Number.isNaN(Number(limit ?? 0)))
       throw (this.invalid = invalidArgument(`limit is a number or a function, and not "${String(limit)}"`));
+    if (this.givenPrefix === undefined) this.claim(this.node, this.defaultPrefix, limit);
   }
 
   async increment(key: string): Promise<ClientRateLimitInfo> {
@@ -131,6 +134,16 @@ export class RateLimitStore implements Store {
     for (const map of [this.blocks, this.exhausted]) map.clear();
   }
 
+  private claim(node: Node, prefix: string, limit: unknown): void {
+    const conflict = claimPrefix(node, prefix, limit);
+    if (conflict !== undefined) throw (this.invalid = conflict);
+    // Another store may have been given the member itself. The requests report such a conflict, or a failed join.
+    if ('then' in node)
+      Promise.resolve(node)
+        .then((member) => this.claim(member, prefix, limit))
+        .catch(() => undefined);
+  }
+
   private async reserve(id: string): Promise<ClientRateLimitInfo> {
     const { blocks, exhausted, reserving, limit } = this;
     const began = performance.now();
@@ -164,10 +177,4 @@ export class RateLimitStore implements Store {
   private idOf(key: string): string {
     return idOf(this.prefix, String(key));
   }
-}
-
-/** Returns the same short text on every replica. A function is identified by its source code. */
-function nameOf(limit: unknown): string {
-  if (typeof limit !== 'function') return String(numberOf(limit));
-  return createHash('sha256').update(String(limit)).digest('base64url').slice(0, DIGEST_CHARS);
 }

@@ -209,6 +209,39 @@ describe('RateLimitStore', () => {
       }
     });
 
+    describe('from the same factory', () => {
+      const limitOf = (limit: number) => () => limit;
+
+      it('demands a prefix at the start and for each request, and leaves the first limiter alone', async () => {
+        const [pages, logins] = [storeWith(1000, limitOf(100)), new RateLimitStore(site.here.node)];
+        assert.throws(() => logins.init({ windowMs: 1000, limit: limitOf(5) }), /Give each store a prefix/);
+        await assert.rejects(logins.increment('ann'), /Give each store a prefix/);
+        assert.deepEqual(await hits(pages, 1), [1]);
+      });
+
+      it('also demands it if one store has the member, and the other has the promise of join', async () => {
+        storeWith(1000, limitOf(100));
+        const logins = new RateLimitStore(Promise.resolve(site.here.node));
+        logins.init({ windowMs: 1000, limit: limitOf(5) });
+        await site.pass(1);
+        await assert.rejects(logins.increment('ann'), /Give each store a prefix/);
+      });
+
+      it('needs none if either has a prefix, if the windows differ, or if both have the same function', async () => {
+        const limit = limitOf(100);
+        const stores = [
+          storeWith(1000, limitOf(5), { prefix: 'before' }),
+          storeWith(1000, limit),
+          storeWith(1000, limitOf(5), { prefix: 'after' }),
+          storeWith(2000, limitOf(5)),
+          storeWith(1000, limit),
+        ];
+        const numbers: number[] = [];
+        for (const store of stores) numbers.push(...(await hits(store, 1)));
+        assert.deepEqual(numbers, [1, 1, 1, 1, 2]);
+      });
+    });
+
     it('keeps the counts of a given prefix when the limit changes, also if that prefix is empty', async () => {
       for (const prefix of ['login', '']) {
         const [before, after] = [storeWith(1000, 5, { prefix }), storeWith(1000, 6, { prefix })];

@@ -96,6 +96,30 @@ describe('The web adapters', function () {
     assert.equal(admitted, 100);
   });
 
+  it('demand a prefix for the second limiter of a factory, and then keep the counts apart', async () => {
+    const statusesWith = async (windowMs: number, options: object): Promise<number[]> => {
+      const limiter = (limit: number, given?: object) =>
+        rateLimit({ store: new RateLimitStore(one, given), windowMs, limit: () => limit, validate: false });
+      const server = express()
+        .set('env', 'test')
+        .get('/page', limiter(100), (_, response) => response.sendStatus(200))
+        .get('/login', limiter(5, options), (_, response) => response.sendStatus(200))
+        .listen(0, '127.0.0.1');
+      try {
+        await once(server, 'listening');
+        const { port } = server.address() as AddressInfo;
+        const statuses: number[] = [];
+        for (const path of [...Array<string>(10).fill('page'), 'login'])
+          statuses.push((await fetch(`http://127.0.0.1:${port}/${path}`)).status);
+        return statuses.slice(-2);
+      } finally {
+        server.close();
+      }
+    };
+    assert.deepEqual(await statusesWith(800_000, {}), [200, 500]);
+    assert.deepEqual(await statusesWith(700_000, { prefix: 'login' }), [200, 200]);
+  });
+
   it('admit 5 of 20 logins on two replicas, although a limiter with a short window runs first', async () => {
     const servers = [one, two].map((member) =>
       express()
