@@ -183,20 +183,51 @@ describeWith(CONTAINER_NEEDS, 'Members in containers', function () {
     await all[first!]!.ended();
   });
 
-  it('refuse one name with several replicas behind it, at their start and afterwards', async () => {
+  it('have one leader while one name stands for two lasting replicas, and both name the mistake', async () => {
     const shared = /shop\.test is one of the "members".* 10\.98\.0\.1, 10\.98\.0\.2.*discover/;
     const code = `${joining({ members: ['shop.test'] })}
-      member.closed.then((reason) => console.log('closed', reason?.message));${LEAD}`;
+      member.closed.then((reason) => console.log('closed', reason?.message));
+      console.log('joined');${LEAD}`;
     site.publish({ 'shop.test': [1] });
     const first = await site.start(1, 'random', code);
     await first.says(/^leads$/m);
     site.publish({ 'shop.test': [1, 2] });
     const second = await site.start(2, 'other', code);
-    assert.equal(await second.ended(), 1);
-    assert.match(second.said, shared);
+    for (const replica of [first, second]) await replica.says(shared);
+    await second.says(/^joined$[^]*waits for quorum/m);
     assert.doesNotMatch(second.said, /^leads$/m);
-    await first.says(new RegExp(`^closed .*${shared.source}`, 'm'));
-    await first.says(/^stops$/m);
+    assert.doesNotMatch(first.said, /^(closed|stops)/m);
+    site.publish({ 'shop.test': [2] });
+    await second.says(/^leads$/m);
+    assert.match(first.said, /^stops$/m);
+    await first.says(/^closed .*shop\.test now stands only for 10\.98\.0\.2/m);
+  });
+
+  it('pass a rollout that starts the replacement first, while its name lists both addresses', async () => {
+    const members = ['shop-0.test', 'shop-1.test', 'shop-2.test'];
+    const publish = (...hosts: number[]): void =>
+      site.publish({ 'shop-0.test': hosts, 'shop-1.test': [2], 'shop-2.test': [3] });
+    const start = (host: number, ordinal: number): Promise<MemberProgram> =>
+      site.start(
+        host,
+        `shop-${ordinal}`,
+        `${joining({ members, folder: `data-${host}` })}console.log('joined');${REPLICA}`,
+      );
+    publish(1);
+    const [old, ...others] = await Promise.all([start(1, 0), start(2, 1), start(3, 2)]);
+    await settled([old, ...others], [1, 2, 3]);
+    publish(1, 4);
+    const replacement = await start(4, 0);
+    await replacement.says(/^joined$/m);
+    await old.says(/another replica waits/);
+    old.child.stdin!.write('before\n');
+    await old.says(/^has before$/m);
+    old.child.kill('SIGTERM');
+    await old.ended();
+    publish(4);
+    await settled([replacement, ...others], [1, 2, 3]);
+    replacement.child.stdin!.write('after\n');
+    await replacement.says(/^has after before$/m);
   });
 
   it("accept several addresses behind another member's name", async () => {

@@ -115,7 +115,7 @@ export function configurationOf(
     localEngines: localEnginesOf(options),
     choices: choicesOf(options),
     folder: folderOf(options),
-    lacksFolderChoice: discover === undefined && options.folder === undefined,
+    lacksFolderChoice: options.folder === undefined,
     sections,
     candidates: listed === undefined ? [] : ownNodes(listed, nodes, host),
     stallTimeout: stallTimeoutOf(options),

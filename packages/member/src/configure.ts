@@ -16,15 +16,20 @@ import type { Log } from './log.js';
 import type { ListedNode } from './nodelist.js';
 import { podAddress } from './pod-address.js';
 import { refused } from './refused.js';
-import { sharedNameIn } from './shared-names.js';
+import { NameIsShared, sharedNameIn } from './shared-names.js';
 
 export interface Configured {
   readonly configuration: Configuration;
+  readonly host: Host;
   /** The same with other nodes, which are listed by their addresses. @throws CoterieError COTERIE_E_MEMBER_OPTIONS */
   readonly read: (nodes: readonly ListedNode[]) => Configuration;
 }
 
-/** Has the daemon's loader check and complete the options. @throws CoterieError COTERIE_E_MEMBER_OPTIONS */
+/**
+ * Has the daemon's loader check and complete the options.
+ * @throws CoterieError COTERIE_E_MEMBER_OPTIONS
+ * @throws NameIsShared if another replica may be running as this member
+ */
 export async function configure(
   options: MemberConfiguration,
   node: string | undefined,
@@ -47,7 +52,7 @@ export async function configure(
   if (nonVoter !== undefined && isAliasOfVoter(nonVoter, options.nodes, host))
     return configure({ ...options, nonVoter: undefined }, node, installed, log);
   const shared = sharedNameIn(listed, host);
-  if (shared !== undefined) throw shared;
+  if (shared !== undefined) throw new NameIsShared(shared);
   const sources = settingSources('.', true);
   const load = (nodes: readonly ListedNode[], warn: (problem: Problem) => void): Configuration => {
     const { configuration, problems } = loadConfiguration({
@@ -95,7 +100,7 @@ export async function configure(
       'warn',
       `COTERIE_W_MEMBER_OPTION: transport ${configuration.transport} lacks the capability "secondaryKey", and may ignore that option. Then replicas with different keys do not hear each other.`,
     );
-  return { configuration, read: (nodes) => load(nodes, () => undefined) };
+  return { configuration, host, read: (nodes) => load(nodes, () => undefined) };
 }
 
 function withPodAddress(node: ListedNode): ListedNode {

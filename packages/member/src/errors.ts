@@ -64,7 +64,7 @@ export const errors = declareErrors({
   },
   COTERIE_W_MEMBER_WAITING: {
     meaning:
-      'The member has been waiting for several seconds for quorum, for DNS or for a node id. The message gives the cause.',
+      'The member has been waiting for several seconds for quorum, for DNS or for a node id, or one name in "members" stands for two replicas, of which one waits. The message gives the cause.',
     remedy:
       'Start the missing replicas. If they are running, check that they use the same key and the same list of members, and that the firewall allows their ports. If you use the "discover" option, also allow the member\'s port number plus one. Discovery always uses UDP on that port.',
   },

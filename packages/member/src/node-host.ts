@@ -15,6 +15,7 @@ import type { Log } from './log.js';
 import type { NodeHandle } from './member.js';
 import type { Discover } from './options.js';
 import { WaitWarning } from './wait-warning.js';
+import { waitingOptions } from './waiting-node.js';
 import { PortStream } from './port-stream.js';
 import { Relays } from './relay.js';
 import { awaitVacancy, chooseMember, type Choice } from './member-choice.js';
@@ -116,8 +117,7 @@ export class NodeHost implements NodeHandle {
       let vacant: Choice | undefined;
       try {
         if (election?.role === 'secondary') vacant = await this.standBy(choice, election);
-        else if (this.options.discover === undefined)
-          return await this.host(node, folder, this.leaving.signal);
+        else if (this.options.discover === undefined) return await this.hostListed(node, folder);
         else return await this.hostDiscovered(this.options.discover, folder);
       } finally {
         this.serve = undefined;
@@ -153,6 +153,33 @@ export class NodeHost implements NodeHandle {
     );
   }
 
+  /** Runs the node of a listed member. While another replica has the member's name, a waiting node stands in for it. */
+  private async hostListed(id: string | undefined, runFolder: string | undefined): Promise<void> {
+    const { signal } = this.leaving;
+    const { NameIsShared, awaitOwnName } = await import('./shared-names.js');
+    do {
+      try {
+        return await this.host(this.options, id, runFolder, signal);
+      } catch (error) {
+        if (!(error instanceof NameIsShared)) throw error;
+        this.log(
+          'warn',
+          `COTERIE_W_MEMBER_WAITING: waits until its name stands only for this host. ${error.message}`,
+        );
+        const { node } = error.shared;
+        const over = new AbortController();
+        onAbort(
+          over.signal,
+          onAbort(signal, () => over.abort(signal.reason)),
+        );
+        void awaitOwnName(node, over.signal).then(() => over.abort('its name now stands only for this host'));
+        await this.host(await waitingOptions(this.options, node), `${node.nodeid}`, runFolder, over.signal);
+        // An operator has stopped the node.
+        if (!over.signal.aborted) return over.abort();
+      }
+    } while (!signal.aborted);
+  }
+
   /** Runs a node under each id that discovery gives this replica. */
   private async hostDiscovered(discover: Discover, runFolder: string | undefined): Promise<void> {
     const { signal } = this.leaving;
@@ -181,7 +208,7 @@ export class NodeHost implements NodeHandle {
               : `it becomes node ${discovery.id}`,
           );
         });
-        await this.host(`${id}`, runFolder, over.signal, discovery);
+        await this.host(this.options, `${id}`, runFolder, over.signal, discovery);
         discovery.removeAllListeners('change');
         if (!over.signal.aborted) return;
       }
@@ -192,12 +219,12 @@ export class NodeHost implements NodeHandle {
 
   /** Runs the node until it has left. @param leaving aborts with the reason to leave */
   private async host(
+    options: MemberConfiguration,
     id: string | undefined,
     runFolder: string | undefined,
     leaving: AbortSignal,
     discovery?: Discovery,
   ): Promise<void> {
-    const { options } = this;
     // A starting node blocks this thread, so the clients here first get time to notice the end of the previous node.
     if (this.node !== undefined) await setTimeout(RETRY_DELAY_MS);
     const nodes = discovery?.nodes ?? options.nodes;
@@ -211,7 +238,8 @@ export class NodeHost implements NodeHandle {
     // `wanted` skips the wait for a successor, which also suits `join.local` once all its members are closing.
     const isLast = (): boolean => options.staying !== undefined && Atomics.load(options.staying, 0) === 0;
     const wanted = (): boolean => leaving.aborted && (!this.leaving.signal.aborted || isLast());
-    const carryOver = { states: this.states, wanted };
+    // A waiting node has no state that the member could continue with.
+    const carryOver = options === this.options ? { states: this.states, wanted } : undefined;
     const node = await MemberNode.build({ ...options, nodes }, id, listener, this.log, carryOver);
     this.events.running(true);
     const starting = node.start();
@@ -226,7 +254,7 @@ export class NodeHost implements NodeHandle {
     const { kind, reason } = await node.ended.finally(unfollow);
     // The watchdog has terminated an engine together with the executive, which starts again without it.
     if (reason === 'COTERIE_E_ENGINE_LOOP' && !leaving.aborted)
-      return this.host(id, runFolder, leaving, discovery);
+      return this.host(options, id, runFolder, leaving, discovery);
     if (kind !== 'asked') throw ended(reason);
   }
 

@@ -48,7 +48,7 @@ import { ProgramLog } from './program-log.js';
 import { refused } from './refused.js';
 import { ringIdsFromClock } from './ring-ids.js';
 import { folderOf } from './run-folder.js';
-import { watchSharedNames } from './shared-names.js';
+import { watchSharedNames, type NameEvents } from './shared-names.js';
 import { refuseDurableEngines, refuseIgnoredData } from './state-folder.js';
 import type { ThreadData } from './thread.js';
 import { refuseUnknownSections } from './unknown-sections.js';
@@ -62,6 +62,7 @@ export class MemberNode {
   /** Rejects if the options have proved wrong while the node was running. */
   readonly ended: Promise<Ending>;
   private refusal: Error | undefined;
+  private isLeaving = false;
 
   private constructor(
     readonly nodeId: NodeId,
@@ -107,10 +108,14 @@ export class MemberNode {
     const lacksSdk = plan.problems.filter(({ code }) => code === 'COTERIE_W_SDK_MISSING');
     if (problems.length > 0)
       throw refused([...problems, ...lacksSdk, ...plan.warnings].map(({ message }) => message).join('\n'));
-    if (options.lacksFolderChoice) refuseDurableEngines(plugins.map(({ plugin }) => plugin));
+    if (options.lacksFolderChoice)
+      refuseDurableEngines(
+        plugins.map(({ plugin }) => plugin),
+        options.discover !== undefined,
+      );
     const installed = withSchemas(plan, schemas);
     refuseUnknownSections(options, installed);
-    const { configuration, read } = await configure(options, node, installed, log);
+    const { configuration, host, read } = await configure(options, node, installed, log);
     const { nodeId } = configuration.local;
     const recentLog = new RecentLines(systemClock);
     const programLog = new ProgramLog(log, timers);
@@ -164,9 +169,14 @@ export class MemberNode {
     const running = reportPlugins({ ...plan, found: plan.order, problems: [] }, [], undefined, plugins);
     for (const [key, entry] of [...reportKeys(running), ...declaredSettingKeys(installed)])
       executive.database.set(key, entry);
-    const stopWatching = watchSharedNames(options.nodes, (refusal) => built.refuse(refusal));
+    const ended = new AbortController();
+    const events: NameEvents = {
+      conflict: (refusal) => built.refuse(refusal),
+      replaced: (refusal) => built.yieldName(refusal),
+    };
+    void watchSharedNames(options.nodes, host, log, events, ended.signal);
     const built = new MemberNode(nodeId, executive, configuration, read, () => {
-      stopWatching();
+      ended.abort();
       programLog.flush();
     });
     return built;
@@ -199,7 +209,15 @@ export class MemberNode {
   }
 
   leave(reason: string): void {
+    this.isLeaving = true;
     void this.executive.leave(reason);
+  }
+
+  /** Leaves in an orderly way. The program learns the reason, unless it has already begun to close the member. */
+  private yieldName(refusal: Error): void {
+    if (this.isLeaving) return;
+    this.refusal = refusal;
+    this.leave(refusal.message);
   }
 
   /** Stops the node at once. An orderly stop would keep serving while it waits to hand over its state. */

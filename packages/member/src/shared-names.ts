@@ -1,61 +1,123 @@
-/* A name that stands for several hosts, as the name of a service does, would make each of them the same member. */
+/*
+ * A name that stands for several hosts would make each of them the same member. That happens for a short time when a
+ * rollout starts the replacement first, and lastingly with the name of a service. In both cases, the replica that has
+ * had the name to itself keeps running, and the others wait.
+ */
 import { isIP } from 'node:net';
+import { setTimeout } from 'node:timers/promises';
 import { readHost, type Host } from '@coterie/config';
 import type { CoterieError } from '@coterie/sdk';
+import type { Log } from './log.js';
 import { isLoopback, type ListedNode } from './nodelist.js';
 import { refused } from './refused.js';
 
-/** Milliseconds between two looks, which double: replicas mostly start at about the same time. */
+/** Milliseconds between two lookups, which double while no name is shared: replicas mostly start at about the same time. */
 const FIRST_INTERVAL_MS = 1000;
-const MAX_INTERVAL_MS = 60_000;
+const MAX_INTERVAL_MS = 10_000;
+/** A waiting replica takes over after this many lookups in a row without the other host, which meanwhile notices too. */
+const LOOKUPS_BEFORE_TAKEOVER = 3;
 
-/**
- * Returns the error for a member's name that leads both to this host and to another one. The names of other members do
- * not count, because only a host itself knows whether several addresses are all its own.
- */
-export function sharedNameIn(
-  nodes: readonly ListedNode[],
-  host: Pick<Host, 'addresses' | 'resolved'>,
-): CoterieError | undefined {
+type Names = Pick<Host, 'addresses' | 'resolved'>;
+
+/** A member's name that leads both to this host and to another one. */
+export interface SharedName {
+  readonly node: ListedNode;
+  readonly addresses: readonly string[];
+}
+
+/** What the watch tells a running node. */
+export interface NameEvents {
+  /** Another replica may be running as this member too, so the node has to stop at once. */
+  conflict(error: CoterieError): void;
+  /** The name has passed to the replica that was waiting for it. */
+  replaced(error: CoterieError): void;
+}
+
+/** Prevents the start of a node whose name is shared. */
+export class NameIsShared extends Error {
+  constructor(readonly shared: SharedName) {
+    super(describe(shared));
+  }
+}
+
+/** The names of other members do not count, because only a host itself knows whether several addresses are all its own. */
+export function sharedNameIn(nodes: readonly ListedNode[], host: Names): SharedName | undefined {
   const isHere = (address: string): boolean => host.addresses.includes(address);
-  for (const name of namesOf(nodes))
+  for (const node of named(nodes))
     for (const family of [4, 6]) {
-      const found = [...new Set(host.resolved?.get(name))].filter(
-        (address) => isIP(address) === family && !isLoopback(address),
-      );
-      if (found.some(isHere) && !found.every(isHere))
-        return refused(
-          `${name} is one of the "members", but stands for this host and for others: ${found.sort().join(', ')}. ` +
-            `Each would act as that member, and become leader. List each replica under its own name or address, or pass discover: { name: '${name}', size } instead of "members"`,
-        );
+      const found = addressesOf(node, host).filter((address) => isIP(address) === family);
+      if (found.some(isHere) && !found.every(isHere)) return { node, addresses: found.sort() };
     }
   return undefined;
 }
 
-/** Calls `refuse` once if a name becomes shared after the start. Returns the function that ends the watch. */
-export function watchSharedNames(
-  nodes: readonly ListedNode[],
-  refuse: (error: CoterieError) => void,
-): () => void {
-  const hosts = namesOf(nodes);
-  let isWatching = hosts.length > 0;
-  let timer: NodeJS.Timeout | undefined;
-  const look = async (pause: number): Promise<void> => {
-    const host = await readHost({ hosts, users: [], groups: [] }).catch(() => undefined);
-    const error = host && sharedNameIn(nodes, host);
-    if (error === undefined) next(Math.min(2 * pause, MAX_INTERVAL_MS));
-    else if (isWatching) refuse(error);
-  };
-  const next = (pause: number): void => {
-    if (isWatching) timer = setTimeout(() => void look(pause), pause).unref();
-  };
-  next(FIRST_INTERVAL_MS);
-  return () => {
-    isWatching = false;
-    clearTimeout(timer);
-  };
+/** Explains a shared name, for the log of the replica that waits and of the one that runs. */
+export function describe({ node: { ring0_addr: name }, addresses }: SharedName): string {
+  return (
+    `${name} is one of the "members", but stands for this host and for others: ${addresses.join(', ')}. Only one of them can be that member. ` +
+    `Unless a rollout is replacing a replica, list each replica under its own name or address, or pass discover: { name: '${name}', size } instead of "members"`
+  );
 }
 
-function namesOf(nodes: readonly ListedNode[]): string[] {
-  return [...new Set(nodes.flatMap(({ ring0_addr: name }) => name ?? []))].filter((name) => isIP(name) === 0);
+/** Resolves when the name leads only to this host, or when `signal` has aborted. */
+export async function awaitOwnName(node: ListedNode, signal: AbortSignal): Promise<void> {
+  for (let inRow = 0; inRow < LOOKUPS_BEFORE_TAKEOVER && !signal.aborted;) {
+    const host = await lookUpAfter(FIRST_INTERVAL_MS, [node], signal);
+    inRow = leadsHere([node], host) && sharedNameIn([node], host) === undefined ? inRow + 1 : 0;
+  }
+}
+
+/**
+ * Watches the names of a running node until `signal` aborts, or until one of the events has happened.
+ * @param start the names as the node has found them at its start
+ */
+export async function watchSharedNames(
+  nodes: readonly ListedNode[],
+  start: Names,
+  log: Log,
+  events: NameEvents,
+  signal: AbortSignal,
+): Promise<void> {
+  if (named(nodes).length === 0) return;
+  // As long as the name has led here without a gap, every later replica has found it shared, and waits.
+  let isFirst = leadsHere(nodes, start);
+  let before: SharedName | undefined;
+  for (let pause = FIRST_INTERVAL_MS; ;) {
+    const host = await lookUpAfter(pause, nodes, signal);
+    if (signal.aborted) return;
+    const shared = sharedNameIn(nodes, host);
+    if (shared !== undefined && !isFirst) return events.conflict(refused(describe(shared)));
+    if (shared !== undefined && before === undefined)
+      log('warn', `COTERIE_W_MEMBER_WAITING: another replica waits to replace this one. ${describe(shared)}`);
+    const successors =
+      before === undefined || leadsHere([before.node], host) ? [] : addressesOf(before.node, host);
+    if (successors.length > 0)
+      return events.replaced(
+        refused(
+          `${before!.node.ring0_addr} now stands only for ${successors.join(', ')}, which replaces this replica`,
+        ),
+      );
+    isFirst = leadsHere(nodes, host);
+    before = shared;
+    pause = shared === undefined ? Math.min(2 * pause, MAX_INTERVAL_MS) : FIRST_INTERVAL_MS;
+  }
+}
+
+async function lookUpAfter(ms: number, nodes: readonly ListedNode[], signal: AbortSignal): Promise<Names> {
+  const hosts = [...new Set(named(nodes).map(({ ring0_addr: name }) => name!))];
+  return setTimeout(ms, undefined, { signal, ref: false })
+    .then((): Promise<Names> => readHost({ hosts, users: [], groups: [] }))
+    .catch(() => ({ addresses: [] }));
+}
+
+function leadsHere(nodes: readonly ListedNode[], host: Names): boolean {
+  return named(nodes).some((node) => addressesOf(node, host).some((each) => host.addresses.includes(each)));
+}
+
+function addressesOf({ ring0_addr: name }: ListedNode, host: Names): string[] {
+  return [...new Set(host.resolved?.get(name!))].filter((address) => !isLoopback(address));
+}
+
+function named(nodes: readonly ListedNode[]): ListedNode[] {
+  return nodes.filter(({ ring0_addr: name }) => name !== undefined && isIP(name) === 0);
 }

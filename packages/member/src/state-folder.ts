@@ -11,10 +11,15 @@ import { refused } from './refused.js';
  * engines of modules and packages.
  * @throws CoterieError COTERIE_E_MEMBER_OPTIONS if one of the engines is durable
  */
-export function refuseDurableEngines(plugins: readonly Plugin[]): void {
+export function refuseDurableEngines(plugins: readonly Plugin[], discovers: boolean): void {
   const definitions = plugins.flatMap(definitionsIn) as EngineDefinition[];
   const names = definitions.flatMap(({ name, durable }) => (durable ? name : []));
   if (names.length === 0) return;
+  if (discovers)
+    throw refused(
+      `replicas that use "discover" cannot store the data of ${names.join(', ')}. To keep the data only in memory, and lose it when all replicas stop, pass "folder: false". ` +
+        'To store it, give the replicas stable names, and list them in "members"',
+    );
   throw refused(
     `join needs the option "folder" for the data of ${names.join(', ')}. Pass the path of a folder that survives a restart, such as folder: 'data'. ` +
       'To keep the data only in memory, and lose it when all replicas stop, pass "folder: false"',

@@ -151,29 +151,30 @@ describe('the options of join', () => {
       assert.equal(warnings({ key }), '');
   });
 
-  it('take a path or false as the folder, and discover implies false', () => {
+  it('take a path or false as the folder, and discover makes no choice for the program', () => {
     const choice = (options: object) => {
       const { folder, lacksFolderChoice } = on('x', options);
       return [folder, lacksFolderChoice];
     };
     const discovering = { members: undefined, discover: { name: 'shop', size: 3 } };
     assert.deepEqual(choice({ folder: 'data' }), ['data', false]);
-    assert.deepEqual(choice({ folder: undefined }), [undefined, true]);
-    for (const options of [{ folder: false }, discovering, { ...discovering, folder: false }])
+    for (const options of [{}, discovering])
+      assert.deepEqual(choice({ ...options, folder: undefined }), [undefined, true]);
+    for (const options of [{ folder: false }, { ...discovering, folder: false }])
       assert.deepEqual(choice(options), [undefined, false]);
     assert.throws(() => choice({ ...discovering, folder: 'data' }), /belongs to one node id/);
     for (const folder of ['', ' ', null, true, 0])
       assert.throws(() => choice({ folder }), /"folder" is .*: it has to be a path, or false/);
   });
 
-  it('are refused if a name stands for this host and for another one', () => {
+  it('have a shared name if it stands for this host and for another one', () => {
     const check = (...found: string[]) =>
       sharedNameIn([{ nodeid: 1, ring0_addr: 'shop' }], {
         addresses: ['127.0.0.1', '10.0.0.1', '10.1.0.1', 'fd00::1'],
         resolved: new Map([['shop', found]]),
-      })?.message;
-    assert.match(check('10.0.0.2', '10.0.0.1')!, /^shop is one of .* 10\.0\.0\.1, 10\.0\.0\.2\..*discover/);
-    assert.match(check('fd00::1', 'fd00::2')!, /fd00::1, fd00::2/);
+      })?.addresses;
+    assert.deepEqual(check('10.0.0.2', '10.0.0.1'), ['10.0.0.1', '10.0.0.2']);
+    assert.deepEqual(check('fd00::1', 'fd00::2'), ['fd00::1', 'fd00::2']);
     for (const harmless of [
       [],
       ['10.0.0.1', '10.1.0.1'],

@@ -4,18 +4,22 @@ import { mock } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import { hostNames } from '@coterie/sdk/transport';
 import { pretending } from '@coterie/test-support/pretend';
-import { watchSharedNames } from '../dist/shared-names.js';
+import { awaitOwnName, watchSharedNames } from '../dist/shared-names.js';
 
-describe("The watch on the members' names", () => {
+const [HERE, OTHER] = ['10.0.0.1', '10.0.0.2'];
+const SHOP = { nodeid: 1, ring0_addr: 'shop' };
+
+describe("The members' names", () => {
   const pretend = pretending();
   let addresses: string[];
   let lookups: string[];
-  let refusals: Error[];
+  let heard: string[];
+  let end: AbortController;
 
   beforeEach(() => {
-    [addresses, lookups, refusals] = [['10.0.0.1'], [], []];
+    [addresses, lookups, heard, end] = [[HERE], [], [], new AbortController()];
     mock.timers.enable({ apis: ['setTimeout'] });
-    pretend(os, { networkInterfaces: () => ({ eth0: [{ address: '10.0.0.1', family: 'IPv4' }] }) });
+    pretend(os, { networkInterfaces: () => ({ eth0: [{ address: HERE, family: 'IPv4' }] }) });
     pretend(hostNames, {
       lookUp: (name: string) => (
         lookups.push(name),
@@ -23,10 +27,20 @@ describe("The watch on the members' names", () => {
       ),
     });
   });
-  afterEach(() => mock.timers.reset());
+  afterEach(() => {
+    end.abort();
+    mock.timers.reset();
+  });
 
-  const watch = (...names: (string | undefined)[]): (() => void) =>
-    watchSharedNames(names.map((name) => ({ ring0_addr: name })) as never, (error) => refusals.push(error));
+  function watch(names: readonly string[] = ['shop']): void {
+    const nodes = names.map((name, at) => ({ nodeid: at + 1, ring0_addr: name }));
+    const start = { addresses: [HERE], resolved: new Map([['shop', addresses]]) };
+    const events = {
+      conflict: ({ message }: Error) => heard.push(`conflict: ${message}`),
+      replaced: ({ message }: Error) => heard.push(`replaced: ${message}`),
+    };
+    void watchSharedNames(nodes, start, (level, line) => heard.push(`${level}: ${line}`), events, end.signal);
+  }
 
   async function lookupsWithin(ms: number): Promise<string[]> {
     mock.timers.tick(ms);
@@ -34,29 +48,65 @@ describe("The watch on the members' names", () => {
     return lookups.splice(0);
   }
 
-  it('looks each name up after pauses that double up to a minute, and no address', async () => {
-    watch('shop', 'shop', '10.0.0.9', undefined);
-    for (const seconds of [1, 2, 4, 8, 16, 32, 60, 60])
+  /** Lets one lookup find each of these lists, and returns the kinds of what the node has heard. */
+  async function after(...lists: string[][]): Promise<string[]> {
+    for (addresses of lists) await lookupsWithin(10_000);
+    return heard.map((line) => line.split(':')[0]!);
+  }
+
+  it('are looked up after pauses that double up to ten seconds, and addresses are not', async () => {
+    watch(['shop', 'shop', '10.0.0.9']);
+    for (const seconds of [1, 2, 4, 8, 10, 10])
       assert.deepEqual([await lookupsWithin(1000 * seconds - 1), await lookupsWithin(1)], [[], ['shop']]);
-    assert.deepEqual(refusals, []);
+    assert.deepEqual(heard, []);
   });
 
-  it('refuses once when a name comes to stand for another host too', async () => {
-    watch('shop');
-    await lookupsWithin(1000);
-    addresses.push('10.0.0.2');
-    assert.deepEqual([await lookupsWithin(2000), await lookupsWithin(60_000)], [['shop'], []]);
-    assert.match(refusals.join('\n'), /^[^\n]*10\.0\.0\.1, 10\.0\.0\.2[^\n]*$/);
+  it('cause one warning, and a lookup in each second, while a later replica shares them', async () => {
+    watch();
+    assert.deepEqual(await after([HERE], [HERE, OTHER], [HERE, OTHER]), ['warn']);
+    assert.match(heard[0]!, /10\.0\.0\.1, 10\.0\.0\.2.*discover/);
+    assert.deepEqual(await lookupsWithin(1000), ['shop']);
   });
 
-  it('neither refuses nor looks again after its end, even if a lookup was under way', async () => {
-    watch('shop')();
-    assert.deepEqual(await lookupsWithin(1000), []);
-    for (addresses of [['10.0.0.1'], ['10.0.0.1', '10.0.0.2']]) {
-      const end = watch('shop');
-      mock.timers.tick(1000);
-      end();
-      assert.deepEqual([await lookupsWithin(0), await lookupsWithin(60_000), refusals], [['shop'], [], []]);
-    }
+  it('end the old replica once they have passed to the replica that has waited', async () => {
+    watch();
+    assert.deepEqual(await after([HERE, OTHER], [OTHER]), ['warn', 'replaced']);
+    assert.deepEqual(await lookupsWithin(10_000), []);
+  });
+
+  it('end no replica after an aborted rollout, a failed lookup or an outdated answer', async () => {
+    watch();
+    assert.deepEqual(await after([HERE, OTHER], [HERE], [OTHER], [HERE], [HERE, OTHER], [], [HERE]), [
+      'warn',
+      'warn',
+    ]);
+  });
+
+  for (const gap of [[], [OTHER]]) {
+    it(`stop a replica if they are shared just after a lookup has found [${gap.join()}]`, async () => {
+      watch();
+      assert.deepEqual(await after(gap, [HERE, OTHER], [HERE, OTHER]), ['conflict']);
+    });
+
+    it(`stop a replica if they are shared just after its start has found [${gap.join()}]`, async () => {
+      addresses = gap;
+      watch();
+      assert.deepEqual(await after([HERE, OTHER]), ['conflict']);
+    });
+  }
+
+  it('cause nothing after the end of the watch, even if a lookup was under way', async () => {
+    watch();
+    addresses = [HERE, OTHER];
+    mock.timers.tick(1000);
+    end.abort();
+    await lookupsWithin(0);
+    assert.deepEqual([await lookupsWithin(10_000), heard], [[], []]);
+  });
+
+  it('let a waiting replica take over after three lookups in a row that have found only its host', async () => {
+    void awaitOwnName(SHOP, end.signal).then(() => heard.push('free'));
+    for (const gap of [[HERE, OTHER], [OTHER], []]) assert.deepEqual(await after([HERE], [HERE], gap), []);
+    assert.deepEqual(await after([HERE], [HERE], [HERE]), ['free']);
   });
 });

@@ -9,9 +9,17 @@ describe('A member without a choice of folder', () => {
     ({ engines: [{ definition: { name, durable } }, {}] }) as never;
 
   it('is refused with the names of its durable engines, if it has any', () => {
-    refuseDurableEngines([plugin('cache', false)]);
+    refuseDurableEngines([plugin('cache', false)], false);
     const plugins = [plugin('shop', true), plugin('cache', false), plugin('bank', true)];
-    assert.throws(() => refuseDurableEngines(plugins), /"folder" for the data of shop, bank\./);
+    assert.throws(() => refuseDurableEngines(plugins, false), /"folder" for the data of shop, bank\./);
+  });
+
+  it('is not advised to pass a path if it uses discover', () => {
+    refuseDurableEngines([plugin('cache', false)], true);
+    assert.throws(
+      () => refuseDurableEngines([plugin('shop', true)], true),
+      /: (?!.*path).*data of shop\..*"folder: false"/,
+    );
   });
 });
 
