@@ -152,6 +152,36 @@ describe('A member with default settings', function () {
     assert.equal(await outcomeOf(await alone(), '[scratch]'), 'joined\n');
   });
 
+  it('demands "folder: false" for a durable engine with discover, and suggests no path', async () => {
+    const [port] = await freeUdpPorts(2);
+    const options = { cluster: 'test', key: KEY, port, discover: { name: 'localhost', size: 1 } };
+    assert.match(
+      await outcomeOf(options, '[notes, scratch]'),
+      /^(?![^]*path).*cannot store the data of notes\. .*"folder: false"/,
+    );
+    assert.match(await outcomeOf({ ...options, folder: false }, '[notes]'), /^joined$/m);
+    assert.match(await outcomeOf(options, '[scratch]'), /^joined$/m);
+  });
+
+  it('stores a new checkpoint table if it has a folder, unless the program has chosen memory', async () => {
+    const run = async (options: object, code: string, project = app): Promise<string> => {
+      const opening = `const client = await CheckpointsClient.connect(member); const one = new Uint8Array(1);`;
+      const program = launch(options, '[]', `${opening} ${code}; await member.close();`, project);
+      assert.equal(await program.ended(), 0, program.said);
+      return program.said;
+    };
+    const write = `for (const [name, durable] of [['plain'], ['memory', false], ['memory']])
+      await (await client.open(name, durable === undefined ? {} : { durable })).set(name, one)`;
+    const read = `for (const name of ['plain', 'memory']) console.log(name, await (await client.open(name)).get(name) !== undefined)`;
+    const options = await alone({ folder: data });
+    await run(options, write);
+    assert.match(await run(options, read), /^plain true\nmemory false$/m);
+    assert.match(
+      await run(await alone({ folder: false }), `${write}; ${read}`),
+      /^plain true\nmemory true$/m,
+    );
+  });
+
   it('needs no choice of folder with join.local', async () => {
     const program = app.start(`${IMPORTS}
       const [member] = await join.local(1, { engines: [notes, web] });

@@ -45,7 +45,7 @@ describe('Checkpoint tables in memory next to a durable table', function () {
       assert.equal(await withTable(deployment, 1, 'durable', textOf), 'before');
       await withTable(deployment, 2, 'durable', (table) => table.set('key', Buffer.from('after')));
       await using client = await CheckpointsClient.connect({ runDir: deployment.runDir(1) });
-      const refused = [client.open('memory'), client.unlink('memory')].map((call) =>
+      const refused = [client.open('memory', { durable: false }), client.unlink('memory')].map((call) =>
         assert.rejects(call, { csError: CsError.TRY_AGAIN }),
       );
       await Promise.all([...refused, deployment.status(1, /tables in memory wait for absent nodes.*: 3\./)]);

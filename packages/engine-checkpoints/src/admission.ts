@@ -63,6 +63,10 @@ export class Admission {
     );
   }
 
+  get hasStore(): boolean {
+    return this.replication.disks !== 'missing';
+  }
+
   /** Why a durable table cannot change. A node without a store can use such a table, and cannot create one. */
   durabilityRefusal(creates: boolean): CsError | undefined {
     const { disks } = this.replication;

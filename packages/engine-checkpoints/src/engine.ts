@@ -151,11 +151,14 @@ export class CheckpointsEngine extends TableReader implements Engine {
     // Others may have this table. A session that began here would end when this node meets them.
     if (!this.tables.has(name) && (!quorate || this.tables.lacksTables))
       return client.respond(CheckpointsRequest.open, CsError.TRY_AGAIN);
+    const isNew = (flags & wire.OpenFlag.create) !== 0 && !this.tables.has(name);
+    if (isNew && (flags & wire.OpenFlag.durableIfNew) !== 0 && this.admission.hasStore)
+      flags |= wire.OpenFlag.durable;
     const durable = this.tables.isDurable(name) ? 0 : flags & wire.OpenFlag.durable;
     const refusal = durable === 0 ? undefined : this.admission.durabilityRefusal(true);
     if (refusal !== undefined) return client.respond(CheckpointsRequest.open, refusal);
     const create = flags & (wire.OpenFlag.create | wire.OpenFlag.durable);
-    if ((create & wire.OpenFlag.create) !== 0 && !this.tables.has(name) && !this.admission.fits(TABLE_SIZE))
+    if (isNew && !this.admission.fits(TABLE_SIZE))
       return client.respond(CheckpointsRequest.open, CsError.NO_SPACE);
     const accepted = quorate ? view.ring : NO_QUORUM;
     const message = { session: this.sessions.of(client), accepted, limits, keepFor, create, name };

@@ -83,8 +83,10 @@ export const Limits = struct({
  * `durable`: the table is, or becomes, one that survives a stop of all nodes. NOT_SUPPORTED: this node has no folder or
  * no store, or a member runs a release without durable tables. NO_SPACE, also for changes of such a table: too many
  * disks are full.
+ *
+ * `durableIfNew` acts as `durable` if the request creates the table and this node has a store.
  */
-export const OpenFlag = { create: 1, durable: 2 } as const;
+export const OpenFlag = { create: 1, durable: 2, durableIfNew: 4 } as const;
 export const Open = struct({
   limits: Limits,
   /** Milliseconds that the table stays after the last close, or {@link NEVER}: until it is unlinked. */

@@ -77,6 +77,20 @@ describe('the client of tables', function () {
     await c.settled();
   }
 
+  it('makes a new table durable unless the program chooses memory, and keeps the kind of an existing one', async () => {
+    await start();
+    const isDurable = async (name: string, options: TableOptions<Uint8Array> = {}): Promise<boolean> => {
+      await bridge.drive(client.open(name, options));
+      return tables(c, 1).isDurable(Buffer.from(name));
+    };
+    assert.deepEqual([await isDurable('new'), await isDurable('new', { durable: false })], [true, true]);
+    assert.deepEqual(
+      [await isDurable('memory', { durable: false }), await isDurable('memory')],
+      [false, false],
+    );
+    assert.equal(await isDurable('memory', { durable: true }), true);
+  });
+
   /** Cuts node 1 off at a moment at which it applies a write that the others never get. */
   async function isolateWithDoomedWrite(key: string): Promise<void> {
     const local = new Program(c, 1);

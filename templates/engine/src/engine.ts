@@ -22,11 +22,15 @@ export class __Name__Engine {
   /** The replicated state. Only delivery handlers change it, so every node makes the same changes. */
   board: Infer<typeof Kept> = { said: 0, lines: [] };
 
-  /** When a partition heals, every node receives the board of the side that most recently had quorum. */
-  readonly sync = replicate(Kept, {
-    snapshot: () => this.board,
-    restore: (board) => (this.board = board),
-  });
+  /**
+   * Each node stores the board on its disk. When a partition heals, every node receives the board of the side that most
+   * recently had quorum.
+   */
+  readonly sync = replicate(
+    Kept,
+    { snapshot: () => this.board, restore: (board) => (this.board = board) },
+    { durable: true },
+  );
 
   constructor(
     @inject(Cluster) private readonly cluster: Cluster,
@@ -57,7 +61,7 @@ export class __Name__Engine {
     this.clients.dispatch(0, Line, line);
     const client = this.sessions.client(session);
     if (client === undefined) return;
-    // A partition can lose the line until all ring members have received it, so delay the response until then.
+    // The line can be lost until all ring members have received it and a majority has stored it, so respond only then.
     this.stability.reached((stable) => {
       if (stable) client.respond(0, CsError.OK, Said, { number });
       else client.respond(0, CsError.TIMEOUT);

@@ -56,11 +56,8 @@ describe('The guide "Write an engine for operators"', function () {
     assert.doesNotMatch(printed('cpg listen'), /node 3 may reboot/);
   });
 
-  it('refuses reboots only while the key of the cluster map is set', async () => {
-    assert.match(
-      printed('db set'),
-      /Node 3 must not reboot: cluster\.reboots\.frozen is set\.\nexit code 1\n/,
-    );
+  it('refuses reboots only while they are frozen', async () => {
+    assert.match(printed('freeze true'), /Node 3 must not reboot: reboots are frozen\.\nexit code 1\n/);
     assert.match(await inDaemon('npx coterie reboots request 3'), /^Node 3 may reboot/);
     await inDaemon('npx coterie call reboots done 3');
   });

@@ -40,9 +40,10 @@ export interface TableOptions<T> {
    */
   readonly keepFor?: number;
   /**
-   * If true, the table survives a shutdown of all nodes, and a write resolves only when a majority of the nodes has
-   * stored it on disk. An existing table becomes durable permanently. `open` throws NOT_SUPPORTED if this node has no
-   * state folder or no durable store. By default, a new table is kept in memory only.
+   * A durable table survives a shutdown of all nodes, and a write resolves only when a majority of the nodes has stored
+   * it on disk. By default, a new table is durable if this node has a state folder and a durable store, and an existing
+   * table keeps its kind. If false, a new table is kept in memory only. If true, an existing table becomes durable
+   * permanently, and `open` throws NOT_SUPPORTED on a node that cannot store it.
    */
   readonly durable?: boolean;
   /** Whether to create a missing table. If false, `open` throws NOT_EXIST instead. Default true. */
@@ -109,7 +110,9 @@ export class CheckpointsClient implements AsyncDisposable {
     options = checkOptions(options, TABLE_OPTIONS, arguments.length > 2);
     const { value = raw as Codec<unknown> as Codec<T>, create = true, signal } = options;
     const keepFor = options.keepFor === undefined ? undefined : milliseconds(name, options.keepFor);
-    const flags = (create ? OpenFlag.create : 0) | (options.durable ? OpenFlag.durable : 0);
+    const kind =
+      options.durable === undefined ? OpenFlag.durableIfNew : options.durable ? OpenFlag.durable : 0;
+    const flags = (create ? OpenFlag.create : 0) | kind;
     const terms = { name, keepFor, flags };
     const open = async (connection: Connection, session: Session): Promise<OpenTable> => {
       signal?.throwIfAborted();
