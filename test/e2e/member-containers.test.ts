@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { join } from 'node:path';
 import { childrenOf, describeWith, ip } from '@coterie/test-support';
 import { CONTAINER_NEEDS, Containers } from '@coterie/test-support/members/containers';
 import { joining, KEY, LEAD, type MemberProgram, RINGS } from '@coterie/test-support/members/member-program';
@@ -26,6 +27,8 @@ describeWith(CONTAINER_NEEDS, 'Members in containers', function () {
   beforeEach(async () => void (site = await Containers.create(6)));
   afterEach(() => site.remove());
 
+  /** A program on a host starts in the root folder, which all tests share. */
+  const folderOf = (host: number): string => join(site.app.folder, `data-${host}`);
   const readyAs = (replica: MemberProgram): number =>
     Number(/^(\d+) true$/.exec(replica.all(/^is (.*)$/gm).at(-1) ?? '')?.[1]);
   const discovering = (host: number, size = 3): Promise<MemberProgram> =>
@@ -211,7 +214,7 @@ describeWith(CONTAINER_NEEDS, 'Members in containers', function () {
       site.start(
         host,
         `shop-${ordinal}`,
-        `${joining({ members, folder: `data-${host}` })}console.log('joined');${REPLICA}`,
+        `${joining({ members, folder: folderOf(host) })}console.log('joined');${REPLICA}`,
       );
     publish(1);
     const [old, ...others] = await Promise.all([start(1, 0), start(2, 1), start(3, 2)]);
@@ -243,7 +246,7 @@ describeWith(CONTAINER_NEEDS, 'Members in containers', function () {
     site.publish(Object.fromEntries(ordinals.map((n) => [`shop-${n}.shop.test`, [n + 1]])));
     const all = await Promise.all(
       ordinals.map((n) =>
-        site.start(n + 1, `shop-${n}`, joining({ members, folder: `data-${n}` }) + REPLICA),
+        site.start(n + 1, `shop-${n}`, joining({ members, folder: folderOf(n + 1) }) + REPLICA),
       ),
     );
     await settled(all, [1, 2, 3, 4, 5]);

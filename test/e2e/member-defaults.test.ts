@@ -157,7 +157,7 @@ describe('A member with default settings', function () {
     const options = { cluster: 'test', key: KEY, port, discover: { name: 'localhost', size: 1 } };
     assert.match(
       await outcomeOf(options, '[notes, scratch]'),
-      /^(?![^]*path).*cannot store the data of notes\. .*"folder: false"/,
+      /^(?!.*path).*cannot store the data of notes\. .*"folder: false"/m,
     );
     assert.match(await outcomeOf({ ...options, folder: false }, '[notes]'), /^joined$/m);
     assert.match(await outcomeOf(options, '[scratch]'), /^joined$/m);
