@@ -35,7 +35,7 @@ const table = await checkpoints.open('t', { durable });
 
 const commands = {
   set: (key: string, size: number = 100) => table.set(key, Buffer.alloc(size, key)),
-  inMemory: async () => (await checkpoints.open('memory')).set('k', Buffer.from('v')),
+  inMemory: async () => (await checkpoints.open('memory', { durable: false })).set('k', Buffer.from('v')),
   /** Those with an intact value. */
   keys: async () => {
     await retry(() => table.get('', { fresh: true }));

@@ -30,7 +30,7 @@ describeWith([program('setpriv')], 'Daemons whose state is on a node that is los
           runDir: cluster.node(1).runDir,
           wait: PATIENCE,
         });
-        const table = await client.open('numbers', { value: u32 });
+        const table = await client.open('numbers', { value: u32, durable: false });
         const before = await table.get('n');
         await table.set('n', number);
         return before?.value;

@@ -75,7 +75,7 @@ const member = await join({
 report({ kind: 'joined' });
 
 const open = (client: Awaited<ReturnType<typeof CheckpointsClient.connect>>, name: string) =>
-  client.open(name, durable ? { durable } : {});
+  client.open(name, { durable: durable === true });
 type Table = Awaited<ReturnType<typeof open>>;
 
 /** Repeats work that a change of the cluster has interrupted. */

@@ -13,7 +13,7 @@ setInterval(async () => {
   if (now !== last) console.log((last = now));
 }, 100);
 createInterface(process.stdin).on('line', async (key) => {
-  const table = await (await CheckpointsClient.connect(member)).open('orders');
+  const table = await (await CheckpointsClient.connect(member)).open('orders', { durable: false });
   await table.set(key, new Uint8Array(1));
   const keys = [];
   for await (const [each] of table) keys.push(each);

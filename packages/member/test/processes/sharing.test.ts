@@ -70,7 +70,7 @@ describe('processes of one host with the same cluster name', function () {
     await stop(first);
     // The folder that production has left is free, but the node of staging runs in another one.
     assert.equal(await write(start({ ...staging, folder: 'staging' }), 's2'), 's1 s2');
-    assert.equal(await write(start({ ...production, folder: 'production' }), 'p2'), 'p2');
+    assert.equal(await write(start({ ...production, folder: 'production' }), 'p2'), 'p1 p2');
   });
 
   it('run one node for each port if they all start at once', async () => {
