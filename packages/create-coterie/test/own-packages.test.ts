@@ -4,9 +4,9 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { textOf } from '../dist/install/files.js';
 import { pinOwnPackages, setOverrides, usesRegistry } from '../dist/install/own-packages.js';
-import { PackageManager } from '../dist/install/package-manager.js';
 import { withTemporaryOverrides } from '../dist/install/temporary-overrides.js';
 import { readPackageJson } from '../dist/package-json.js';
+import { managerOf } from './manager-of.js';
 
 describe("Coterie's packages in a project", () => {
   const [SDK, SPEC, PNPM] = ['@coterie/sdk', 'file:sdk.tgz', 'pnpm-workspace.yaml'];
@@ -15,10 +15,6 @@ describe("Coterie's packages in a project", () => {
   afterEach(() => rmSync(root, { recursive: true }));
 
   const read = (file: string): string => textOf(join(root, file));
-  const managerOf = (id: string): PackageManager => {
-    const [name, version] = id.split('@');
-    return Object.setPrototypeOf({ name, ask: () => version }, PackageManager.prototype) as PackageManager;
-  };
 
   /** Starts afresh with these files. An object stands for its text. */
   function project(files: Record<string, string | object> = {}, packages = ['']) {

@@ -1,99 +1,171 @@
 import assert from 'node:assert/strict';
+import { type CallHook, CallHooks, type Client, definePlugin, extend } from '@coterie/sdk';
+import { defineEngine, table } from '@coterie/sdk/define';
 import { ManualTime } from '@coterie/test-support/manual-time';
+import type { SimulatedCluster } from '@coterie/testkit';
 import type { CallOptions } from '../dist/client/calls.js';
 import { clientOn } from '../dist/client/client.js';
-import { DefinedEngine } from '../dist/ring/engine.js';
-import type { Query } from '../dist/ring/queries.js';
-import { EventId, withIdentity, type QueryOutcome } from '../dist/wire/index.js';
+import type { DefinedEngine } from '../dist/ring/engine.js';
+import {
+  EventId,
+  Fence,
+  FenceResult,
+  QueryRequest,
+  QueryResult,
+  RequestId,
+  withIdentity,
+} from '../dist/wire/index.js';
+import { ledgerOf, started } from './defined-engines.js';
 
-describe('A node that receives', () => {
-  /** Returns the consistency with which the engine queues the request. */
-  function queued(method: 'query' | 'fence', request: object, usesTables = true): unknown[] {
-    let added: Query | undefined;
-    const engine = { replica: { usesTables }, queries: { add: (query: Query) => (added = query) } };
-    Reflect.apply(DefinedEngine.prototype[method], engine, [
-      { call: '["size"]', ...request },
-      { readOnly: false },
-    ]);
-    return [added!.linearizable, added!.mode, added!.defer !== undefined];
-  }
+const DISK_MS = 500;
+const GET = 'j["get"]';
 
-  for (const linearizable of [true, false]) {
-    const kind = linearizable ? 'a linearizable' : 'an ordinary';
-
-    it(`${kind} query lets it ignore unsafe writes, or defers it, only as the client has asked`, () => {
-      assert.deepEqual(
-        [undefined, 'ignore', 'defer'].map((onUnsafe) => queued('query', { linearizable, onUnsafe })),
-        [
-          [linearizable, undefined, false],
-          [linearizable, 'stale', false],
-          [linearizable, undefined, true],
-        ],
-      );
-      assert.deepEqual(queued('query', { linearizable, onUnsafe: 'defer' }, false), [
-        linearizable,
-        undefined,
-        false,
-      ]);
-    });
-
-    it(`${kind} fence queues it as such`, () => {
-      assert.deepEqual(queued('fence', { linearizable }), [linearizable, 'fence', false]);
-    });
-  }
+const notes = defineEngine({
+  name: 'notes',
+  tables: { notes: table<string>() },
+  expose: { calls: ['get'] },
+  commands: { put: ({ notes }, text: string) => void notes.set('a', text) },
+  queries: { get: ({ notes }) => notes.get('a') },
 });
 
-describe('The client of a node', () => {
-  const ANSWERED = { kind: 'answered', answer: 'v' } as const;
-  let added: Query[];
-  let events: unknown[][];
+/** A program that sends single requests, and describes the events that it receives. */
+function programOn(c: SimulatedCluster, service = notes.service) {
+  const client = c.node(2).connect(service);
+  const events: string[] = [];
+  client.onFrame = ({ id, body }) => {
+    if (id === EventId.deferred) return void events.push('deferred');
+    const event = (id === EventId.fenced ? FenceResult : QueryResult).decode(body, 0, body.byteLength);
+    assert.ok(event.ok);
+    if ('hasPassed' in event.value) return void events.push(event.value.hasPassed ? 'passed' : 'refused');
+    const { outcome } = event.value;
+    events.push(
+      outcome.kind === 'answered' ? (/old|new/.exec(outcome.answer)?.[0] ?? 'other') : outcome.kind,
+    );
+  };
+  return {
+    events,
+    query(more: Partial<QueryRequest> = {}) {
+      client.request(RequestId.query, QueryRequest, { query: 1, call: GET, linearizable: false, ...more });
+      return events;
+    },
+    fence(linearizable: boolean) {
+      client.request(RequestId.fence, Fence, { fence: 1, linearizable });
+      return events;
+    },
+  };
+}
 
-  function request(method: 'query' | 'fence', more: object, client: object = {}): void {
-    [added, events] = [[], []];
-    const queries = {
-      add: (query: Query, usesTables: boolean) => added.push(query) && assert.ok(usesTables),
-    };
-    const dispatch = (id: number, _: unknown, event: object): unknown => events.push([id, event]);
-    Reflect.apply(DefinedEngine.prototype[method], { replica: { usesTables: true }, queries }, [
-      { query: 7, fence: 8, call: 'j["size"]', ...more },
-      { readOnly: false, dispatch, ...client },
-    ]);
+describe('A node with a write that is not safe yet', () => {
+  async function slowly(c: SimulatedCluster, write: (text: string) => Promise<unknown>): Promise<void> {
+    await write('old');
+    for (const node of c.ids) c.disk(node).latency = DISK_MS;
+    void write('new');
+    await c.run(100);
   }
 
-  it('learns that its fence has passed only if the node has answered it', () => {
-    request('fence', {});
-    for (const outcome of [ANSWERED, { kind: 'unavailable' }] as const) added[0]!.answer(outcome);
-    assert.deepEqual(
-      events,
-      [true, false].map((hasPassed) => [EventId.fenced, { fence: 8, hasPassed }]),
+  /** Returns the events of each program before the write is safe, and afterwards. */
+  async function eventsOf(c: SimulatedCluster, programs: string[][]): Promise<string[][]> {
+    await c.run(100);
+    const before = programs.map((events) => events.splice(0).join());
+    await c.run(4 * DISK_MS);
+    return programs.map((events, at) => [before[at]!, events.join()]);
+  }
+
+  it('lets a query wait for it, ignore it or be deferred, as the client has asked', async () => {
+    const c = await started([notes]);
+    await slowly(c, c.use(notes).put);
+    const programs = [false, true].flatMap((linearizable) =>
+      ([undefined, 'ignore', 'defer'] as const).map((onUnsafe) =>
+        programOn(c).query({ linearizable, ...(onUnsafe && { onUnsafe }) }),
+      ),
     );
+    const [waits, defers] = [
+      ['', 'new'],
+      ['deferred', ''],
+    ];
+    assert.deepEqual(await eventsOf(c, programs), [waits, ['old', ''], defers, waits, waits, defers]);
   });
 
-  it('learns that its query was deferred, and each outcome, of which call hooks see only an answer', () => {
-    const seen: unknown[] = [];
-    const hooks = { query: () => undefined, queryAnswered: (...args: unknown[]) => seen.push(args) };
-    const outcomes: QueryOutcome[] = [{ kind: 'unavailable' }, ANSWERED];
-    for (const state of [undefined, hooks]) {
-      request('query', { onUnsafe: 'defer' }, { state });
-      added[0]!.defer!();
-      for (const outcome of outcomes) added[0]!.answer(outcome);
-      const results = outcomes.map((outcome) => [EventId.result, { query: 7, outcome }]);
-      assert.deepEqual(events, [[EventId.deferred, { query: 7 }], ...results]);
-    }
-    assert.deepEqual(seen, [[7, 'v']]);
+  it('never defers the query of a state', async () => {
+    const ledger = ledgerOf(true);
+    const c = await started([ledger]);
+    await slowly(c, c.use(ledger).add);
+    const request = { call: 'j["present"]', linearizable: true, onUnsafe: 'defer' } as const;
+    assert.deepEqual(await eventsOf(c, [programOn(c, ledger.service).query(request)]), [['', 'other']]);
   });
 
-  it('can ask for an end user only if it may write', () => {
-    const call = withIdentity('j{"id":"ada"}', 'j["size"]');
-    const isQueued = (more: object, readOnly: boolean): boolean => (
-      request('query', more, { readOnly }),
-      added.length > 0
-    );
+  it('lets a fence pass only once the write is safe', async () => {
+    const c = await started([notes]);
+    await slowly(c, c.use(notes).put);
+    const programs = [false, true].map((linearizable) => programOn(c).fence(linearizable));
+    assert.deepEqual(await eventsOf(c, programs), [
+      ['', 'passed'],
+      ['', 'passed'],
+    ]);
+  });
+});
+
+describe('A node that is cut off', () => {
+  it('answers under its lease, but nothing linearizable, and nothing once it has lost quorum', async () => {
+    const outcomes: string[] = [];
+    const hook: CallHook = {
+      observe:
+        ({ method }) =>
+        ({ status }) =>
+          outcomes.push(`${method} ${status}`),
+    };
+    const audit = definePlugin({ provides: [extend(CallHooks, { useValue: hook })] });
+    const c = await started([notes, { name: 'audit', plugin: audit }]);
+    await c.use(notes).put('old');
+    await c.run(100);
+    c.partition([1, 3], [2]);
+    await c.run(10);
+    const ask = (linearizable: boolean): string[][] => [
+      programOn(c).query({ linearizable }),
+      programOn(c).fence(linearizable),
+    ];
+    const ordinary = ask(false);
+    await c.run(20);
+    const linearizable = ask(true);
+    await c.run(10);
     assert.deepEqual(
-      [isQueued({}, true), isQueued({ call }, false), isQueued({ call }, true)],
-      [true, true, false],
+      [ordinary, linearizable],
+      [
+        [['old'], ['passed']],
+        [[], []],
+      ],
     );
-    assert.match(JSON.stringify(events), /"kind":"answered".*cannot call for a user/);
+    await c.settled();
+    const later = ask(false);
+    await c.run(100);
+    for (const events of [linearizable, later]) assert.deepEqual(events, [['unavailable'], ['refused']]);
+    // The client repeats a query that was unavailable, so call hooks see only an answer.
+    assert.deepEqual(outcomes, ['put ok', 'get ok']);
+  });
+});
+
+describe('A program', () => {
+  it('can ask for an end user only if it may write', async () => {
+    const c = await started([notes], { nodes: 1 });
+    await c.use(notes).put('old');
+    const engine = c.node(1).engine(notes.engine) as DefinedEngine;
+    const forUser = withIdentity('j{"id":"ada"}', GET);
+    // The programs of a simulated cluster have all rights.
+    const answersTo = async (call: string, readOnly: boolean): Promise<string[]> => {
+      const answers: string[] = [];
+      const dispatch = (_id: number, _codec: unknown, event: unknown): boolean =>
+        answers.push(/old|cannot call for a user/.exec(JSON.stringify(event))![0]) > 0;
+      const client = { readOnly, dispatch } as Client;
+      engine.query({ query: 1, call, linearizable: false }, client);
+      engine.watch({ kind: 'begin', watch: 1, call }, client);
+      await c.run(100);
+      return answers;
+    };
+    assert.deepEqual(
+      [await answersTo(GET, true), await answersTo(forUser, false)].flat(),
+      Array(4).fill('old'),
+    );
+    assert.deepEqual(await answersTo(forUser, true), Array(2).fill('cannot call for a user'));
   });
 });
 

@@ -1,75 +1,114 @@
 import assert from 'node:assert/strict';
-import { ClusterMap, Locks, Logger, ProcessGroups } from '@coterie/contract';
-import { injectedForHandlers } from '../dist/handlers/side-effects.js';
-import { Peers } from '../dist/ring/peers.js';
-import { StateReplica } from '../dist/ring/state/state-replica.js';
+import { mock } from 'node:test';
+import { ClusterMap, Locks, ProcessGroups, value } from '@coterie/contract';
+import { defineEngine, table } from '@coterie/sdk/define';
+import { locksPlugin, type SimulatedCluster } from '@coterie/testkit';
+import { Hello } from '../dist/wire/index.js';
+import { agreed, started } from './defined-engines.js';
 
-type Service = Record<string, (...args: unknown[]) => unknown>;
-const EFFECTS = { map: ['set', 'delete', 'exchange'], groups: ['join'], locks: ['request'] };
+interface Services {
+  readonly map: ClusterMap;
+  readonly groups: ProcessGroups;
+  readonly locks: Locks;
+}
 
-describe('A service that a command or query uses', () => {
-  function service(): object {
-    function method(this: unknown, ...args: unknown[]): unknown[] {
-      return [this === own, ...args];
-    }
-    const names = ['get', ...Object.values(EFFECTS).flat()];
-    const own: object = Object.freeze({
-      size: 3,
-      ...Object.fromEntries(names.map((name) => [name, method])),
-    });
-    return own;
-  }
+const KEY = 'cluster.mode';
+const ON = value.string('on');
+const inject = { map: ClusterMap, groups: ProcessGroups, locks: Locks };
+const EFFECTS: Record<string, (services: Services) => Promise<unknown>> = {
+  'map.set': ({ map }) => map.set(KEY, ON),
+  'map.delete': ({ map }) => map.delete(KEY),
+  'map.exchange': ({ map }) => map.exchange(KEY, undefined, ON),
+  'groups.join': ({ groups }) => groups.join('team', {}),
+  'locks.request': ({ locks }) => locks.request('job', () => undefined),
+};
+const cause = (services: Services, effect: string): void =>
+  void perform(services, effect).catch(() => undefined);
+const perform = (services: Services, effect: string): Promise<unknown> => EFFECTS[effect]!(services);
+const mode = ({ map }: Services): unknown => map.get(KEY)?.value;
 
-  function injected(objects: object, admitsEffect?: () => boolean): Record<string, Service> {
-    const inject = { map: ClusterMap, groups: ProcessGroups, locks: Locks, log: Logger };
-    const environment = { injected: () => objects };
-    return { ...injectedForHandlers({ spec: { inject } } as never, environment as never, admitsEffect) };
-  }
-
-  it('refuses each method with a side effect, unless the call is admitted', () => {
-    for (const [key, methods] of Object.entries(EFFECTS))
-      for (const method of methods) {
-        const call = (admits?: () => boolean): unknown =>
-          injected({ [key]: service() }, admits)[key]![method]!(1);
-        const refusal = {
-          code: 'COTERIE_E_SIDE_EFFECT',
-          message: new RegExp(`cannot call ${key}.${method},`),
-        };
-        for (const admits of [undefined, () => false]) assert.throws(() => call(admits), refusal);
-        assert.deepEqual(
-          call(() => true),
-          [true, 1],
-        );
-      }
-  });
-
-  it('keeps its other methods and its fields', () => {
-    const { map } = injected({ map: service() }, assert.fail);
-    assert.deepEqual([map!['get']!(1), map!['size']], [[true, 1], 3]);
-  });
-
-  it('is unchanged if it has no known side effects, and stays absent if it is absent', () => {
-    const log = service();
-    assert.deepEqual(injected({ log }), { log });
-    assert.equal(injected({ log })['log'], log);
-    assert.deepEqual(injectedForHandlers({ spec: {} } as never, { injected: () => ({}) } as never), {});
-  });
+const withTables = defineEngine({
+  name: 'switches',
+  inject,
+  tables: { rows: table() },
+  actions: { perform },
+  commands: { cause, later: ({ after }, effect: string) => after(0, 'perform', effect) },
+  queries: { ask: cause, mode },
 });
 
-describe('The members of a ring', () => {
-  it('refuse side effects only if each of them has announced that it does', () => {
-    const allRefuse = (...codes: object[]): unknown =>
-      Reflect.get(Peers.prototype, 'allRefuseEffects', { codes });
-    const current = { refusesEffects: true };
-    assert.deepEqual([allRefuse(current, current), allRefuse(current, {})], [true, false]);
+/** `isOlder` marks the code of a member whose release does not refuse side effects. */
+const stateOf = (isOlder = false) =>
+  defineEngine({
+    name: 'panel',
+    durable: true,
+    inject,
+    state: () => ({ steps: [] as string[] }),
+    commands: {
+      cause(context, effect: string) {
+        context.state.steps.push('before');
+        cause(context, effect);
+        context.state.steps.push('after');
+      },
+    },
+    queries: { ask: cause, mode },
+    ...(isOlder && { gone: () => undefined }),
+  });
+const withState = stateOf();
+
+const refusalOf = (effect: string): object => ({
+  code: 'COTERIE_E_CALL_FAILED',
+  message: new RegExp(`cannot call ${effect},`),
+});
+
+describe('A side effect', () => {
+  afterEach(() => mock.reset());
+
+  async function afterPowerLoss(c: SimulatedCluster): Promise<string[]> {
+    await c.run(1000);
+    for (const id of c.ids) c.crash(id);
+    c.start();
+    return (await agreed(c, withState)).steps;
+  }
+
+  it('is refused in each command and query, which may still read the cluster map', async () => {
+    const c = await started([locksPlugin, withTables, withState], { nodes: 1 });
+    for (const client of [c.use(withTables), c.use(withState)]) {
+      for (const effect of Object.keys(EFFECTS)) {
+        await assert.rejects(client.cause(effect), refusalOf(effect));
+        await assert.rejects(client.ask(effect), refusalOf(effect));
+      }
+      assert.equal(await client.mode(), undefined);
+    }
   });
 
-  it('admit a side effect in a replayed journal or next to an older member, and note each refusal', () => {
-    const verdict = (replaying: boolean, allRefuse: boolean): boolean[] => {
-      const replica = { replaying, allRefuseEffects: () => allRefuse, hasRefusedEffect: false };
-      return [Reflect.get(StateReplica.prototype, 'admitsEffect').call(replica), replica.hasRefusedEffect];
-    };
-    for (const both of [true, false]) assert.deepEqual(verdict(both, both), [true, false]);
-    assert.deepEqual(verdict(false, true), [false, true]);
+  it('takes its course in an action', async () => {
+    const c = await started([locksPlugin, withTables], { nodes: 1 });
+    c.actions.fake(withTables, { perform });
+    await c.use(withTables).later('map.set');
+    await c.run(500);
+    assert.equal(await c.use(withTables).mode(), 'on');
+  });
+
+  it('stays refused when the nodes load a state from their disks', async () => {
+    const c = await started([locksPlugin, withState]);
+    await assert.rejects(c.use(withState).cause('map.set'), refusalOf('map.set'));
+    assert.deepEqual(await afterPowerLoss(c), ['before']);
+    await assert.rejects(c.use(withState).cause('map.set'), refusalOf('map.set'));
+  });
+
+  it('takes its course in a state next to an older member, and when that journal is replayed', async () => {
+    const decode = Hello.decode.bind(Hello);
+    mock.method(Hello, 'decode', (...args: Parameters<typeof decode>) => {
+      const hello = decode(...args);
+      if (hello.ok && hello.value.code.gone) Reflect.deleteProperty(hello.value.code, 'refusesEffects');
+      return hello;
+    });
+    const older = stateOf(true);
+    let hasOlder = true;
+    const c = await started((id) => [locksPlugin, id === 3 && hasOlder ? older : withState]);
+    await c.use(withState).cause('map.set');
+    hasOlder = false;
+    assert.deepEqual(await afterPowerLoss(c), ['before', 'after']);
+    await assert.rejects(c.use(withState).cause('map.set'), refusalOf('map.set'));
   });
 });

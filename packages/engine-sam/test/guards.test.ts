@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
+import { mock } from 'node:test';
+import type { ProcessListener } from '@coterie/sdk';
 import { ManualTime } from '@coterie/test-support';
 import { checkTerms } from '../dist/client/check-terms.js';
 import { storedEnvironment } from '../dist/daemon/configured.js';
-import { Program } from '../dist/daemon/program.js';
 import { Singletons } from '../dist/singleton/singletons.js';
+import { Lab, NAME } from './lab.js';
 
 describe('A node', () => {
   function problemOf(more: object): string | undefined {
@@ -31,17 +33,40 @@ describe('The variables of a process that an earlier daemon has started', () => 
     assert.deepEqual(stored.map(storedEnvironment), [['A=secret'], [], undefined, undefined]);
   });
 
-  it('are masked in its output, which is muted if they are unknown', () => {
-    const adopted = (section: string): unknown[] => {
-      const done: unknown[] = [];
-      const output = { mute: () => done.push('mute'), mask: (variables: string[]) => done.push(variables) };
-      const supervision = { adopt: () => done.push('adopt') > 0 };
-      assert.equal(Program.prototype.adopt.call({ output, supervision }, { section } as never), true);
-      return done;
-    };
-    assert.deepEqual(adopted('{"environment":["A=secret"]}'), [['A=secret'], 'adopt']);
-    assert.deepEqual(adopted(''), ['mute', 'adopt']);
+  /** Returns the log lines for the output of a process that has outlived its daemon. */
+  async function outputAfterRestart(isRemovedBefore: boolean): Promise<string[]> {
+    const lab = await Lab.settled({ environment: 'PASSWORD=hunter2hunter2' }, (program) => {
+      program.onSignal = () => undefined;
+    });
+    const c = lab.cluster;
+    await lab.until(() => lab.running.length === 1);
+    // The daemon stores no section for a process that it is ending.
+    if (isRemovedBefore) c.reload({ sam: { process: [] } });
+    await c.run(500);
+    c.kill(1);
+    c.write({ sam: { process: [{ name: NAME, command: 'serve' }] } });
+    // Simulated programs have no output, so the test writes to the listener.
+    let listener: ProcessListener | undefined;
+    const programs = c.programs(1);
+    const portOf = programs.of.bind(programs);
+    mock.method(programs, 'of', (...args: Parameters<typeof portOf>) => {
+      const port = portOf(...args);
+      const adopt: typeof port.adopt = (identity, given) => port.adopt(identity, (listener = given));
+      return { ...port, adopt };
+    });
+    c.start(1);
+    await lab.until(() => listener !== undefined);
+    listener!.output!(['uses hunter2hunter2'], 0);
+    return c.node(1).log.filter((line) => line.includes('| uses'));
+  }
+
+  it('are masked in its output, although the configuration no longer has them', async () => {
+    const lines = await outputAfterRestart(false);
+    assert.equal(lines.length, 1);
+    assert.doesNotMatch(lines[0]!, /hunter2/);
   });
+
+  it('mute its output if they are unknown', async () => assert.deepEqual(await outputAfterRestart(true), []));
 });
 
 describe('The terms of a supervised program', () => {

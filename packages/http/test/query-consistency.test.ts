@@ -1,7 +1,17 @@
 import assert from 'node:assert/strict';
+import { mock } from 'node:test';
 import type { CallOptions } from '@coterie/sdk/define';
 import { StreamServer, until } from '@coterie/test-support';
+import { USER_WINDOWS } from '../dist/limits.js';
 import { ServedEngine } from '../dist/served-engine.js';
+
+const SHOP = { name: 'shop', service: 200, commands: ['order'], queries: ['size'], events: [], tables: [] };
+
+/** The engine connects with its first call. `ServedEngine.open` would ask a node for the description. */
+function served(runDir: string, hasTables = true): ServedEngine {
+  const description = { ...SHOP, tables: hasTables ? ['rows'] : undefined };
+  return Reflect.construct(ServedEngine, [description, { runDir }]) as ServedEngine;
+}
 
 describe('A query over HTTP', () => {
   const auth = { id: 'ada' };
@@ -12,22 +22,27 @@ describe('A query over HTTP', () => {
     { isFull = true, hasTables = true, isCurrent = true },
   ): Promise<unknown[]> {
     const calls: unknown[] = [];
-    const queries = {
-      turns: { isFull: (id: string) => isFull && id === auth.id },
-      async call(name: string, _: unknown, { linearizable, stale }: CallOptions) {
+    const engine = served('/nonexistent', hasTables);
+    for (let turn = isFull ? 0 : 1; turn < USER_WINDOWS.queries; turn++)
+      void engine.queries.turns.run(auth.id, () => new Promise(() => undefined));
+    mock.method(
+      engine.queries,
+      'call',
+      async (name: string, _: unknown, { linearizable, stale }: CallOptions) => {
         calls.push([name || 'ping', linearizable, stale]);
         if (name === '')
           throw Object.assign(new Error('refused'), { code: isCurrent ? 'COTERIE_E_CALL_INVALID' : 'other' });
       },
-    };
-    const fields = { queries, description: { tables: hasTables ? ['rows'] : undefined } };
-    await (Object.setPrototypeOf(fields, ServedEngine.prototype) as ServedEngine).query('size', [], options);
+    );
+    await engine.query('size', [], options);
+    await engine.close();
     return calls;
   }
   const usual = (name: string): unknown[] => [name, undefined, undefined];
 
   it("keeps the client's consistency unless it has to wait for its user's turn at tables", async () => {
-    assert.deepEqual(await callsOf({}, {}), [usual('size')]);
+    for (const options of [{}, { auth: { id: 'bob' } }])
+      assert.deepEqual(await callsOf(options, {}), [usual('size')]);
     for (const circumstances of [{ isFull: false }, { hasTables: false }])
       assert.deepEqual(await callsOf({ auth }, circumstances), [usual('size')]);
   });
@@ -38,13 +53,15 @@ describe('A query over HTTP', () => {
 
   it('shares only a ping that has not been sent yet, and reports a suspect only for tables', async () => {
     const calls: unknown[] = [];
-    const queries = { call: async (_name: string, _args: unknown, options: object) => calls.push(options) };
-    const description: { tables?: string[] } = {};
-    const engine = Object.setPrototypeOf({ queries, description }, ServedEngine.prototype) as ServedEngine;
+    const [engine, withTables] = [served('/nonexistent', false), served('/nonexistent')];
+    for (const { queries } of [engine, withTables])
+      mock.method(queries, 'call', async (_name: string, _args: unknown, options: object) =>
+        calls.push(options),
+      );
     await Promise.all([engine.ping(), engine.ping(), engine.suspect('size', [], auth)]);
     await engine.ping();
-    description.tables = [];
-    await engine.suspect('size', [], auth);
+    await withTables.suspect('size', [], auth);
+    await Promise.all([engine.close(), withTables.close()]);
     assert.deepEqual(calls, [{ timeout: 5000 }, { timeout: 5000 }, { linearizable: false, auth }]);
   });
 
@@ -55,7 +72,6 @@ describe('A query over HTTP', () => {
 
 describe('The connections to a served engine', () => {
   const TEXT_AT = 16;
-  const SHOP = { name: 'shop', service: 200, commands: ['order'], queries: ['size'], events: [], tables: [] };
 
   /** Returns the call that reaches the node, which begins with "^" if it is linearizable. */
   async function sentBy(act: (engine: ServedEngine) => Promise<unknown>): Promise<string> {
@@ -68,7 +84,7 @@ describe('The connections to a served engine', () => {
       },
       disconnect: () => undefined,
     });
-    const engine = Reflect.construct(ServedEngine, [SHOP, { runDir: node.runDir }]) as ServedEngine;
+    const engine = served(node.runDir);
     try {
       await Promise.race([act(engine), until(() => sent !== undefined)]);
     } finally {

@@ -71,9 +71,13 @@ describe('The compatibility of a plugin', () => {
   it('allows a copy of the SDK with the same major version, or before 1.0 with the same minor version', () => {
     for (const [version, own, expected] of [
       ['1.0.0', '1.4.2', 'warning W_SDK_DUPLICATE'],
+      ['1.4.2', '1.0.0', 'warning W_SDK_DUPLICATE'],
       ['0.1.10', '0.1.11', 'warning W_SDK_DUPLICATE'],
+      ['0.1.11', '0.1.10', 'warning W_SDK_DUPLICATE'],
+      ['0.1.10', '0.2.0', 'error E_SDK_DUPLICATE'],
       ['0.2.0', '0.1.10', 'error E_SDK_DUPLICATE'],
       ['2.1.0', '1.1.0', 'error E_SDK_DUPLICATE'],
+      ['1.1.0', '2.1.0', 'error E_SDK_DUPLICATE'],
       ['0.1.10', '1.1.10', 'error E_SDK_DUPLICATE'],
       [undefined, '1.0.0', 'error E_SDK_DUPLICATE'],
       ['0.1.9', '0.1.10', 'error E_RELEASE_TOO_OLD'],
