@@ -71,6 +71,7 @@ describe('The files that the http section names', () => {
     it(`refuse a ${setting} to which every user has access, and accept one for a group`, async () => {
       const file = join(folder, 'secret');
       const section = { listen: '', [setting]: file };
+      chmodSync(folder, 0o755);
       writeFileSync(file, SECRET);
       for (const mode of [0o644, 0o404, 0o602]) {
         chmodSync(file, mode);

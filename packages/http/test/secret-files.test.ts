@@ -1,5 +1,15 @@
 import assert from 'node:assert/strict';
-import fs, { chmodSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import fs, {
+  chmodSync,
+  linkSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pretending, systemError } from '@coterie/test-support/pretend';
@@ -26,12 +36,68 @@ describe('A file with secrets of the HTTP API', () => {
     });
   }
 
-  beforeEach(() => (folder = mkdtempSync(join(tmpdir(), 'coterie-exposure-'))));
+  beforeEach(() => {
+    folder = mkdtempSync(join(tmpdir(), 'coterie-exposure-'));
+    chmodSync(folder, 0o755);
+  });
   afterEach(() => rmSync(folder, { recursive: true }));
 
   it('is private unless other users may read or write it', () => {
     for (const mode of [0o600, 0o660, 0o771]) assert.equal(exposureOf(fileWith(mode)), undefined);
     for (const mode of [0o604, 0o602]) assert.equal(exposureOf(fileWith(mode))?.isRefused, true);
+  });
+
+  it('is private if other users cannot enter its folder, or a folder above that', () => {
+    mkdirSync(join(folder, 'inner'));
+    chmodSync(join(folder, 'inner'), 0o755);
+    for (const file of [fileWith(0o644), fileWith(0o644, TOKEN, 'inner/secret')]) {
+      for (const mode of [0o700, 0o770, 0o706]) {
+        chmodSync(folder, mode);
+        assert.equal(exposureOf(file), undefined);
+      }
+      chmodSync(folder, 0o701);
+      assert.equal(exposureOf(file)?.isRefused, true);
+    }
+  });
+
+  it('is judged by the place to which a symbolic link leads, and is refused if it has a second hard link', () => {
+    mkdirSync(join(folder, 'closed'), 0o700);
+    const [open, closed] = [fileWith(0o644), fileWith(0o644, TOKEN, 'closed/secret')];
+    symlinkSync(open, join(folder, 'closed/link'));
+    symlinkSync(closed, join(folder, 'link'));
+    assert.equal(exposureOf(join(folder, 'closed/link'))?.isRefused, true);
+    assert.equal(exposureOf(join(folder, 'link')), undefined);
+    linkSync(closed, join(folder, 'second'));
+    assert.equal(exposureOf(closed)?.isRefused, true);
+  });
+
+  it('keeps its mode, and gets no lasting neighbour, when it is refused', () => {
+    const file = fileWith(0o777);
+    assert.equal(exposureOf(file)?.isRefused, true);
+    assert.deepEqual([statSync(file).mode & 0o777, readdirSync(folder)], [0o777, ['secret']]);
+  });
+
+  for (const [what, chmod] of Object.entries({
+    ignores: (): void => undefined,
+    refuses: (): void => assert.fail('EPERM'),
+  }))
+    it(`is reported, but used, on a file system that ${what} chmod, which is tried only once`, () => {
+      const file = fileWith(0o777);
+      pretend(fs, { fchmodSync: chmod });
+      assert.deepEqual(exposureOf(file), {
+        isRefused: false,
+        message: `every user of this machine has access to ${file}, and its file system ignores chmod: move it to another one`,
+      });
+      pretend(fs, { openSync: () => assert.fail('a second attempt') });
+      assert.equal(exposureOf(file)?.isRefused, false);
+    });
+
+  it('is refused if chmod cannot be tried in its folder, or only on another device', () => {
+    const file = fileWith(0o777);
+    pretend(fs, { fstatSync: () => ({ mode: 0o777n, dev: -1n }) });
+    assert.equal(exposureOf(file)?.isRefused, true);
+    pretend(fs, { openSync: () => assert.fail('EACCES') });
+    assert.equal(exposureOf(file)?.isRefused, true);
   });
 
   it('is not judged by its mode unless it is a regular file', () => {

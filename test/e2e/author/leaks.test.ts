@@ -7,8 +7,10 @@ import {
   mkdirSync,
   readdirSync,
   readFileSync,
+  renameSync,
   rmSync,
   statSync,
+  symlinkSync,
   writeFileSync,
 } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -279,6 +281,21 @@ describeWith(
       chmodSync(file('tokens'), 0o600);
       await answers(secret('token'), 200);
       assert.doesNotMatch(await asReader('status'), advice);
+    });
+
+    it('accepts a token file with the mode 644 while other users cannot enter its folder', async () => {
+      mkdirSync(file('closed'), 0o700);
+      writeFileSync(file('closed/tokens'), secret('in-closed-folder'));
+      chmodSync(file('closed/tokens'), 0o644);
+      renameSync(file('tokens'), file('tokens.aside'));
+      symlinkSync(file('closed/tokens'), file('tokens'));
+      await answers(secret('in-closed-folder'), 200);
+      assert.match(await check(), /exit code 0$/);
+      chmodSync(file('closed'), 0o755);
+      assert.match(await check(), /COTERIE_E_CONFIG_CREDENTIALS[^]*exit code 3$/);
+      renameSync(file('tokens.aside'), file('tokens'));
+      rmSync(file('closed'), { recursive: true });
+      await answers(secret('token'), 200);
     });
 
     it("only warns about such a file if it belongs to another user, so that the daemon's user cannot change it", async () => {

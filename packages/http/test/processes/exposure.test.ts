@@ -11,6 +11,7 @@ describeWith([root, program('unshare')], 'A token file with the mode 644 on a re
 
   before(() => {
     folder = temporaryFolder('coterie-exposure-');
+    chmodSync(folder, 0o755);
     mkdirSync(join(folder, 'volume'));
     writeFileSync(join(folder, 'tokens'), 'made-up-full-token-1');
     chmodSync(join(folder, 'tokens'), 0o644);
