@@ -49,6 +49,7 @@ import { Owners } from '../owners/owners.js';
 import type { LoadedPlugin } from '../plugins/plugin-package.js';
 import { LocalClientRouter } from '../routing/client-router.js';
 import { EngineRouter } from '../routing/engine-router.js';
+import { ForgottenLeases } from '../sync/forgotten-leases.js';
 import { ProgressWatch } from '../sync/progress-watch.js';
 import { StableMessages } from '../sync/stable-messages.js';
 import { Synchronisation, type SynchronisationEvents } from '../sync/synchronise.js';
@@ -87,6 +88,7 @@ export class NodeParts {
   private readonly tokenHooks = new Set<() => void>();
   private readonly lengthened: LengthenedToken;
   private readonly tokens: TokenKeys;
+  private readonly leases: ForgottenLeases | undefined;
   private readonly synchronisation: Synchronisation;
   private readonly oldMembers: OldMembers;
   private readonly stable: StableMessages;
@@ -196,6 +198,12 @@ export class NodeParts {
     const synchronisation = new Synchronisation(totem, nodeId, running, logs('sync'), syncEvents, stable);
     this.synchronisation = synchronisation;
     synchronisation.inventory = inventory;
+    // Other providers do not decide by a majority of the votes in the nodelist.
+    if (provider === 'corosync_votequorum') {
+      const lease = () => totem.failureTimeouts.token + totem.failureTimeouts.consensus;
+      this.leases = new ForgottenLeases({ state, clock, timers, log, lease, votes: () => settings().votes });
+      synchronisation.leases = this.leases;
+    }
     router.onOutdatedReport = (engine, from) => synchronisation.refuseSdk(engine, from);
     this.tokens = synchronisation.tokens = new TokenKeys(database, () => settings().token);
     state.quorumFound = () => synchronisation.reportQuorum(state.view.ring);
@@ -338,6 +346,7 @@ export class NodeParts {
     observations.emit({ kind: 'synchronised' });
     this.progress.synchronised();
     this.oldMembers.synchronised();
+    this.leases?.synchronised();
     state.synchronised();
     if (!state.open && !state.leaving) {
       state.open = true;

@@ -45,6 +45,8 @@ export class ClusterState implements QuorumControl {
   private judged = 0;
   /** Whether an engine has asked about a ring without a verdict, and may be waiting for one. */
   private awaited = false;
+  /** Whether a positive verdict is kept from the engines: see `ForgottenLeases`. */
+  isWithheld = false;
 
   /** @param provider the value of `quorum.provider` */
   constructor(
@@ -88,25 +90,33 @@ export class ClusterState implements QuorumControl {
 
   /** See `Cluster.quorate`. */
   get quorate(): boolean {
-    if (!this.provided || this.judged === this.view.ring.sequence) return this.verdict;
+    if (!this.provided || (this.judged === this.view.ring.sequence && !this.isWithheld)) return this.verdict;
     this.awaited = true;
     return false;
   }
 
-  /** Like {@link quorate}, for callers that do not wait for the verdict. */
+  /** Whether the provider finds the current ring quorate, for callers that do not wait for the verdict. */
   get foundQuorate(): boolean {
     return this.verdict && (!this.provided || this.judged === this.view.ring.sequence);
+  }
+
+  /** Keeps a positive verdict from the engines, or passes it on to them. */
+  withhold(isWithheld: boolean): void {
+    const isReleased = this.isWithheld && !isWithheld;
+    this.isWithheld = isWithheld;
+    if (isReleased && this.foundQuorate) this.set(true, this.reason);
   }
 
   set(quorate: boolean, reason = ''): void {
     const changed = quorate !== this.verdict || (quorate && this.awaited);
     this.verdict = quorate;
     this.judged = this.view.ring.sequence;
-    this.awaited = false;
+    const isDeferred = quorate && this.isWithheld;
+    this.awaited = changed && isDeferred;
     this.reason = reason;
     this.noteQuorum();
     this.spoken.call();
-    if (changed) this.changed.call(quorate);
+    if (changed && !isDeferred) this.changed.call(quorate);
   }
 
   /** Called when the engines of all members have synchronised, and ordinary messages resume. */

@@ -48,14 +48,19 @@ export class EngineCluster implements Cluster {
   get quorate() {
     const { verdict } = this.participation;
     if (verdict === undefined) return this.state.quorate;
-    const quorate = verdict.kind === 'writable' && this.state.foundQuorate;
+    const quorate = verdict.kind === 'writable' && this.state.foundQuorate && !this.state.isWithheld;
     this.awaited ||= !quorate;
     return quorate;
   }
 
-  /** Whether the ring has quorum, but the members have yet to decide whether the engine's state accepts writes. */
+  /**
+   * Whether the ring has quorum, but the members have yet to decide whether the engine's state accepts writes, or wait
+   * for a lease to end.
+   */
   get undecided(): boolean {
-    return this.participation.verdict?.kind === 'pending' && this.state.foundQuorate;
+    const { foundQuorate, isWithheld } = this.state;
+    const kind = this.participation.verdict?.kind;
+    return foundQuorate && (kind === 'pending' || (isWithheld && kind !== 'waiting'));
   }
 
   /**
@@ -66,7 +71,7 @@ export class EngineCluster implements Cluster {
     const { participation, state } = this;
     const kind = participation.verdict?.kind;
     if (kind === undefined) return;
-    const quorate = kind === 'writable' && state.foundQuorate;
+    const quorate = kind === 'writable' && state.foundQuorate && !state.isWithheld;
     if (!quorate && kind !== 'waiting' && state.verdict) return;
     if (quorate === this.lastNotified && !(quorate && this.awaited)) return;
     this.lastNotified = quorate;

@@ -141,8 +141,10 @@ export class StateKeys {
   }
 }
 
-function whyRingNotReady({ synchronising, open, foundQuorate }: ClusterState): string | undefined {
+function whyRingNotReady(state: ClusterState): string | undefined {
+  const { synchronising, open, foundQuorate, isWithheld } = state;
   if (synchronising || !open) return 'the members are synchronising';
+  if (isWithheld && foundQuorate) return 'the ring waits for the lease of an absent node to end';
   return foundQuorate ? undefined : 'this part of the cluster has no quorum';
 }
 

@@ -27,6 +27,8 @@ const WIRE = 2;
 const QUORUM = 3;
 /** Only Coterie has this message too. */
 const STABLE = 4;
+/** Only Coterie has this message too. */
+const STARTED = 5;
 
 const Ring = packed({ representative: u32, sequence: safeU64 });
 const Header = message({ id: slot(i32), size: slot(i32), ring: Ring });
@@ -43,6 +45,7 @@ export type SyncMessage =
   | { readonly kind: 'barrier'; readonly ring: RingId }
   | { readonly kind: 'quorum'; readonly ring: RingId }
   | { readonly kind: 'stable'; readonly ring: RingId; readonly line: StableLine }
+  | { readonly kind: 'started'; readonly ring: RingId; readonly milliseconds: number }
   | { readonly kind: 'services'; readonly ring: RingId; readonly services: readonly number[] }
   | {
       readonly kind: 'wire';
@@ -72,6 +75,11 @@ export function encodeQuorum(ring: RingId): Uint8Array {
 /** Encodes the highest message of the former ring that this node knows to be stable. */
 export function encodeStable(ring: RingId, line: StableLine): Uint8Array {
   return encode(STABLE, ring, Stable, line);
+}
+
+/** Encodes the report that this node has just started, and for how long the leases that it has forgotten may last. */
+export function encodeStarted(ring: RingId, milliseconds: number): Uint8Array {
+  return encode(STARTED, ring, u32, milliseconds);
 }
 
 /** Names the services that this node synchronises, in ascending order. */
@@ -105,6 +113,7 @@ export function decodeSync(bytes: DataView, offset: number, length: number): Syn
   if (id === BARRIER) return { kind: 'barrier', ring };
   if (id === QUORUM) return { kind: 'quorum', ring };
   if (id === STABLE) return read(Stable, (line) => ({ kind: 'stable', ring, line }));
+  if (id === STARTED) return read(u32, (milliseconds) => ({ kind: 'started', ring, milliseconds }));
   if (id === WIRE) return read(Wire, (body) => wireMessage(ring, body));
   if (id === SERVICE_BUILD) return read(Services, ({ services }) => ({ kind: 'services', ring, services }));
   return `unknown id ${id}`;

@@ -12,12 +12,14 @@ import type { RunningEngine } from '../engines/running-engine.js';
 import { FIRST_FOREIGN_SERVICE } from '../engines/service-numbers.js';
 import type { Participation } from '../engines/participation.js';
 import { isTooOld } from '../oldest-release.js';
+import type { ForgottenLeases } from './forgotten-leases.js';
 import {
   decodeSync,
   encodeBarrier,
   encodeQuorum,
   encodeServices,
   encodeStable,
+  encodeStarted,
   encodeWire,
   type WireOffers,
 } from './messages.js';
@@ -156,6 +158,7 @@ export class Synchronisation {
   /** Exchanges the token timeouts and releases of the members. */
   tokens: Pick<TokenKeys, 'own' | 'release' | 'record' | 'corosync'> | undefined;
   inventory: Pick<Inventory, 'encode' | 'record'> | undefined;
+  leases: Pick<ForgottenLeases, 'begin' | 'record'> | undefined;
 
   constructor(
     private readonly totem: Pick<Totem, 'join' | 'multicast' | 'contributed' | 'synchronised'>,
@@ -247,6 +250,8 @@ export class Synchronisation {
     const services = able.map(({ identity }) => identity.service);
     const { own } = this.stable;
     if (own !== undefined) this.send(FOREIGN_SYNC_GROUP, encodeStable(ring, own));
+    const forgotten = this.leases?.begin() ?? 0;
+    if (forgotten > 0 && members.length > 1) this.send(FOREIGN_SYNC_GROUP, encodeStarted(ring, forgotten));
     // Sent before the classic list: when all classic lists have arrived, so have these messages.
     if (this.foreign.length > 0) {
       const offers = this.foreign.filter(({ participation }) => !participation.disabled);
@@ -312,6 +317,9 @@ export class Synchronisation {
       if (foreign && message.inventory) round.inventories.set(from, message.inventory);
       if (foreign) round.releases.set(from, message.release);
       if (foreign) this.tokens?.record(from, message);
+    } else if (message.kind === 'started') {
+      if (foreign && round.list === undefined && from !== this.me)
+        this.leases?.record(from, message.milliseconds);
     } else if (message.kind === 'services') this.announced(round, foreign, from, message.services);
     else if (foreign) round.foreignList?.barrier(from);
     else this.barrier(round, from);

@@ -17,6 +17,8 @@ export const plugin = defineEngine({
 
 const SHORT_MS = 1500;
 const LONG_MS = 5000;
+/** The default token and consensus timeouts of three nodes. */
+const DEFAULT_LEASE_MS = 3650 + 4380;
 
 const withToken = (token: number): StartOptions => ({
   sections: `quorum {\nprovider: corosync_votequorum\n}\ntotem {\ntoken: ${token}\ntoken_coefficient: 0\n}`,
@@ -33,7 +35,10 @@ async function reload(deployment: Deployment, node: number, token: number): Prom
   const file = join(deployment.engineFolder(node), '../../corosync.conf');
   writeFileSync(file, readFileSync(file, 'utf8').replace(/^token: \d+$/m, `token: ${token}`));
   await deployment.coterie(node, 'reload');
-  assert.match(await deployment.coterie(node, 'db', 'get', 'runtime.config.totem.token'), new RegExp(`${token}`));
+  assert.match(
+    await deployment.coterie(node, 'db', 'get', 'runtime.config.totem.token'),
+    new RegExp(`${token}`),
+  );
 }
 
 /** Pauses node 3 until the others have continued without it. Neither its lock nor its reads may outlast that. */
@@ -83,4 +88,28 @@ describe('Daemons with unequal token timeouts', function () {
       await deployment.until(() => /token timeout of 2000 ms/.test(deployment.log(2)), 'the agreement');
     });
   });
+});
+
+describe('Daemons with default timeouts', function () {
+  this.timeout(300_000);
+  const WAITS = /the engines wait \d+ ms for the lease/;
+
+  it('wait for the lease that a restarted node has forgotten, but not during a rolling restart', () =>
+    Deployment.of('daemon', SOURCE, async (deployment) => {
+      deployment.skipLogs();
+      for (const node of deployment.nodes) await restart(deployment, node, {});
+      for (const node of deployment.nodes) assert.doesNotMatch(deployment.log(node), WAITS);
+
+      await deployment.stop(3);
+      await deployment.client(1).call('put', 1);
+      await using holder = await LocksClient.connect({ runDir: deployment.runDir(1) });
+      const held = await holder.acquire('leader');
+      deployment.process(1).kill('SIGSTOP');
+      const pausedAt = performance.now();
+      await deployment.kill(2);
+      for (const node of [2, 3]) deployment.start(node);
+      await deployment.client(3).call('put', 2);
+      assert.ok(performance.now() - pausedAt >= DEFAULT_LEASE_MS);
+      assert.ok(held.signal.aborted);
+    }));
 });
