@@ -4,7 +4,7 @@ import { Help } from '@oclif/core';
 const TASKS: Readonly<Record<string, readonly string[]>> = {
   DEVELOP: ['generate', 'dev', 'exec', 'check'],
   'USE ENGINES': ['call', 'inspect', 'action', 'lock', 'db', 'cpg', 'groups', 'sam'],
-  'REPAIR DATA': ['set-row', 'delete-row', 'drop-table', 'export', 'import'],
+  'REPAIR DATA': ['set-row', 'delete-row', 'accept-rows', 'drop-table', 'export', 'import'],
   'SET UP AND CHANGE A CLUSTER': [
     'cluster',
     'config',

@@ -72,6 +72,7 @@ export type {
   TableDescription,
   TableRow,
   TableSnapshot,
+  UnfitRow,
 } from './wire/repair-types.js';
 export type { Condition, Where } from './wire/conditions.js';
 export {

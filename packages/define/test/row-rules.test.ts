@@ -264,7 +264,7 @@ describe('the schema of a table', () => {
     open(table(), store)((rows) => rows.set('a', { old: 1 }).set('b', { old: 2 }));
     assert.deepEqual(
       open(table(Invoice), store)((rows) => [rows.get('a'), rows.delete('b')]),
-      [{ old: 1 }, true],
+      [{ old: 1, status: 'open' }, true],
     );
   });
 

@@ -9,6 +9,7 @@ import {
   listHandlers,
   listRows,
   listTimers,
+  listUnfit,
   type Listing,
   type Search,
 } from '../engines/listings.js';
@@ -19,12 +20,13 @@ const MAX_PADDING = 50;
 export default class Inspect extends DaemonCommand {
   static override summary =
     'Show the tables, rows, handlers, timers, backlog and failing actions of an engine';
-  static override description = `Works with engines that use tables. The command shows one node's copy of the data, even if that node has no quorum. Without a table, it also shows the calls of each handler on that node. The time of a query is how long it has run, and that of a command includes its wait for the other nodes. If you list a whole table, the rows appear as they are stored. If you search with --key or --where, the command first applies any pending migrations to the rows that it shows. ${VALUES_HELP} With --json, values are printed in the same way as by "coterie call".`;
+  static override description = `Works with engines that use tables. The command shows one node's copy of the data, even if that node has no quorum. Without a table, it also shows the calls of each handler on that node. The time of a query is how long it has run, and that of a command includes its wait for the other nodes. If you list a whole table, the rows appear as they are stored. If you search with --key, --where or --unfit, the command first applies any pending migrations and defaults to the rows that it shows. ${VALUES_HELP} With --json, values are printed in the same way as by "coterie call".`;
   static override examples = [
     'shop',
     'shop orders --limit 10',
     'shop orders --key 17',
     `shop orders --where address.city=Oslo --where 'total>100'`,
+    'shop orders --unfit',
     'shop --failing',
   ].map((words) => `<%= config.bin %> inspect ${words}`);
   static override enableJsonFlag = true;
@@ -40,6 +42,11 @@ export default class Inspect extends DaemonCommand {
       helpValue: 'FIELD=VALUE',
       multiple: true,
       multipleNonGreedy: true,
+    }),
+    unfit: Flags.boolean({
+      summary:
+        "Check the rows against the table's schema in this node's code, and list those that do not fit",
+      exclusive: ['key', 'where'],
     }),
     timers: Flags.boolean({ summary: 'List the scheduled commands and actions', exclusive: ['failing'] }),
     failing: Flags.boolean({ summary: 'List the actions whose last attempt has failed' }),
@@ -58,9 +65,10 @@ export default class Inspect extends DaemonCommand {
       throw usage('name a table, or --timers, or --failing');
     const page: PageRequest = { after: flags.after, limit: flags.limit };
     const search = searchOf(flags.key, flags.where);
-    if (search !== undefined && table === undefined) throw usage('name the table to search');
+    const isSearch = search !== undefined || flags.unfit;
+    if (isSearch && table === undefined) throw usage('name the table to search');
     const runDir = this.exitIfHung(this.runDir(flags));
-    const found = await (search === undefined
+    const found = await (!isSearch
       ? inspecting(engine, runDir, async (inspector) => {
           if (table !== undefined) return this.list(await listRows(inspector, table, page));
           if (flags.timers) return this.list(await listTimers(inspector, page));
@@ -69,7 +77,7 @@ export default class Inspect extends DaemonCommand {
             : this.overview(engine, inspector, runDir);
         })
       : administering(engine, runDir, async (admin) =>
-          this.list(await listFound(admin, table!, search, page)),
+          this.list(await (search ? listFound(admin, table!, search, page) : listUnfit(admin, table!, page))),
         ));
     const { toPlainJson } = await import('@coterie/sdk/define');
     return JSON.parse(toPlainJson(found));

@@ -1,5 +1,5 @@
 import { Args, DaemonCommand, Flags } from '@coterie/cli-kit';
-import { KindCheck, warning } from '../data/kind-check.js';
+import { ANY_KEY_FLAG, KindCheck, warning } from '../data/kind-check.js';
 import { toRowJson } from '../data/row-json.js';
 import { VALUES_HELP, noSuchRow, valueOfWord } from '../data/words.js';
 import { TABLE_ARGS, administering, inspecting, usage } from '../engines/defined-engine.js';
@@ -15,6 +15,7 @@ export default class SetRow extends DaemonCommand {
   };
   static override flags = {
     create: Flags.boolean({ summary: 'Add the row if no row with this key exists', default: false }),
+    'any-key': ANY_KEY_FLAG,
   };
 
   async run(): Promise<void> {
@@ -26,6 +27,9 @@ export default class SetRow extends DaemonCommand {
     await administering(engine, runDir, async (admin) => {
       const before = await admin.get(table, key);
       const kinds = await inspecting(engine, runDir, (inspector) => KindCheck.of(inspector, admin, table));
+      const fault =
+        before === undefined && flags.create && !flags['any-key'] ? kinds.keyFault(key) : undefined;
+      if (fault !== undefined) throw usage(fault);
       if (!(await admin.set(table, key, row, { create: flags.create })))
         throw usage(`${noSuchRow(table, args.key, key)}: --create adds it`);
       for (const message of kinds.warnings({ key, row })) warning(message);

@@ -1,4 +1,4 @@
-import { paint, printable } from '@coterie/cli-kit';
+import { Flags, paint, printable } from '@coterie/cli-kit';
 import type { EngineAdmin, EngineInspector, TableRow } from '@coterie/sdk/define';
 
 const SAMPLE_ROWS = 20;
@@ -6,12 +6,19 @@ const MAX_FIELDS = 1000;
 /** The samples disagree, so any kind may be meant. */
 const MIXED = '';
 
+export const ANY_KEY_FLAG = Flags.boolean({
+  summary:
+    "Also accept a key of another type or length than the table's keys, unless the table declares its key",
+  default: false,
+});
+
 /**
  * Finds keys, rows and fields of another kind than the table has. Types exist only in the compiler, so its rows are the
  * only evidence.
  */
 export class KindCheck {
   private readonly kinds = new Map<string, string>();
+  private readonly storedKeys = new Set<string>();
   private hasSample = false;
 
   /** Takes the first rows of the table as the sample. */
@@ -21,7 +28,17 @@ export class KindCheck {
     // The inspector shows rows in the shapes in which they are stored.
     for (const row of await Promise.all(items.map(({ key }) => admin.get(table, key))))
       if (row !== undefined) check.learn(row);
+    // A table that declares its key checks each key itself, and its stored keys may be the wrong ones.
+    if ((await keyFieldsOf(admin, table)) === undefined)
+      for (const { key } of items) check.storedKeys.add(keyKindOf(key));
     return check;
+  }
+
+  /** Returns why a key does not belong into the table. A range of the table's own keys would never find its row. */
+  keyFault(key: unknown): string | undefined {
+    const kind = keyKindOf(key);
+    if (this.storedKeys.size === 0 || this.storedKeys.has(kind)) return undefined;
+    return `the key is ${kind}, and in the table's rows ${[...this.storedKeys].join(' or ')}. Correct the key, or add --any-key if the table is meant to have such keys too`;
   }
 
   /**
@@ -46,21 +63,30 @@ export class KindCheck {
   }
 }
 
+/** Returns undefined unless the table declares its key. */
+export async function keyFieldsOf(admin: EngineAdmin, table: string): Promise<readonly string[] | undefined> {
+  const { tables } = await admin.schema();
+  return (tables.findLast(({ name }) => name === table) ?? tables.find(({ storedAs }) => storedAs === table))
+    ?.key;
+}
+
 export function warning(message: string): void {
   process.stderr.write(`${paint.warn('warning')}: ${printable(message)}\n`);
 }
 
 /** A row with a `shape` has yet to be migrated, so only its key can be compared. */
 function partsOf({ key, row, shape }: TableRow): (readonly [part: string, kind: string])[] {
-  const parts: (readonly [string, string])[] = [
-    ['the key', Array.isArray(key) ? `[${key.map(kindOf).join(', ')}]` : kindOf(key)],
-  ];
+  const parts: (readonly [string, string])[] = [['the key', keyKindOf(key)]];
   if (shape !== undefined) return parts;
   parts.push(['the row', kindOf(row)]);
   if (kindOf(row) !== 'an object') return parts;
   for (const [name, field] of Object.entries(row as object).slice(0, MAX_FIELDS))
     if (field !== null && field !== undefined) parts.push([`the field "${name}"`, kindOf(field)]);
   return parts;
+}
+
+function keyKindOf(key: unknown): string {
+  return Array.isArray(key) ? `[${key.map(kindOf).join(', ')}]` : kindOf(key);
 }
 
 function kindOf(value: unknown): string {

@@ -19,15 +19,20 @@ export interface NumberedRow extends TableRow {
 export interface RowOptions {
   /** If set, each object is a row, and these of its fields form its key. */
   readonly keyFields?: readonly string[] | undefined;
+  /** The key fields of the table. Without `keyFields`, they apply unless the file begins like an export. */
+  readonly declaredKey?: readonly string[] | undefined;
   readonly warn?: (line: number, message: string) => void;
 }
 
 /** The rows of a file, in batches for one transaction each. @throws LineError after the rows before that line */
 export async function* rowBatches(
   chunks: AsyncIterable<Buffer>,
-  { keyFields, warn }: RowOptions = {},
+  { keyFields, declaredKey, warn }: RowOptions = {},
 ): AsyncGenerator<NumberedRow[], void> {
   const keys = new SeenValues();
+  let form: Pick<RowOptions, 'keyFields'> | undefined;
+  const keyFieldsFor = (first: object): RowOptions['keyFields'] =>
+    (form ??= { keyFields: keyFields ?? (isExported(first) ? undefined : declaredKey) }).keyFields;
   let batch: NumberedRow[] = [];
   let chars = 0;
   /** The first line with a backslash. `mayBeCopied` holds while all backslashes look like doubled escapes. */
@@ -36,7 +41,7 @@ export async function* rowBatches(
   try {
     for await (const json of jsonTexts(chunks)) {
       const { line, text } = json;
-      const row = rowOf(json, keyFields);
+      const row = rowOf(json, keyFieldsFor);
       if (mayBeCopied && text.includes('\\')) {
         doubledFrom ??= line;
         mayBeCopied = !text.replaceAll(DOUBLED_ESCAPE, '').includes('\\');
@@ -61,9 +66,13 @@ export async function* rowBatches(
   if (batch.length > 0) yield batch;
 }
 
-function rowOf({ line, text, fields }: JsonText, keyFields: readonly string[] | undefined): NumberedRow {
+function rowOf(
+  { line, text, fields }: JsonText,
+  keyFieldsFor: (json: object) => RowOptions['keyFields'],
+): NumberedRow {
   try {
     const json = parsePlainJson(text, { exact: true }) as Record<string, unknown>;
+    const keyFields = keyFieldsFor(json);
     const row = keyFields === undefined ? exportedRow(line, json) : flatRow(line, json, keyFields);
     if (fieldsIn(json) !== fields)
       throw new TypeError('an object has two fields of one name, and would lose one');
@@ -74,6 +83,10 @@ function rowOf({ line, text, fields }: JsonText, keyFields: readonly string[] | 
       ? syntaxError(line, text, `it is no JSON: ${jsonFault(error)}`)
       : new LineError(line, message);
   }
+}
+
+function isExported(json: object): boolean {
+  return /^key,row(,shape)?$/.test(Object.keys(json).sort().join());
 }
 
 function exportedRow(line: number, { key, row, shape, ...others }: Record<string, unknown>): NumberedRow {

@@ -11,6 +11,7 @@ const SIZE_LIMITS = ['COTERIE_E_CALL_TIME_LIMIT', 'COTERIE_E_CALL_TOO_LARGE'];
 const OUT_OF_ROOM = ['COTERIE_E_CALL_FULL', 'COTERIE_E_CALL_MEMORY'];
 /** About as many rows as one transaction can hold. */
 const MAX_CONFLICTS = 2000;
+const MAX_UNKNOWN_FIELDS = 20;
 const COUNTED = ['added', 'replaced', 'unchanged', 'kept'] as const;
 
 type RowError = CoterieError & { readonly at?: number; readonly unique?: unknown };
@@ -24,6 +25,8 @@ export interface ImportOptions {
 export class TableImport {
   /** What is done so far. */
   readonly counts: LoadCounts = { added: 0, replaced: 0, unchanged: 0, kept: 0 };
+  /** The paths of some fields that the rows keep, although the table's schema does not know them. */
+  readonly unknownFields = new Set<string>();
   /** In a dry run: by how much the data would grow. */
   growthBytes = 0;
   /** The node tries each batch alone, so a dry run compares the batches here. */
@@ -93,6 +96,8 @@ export class TableImport {
 
   private count(counts: LoadCounts): void {
     for (const name of COUNTED) this.counts[name] += counts[name];
+    for (const path of counts.unknownFields ?? [])
+      if (this.unknownFields.size < MAX_UNKNOWN_FIELDS) this.unknownFields.add(path);
   }
 
   private async send(rows: readonly NumberedRow[]): Promise<void> {

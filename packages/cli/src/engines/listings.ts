@@ -75,6 +75,19 @@ async function soughtValue(word: string): Promise<unknown> {
   return /^-?\d{16,}$/.test(word) && !Number.isSafeInteger(Number(word)) ? word : valueOfWord(word);
 }
 
+export async function listUnfit(admin: EngineAdmin, table: string, request: PageRequest): Promise<Listing> {
+  const page = await admin.unfit(table, request);
+  return {
+    ...page,
+    columns: ['Key', 'Reason', 'Row'],
+    cells: page.items.map(({ key, reason, row }) => [
+      textOf(key, true),
+      printable(reason),
+      textOf(row, true),
+    ]),
+  };
+}
+
 function rowListing(page: InspectedPage<TableRow>): Listing {
   return {
     ...page,

@@ -1,6 +1,12 @@
 import { Prefix, type Keyspace } from '../storage/keyspace.js';
 import type { WriteSet } from '../storage/write-set.js';
-import { storedIn, type IndexSchema, type TableSchema } from './table-schema.js';
+import {
+  isStored,
+  storedIn,
+  type DeclaredIndex,
+  type IndexSchema,
+  type TableSchema,
+} from './table-schema.js';
 
 /** The key of the revision up to which the derived indexes are maintained. Releases before 0.1.3 did not update it. */
 const MAINTAINED_KEY = `${Prefix.catalog}r`;
@@ -14,6 +20,8 @@ const CLEARING_SHAPE = 1_000_000;
 export interface Backfill {
   /** The encoded key at which the pass resumes. */
   cursor: string;
+  /** The number of rows before `cursor`. Absent if a node of 0.1.10 has advanced the pass. */
+  rows?: number | undefined;
   /** Why the pass is stuck, and when it is retried. */
   error?: string;
   retryAt?: number;
@@ -79,6 +87,10 @@ export interface CatalogTable {
   /** Present while a migration runs. */
   backfill?: Backfill;
   clearing?: Clearing | undefined;
+  /** The digests of the last schemas that all members have had, the oldest first: see `scans.ts`. */
+  accepted?: string[];
+  /** The digests of further schemas, and the signatures of indexes, whose faults keep no node from being ready. */
+  excused?: string[];
 }
 
 /** The replicated description of the tables. With it, nodes with different code keep the same rules. */
@@ -120,6 +132,14 @@ export function alterCatalog(writes: WriteSet, change: (catalog: Catalog) => voi
   if (hasDerived(catalog)) noteMaintained(writes);
   else if (writes.get(MAINTAINED_KEY) !== undefined) writes.put(MAINTAINED_KEY, undefined);
   return catalog;
+}
+
+/** The index that serves a declaration. Undefined if the catalog does not have it yet. */
+export function catalogIndexOf(table: CatalogTable, declared: DeclaredIndex): CatalogIndex | undefined {
+  const stored = isStored(declared, table.oldestShape)
+    ? table.indexes.find(({ signature }) => signature === declared.signature)
+    : undefined;
+  return stored ?? table.derived?.find(({ derivation }) => derivation === declared.derivation);
 }
 
 export function hasDerived({ tables }: Catalog): boolean {

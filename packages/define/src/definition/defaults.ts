@@ -4,14 +4,14 @@
 import { isDeepStrictEqual } from 'node:util';
 import { attempt } from '@coterie/contract';
 import { inProgramRealm } from '../wire/prototype.js';
-import { isPlainObject, partsOf, type Described } from './described-parts.js';
-import { checkOf, jsonSchemaOf } from './schemas.js';
+import { isPlainObject, structureOf, type Described } from './structure.js';
+import { describeDefaults } from './library-defaults.js';
+import { atOtherMoments } from './other-moments.js';
+import { checkOf } from './schemas.js';
 import type { ArgumentSchema } from './spec.js';
 
 /** Stands for each item of an array. */
 const EACH = 0;
-/** Bounds the wait for the next millisecond, because a test may have stopped the clock. */
-const MAX_CLOCK_READS = 100_000;
 
 type Path = readonly (string | typeof EACH)[];
 
@@ -27,22 +27,26 @@ interface Found {
 }
 
 interface Validator {
-  readonly vendor?: string;
   validate(value: unknown): { readonly issues?: readonly { readonly path?: readonly unknown[] }[] };
 }
 
 /** Omits the defaults that are random, depend on the time, are no JSON, or that the schema itself would refuse. */
 export function constantDefaults(schema: ArgumentSchema): Default[] {
   if (schema === true) return [];
-  let found = defaultsIn(descriptionOf(schema), []);
-  if (found.length > 0 && '~standard' in schema) {
-    for (let reads = 0, start = Date.now(); reads < MAX_CLOCK_READS && Date.now() === start;) reads++;
-    const again = defaultsIn(descriptionOf(schema), []);
-    found = found.filter(({ part }, at) => isDeepStrictEqual(part.default, again[at]?.part.default));
-  }
+  let found = defaultsIn(describeDefaults(schema), []);
+  if (found.length > 0 && '~standard' in schema)
+    for (const again of atOtherMoments(() => defaultsIn(describeDefaults(schema), [])))
+      found = found.filter(({ path, part }) =>
+        again.some((other) => isDeepStrictEqual([path, part.default], [other.path, other.part.default])),
+      );
   return found.flatMap((each) => {
     const json = attempt(() => JSON.stringify(each.part.default));
-    const isJson = json !== undefined && isDeepStrictEqual(JSON.parse(json), structuredClone(each.part.default));
+    const isJson =
+      json !== undefined &&
+      isDeepStrictEqual(
+        JSON.parse(json),
+        attempt(() => structuredClone(each.part.default)),
+      );
     return isJson && isAccepted(schema, each) ? { path: each.path, json } : [];
   });
 }
@@ -50,7 +54,8 @@ export function constantDefaults(schema: ArgumentSchema): Default[] {
 /** Adds the missing defaults in place, and returns whether there were any. */
 export function addDefaults(defaults: readonly Default[] | undefined, row: unknown): boolean {
   let isChanged = false;
-  if (defaults !== undefined) for (const each of defaults) isChanged = isMissing(row, each, 0, true) || isChanged;
+  if (defaults !== undefined)
+    for (const each of defaults) isChanged = isMissing(row, each, 0, true) || isChanged;
   return isChanged;
 }
 
@@ -63,8 +68,9 @@ export function coversAny(defaults: readonly Default[] | undefined, fields: read
   const covers = (path: Path, names: readonly string[]): boolean =>
     path.every((step, at) => (step === EACH ? /^\d+$/.test(names[at] ?? '') : step === names[at]));
   return (
-    defaults?.some(({ path }) => fields.some((field) => covers(path, [field]) || covers(path, field.split('.')))) ===
-    true
+    defaults?.some(({ path }) =>
+      fields.some((field) => covers(path, [field]) || covers(path, field.split('.'))),
+    ) === true
   );
 }
 
@@ -81,7 +87,7 @@ function isMissing(part: unknown, wanted: Default, at: number, adds: boolean): b
 
 /** A field comes before its own fields, so that the default of an object is completed too. */
 function defaultsIn(part: Described, path: Path): Found[] {
-  const { fields = {}, item } = partsOf(part);
+  const { fields = {}, item } = structureOf(part);
   return [
     ...(part.default !== undefined && typeof path.at(-1) === 'string' ? [{ path, part }] : []),
     ...Object.entries(fields).flatMap(([name, field]) =>
@@ -91,35 +97,13 @@ function defaultsIn(part: Described, path: Path): Found[] {
   ];
 }
 
-/** JSON Schema presents a Date as text and a Set as an object, so the schema is asked about the value at its path. */
+/** A default need not obey the rules of its own field, but a stored value must. */
 function isAccepted(schema: Exclude<ArgumentSchema, true>, { path, part }: Found): boolean {
   const value = structuredClone(part.default);
   if (!('~standard' in schema)) return attempt(() => (checkOf(part as ArgumentSchema)(value), true)) === true;
   const row = path.reduceRight((inner, step) => (step === EACH ? [inner] : { [step]: inner }), value);
   const { issues = [] } = attempt(() => (schema['~standard'] as unknown as Validator).validate(row)) ?? {};
-  const keyOf = (step: unknown): unknown => (typeof step === 'object' ? (step as { key: unknown }).key : step);
+  const keyOf = (step: unknown): unknown =>
+    typeof step === 'object' ? (step as { key: unknown }).key : step;
   return !issues.some((issue) => path.every((step, at) => keyOf(issue.path?.[at]) === step));
-}
-
-function descriptionOf(schema: Exclude<ArgumentSchema, true>): Described {
-  const isValibot = '~standard' in schema && (schema['~standard'] as unknown as Validator).vendor === 'valibot';
-  return isValibot ? fromValibot(schema as ValibotSchema) : jsonSchemaOf(schema);
-}
-
-interface ValibotSchema {
-  readonly type?: string;
-  readonly default?: unknown;
-  readonly wrapped?: ValibotSchema;
-  readonly entries?: Readonly<Record<string, ValibotSchema>>;
-  readonly item?: ValibotSchema;
-}
-
-/** Valibot has no JSON Schema of its own, but its schemas are plain objects. */
-function fromValibot({ type, default: given, wrapped, entries, item }: ValibotSchema): Described {
-  const value = typeof given === 'function' ? attempt(given as () => unknown) : given;
-  // The default of `nullable` replaces a null, and not a missing field.
-  if (wrapped !== undefined) return { ...fromValibot(wrapped), ...(type !== 'nullable' && { default: value }) };
-  if (type === 'array') return { items: fromValibot(item!) };
-  const fields = Object.entries(entries ?? {}).map(([name, field]) => [name, fromValibot(field)] as const);
-  return { properties: Object.fromEntries(fields) };
 }

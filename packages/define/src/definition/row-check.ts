@@ -47,13 +47,15 @@ export function rowCheck(schema: ArgumentSchema, indexed: readonly string[]): Ro
   const graph = schema === true || '~standard' in schema ? [] : [schemaGraph(schema)];
   const withoutKept = strictFieldRemover(jsonSchemaOf(schema));
   return (whole, stored, mayKeep) => {
-    const isKept = (path: readonly string[]): boolean => hasField(stored?.(), path) || mayKeep?.(path) === true;
+    const isKept = (path: readonly string[]): boolean =>
+      hasField(stored?.(), path) || mayKeep?.(path) === true;
     const row = withoutKept(whole, isKept);
     const compare = (given: unknown, output: unknown, path: readonly string[]): void => {
       if (Object.is(given, output) || (output === undefined && isKept(path))) return;
       const fault = (what: string): TypeError => new TypeError(`/${path.join('/')} ${what}`);
       if (output === undefined) throw fault('is unknown to the schema');
-      if (given === undefined) throw fault('is missing, and a table applies no defaults');
+      if (given === undefined)
+        throw fault('is missing: only a stored row gets a default, and only a constant one');
       if (hasFields(given) && hasFields(output) && Array.isArray(given) === Array.isArray(output))
         for (const key of Object.keys({ ...given, ...output }))
           compare(given[key], output[key], [...path, key]);

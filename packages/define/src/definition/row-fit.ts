@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { attempt } from '@coterie/contract';
 import { constantDefaults, type Default } from './defaults.js';
-import { isPlainObject } from './described-parts.js';
+import { isPlainObject } from './structure.js';
 import { jsonSchemaOf } from './schemas.js';
 import type { ArgumentSchema } from './spec.js';
 import type { RowMigration } from './table.js';
@@ -32,7 +32,10 @@ export function fitOf(
   if (schema === true && key === undefined) return undefined;
   const defaults = constantDefaults(schema);
   const rules = [rulesOf(schema), defaults.map(({ path }) => path), key, migrations.map(({ up }) => up)];
-  return { digest: createHash('sha256').update(textOf(rules)).digest('base64').slice(0, DIGEST_CHARS), defaults };
+  return {
+    digest: createHash('sha256').update(textOf(rules)).digest('base64').slice(0, DIGEST_CHARS),
+    defaults,
+  };
 }
 
 function rulesOf(schema: ArgumentSchema): unknown {
@@ -45,7 +48,9 @@ function rulesOf(schema: ArgumentSchema): unknown {
   const override = ({ zodSchema }: { zodSchema: ZodPart }): void => {
     for (const { _zod } of zodSchema._zod.def.checks ?? []) if (_zod.def.fn) refinements.push(_zod.def.fn);
   };
-  attempt(() => jsonSchema.input({ target: 'draft-2020-12', libraryOptions: { unrepresentable: 'any', override } }));
+  attempt(() =>
+    jsonSchema.input({ target: 'draft-2020-12', libraryOptions: { unrepresentable: 'any', override } }),
+  );
   return [jsonSchemaOf(schema), refinements];
 }
 

@@ -2,7 +2,7 @@
  * A strict schema refuses unknown fields itself, before the table can tell whether the row may keep them. So the schema
  * gets the row without those fields.
  */
-import { isPlainObject, partsOf, type Described } from './described-parts.js';
+import { isPlainObject, structureOf, type Described } from './structure.js';
 
 type IsKept = (path: readonly string[]) => boolean;
 
@@ -12,13 +12,16 @@ export function strictFieldRemover(json: object): (row: unknown, isKept: IsKept)
 }
 
 function hasStrictPart(described: Described): boolean {
-  const { fields, item, isStrict } = partsOf(described);
-  return (isStrict && fields !== undefined) || [...Object.values(fields ?? {}), item ?? []].flat().some(hasStrictPart);
+  const { fields, item, isStrict } = structureOf(described);
+  return (
+    (isStrict && fields !== undefined) ||
+    [...Object.values(fields ?? {}), item ?? []].flat().some(hasStrictPart)
+  );
 }
 
 function without(value: unknown, described: Described, path: readonly string[], isKept: IsKept): unknown {
   if (typeof value !== 'object' || value === null) return value;
-  const { fields, item, isStrict } = partsOf(described);
+  const { fields, item, isStrict } = structureOf(described);
   if (Array.isArray(value))
     return item ? value.map((each, at) => without(each, item, [...path, `${at}`], isKept)) : value;
   if (fields === undefined || !isPlainObject(value)) return value;

@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { coversAny } from './defaults.js';
 import { rowCheck, type RowCheck } from './row-check.js';
 import { fitOf, type RowFit } from './row-fit.js';
 import type { EngineTableOptions, IndexOptions, RowMigration, TableTypes } from './table.js';
@@ -23,6 +24,8 @@ export interface DeclaredIndex extends IndexSchema {
   readonly since: number;
   /** A digest that is equal in all code that derives the same entries from rows of earlier shapes. */
   readonly derivation: string;
+  /** Whether a default can provide one of the values, so that the index lists a row only once that is stored. */
+  readonly hasDefault?: boolean;
 }
 
 /** A table as this node's code declares it. */
@@ -77,7 +80,6 @@ export function schemasOf(
       );
       demand(Array.isArray(migration.keeps ?? []), `table ${name}: "keeps" is a list of fields`);
     }
-    const declared = all.map((index) => declare(index, migrations));
     const key = type.keyFields;
     demandHere(
       key === undefined ||
@@ -86,16 +88,15 @@ export function schemasOf(
     );
     let check: TableSchema['check'];
     try {
-      check =
-        type.schema &&
-        rowCheck(
-          type.schema,
-          [...all.flatMap(({ fields }) => fields), ...(key ?? [])],
-        );
+      check = type.schema && rowCheck(type.schema, [...all.flatMap(({ fields }) => fields), ...(key ?? [])]);
     } catch (error) {
       demandHere(false, `its schema is invalid: ${(error as Error).message}`);
     }
     const fit = fitOf(type.schema ?? true, key, migrations);
+    const declared = all.map((index) => ({
+      ...declare(index, migrations),
+      hasDefault: coversAny(fit?.defaults, index.fields),
+    }));
     return { name, storedAs, shape: migrations.length, migrations, indexes: declared, check, key, fit };
   });
   for (const schema of schemas) {

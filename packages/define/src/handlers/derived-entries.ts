@@ -27,6 +27,16 @@ export function firstPending(keyspace: Keyspace, index: DerivedIndex): string | 
   return firstWith(keyspace, prefix)?.[0].slice(prefix.length);
 }
 
+/** Returns the values of a row's entry, or undefined if it has none. */
+export function entryValues(keyspace: Keyspace, index: DerivedIndex, key: string): string | undefined {
+  const ofRow = valuesPrefix(index, key);
+  return firstWith(keyspace, ofRow)?.[0].slice(ofRow.length);
+}
+
+function valuesPrefix({ auxiliaryId }: DerivedIndex, key: string): string {
+  return indexPrefix(auxiliaryId) + VALUES + key + VALUES;
+}
+
 /** Sets a row's index entry to these values, or deletes it. Returns whether the entry has changed. */
 export function setEntry(
   writes: WriteSet,
@@ -35,8 +45,8 @@ export function setEntry(
   values: string | undefined,
 ): boolean {
   const entries = indexPrefix(index.id);
-  const ofRow = indexPrefix(index.auxiliaryId) + VALUES + key + VALUES;
-  const old = firstWith(writes, ofRow)?.[0].slice(ofRow.length);
+  const ofRow = valuesPrefix(index, key);
+  const old = entryValues(writes, index, key);
   writes.set(pendingPrefix(index) + key, undefined);
   if (old === values) return false;
   if (old !== undefined) {

@@ -1,9 +1,9 @@
 import { decodeKey, encodePart, skipParts } from '../storage/keys.js';
-import { indexPrefix, type CatalogIndex } from '../definition/catalog.js';
+import { catalogIndexOf, indexPrefix, type CatalogIndex } from '../definition/catalog.js';
 import { countIn, intervalOf, optionsOf, pageOf, scan, type Order } from './key-range.js';
 import type { OpenTable } from './open-table.js';
 import { TemporaryError } from './rows.js';
-import { isStored, type DeclaredIndex, type TableSchema } from '../definition/table-schema.js';
+import type { DeclaredIndex, TableSchema } from '../definition/table-schema.js';
 import type { KeyRange, PageRange, TableIndex } from '../definition/table.js';
 import type { Transaction } from './transaction.js';
 
@@ -114,17 +114,14 @@ function completeIndex(
   declared: DeclaredIndex,
 ): CatalogIndex | undefined {
   const { schema, catalog } = table;
-  const stored = isStored(declared, catalog.oldestShape)
-    ? catalog.indexes.find(({ signature }) => signature === declared.signature)
-    : undefined;
-  if (stored !== undefined && stored.backfill === undefined) return stored;
-  const derived = stored
-    ? undefined
-    : table.derived.find(({ derivation }) => derivation === declared.derivation);
-  let error = (stored ?? derived)?.backfill?.error;
-  if (derived !== undefined && derived.backfill === undefined) {
+  const index = catalogIndexOf(catalog, declared);
+  let error = index?.backfill?.error;
+  if (declared.hasDefault === true && !table.catchUpDefaults()) error ??= table.scan?.backfill?.error;
+  else if (index !== undefined && index.backfill === undefined) {
+    const derived = table.derived.find((each) => each === index);
+    if (derived === undefined) return index;
     const { isBehind, failure } = table.catchUp(derived);
-    if (!isBehind && failure === undefined) return derived;
+    if (!isBehind && failure === undefined) return index;
     error = failure;
   }
   // The size is read last, because a live query that reads it runs again for each new row.

@@ -1,18 +1,25 @@
 import { pairsWith, seekingCursor, type Cursor } from '../storage/keyspace.js';
 import type { WriteSet } from '../storage/write-set.js';
 import type { CatalogIndex, CatalogTable } from '../definition/catalog.js';
+import { addDefaults, lacksDefault } from '../definition/defaults.js';
 import { refuseHidden } from '../definition/index-values.js';
+import { isOnTrial } from '../definition/scans.js';
 import type { DeclaredIndex, TableSchema } from '../definition/table-schema.js';
 import { FieldWatch } from './field-watch.js';
-import { titleOf, type HeldRow } from './held-rows.js';
+import { checkKey, faultOf, readRow, withDefaults } from './fitting.js';
+import { ForeignFields } from './foreign-fields.js';
+import { titleOf, type HeldRow, type Indexed } from './held-rows.js';
 import { RowObjects } from './row-objects.js';
-import { decodeRow, downgradeRow, encodeRow, shapeOf, storedRow } from './rows.js';
+import { TemporaryError, decodeRow, downgradeRow, encodeRow, shapeOf, storedRow } from './rows.js';
 import { MAX_INLINE_BYTES, MAX_INLINE_ROWS, StoredTable } from './stored-table.js';
+import { isOlderFault } from './unfit-rows.js';
+
+type MayKeep = (path: readonly string[]) => boolean;
 
 /** A table as a handler uses it: its rows are objects, which a command may change in place. Keys are encoded. */
 export class OpenTable extends StoredTable {
-  /** Whether the table was cleared, so that {@link writes} is a separate write set. */
-  isCleared = false;
+  /** Whether each row is checked when it is read. */
+  private readonly isOnTrial = isOnTrial(this.catalog, this.schema);
   private readonly held = new Map<string, HeldRow>();
   /** A watch for each index that was read, by index id. */
   private watches: Map<number, FieldWatch<HeldRow>> | undefined;
@@ -23,6 +30,7 @@ export class OpenTable extends StoredTable {
     writes: WriteSet,
     private readonly readOnly: boolean,
     private readonly objects = new RowObjects(),
+    private readonly foreign = new ForeignFields(),
   ) {
     super(schema, catalog, writes);
   }
@@ -38,7 +46,7 @@ export class OpenTable extends StoredTable {
   get(key: string, stored = this.stored(key)): unknown {
     const { schema } = this;
     if (stored === undefined) return undefined;
-    if (this.readOnly) return decodeRow(schema, stored);
+    if (this.readOnly) return this.admit(key, stored, readRow(schema, stored));
     const known = this.held.get(key);
     if (known?.given !== undefined) {
       this.save(known);
@@ -55,8 +63,11 @@ export class OpenTable extends StoredTable {
     );
     let isCopied = false;
     const value = storedRow(row.encoded, () => (isCopied = true));
-    if (isCopied) row.encoded = encodeRow(value, schema.shape);
+    // The entries are those of the stored row, which may lack defaults.
     if (isCurrent) row.indexed = this.indexedOf(value);
+    if (addDefaults(schema.fit?.defaults, value) || isCopied) row.encoded = encodeRow(value, schema.shape);
+    this.admit(key, stored, value);
+    this.foreign.note(schema, stored);
     this.held.set(key, row);
     row.value = value;
     this.objects.read(row);
@@ -72,11 +83,14 @@ export class OpenTable extends StoredTable {
     this.watch(row);
   }
 
-  /** Like {@link set}, for a row that is not held and that nobody changes afterwards. */
-  replace(key: string, stored: string | undefined, value: unknown): void {
+  /**
+   * Like {@link set}, for a row that is not held and that nobody changes afterwards.
+   * @param mayKeep whether the row may have a new unknown field at this path
+   */
+  replace(key: string, stored: string | undefined, value: unknown, mayKeep?: MayKeep): void {
     const row = this.rowOf(key, stored, '');
     this.store(row, encodeRow(value, this.schema.shape), (row.value = value));
-    this.validate(row);
+    this.validate(row, mayKeep);
   }
 
   delete(key: string): boolean {
@@ -125,9 +139,24 @@ export class OpenTable extends StoredTable {
 
   protected override detach(): void {
     super.detach();
-    this.isCleared = true;
     for (const key of this.held.keys()) this.release(key);
     this.watches = undefined;
+  }
+
+  protected override rewritten(key: string, stored: string, indexed: Indexed): void {
+    const row = this.held.get(key);
+    if (row !== undefined) Object.assign(row, { stored, indexed });
+  }
+
+  /** Returns the row. @throws TemporaryError if this code's schema is on trial, and has made the row unfit */
+  private admit(key: string, stored: string, row: unknown): unknown {
+    if (!this.isOnTrial) return row;
+    const { schema } = this;
+    const fault = faultOf(schema, key, stored, row);
+    if (fault === undefined || isOlderFault(this.writes, this.catalog, this.scan, key)) return row;
+    throw new TemporaryError(
+      `${titleOf({ table: schema.name, key, value: row })} does not fit this node's new schema: ${fault}`,
+    );
   }
 
   private rowOf(key: string, stored: string | undefined, encoded: string): HeldRow {
@@ -167,19 +196,33 @@ export class OpenTable extends StoredTable {
   private store(row: HeldRow, encoded: string, value: unknown): void {
     const { schema, catalog } = this;
     const isCurrent = catalog.shape === schema.shape;
-    const stored = isCurrent ? encoded : downgradeRow(schema, encoded, catalog.shape);
-    row.indexed = this.write(row.key, row.stored, stored, row.indexed, isCurrent ? value : undefined);
+    // A JSON Schema accepts a row without its defaults, but an index needs them.
+    const isComplete = !lacksDefault(schema.fit?.defaults, value);
+    const complete = isComplete ? encoded : withDefaults(schema, encoded, schema.shape);
+    const stored = isCurrent ? complete : downgradeRow(schema, complete, catalog.shape);
+    row.indexed = this.write(
+      row.key,
+      row.stored,
+      stored,
+      row.indexed,
+      isCurrent && isComplete ? value : undefined,
+    );
     row.stored = stored;
     row.encoded = encoded;
     row.isWritten = true;
   }
 
   /** A row may be incomplete in the middle of a command, so this runs at its end. */
-  private validate(row: HeldRow): void {
+  private validate(row: HeldRow, mayKeep: MayKeep = (path) => this.foreign.has(path)): void {
     if (!row.isWritten) return;
     let before: unknown;
     try {
-      this.schema.check?.(row.value, () => (before ??= row.original && decodeRow(this.schema, row.original)));
+      this.schema.check?.(
+        row.value,
+        () => (before ??= row.original && decodeRow(this.schema, row.original)),
+        mayKeep,
+      );
+      checkKey(this.schema, row.key, row.value);
       for (const index of this.schema.indexes) refuseHidden(index, row.value);
     } catch (cause) {
       throw new TypeError(`${titleOf(row)} is invalid: ${(cause as Error).message}`, { cause });

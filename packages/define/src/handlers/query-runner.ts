@@ -5,7 +5,7 @@ import { MAX_INTERVALS_OF_A_WATCH, ReadSet, cover } from './read-set.js';
 import { STAMP } from '../storage/memory/directory.js';
 import { Prefix, type Keyspace } from '../storage/keyspace.js';
 import { Snapshot } from '../storage/snapshot.js';
-import { hasDerived, readCatalog, type Catalog } from '../definition/catalog.js';
+import { isOutdated, readCatalog, type Catalog } from '../definition/catalog.js';
 import { Runtime } from './runtime.js';
 import { Transaction } from './transaction.js';
 import { errorForCaller, isConcealedBug } from './user-errors.js';
@@ -60,7 +60,7 @@ export class QueryRunner {
     if (!isFirst && root !== 0 && this.snapshot.arena === arena && this.stamp === stamp) return;
     const snapshot = new Snapshot(arena, root);
     const text = snapshot.get(Prefix.catalog);
-    if (isFirst || text !== this.catalogText || hasDerived(this.catalog))
+    if (isFirst || text !== this.catalogText || isOutdated(this.catalog, snapshot))
       this.catalog = readCatalog(snapshot);
     this.catalogText = text;
     this.settings = section;

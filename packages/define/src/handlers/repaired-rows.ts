@@ -4,11 +4,16 @@ import { describe } from './invocation.js';
 import { InvalidCallError } from '../wire/limit-error.js';
 import { encodeKey } from '../storage/keys.js';
 import { allSchemas, named, type Catalog } from '../definition/catalog.js';
-import { decodeRow, upgradeRow } from './rows.js';
+import { addDefaults } from '../definition/defaults.js';
+import { readRow } from './fitting.js';
+import { pathText } from './foreign-fields.js';
+import { upgradeRow } from './rows.js';
 import { storedIn, type TableSchema } from '../definition/table-schema.js';
 import type { Transaction } from './transaction.js';
 import type { Load } from '../wire/index.js';
 import type { LoadCounts } from '../wire/repair-types.js';
+
+const MAX_UNKNOWN_FIELDS = 20;
 
 export const NO_ADMINISTRATOR = 'only root and the user of the node may repair data';
 
@@ -60,8 +65,14 @@ export function load(
     throw new InvalidCallError(`the code of this node does not declare ${name}`);
   const table = transaction.open(schema);
   const counts: LoadCounts = { added: 0, replaced: 0, unchanged: 0, kept: 0 };
-  const write = (key: string, stored: string | undefined, row: unknown): void => {
-    table.replace(key, stored, row);
+  const unknownFields = new Set<string>();
+  const keep = (path: readonly string[]): boolean => {
+    if (unknownFields.size < MAX_UNKNOWN_FIELDS) unknownFields.add(pathText(path));
+    return true;
+  };
+  const write = (key: string, stored: string | undefined, row: unknown, at: number): void => {
+    // Only an export gives its rows a shape. Such a row was stored once, perhaps under another schema.
+    table.replace(key, stored, row, rows[at]![2] === undefined ? undefined : keep);
     table.checkClaims();
   };
   /** The rows whose unique values a later row may give up. They are deleted meanwhile, so their old values are free. */
@@ -74,14 +85,15 @@ export function load(
         );
       const key = encodeKey(givenKey);
       const row = upgradeRow(schema, given, shape);
+      addDefaults(schema.fit?.defaults, row);
       const stored = table.stored(key);
-      if (stored !== undefined && attempt(() => isDeepStrictEqual(decodeRow(schema, stored), row)))
+      if (stored !== undefined && attempt(() => isDeepStrictEqual(readRow(schema, stored), row)))
         counts.unchanged++;
       else if (stored !== undefined && !replace) counts.kept++;
       else {
         postponed.delete(key);
         try {
-          write(key, stored, row);
+          write(key, stored, row, at);
         } catch (error) {
           if (!replace || !isConflict(error)) throw error;
           table.delete(key);
@@ -92,6 +104,6 @@ export function load(
       }
     }, at),
   );
-  for (const [key, [row, at]] of postponed) refusing(() => write(key, undefined, row), at);
-  return counts;
+  for (const [key, [row, at]] of postponed) refusing(() => write(key, undefined, row, at), at);
+  return unknownFields.size === 0 ? counts : { ...counts, unknownFields: [...unknownFields] };
 }

@@ -10,10 +10,13 @@ import {
   type DerivedIndex,
 } from '../definition/catalog.js';
 import { indexValues, mustBeUnique, refuseHidden } from '../definition/index-values.js';
-import type { DeclaredIndex, TableSchema } from '../definition/table-schema.js';
+import { isScan, scanOf, type Scan } from '../definition/scans.js';
+import { isStored, type DeclaredIndex, type TableSchema } from '../definition/table-schema.js';
 import { pendingPrefix, presenceKey, setEntry } from './derived-entries.js';
 import { duplicateRows, markDuplicate, unmarkDuplicate } from './duplicates.js';
+import { withDefaults } from './fitting.js';
 import type { Indexed } from './held-rows.js';
+import { describe } from './invocation.js';
 import { decodeRow, inRow, storedRow } from './rows.js';
 
 /**
@@ -36,8 +39,12 @@ interface Lag {
 /** The stored rows of one table in one transaction, with their index entries. Keys and rows are encoded. */
 export class StoredTable {
   readonly prefix: string;
+  /** Whether the table was cleared, so that {@link writes} is a separate write set. */
+  isCleared = false;
   /** The derived indexes whose entries this code can compute. */
   readonly derived: readonly DerivedIndex[];
+  /** The scan for this code's schema. */
+  readonly scan: Scan | undefined;
   /** A unique index that cannot yet tell whether a value of this transaction is free. */
   incompleteIndex: CatalogIndex | undefined;
   /** The values that this transaction has added to unique indexes. */
@@ -51,6 +58,7 @@ export class StoredTable {
     public writes: WriteSet,
   ) {
     this.prefix = rowPrefix(schema.storedAs);
+    this.scan = scanOf(catalog, schema.fit?.digest);
     this.derived =
       catalog.derived?.filter((index) =>
         schema.indexes.some(({ derivation }) => derivation === index.derivation),
@@ -74,22 +82,42 @@ export class StoredTable {
     value?: unknown,
   ): Indexed | undefined {
     if (old === stored) return before;
-    const { indexes, derived = NO_INDEXES } = this.catalog;
-    if (indexes.length > 0) before ??= this.indexedOf(old && storedRow(old));
-    const after = value ?? (indexes.length > 0 && stored && storedRow(stored));
-    const values = indexes.map((index) => indexValues(index, after));
-    const derivedValues = this.derived.map((index) =>
-      indexValues(this.declared(index), value ?? (stored && this.derivedRow(index, stored))),
-    );
-    indexes.forEach((index, at) => this.reindex(index, key, before![at], values[at]));
-    for (const index of derived) {
-      const at = this.derived.indexOf(index);
-      if (at < 0 && stored !== undefined) this.writes.set(pendingPrefix(index) + key, '');
-      else if (setEntry(this.writes, index, key, derivedValues[at])) this.claim(index, derivedValues[at]);
+    const { scan, writes } = this;
+    // A row has had its default all along, so it claims no value by storing it.
+    if (old !== undefined && stored !== undefined && this.mayLackUniqueDefault) {
+      this.storeDefaults(key, old);
+      [old, before] = [writes.get(this.prefix + key), undefined];
     }
-    this.writes.set(this.prefix + key, stored, old ?? null);
-    this.added += Number(old === undefined) - Number(stored === undefined);
+    const values = this.replaceStored(key, old, stored, before, value);
+    for (const index of this.catalog.derived ?? NO_INDEXES) {
+      if (!isScan(index)) continue;
+      if (index !== scan && stored !== undefined) writes.set(pendingPrefix(index) + key, '');
+      // This code writes only rows that fit its own schema.
+      else if (index !== scan || scan.hasUnfit === true) setEntry(writes, index, key, undefined);
+    }
     return values;
+  }
+
+  /** Stores the defaults that a row lacks. Returns why that is impossible, if it is. */
+  storeDefaults(key: string, stored: string): string | undefined {
+    const earlierClaims = this.claims.length;
+    try {
+      const complete = withDefaults(this.schema, stored, this.catalog.shape);
+      if (complete !== stored) this.rewritten(key, complete, this.replaceStored(key, stored, complete));
+    } catch (error) {
+      return describe(error).message;
+    }
+    for (const [index, values] of this.claims.splice(earlierClaims))
+      markDuplicate(this.writes, index, values);
+    return undefined;
+  }
+
+  /** Stores the defaults of the pending rows, and returns whether an index now lists all rows under their defaults. */
+  catchUpDefaults(): boolean {
+    const { scan } = this;
+    // A cleared table has only the rows of this transaction.
+    if (this.isCleared) return true;
+    return scan?.defaults === 'stored' && !this.catchUp(scan).isBehind;
   }
 
   /** Adds a row to an index that is being built. @throws TypeError if the row does not fit the index */
@@ -136,6 +164,12 @@ export class StoredTable {
     for (const [pending] of pairsWith(writes, prefix)) {
       if ((lag.isBehind = ++rows > MAX_INLINE_ROWS || writes.bytes > maxBytes)) break;
       const key = pending.slice(prefix.length);
+      if (index === this.scan) {
+        // The mark stays until the scan has checked the row, and reported any fault.
+        const stored = writes.get(this.prefix + key);
+        if (stored !== undefined) this.storeDefaults(key, stored);
+        continue;
+      }
       try {
         inRow(key, () => this.derive(index, key));
       } catch (error) {
@@ -157,9 +191,13 @@ export class StoredTable {
     for (const [index, values] of this.claims.splice(0)) {
       const { fields, backfill } = index;
       const derived = this.derived.find((each) => each === index);
+      const declared = derived ? this.declared(derived) : this.declarationOf(index);
+      const lacksDefaults = declared?.hasDefault === true && !this.catchUpDefaults();
       const isBehind = derived !== undefined && this.catchUp(derived).isBehind;
-      // While an index is stuck, commands have to be able to repair its rows.
-      if (backfill === undefined ? isBehind : backfill.error === undefined) this.incompleteIndex ??= index;
+      // Code without the index does not rely on it, and the build reports a duplicate that such code writes. While an
+      // index is stuck, commands have to be able to repair its rows.
+      const isBuilding = declared !== undefined && backfill !== undefined && backfill.error === undefined;
+      if (lacksDefaults || isBehind || isBuilding) this.incompleteIndex ??= index;
       // An index that is behind may have outdated entries.
       if (isBehind) continue;
       const rows = duplicateRows(writes, index, values);
@@ -181,8 +219,61 @@ export class StoredTable {
   protected detach(): void {
     this.storeSize();
     this.writes = new WriteSet(EMPTY);
+    this.isCleared = true;
     this.claims.length = 0;
     this.lags = undefined;
+  }
+
+  /** Called when a row has been stored again with its defaults. */
+  protected rewritten(_key: string, _stored: string, _indexed: Indexed): void {}
+
+  private get mayLackUniqueDefault(): boolean {
+    const { scan, schema } = this;
+    if (scan === undefined || (scan.defaults === 'stored' && scan.hasPending !== true)) return false;
+    return schema.indexes.some(({ unique, hasDefault }) => unique && hasDefault);
+  }
+
+  /** Like {@link write}, without telling the scans. */
+  private replaceStored(
+    key: string,
+    old: string | undefined,
+    stored: string | undefined,
+    before?: Indexed,
+    value?: unknown,
+  ): Indexed {
+    const { indexes, derived = NO_INDEXES } = this.catalog;
+    if (indexes.length > 0) before ??= this.indexedOf(old && storedRow(old));
+    const after = value ?? (indexes.length > 0 && stored && storedRow(stored));
+    const values = indexes.map((index) => indexValues(index, after));
+    const derivedValues = this.derived.map((index) =>
+      indexValues(this.declared(index), value ?? (stored && this.derivedRow(index, stored))),
+    );
+    indexes.forEach((index, at) => this.reindex(index, key, before![at], values[at]));
+    for (const index of derived) {
+      if (isScan(index)) continue;
+      const at = this.derived.indexOf(index);
+      if (at < 0 && stored !== undefined) this.writes.set(pendingPrefix(index) + key, '');
+      else if (!setEntry(this.writes, index, key, derivedValues[at]) || at < 0) continue;
+      // A row whose entry was outstanding claims no value by keeping its own.
+      else if (this.hasHad(index, old, derivedValues[at]))
+        markDuplicate(this.writes, index, derivedValues[at]);
+      else this.claim(index, derivedValues[at]);
+    }
+    this.writes.set(this.prefix + key, stored, old ?? null);
+    this.added += Number(old === undefined) - Number(stored === undefined);
+    return values;
+  }
+
+  private hasHad(index: DerivedIndex, old: string | undefined, values: string | undefined): boolean {
+    if (old === undefined || !index.unique || (index.backfill === undefined && index.hasPending !== true))
+      return false;
+    return attempt(() => indexValues(this.declared(index), this.derivedRow(index, old))) === values;
+  }
+
+  /** Returns undefined if this code does not use the stored index. */
+  private declarationOf({ signature }: CatalogIndex): DeclaredIndex | undefined {
+    const { oldestShape } = this.catalog;
+    return this.schema.indexes.find((index) => index.signature === signature && isStored(index, oldestShape));
   }
 
   private reindex(
@@ -199,9 +290,12 @@ export class StoredTable {
     }
     if (values === undefined) return;
     // A complete index lacks this entry. A value that is free now needs no check later: another row that takes it finds
-    // this one.
+    // this one. But a pending row may have the value as its default.
     const isComplete = index.backfill === undefined;
-    if (!isComplete || (index.unique && firstWith(this.writes, prefix + values) !== undefined))
+    if (
+      !isComplete ||
+      (index.unique && (this.mayLackUniqueDefault || firstWith(this.writes, prefix + values) !== undefined))
+    )
       this.claim(index, values);
     this.writes.set(prefix + values + key, '', isComplete ? null : undefined);
   }

@@ -6,6 +6,7 @@ import { WriteSet } from '../storage/write-set.js';
 import type { Identity } from '../definition/identity.js';
 import { copyOf, MAX_VALUE_BYTES } from '../wire/values.js';
 import { alterCatalog, indexPrefix, named, type Catalog } from '../definition/catalog.js';
+import { ForeignFields } from './foreign-fields.js';
 import { OpenTable } from './open-table.js';
 import { RowObjects } from './row-objects.js';
 import { TemporaryError } from './rows.js';
@@ -25,6 +26,7 @@ export class Transaction implements Effects {
   auth: Identity | undefined;
   objects = new RowObjects();
   private readonly tables: OpenTable[] = [];
+  private readonly foreign = new ForeignFields();
 
   /** @param caller undefined for a query */
   constructor(
@@ -44,7 +46,14 @@ export class Transaction implements Effects {
     if (catalog.clearing !== undefined) this.block(`the table ${schema.name} is being cleared`);
     if (catalog.shape > shape)
       throw new TemporaryError(`the code of this node lacks migration ${catalog.shape} of ${schema.name}`);
-    const table = new OpenTable(schema, catalog, this.writes, this.caller === undefined, this.objects);
+    const table = new OpenTable(
+      schema,
+      catalog,
+      this.writes,
+      this.caller === undefined,
+      this.objects,
+      this.foreign,
+    );
     this.tables.push(table);
     return table;
   }

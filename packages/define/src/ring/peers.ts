@@ -10,6 +10,7 @@ import { syncDelivery } from '@coterie/contract/host';
 import type { EngineClock } from './clock/engine-clock.js';
 import type { Capacity } from '../storage/quota.js';
 import { speakersOf, votersOf } from './ports.js';
+import { NO_SCHEMA } from '../definition/scans.js';
 import type { Version } from '../definition/version.js';
 import type { MemoryReason } from '../wire/members.js';
 import { Hello, MessageId, type CodeSummary } from '../wire/index.js';
@@ -48,12 +49,13 @@ export class Peers {
       gone: spec.gone !== undefined,
       capacity: tables && capacity,
       names: tables && [...commands.keys(), ...actions.keys()],
-      tables: tables?.map(({ storedAs, shape, indexes }) => ({
+      tables: tables?.map(({ storedAs, shape, indexes, fit }) => ({
         name: storedAs,
         shape,
         indexes: indexes.map(({ signature }) => signature),
         since: indexes.map(({ since }) => since),
-        derivations: indexes.map(({ derivation }) => derivation),
+        derivations: [...indexes.map(({ derivation }) => derivation), ...(fit ? [fit.digest] : [])],
+        digest: fit?.digest ?? NO_SCHEMA,
       })),
       cron: spec.cron ?? {},
       durable: memoryReason === undefined,

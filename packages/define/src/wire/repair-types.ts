@@ -13,6 +13,8 @@ export interface TableDescription {
   readonly storedAs: string;
   /** The fields of each index. */
   readonly indexes: readonly (readonly string[])[];
+  /** The fields that form the key, if the table declares them. */
+  readonly key?: readonly string[];
 }
 
 export interface TableRow {
@@ -25,6 +27,11 @@ export interface TableRow {
   readonly shape?: number | undefined;
 }
 
+/** A stored row that does not fit the schema of its table. */
+export interface UnfitRow extends TableRow {
+  readonly reason: string;
+}
+
 /** The rows of an import, counted by outcome. */
 export interface LoadCounts {
   added: number;
@@ -33,6 +40,8 @@ export interface LoadCounts {
   unchanged: number;
   /** The number of rows that were skipped because the table contains a different row with the same key. */
   kept: number;
+  /** The paths of up to 20 fields that the schema does not know, and that rows with a `shape` have kept. */
+  unknownFields?: readonly string[];
 }
 
 /** What an import would do: the result of `EngineAdmin.tryLoad`. */

@@ -28,6 +28,7 @@ export type Repair =
   | { readonly kind: 'delete'; readonly table: string; readonly key: unknown }
   | ({ readonly kind: 'load' } & Load)
   | { readonly kind: 'drop'; readonly table: string }
+  | { readonly kind: 'accept'; readonly table: string }
   | { readonly kind: 'run'; readonly command: string; readonly args: readonly unknown[] };
 
 export type Inspection =
@@ -37,6 +38,12 @@ export type Inspection =
       readonly kind: 'find';
       readonly table: string;
       readonly where: Where;
+      readonly after: string | undefined;
+      readonly limit: number | undefined;
+    }
+  | {
+      readonly kind: 'unfit';
+      readonly table: string;
       readonly after: string | undefined;
       readonly limit: number | undefined;
     }

@@ -6,7 +6,7 @@ import type { SimulatedPlugin } from '../simulation/plugins.js';
 import type { DefinitionSubject, Release } from './definition-subject.js';
 import { sectionsOf } from './engine-bench.js';
 import { pluginIn } from './package-under-test.js';
-import { assertCompatible, assertNothingLeft, tablesOf } from './unsafe-changes.js';
+import { assertCompatible, assertNothingLeft, problemOf, tablesOf } from './unsafe-changes.js';
 
 const REST_MS = 300;
 /** An engine has reported its problems by then. */
@@ -15,7 +15,8 @@ const MIGRATION_TIMEOUT_MS = 60_000;
 
 /**
  * Deploys an engine with tables as its operators will: node by node, back, forward again, and then `migrate`. At each
- * step every node makes a change with the code that it has, on rows that the other code has written. None may fail.
+ * step every node makes a change with the code that it has, on rows that the other code has written. None may fail,
+ * and those rows must fit the new schemas.
  */
 export async function rollsOutAndBack(subject: DefinitionSubject<EngineDefinition>): Promise<void> {
   const { definition, settings = {}, earlier = subject, plugins = [], folder } = subject;
@@ -53,6 +54,16 @@ export async function rollsOutAndBack(subject: DefinitionSubject<EngineDefinitio
     for (const [first, ...others] of [statesOf(earlier), statesOf(subject)])
       for (const other of others) assert.deepEqual(other, first, `${stage}, the nodes have different data`);
   };
+  const assertFit = async (id: NodeId, stage: string): Promise<void> => {
+    const problem = (kind: string): string | undefined => problemOf(cluster.node(id), definition, kind);
+    await cluster.settled();
+    await cluster.run(REPORT_MS);
+    await cluster.runUntil(() => problem('building') === undefined, MIGRATION_TIMEOUT_MS);
+    assert.ok(
+      problem('unfit') === undefined,
+      `${stage}, node ${id} does not become ready: ${problem('unfit')}`,
+    );
+  };
   const deploy = async (release: Release, stage: string): Promise<void> => {
     for (const id of cluster.ids) {
       if (id === 2) cluster.crash(id);
@@ -62,6 +73,7 @@ export async function rollsOutAndBack(subject: DefinitionSubject<EngineDefinitio
       // As its operator has to: code that is not durable refuses a folder with its data.
       if (definition.durable && !release.definition.durable) cluster.disk(id).wipe();
       cluster.start(id);
+      if (release === subject && earlier !== subject) await assertFit(id, stage);
       await changeEverywhere(stage);
     }
   };

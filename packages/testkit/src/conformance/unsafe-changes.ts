@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import type { EngineDefinition } from '@coterie/sdk/define';
 import type { SimulatedNode } from '../simulation/node.js';
 
-/** The problems that say that data or work has no code any more. */
-const PROBLEMS = ['undeclared', 'stranded', 'stuck'];
+/** The problems that say that data or work has no code any more, or that rows do not fit the code. */
+const PROBLEMS = ['undeclared', 'stranded', 'stuck', 'unfit'];
 
 /** What an engine's `dump` has of a table. */
 export interface CatalogTable {
@@ -28,6 +28,10 @@ export function assertCompatible(earlier: EngineDefinition, next: EngineDefiniti
   );
 }
 
+export function problemOf(node: SimulatedNode, { name }: EngineDefinition, kind: string): string | undefined {
+  return node.executive.database.get(`runtime.problem.${name}.${kind}`)?.value as string | undefined;
+}
+
 export function tablesOf(node: SimulatedNode, { engine }: EngineDefinition): readonly CatalogTable[] {
   const { catalog } = (
     node.engine(engine) as unknown as { dump(): { catalog?: { tables: CatalogTable[] } } }
@@ -46,8 +50,8 @@ export function assertNothingLeft(
   before: readonly CatalogTable[],
 ): void {
   for (const kind of PROBLEMS) {
-    const problem = node.executive.database.get(`runtime.problem.${definition.name}.${kind}`);
-    assert.ok(problem === undefined, `after the rollout: ${String(problem?.value)}`);
+    const problem = problemOf(node, definition, kind);
+    assert.ok(problem === undefined, `after the rollout: ${problem}`);
   }
   const state = node.engine(definition.engine).state as Record<string, Map<unknown, unknown> | undefined>;
   const fieldsOf = (table?: CatalogTable): string[] => table?.indexes.flatMap(({ fields }) => fields) ?? [];

@@ -21,6 +21,7 @@ import type {
   LoadTrial,
   TableRow,
   TableSnapshot,
+  UnfitRow,
 } from '../../wire/repair-types.js';
 
 const WAIT_MS = 30_000;
@@ -30,9 +31,15 @@ const MAX_PAGE_CHARS = 4 * 1024 * 1024;
 /** A drop waits until all rows are deleted. */
 const DROP_TIMEOUT_MS = 600_000;
 
+type Search = { readonly table: string } & (
+  | { readonly kind: 'find'; readonly where: Where }
+  | { readonly kind: 'unfit' }
+);
+
 interface Found {
   readonly shape: number;
   readonly next?: string | null;
+  readonly reasons?: readonly string[];
 }
 
 /**
@@ -83,14 +90,32 @@ export class EngineAdmin implements AsyncDisposable {
     refuseUnknownOptions(page, ['after', 'limit']);
     const { after, limit = 50 } = page;
     if (!Array.isArray(where)) checkArgument('where', where, 'object');
-    const found = await this.search(table, where, after, Math.min(limit, MAX_PAGE_ROWS));
+    const found = await this.page({ kind: 'find', table, where }, after, limit);
     if (found.items.length === 0 && !after && Array.isArray(where))
       for (const [field, operator, value] of where as Condition[])
         if (/[<>]/.test(operator)) await this.checkType(table, field, value);
-    // The rest of the table may have no further match.
-    const hasMore =
-      found.next !== undefined && (await this.search(table, where, found.next, 1)).items.length > 0;
-    return hasMore ? found : { items: found.items };
+    return found;
+  }
+
+  /**
+   * Returns one page of the rows that do not fit the table's schema or key in the node's code. The node checks the rows
+   * anew, so this also finds the effects of a changed rule that the node has not noticed.
+   */
+  async unfit(table: string, page: PageRequest = {}): Promise<InspectedPage<UnfitRow>> {
+    refuseUnknownOptions(page, ['after', 'limit']);
+    return (await this.page(
+      { kind: 'unfit', table },
+      page.after,
+      page.limit ?? 50,
+    )) as InspectedPage<UnfitRow>;
+  }
+
+  /**
+   * Lets a rollout go on that has stopped because rows do not fit a new schema or index. Handlers then read the rows as
+   * they are. Returns false if no rollout waits for the rows of this table.
+   */
+  accept(table: string): Promise<boolean> {
+    return this.repair({ kind: 'accept', table });
   }
 
   /**
@@ -167,15 +192,25 @@ export class EngineAdmin implements AsyncDisposable {
     return ask<T>(this.connection, inspection, WAIT_MS);
   }
 
+  private async page(
+    search: Search,
+    after: string | undefined,
+    limit: number,
+  ): Promise<InspectedPage<TableRow>> {
+    const found = await this.search(search, after, Math.min(limit, MAX_PAGE_ROWS));
+    // The rest of the table may have no further match.
+    const hasMore = found.next !== undefined && (await this.search(search, found.next, 1)).items.length > 0;
+    return hasMore ? found : { items: found.items };
+  }
+
   private async search(
-    table: string,
-    where: Where,
+    search: Search,
     after: string | undefined,
     limit: number,
   ): Promise<InspectedPage<TableRow>> {
     const items: TableRow[] = [];
     for (let chars = 0; ;) {
-      const slice = await this.found({ kind: 'find', table, where, after, limit: limit - items.length });
+      const slice = await this.found({ ...search, after, limit: limit - items.length });
       items.push(...slice.items);
       if ((after = slice.next) === undefined) return { items };
       if (items.length >= limit || (chars += slice.chars) > MAX_PAGE_CHARS) return { items, next: after };
@@ -184,7 +219,7 @@ export class EngineAdmin implements AsyncDisposable {
 
   private async checkType(table: string, field: string, value: unknown): Promise<void> {
     const first = async (...condition: Condition): Promise<TableRow | undefined> =>
-      (await this.search(table, [condition], undefined, 1)).items[0];
+      (await this.search({ kind: 'find', table, where: [condition] }, undefined, 1)).items[0];
     const sample = await first(field, '!=', null);
     if (sample === undefined) {
       if (await first(field, '=', null))
@@ -199,10 +234,15 @@ export class EngineAdmin implements AsyncDisposable {
 
   private async found(inspection: Inspection): Promise<InspectedPage<TableRow> & { chars: number }> {
     const { value, lines } = await this.ask<Found>(inspection);
-    const items = (lines === '' ? [] : lines.split('\n')).map((line): TableRow => {
+    const items = (lines === '' ? [] : lines.split('\n')).map((line, at): TableRow => {
       const tab = line.indexOf('\t');
       const { key, row, shape } = rowOf(line.slice(0, tab), line.slice(tab + 1));
-      return shape === value.shape ? { key, row } : { key, row, shape };
+      return {
+        key,
+        row,
+        ...(shape !== value.shape && { shape }),
+        ...(value.reasons && { reason: value.reasons[at] }),
+      };
     });
     return { items, chars: lines.length, ...(typeof value.next === 'string' && { next: value.next }) };
   }

@@ -7,8 +7,9 @@ import { encodeKey } from '../../storage/keys.js';
 import { writeLine } from '../../storage/keyspace.js';
 import { allSchemas, named, rowCountOf, validRowPrefix } from '../../definition/catalog.js';
 import { indexValues, mustBeUnique } from '../../definition/index-values.js';
-import { search } from './search.js';
+import { search, searchUnfit } from './search.js';
 import type { OpenTable } from '../../handlers/open-table.js';
+import { readRow } from '../../handlers/fitting.js';
 import { decodeRow, encodeRow, shapeOf } from '../../handlers/rows.js';
 import type { Runtime } from '../../handlers/runtime.js';
 import { Transaction } from '../../handlers/transaction.js';
@@ -26,6 +27,7 @@ import type { EngineSchema, LoadTrial } from '../../wire/repair-types.js';
 /** Each snapshot keeps the table's old pages in memory. */
 const MAX_SNAPSHOTS = 4;
 
+type Reading = Inspection & { kind: 'get' | 'find' | 'unfit' | 'try' };
 type Result = readonly [value: unknown, lines?: string];
 
 /** Answers an administrator's tools from this node's copy, also without quorum. It changes nothing. */
@@ -39,8 +41,7 @@ export class Inspections {
   ) {}
 
   answer({ number, inspection }: InspectRequest, client: Client): void {
-    const isRead = inspection?.kind === 'get' || inspection?.kind === 'find' || inspection?.kind === 'try';
-    const response = isRead
+    const response = isReading(inspection)
       ? this.inTransaction(`inspection ${client.id} ${number}`, (transaction) =>
           this.read(inspection, client, transaction),
         )
@@ -87,10 +88,11 @@ export class Inspections {
     const { schemas, version } = this.runtime;
     const internal = [...version.commands].filter(([, handler]) => handler.internal);
     return {
-      tables: allSchemas(schemas, this.replica.tables.catalog).map(({ name, storedAs, indexes }) => ({
+      tables: allSchemas(schemas, this.replica.tables.catalog).map(({ name, storedAs, indexes, key }) => ({
         name,
         storedAs,
         indexes: indexes.map(({ fields }) => fields),
+        ...(key && { key }),
       })),
       internal: Object.fromEntries(internal.map(([name, { run }]) => [name, Math.max(0, run.length - 1)])),
     };
@@ -107,11 +109,7 @@ export class Inspections {
     return [{ prefix, size: rowCountOf(store, storedAs), isCurrent: this.cluster.quorate }];
   }
 
-  private read(
-    inspection: Inspection & { kind: 'get' | 'find' | 'try' },
-    client: Client,
-    transaction: Transaction,
-  ): Result {
+  private read(inspection: Reading, client: Client, transaction: Transaction): Result {
     if (inspection.kind === 'try') return [this.tryLoad(inspection, client, transaction)];
     const schema = schemaNamed(this.runtime.schemas, transaction.catalog, inspection.table);
     const table = transaction.open(schema);
@@ -123,8 +121,11 @@ export class Inspections {
           refusing(() => encodeKey(inspection.key)),
         ),
       ];
-    const { keys, next } = search(transaction, table, inspection);
-    return [{ shape: schema.shape, next }, keys.map((key) => lineOf(table, key)).join('\n')];
+    const { keys, ...rest } =
+      inspection.kind === 'find'
+        ? search(transaction, table, inspection)
+        : searchUnfit(transaction, table, inspection);
+    return [{ shape: schema.shape, ...rest }, keys.map((key) => lineOf(table, key)).join('\n')];
   }
 
   private tryLoad(request: Load, client: Client, transaction: Transaction): LoadTrial {
@@ -144,6 +145,10 @@ export class Inspections {
   }
 }
 
+function isReading(inspection: Inspection): inspection is Reading {
+  return ['get', 'find', 'unfit', 'try'].includes(inspection?.kind);
+}
+
 function responseOf(work: () => Result): InspectResponse {
   try {
     const [value, lines = ''] = work();
@@ -153,14 +158,14 @@ function responseOf(work: () => Result): InspectResponse {
   }
 }
 
-/** The row in the shape of this code, or as it is stored if a migration fails on it. Empty if there is no such row. */
+/** The row as handlers see it, or as it is stored if a migration fails on it. Empty if there is no such row. */
 function lineOf(table: OpenTable, key: string): string {
   const { schema } = table;
   const stored = table.stored(key);
   if (stored === undefined) return '';
-  const isEarlier = shapeOf(stored) < schema.migrations.length;
+  const mayDiffer = shapeOf(stored) < schema.migrations.length || (schema.fit?.defaults.length ?? 0) > 0;
   return writeLine(
     key,
-    (isEarlier && attempt(() => encodeRow(decodeRow(schema, stored), schema.shape))) || stored,
+    (mayDiffer && attempt(() => encodeRow(readRow(schema, stored), schema.shape))) || stored,
   );
 }

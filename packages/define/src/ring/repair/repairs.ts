@@ -8,7 +8,10 @@ import type { Ports } from '../ports.js';
 import type { Replica } from '../replica.js';
 import { encodeKey } from '../../storage/keys.js';
 import { Prefix } from '../../storage/keyspace.js';
-import { dropDerived, named, schemaOf } from '../../definition/catalog.js';
+import { dropDerived, named, schemaOf, type CatalogTable } from '../../definition/catalog.js';
+import { excuse, isScan, type Scan } from '../../definition/scans.js';
+import type { TableSchema } from '../../definition/table-schema.js';
+import { hasNewFaults } from '../../handlers/unfit-rows.js';
 import type { Reply } from '../tables/machine.js';
 import type { Runtime } from '../../handlers/runtime.js';
 import type { Transaction } from '../../handlers/transaction.js';
@@ -72,11 +75,12 @@ export class Repairs {
 
   private change(transaction: Transaction, repair: Exclude<Repair, { kind: 'run' }>): Outcome {
     const { schemas } = this.runtime;
-    if (!['set', 'delete', 'load', 'drop'].includes(repair?.kind))
+    if (!['set', 'delete', 'load', 'drop', 'accept'].includes(repair?.kind))
       throw new InvalidCallError('this node knows no such repair');
     if (repair.kind === 'drop') return this.drop(transaction, repair.table);
     const schema = schemaNamed(schemas, transaction.catalog, repair.table);
     const table = schema.name;
+    if (repair.kind === 'accept') return accept(transaction, schema);
     if (repair.kind === 'load') {
       if (!Array.isArray(repair.rows) || !repair.rows.every((row) => Array.isArray(row)))
         throw new InvalidCallError('each row is a list of a key, a row and a shape');
@@ -142,4 +146,27 @@ export class Repairs {
   private log({ uid, pid }: Client, what: string): void {
     this.ports.Logger.info(`an administrator ${what}`, uid < 0 ? {} : { uid, pid });
   }
+}
+
+/** Ends the trial of each schema that has found unfit rows, and excuses each stuck index, whichever node declares it. */
+function accept(transaction: Transaction, { name, storedAs }: TableSchema): Outcome {
+  const failedScans = ({ derived = [] }: CatalogTable): Scan[] =>
+    (derived.filter(isScan) as Scan[]).filter(
+      (scan) =>
+        scan.isOnTrial && (scan.backfill?.error || scan.unlisted || hasNewFaults(transaction.writes, scan)),
+    );
+  const table = named(transaction.catalog.tables, storedAs)!;
+  const names = [
+    ...failedScans(table).map(({ derivation }) => derivation),
+    ...[...table.indexes, ...(table.derived ?? []).filter((index) => !isScan(index))]
+      .filter(({ backfill }) => backfill?.error !== undefined)
+      .map(({ signature }) => signature),
+  ];
+  if (names.length === 0) return { answer: succeeded(false), note: undefined };
+  transaction.alter(({ tables }) => {
+    const copy = named(tables, storedAs)!;
+    for (const scan of failedScans(copy)) delete scan.isOnTrial;
+    excuse(copy, names);
+  });
+  return { answer: succeeded(true), note: { what: `has accepted the unfit rows of ${name}` } };
 }

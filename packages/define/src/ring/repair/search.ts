@@ -3,7 +3,8 @@ import { attempt } from '@coterie/contract';
 import { indexKeys } from '../../handlers/index-view.js';
 import { pageOf, rowOrderOf } from '../../handlers/key-range.js';
 import type { OpenTable } from '../../handlers/open-table.js';
-import { decodeRow, storedRow } from '../../handlers/rows.js';
+import { faultOf, readRow } from '../../handlers/fitting.js';
+import { storedRow } from '../../handlers/rows.js';
 import type { Transaction } from '../../handlers/transaction.js';
 import type { Inspection } from '../../wire/index.js';
 import type { DeclaredIndex } from '../../definition/table-schema.js';
@@ -18,7 +19,9 @@ const SLICE_ROWS = 500;
 const SLICE_BYTES = 256 * 1024;
 /** Rows are read in small steps, because each may be as large as a slice. */
 const STEP_ROWS = 16;
+const MAX_REASON_CHARS = 300;
 
+type Page = Pick<Inspection & { kind: 'find' }, 'after' | 'limit'>;
 type KeyPage = ReturnType<typeof indexKeys>;
 
 /**
@@ -29,13 +32,39 @@ type KeyPage = ReturnType<typeof indexKeys>;
 export function search(
   transaction: Transaction,
   table: OpenTable,
-  { where, after = '', limit = SLICE_ROWS }: Pick<Inspection & { kind: 'find' }, 'where' | 'after' | 'limit'>,
+  { where, ...page }: Pick<Inspection & { kind: 'find' }, 'where' | 'after' | 'limit'>,
 ): KeyPage {
   const { schema } = table;
   const conditions = conditionsOf(where);
+  return slice(transaction, table, planOf(schema.indexes, conditions), page, (_, stored) => {
+    const row = attempt(() => readRow(schema, stored)) ?? storedRow(stored);
+    return conditions.every((condition) => holds(row, condition));
+  });
+}
+
+/** Like {@link search}, for the rows that do not fit the schema of this node's code. It checks each row anew. */
+export function searchUnfit(
+  transaction: Transaction,
+  table: OpenTable,
+  page: Page,
+): KeyPage & { reasons: string[] } {
+  const reasons: string[] = [];
+  const found = slice(transaction, table, undefined, page, (key, stored) => {
+    const fault = faultOf(table.schema, key, stored);
+    return fault !== undefined && reasons.push(fault.slice(0, MAX_REASON_CHARS)) > 0;
+  });
+  return { ...found, reasons };
+}
+
+function slice(
+  transaction: Transaction,
+  table: OpenTable,
+  plan: ReturnType<typeof planOf>,
+  { after = '', limit = SLICE_ROWS }: Page,
+  matches: (key: string, stored: string) => boolean,
+): KeyPage {
   if (!Number.isInteger(limit) || limit < 1)
     throw new InvalidCallError('the limit of a page is a whole number from 1');
-  const plan = planOf(schema.indexes, conditions);
   const step = (rows: number): KeyPage => {
     const range = { after, limit: rows };
     const indexed =
@@ -54,8 +83,7 @@ export function search(
       bytes += Buffer.byteLength(key + stored);
       if (found.length === limit || (rows++ > 0 && bytes > SLICE_BYTES))
         return { keys: found, next: at === 0 ? after : step(at).next };
-      const row = attempt(() => decodeRow(schema, stored)) ?? storedRow(stored);
-      if (conditions.every((condition) => holds(row, condition))) found.push(key);
+      if (matches(key, stored)) found.push(key);
     }
     if (next === null) return { keys: found, next };
     after = next;

@@ -66,8 +66,9 @@ export function advance(batch: Batch, task: Task): void {
   const { cursor, retryAt, ahead, isEnforced } = task.backfill;
   const enforced = isEnforced === true && { isEnforced };
   const place = task.isCatchUp === true ? firstPending(batch.writes, task.index as DerivedIndex) : cursor;
+  let rows = task.backfill.rows ?? (cursor === '' ? 0 : NaN);
   const result = batch.transact(`${titleOf(task)} ${place} ${ahead} ${retryAt}`, '', ({ writes }) =>
-    slice(writes, task),
+    slice(writes, task, () => rows++),
   );
   batch.alter(({ tables }) => {
     const table = named(tables, task.table.name)!;
@@ -82,7 +83,7 @@ export function advance(batch: Batch, task: Task): void {
       subject.backfill = { cursor, error, retryAt: batch.now + RETRY_MS, ...enforced };
       if (error !== task.backfill.error) batch.errors.push([titleOf(task), result.error, false]);
     } else if (task.isCatchUp === true) (subject as DerivedIndex).hasPending = result !== '';
-    else if (result !== '') subject.backfill = { cursor: result, ...enforced };
+    else if (result !== '') subject.backfill = { cursor: result, ...(rows >= 0 && { rows }), ...enforced };
     else {
       delete subject.backfill;
       if (subject === table) table.oldestShape = table.shape;
@@ -115,12 +116,17 @@ export function visitSlice(
   return cursor;
 }
 
-function slice(writes: WriteSet, { schema, table, index, backfill, isCatchUp }: Task): string {
+function slice(
+  writes: WriteSet,
+  { schema, table, index, backfill, isCatchUp }: Task,
+  count: () => void,
+): string {
   const open = new StoredTable(schema, table, writes);
   const derived = open.derived.find(({ id }) => id === index?.id);
   const prefix = isCatchUp === true ? pendingPrefix(derived!) : open.prefix;
   const visit = (key: string, stored: string): void =>
     inRow(key, () => {
+      count();
       if (derived !== undefined) open.derive(derived, key, isCatchUp !== true);
       else if (index !== undefined) open.build(index, key, stored);
       else if (shapeOf(stored) < table.shape) {

@@ -11,8 +11,10 @@ import {
   hasDerived,
   noteMaintained,
   type Catalog,
+  type CatalogTable,
   type DerivedIndex,
 } from '../../definition/catalog.js';
+import { storedIn } from '../../definition/table-schema.js';
 import { firstPending } from '../../handlers/derived-entries.js';
 import type { TableMachine } from './machine.js';
 import type { CallGroup, CommitRecord } from './record.js';
@@ -136,7 +138,15 @@ export class Batch {
     const all = ({ tables }: Catalog): DerivedIndex[] => tables.flatMap(({ derived = [] }) => derived);
     const hasPending = (index: DerivedIndex): boolean => firstPending(writes, index) !== undefined;
     noteMaintained(writes);
-    if (all(this.catalog).some((index) => hasPending(index) !== (index.hasPending === true)))
+    const isUnaltered = this.catalog === this.machine.catalog;
+    // Each table with a schema has a scan for good, in which its own code marks rows only when it clears the table.
+    const hasChanged = ({ name, derived = [] }: CatalogTable): boolean => {
+      const digest = isUnaltered ? storedIn(this.runtime.schemas, name)?.fit?.digest : undefined;
+      return derived.some((index) =>
+        index.hasPending === true ? !hasPending(index) : index.derivation !== digest && hasPending(index),
+      );
+    };
+    if (this.catalog.tables.some(hasChanged))
       this.alter((catalog) => all(catalog).forEach((index) => (index.hasPending = hasPending(index))));
   }
 

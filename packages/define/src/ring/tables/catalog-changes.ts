@@ -1,5 +1,5 @@
 import type { Peers } from '../peers.js';
-import { firstWith } from '../../storage/keyspace.js';
+import { firstWith, type Keyspace } from '../../storage/keyspace.js';
 import type { WriteSet } from '../../storage/write-set.js';
 import type { TableSummary } from '../../wire/index.js';
 import {
@@ -10,14 +10,17 @@ import {
   type CatalogIndex,
   type CatalogTable,
 } from '../../definition/catalog.js';
+import { excuse, isScan } from '../../definition/scans.js';
 import { presenceKey } from '../../handlers/derived-entries.js';
 import { isStored, type DeclaredIndex, type TableSchema } from '../../definition/table-schema.js';
+import { nextScanChange } from './scan-changes.js';
 
 /** Changes a copy of the catalog. */
 export type CatalogChange = (catalog: Catalog, writes: WriteSet) => void;
 
 /** The next change that brings the catalog in line with this node's code. Returns undefined if none is needed. */
 export function nextChange(
+  keyspace: Keyspace,
   catalog: Catalog,
   schemas: readonly TableSchema[],
   peers: Peers,
@@ -26,6 +29,8 @@ export function nextChange(
     const table = named(catalog.tables, schema.storedAs);
     if (table === undefined) return addTable(schema, peers);
     if (table.clearing !== undefined) continue;
+    const ofScan = nextScanChange(keyspace, schema, table, peers);
+    if (ofScan !== undefined) return (copy, writes) => ofScan(named(copy.tables, table.name)!, writes, copy);
     let change = dropUnused(schema, table, peers);
     for (const index of schema.indexes) change ??= addIndex(table, index);
     if (change !== undefined) return change;
@@ -54,15 +59,27 @@ function dropUnused(schema: TableSchema, table: CatalogTable, peers: Peers): Cat
   if (index !== undefined)
     return ({ tables, dropped }) => {
       named(tables, name)!.indexes.splice(table.indexes.indexOf(index), 1);
+      retire(named(tables, name)!, index);
       dropped.push(index.id);
     };
-  const derived = table.derived?.find(
-    ({ signature, since, derivation }) =>
-      (since <= oldestShape && table.indexes.some((other) => other.signature === signature)) ||
-      (!schema.indexes.some((own) => own.derivation === derivation) &&
-        noneUses(({ derivations }) => derivations.includes(derivation))),
-  );
-  return derived && ((copy) => dropDerived(copy, named(copy.tables, name)!, derived.id));
+  const derived = table.derived
+    ?.filter((each) => !isScan(each))
+    .find(
+      ({ signature, since, derivation }) =>
+        (since <= oldestShape && table.indexes.some((other) => other.signature === signature)) ||
+        (!schema.indexes.some((own) => own.derivation === derivation) &&
+          noneUses(({ derivations }) => derivations.includes(derivation))),
+    );
+  if (derived === undefined) return undefined;
+  return (copy) => {
+    dropDerived(copy, named(copy.tables, name)!, derived.id);
+    retire(named(copy.tables, name)!, derived);
+  };
+}
+
+/** A rollback may bring back an index that has served. Rows that were written without it must not stop that. */
+function retire(table: CatalogTable, { signature, backfill }: CatalogIndex): void {
+  if (backfill === undefined) excuse(table, [signature]);
 }
 
 function addIndex(table: CatalogTable, declared: DeclaredIndex): CatalogChange | undefined {

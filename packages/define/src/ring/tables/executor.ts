@@ -93,7 +93,7 @@ export class Executor {
     return Math.min(
       this.scheduled.due(store),
       this.actions.due(store, this.sender.now()),
-      this.schemaChanges.due(catalog),
+      this.schemaChanges.due(catalog, store),
     );
   }
 
@@ -217,7 +217,9 @@ export class Executor {
     this.pending = { errors: batch.errors, outcomes: batch.outcomes, ...plan };
     const { catalog } = this.replica.tables;
     this.isBackfilling =
-      catalog === this.ownCatalog && batch.catalog !== catalog && schemaChanges.due(batch.catalog) <= now;
+      catalog === this.ownCatalog &&
+      batch.catalog !== catalog &&
+      schemaChanges.due(batch.catalog, batch.writes) <= now;
     this.commit(batch.record());
     calls.sent(taken);
     this.records++;

@@ -27,10 +27,12 @@ import { Backlog } from '../work/backlog.js';
 import { UnhandledFailures } from '../work/unhandled-failures.js';
 import { workProblems } from '../work/work-report.js';
 import { allSchemas } from '../../definition/catalog.js';
+import { Admission } from './admission.js';
 import { Executor } from './executor.js';
 import { decodeRecord } from './record.js';
 import { Runtime } from '../../handlers/runtime.js';
 import { storedIn } from '../../definition/table-schema.js';
+import { scanProblems } from './scan-report.js';
 import { schemaProblems } from './schema-report.js';
 import { SizeGauges } from './size-gauges.js';
 
@@ -45,6 +47,7 @@ export class TablesForm implements Form {
   readonly inspections: Inspections;
   readonly backlog: Backlog;
   private readonly repairs: Repairs;
+  private readonly admission: Admission;
   private readonly gauges: SizeGauges;
   private readonly schemaReport: ProblemReport;
   private readonly work: ProblemReport;
@@ -85,7 +88,11 @@ export class TablesForm implements Form {
       report,
     });
     this.gauges = new SizeGauges(engine.name, ports, replica, this.runtime.schemas);
-    const mismatches = schemaProblems(engine.name, replica, this.runtime.schemas);
+    this.admission = new Admission(ports.Owner, replica, this.runtime.schemas);
+    const mismatches = {
+      ...schemaProblems(engine.name, replica, this.runtime.schemas),
+      ...scanProblems(engine.name, replica, this.runtime.schemas, ports.Logger),
+    };
     this.schemaReport = new ProblemReport(engine.name, ports, mismatches, () => replica.complete);
     this.failures = new UnhandledFailures(
       () => replica.tables.store,
@@ -146,6 +153,8 @@ export class TablesForm implements Form {
     this.checkShapes();
     this.gauges.membersChanged();
     this.feed.update();
+    // An engine that still has a state must not leave service on all nodes at once when it moves to tables.
+    this.admission.update(this.replica.state.machine.started);
     if (!this.replica.tables.started) return;
     this.report();
     this.suspectHandlers.announce();
@@ -190,6 +199,12 @@ export class TablesForm implements Form {
   }
 
   apply(step: Step): Applied | undefined {
+    const applied = this.applyStep(step);
+    this.admission.update(this.sender.isCurrent());
+    return applied;
+  }
+
+  private applyStep(step: Step): Applied | undefined {
     const { tables } = this.replica;
     const { kind, session } = step;
     if (kind === 'shift') return tables.shift(step) ? { events: [], significant: true } : undefined;

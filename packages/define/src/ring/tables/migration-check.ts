@@ -4,7 +4,9 @@ import type { WriteSet } from '../../storage/write-set.js';
 import { visitSlice } from './backfills.js';
 import type { Batch } from './batch.js';
 import { named, type CatalogTable, type MigrationCheck } from '../../definition/catalog.js';
+import { addDefaults } from '../../definition/defaults.js';
 import { indexValues, refuseHidden } from '../../definition/index-values.js';
+import { checkStored } from '../../handlers/fitting.js';
 import { StoredTable } from '../../handlers/stored-table.js';
 import { encodeRow, inRow, shapeOf, storedRow, upgradeRow } from '../../handlers/rows.js';
 import { storedIn, type TableSchema } from '../../definition/table-schema.js';
@@ -55,7 +57,8 @@ function checkSlice(
       inRow(key, () => {
         const row = upgradeRow(schema, storedRow(stored), shapeOf(stored), schema.shape, true);
         const migrated = encodeRow(row, schema.shape);
-        schema.check?.(row);
+        addDefaults(schema.fit?.defaults, row);
+        checkStored(schema, key, stored, row);
         for (const index of table.indexes) indexValues(index, row);
         for (const index of schema.indexes) if (index.since > table.oldestShape) refuseHidden(index, row);
         check.growthBytes += lineBytes(key, migrated) - lineBytes(key, stored);

@@ -1,7 +1,7 @@
 import type { NodeId } from '@coterie/contract';
 import { failed, invalid, succeeded } from '../../handlers/invocation.js';
 import { notOnAllNodes, type Peers } from '../peers.js';
-import { firstWith } from '../../storage/keyspace.js';
+import { firstWith, type Keyspace } from '../../storage/keyspace.js';
 import { advance, tasksOf, titleOf } from './backfills.js';
 import type { Batch } from './batch.js';
 import type { RunCall } from './call-queue.js';
@@ -9,6 +9,7 @@ import { nextChange } from './catalog-changes.js';
 import { duplicatesPrefix, indexPrefix, named, type Catalog } from '../../definition/catalog.js';
 import { continueClearing } from './clearing.js';
 import { advanceCheck, verdictOf } from './migration-check.js';
+import { advanceScan, dueOf, scansOf } from './scan-pass.js';
 import { storedIn, type TableSchema } from '../../definition/table-schema.js';
 
 /** How long the result of a check is kept for its caller, who polls for it. */
@@ -24,12 +25,13 @@ export class SchemaChanges {
     private readonly peers: Peers,
   ) {}
 
-  due(catalog: Catalog): number {
+  due(catalog: Catalog, keyspace: Keyspace): number {
     const { schemas, peers } = this;
     if (catalog.dropped.length > 0 || catalog.tables.some(({ clearing }) => clearing !== undefined)) return 0;
-    if (nextChange(catalog, schemas, peers) !== undefined || this.isChecking(catalog)) return 0;
+    if (nextChange(keyspace, catalog, schemas, peers) !== undefined || this.isChecking(catalog)) return 0;
     let due = Infinity;
     for (const { backfill } of tasksOf(catalog, schemas)) due = Math.min(due, backfill.retryAt ?? 0);
+    for (const task of scansOf(catalog, schemas)) due = Math.min(due, dueOf(task));
     return due;
   }
 
@@ -39,7 +41,7 @@ export class SchemaChanges {
    */
   declare(batch: Batch): void {
     for (;;) {
-      const change = nextChange(batch.catalog, this.schemas, this.peers);
+      const change = nextChange(batch.writes, batch.catalog, this.schemas, this.peers);
       if (change === undefined) return;
       batch.alter((catalog) => change(catalog, batch.writes));
     }
@@ -51,7 +53,9 @@ export class SchemaChanges {
       const task = tasksOf(batch.catalog, this.schemas).find(
         ({ backfill }) => (backfill.retryAt ?? 0) <= batch.now,
       );
+      const scan = scansOf(batch.catalog, this.schemas).find((each) => dueOf(each) <= batch.now);
       if (cleared !== undefined) continueClearing(batch, cleared);
+      else if (scan !== undefined) advanceScan(batch, scan);
       else if (task !== undefined) advance(batch, task);
       else if (this.isChecking(batch.catalog)) advanceCheck(batch, this.schemas);
       else if (batch.catalog.dropped.length > 0) purge(batch);

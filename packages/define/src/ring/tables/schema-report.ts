@@ -2,6 +2,7 @@ import type { NodeId, Problem } from '@coterie/contract';
 import type { ProblemFinders } from '../problem-report.js';
 import type { Replica } from '../replica.js';
 import { tasksOf, titleOf } from './backfills.js';
+import { scansOf } from './scan-pass.js';
 import { duplicateRows } from '../../handlers/duplicates.js';
 import { pairsWith } from '../../storage/keyspace.js';
 import { duplicatesPrefix, named, rowCountOf } from '../../definition/catalog.js';
@@ -40,7 +41,15 @@ function undeclared(engine: string, { peers, tables }: Replica): Problem | undef
 
 function stuck(engine: string, { tables }: Replica, schemas: readonly TableSchema[]): Problem | undefined {
   const task = tasksOf(tables.catalog, schemas).find(({ backfill }) => backfill.error !== undefined);
-  if (task === undefined) return undefined;
+  if (task === undefined) {
+    const { schema, scan } = scansOf(tables.catalog, schemas).find((each) => each.scan.backfill?.error) ?? {};
+    return (
+      scan && {
+        what: `In the engine ${engine}, the scan of ${schema!.name} is stuck: ${scan.backfill!.error}`,
+        hint: 'The scan continues by itself after you make room in the engine, or correct the code.',
+      }
+    );
+  }
   return {
     what: `In the engine ${engine}, ${titleOf(task)} is stuck: ${task.backfill.error}`,
     hint: 'The work continues after you correct the code or the row. To change a row, use "coterie set-row" or "coterie delete-row".',

@@ -12,7 +12,7 @@ export interface Described {
   readonly anyOf?: readonly Described[];
 }
 
-export interface DescribedParts {
+export interface Structure {
   readonly fields: Readonly<Record<string, Described>> | undefined;
   /** The schema of all items of an array. */
   readonly item: Described | undefined;
@@ -21,10 +21,10 @@ export interface DescribedParts {
 }
 
 /** Returns the parts that each value has, unless it is null. The branches of other unions and references are not followed. */
-export function partsOf(described: Described): DescribedParts {
+export function structureOf(described: Described): Structure {
   const { properties, additionalProperties, patternProperties, items, prefixItems, anyOf } = described;
   const branches = anyOf?.filter(({ type }) => type !== 'null');
-  if (branches?.length === 1 && properties === undefined) return partsOf(branches[0]!);
+  if (branches?.length === 1 && properties === undefined) return structureOf(branches[0]!);
   return {
     fields: properties,
     item: Array.isArray(items) || prefixItems !== undefined ? undefined : (items as Described | undefined),
@@ -33,5 +33,9 @@ export function partsOf(described: Described): DescribedParts {
 }
 
 export function isPlainObject(value: unknown): value is Record<string, unknown> {
-  return typeof value === 'object' && value !== null && (prototypeOf(value) ?? Object.prototype) === Object.prototype;
+  return (
+    typeof value === 'object' &&
+    value !== null &&
+    (prototypeOf(value) ?? Object.prototype) === Object.prototype
+  );
 }

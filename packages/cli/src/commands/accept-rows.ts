@@ -1,0 +1,24 @@
+import { DaemonCommand, printable } from '@coterie/cli-kit';
+import { TABLE_ARGS, administering } from '../engines/defined-engine.js';
+
+export default class AcceptRows extends DaemonCommand {
+  static override summary =
+    'Continue a rollout that has stopped because rows do not fit a new schema or index';
+  static override description =
+    'The waiting node becomes ready, and its handlers read the rows as they are, although the rows lack what their type promises. The command changes no row, and "coterie status" keeps reporting the rows until you repair them. Lookups in an index that cannot be built still fail. To see the rows first, run "coterie inspect ENGINE TABLE --unfit" on the waiting node.';
+  static override examples = ['<%= config.bin %> accept-rows shop orders'];
+  static override args = TABLE_ARGS;
+
+  async run(): Promise<void> {
+    const { args, flags } = await this.parse(AcceptRows);
+    const { engine, table } = args;
+    const isAccepted = await administering(engine, this.runDir(flags), (admin) => admin.accept(table));
+    this.log(
+      printable(
+        isAccepted
+          ? `Accepted. Handlers now read the rows of ${table} as they are.`
+          : `Nothing was changed, because no node waits for a repair of the rows of ${table}.`,
+      ),
+    );
+  }
+}

@@ -1,0 +1,78 @@
+import type { Owner } from '@coterie/contract';
+import { catalogIndexOf, named, rowCountOf, type CatalogTable } from '../../definition/catalog.js';
+import { isOnTrial, scanOf } from '../../definition/scans.js';
+import type { DeclaredIndex, TableSchema } from '../../definition/table-schema.js';
+import { pendingPrefix } from '../../handlers/derived-entries.js';
+import { MAX_INLINE_ROWS } from '../../handlers/stored-table.js';
+import { pairsWith } from '../../storage/keyspace.js';
+import { hasNewFaults } from '../../handlers/unfit-rows.js';
+import type { Replica } from '../replica.js';
+import { hasIndexedDefault } from './scan-changes.js';
+
+/**
+ * Keeps a starting node from being ready until the stored rows fit its schemas, and its indexes are built. That stops
+ * a rollout at its first node. Once the node has passed, what other nodes write no longer takes it out of service.
+ */
+export class Admission {
+  private isAdmitted = false;
+  /** The definition may inject the engine's own owner, and give that a reason too. */
+  private waiting: Owner | undefined;
+
+  constructor(
+    private readonly owner: Owner,
+    private readonly replica: Replica,
+    private readonly schemas: readonly TableSchema[],
+  ) {}
+
+  /** @param isCurrent false if another part of the cluster may have later rows */
+  update(isCurrent: boolean): void {
+    if (this.isAdmitted) return;
+    const reason = this.schemas.map((schema) => this.reasonFor(schema)).find((each) => each !== undefined);
+    if (reason !== undefined) this.waiting ??= this.owner.child();
+    this.waiting?.setUnready(reason);
+    this.isAdmitted = reason === undefined && isCurrent;
+  }
+
+  /** Health checks show the reason to anybody, so it contains nothing of the rows. */
+  private reasonFor(schema: TableSchema): string | undefined {
+    const { catalog, store } = this.replica.tables;
+    const table = named(catalog.tables, schema.storedAs);
+    if (table === undefined || rowCountOf(store, table.name) === 0) return undefined;
+    const scan = scanOf(table, schema.fit?.digest);
+    if (isOnTrial(table, schema)) {
+      if (scan !== undefined && hasNewFaults(store, scan))
+        return `stored rows of ${schema.name} do not fit its new schema`;
+      if (scan === undefined || scan.backfill !== undefined || scan.unlisted)
+        return `the rows of ${schema.name} are being checked against its new schema`;
+    }
+    if (hasIndexedDefault(schema) && scan?.defaults !== 'stored' && scan?.backfill?.error === undefined)
+      return `the indexed defaults of ${schema.name} are being stored`;
+    for (const declared of schema.indexes) {
+      const title = `the index of ${schema.name} on ${declared.fields.join(', ')}`;
+      const index = catalogIndexOf(table, declared);
+      if (index !== undefined && index.backfill === undefined && !this.isFarBehind(table, index.id)) continue;
+      if (index?.backfill?.error === undefined) return `${title} is being built`;
+      if (this.isNew(table, declared)) return `${title} cannot be built`;
+    }
+    return undefined;
+  }
+
+  /** The rows that other code writes during a build are pending at its end, and lookups wait for too many of them. */
+  private isFarBehind({ derived }: CatalogTable, id: number): boolean {
+    const index = derived?.find((each) => each.id === id);
+    if (index?.hasPending !== true) return false;
+    const marks = pairsWith(this.replica.tables.store, pendingPrefix(index));
+    for (let rows = 0; rows < MAX_INLINE_ROWS / 2; rows++) if (marks.next().done === true) return false;
+    return true;
+  }
+
+  /** An index that was stuck before, or that a rollback brings back, only warns. */
+  private isNew({ name, excused = [] }: CatalogTable, { signature, derivation }: DeclaredIndex): boolean {
+    return (
+      !excused.includes(signature) &&
+      this.replica.peers.codes.some(
+        ({ tables }) => named(tables, name)?.derivations.includes(derivation) === false,
+      )
+    );
+  }
+}
