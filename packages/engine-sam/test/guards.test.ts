@@ -1,13 +1,44 @@
 import assert from 'node:assert/strict';
 import { mock } from 'node:test';
-import type { ProcessListener } from '@coterie/sdk';
+import type { Processes, ProcessListener } from '@coterie/sdk';
 import { ManualTime } from '@coterie/test-support';
+import { cluster, locksPlugin, type SimulatedCluster } from '@coterie/testkit';
 import { checkTerms } from '../dist/client/check-terms.js';
 import { storedEnvironment } from '../dist/daemon/configured.js';
+import { plugin } from '../dist/index.js';
 import { Singletons } from '../dist/singleton/singletons.js';
-import { Lab, NAME } from './lab.js';
+import { Lab, NAME, schema } from './lab.js';
+
+/** Collects the listeners of the next daemon's processes. Simulated programs have no output, so tests write to these. */
+function listenersOn(c: SimulatedCluster): ProcessListener[] {
+  const listeners: ProcessListener[] = [];
+  const programs = c.programs(1);
+  const portOf = programs.of.bind(programs);
+  mock.method(programs, 'of', (...args: Parameters<typeof portOf>): Processes => {
+    const port = portOf(...args);
+    return {
+      ...port,
+      start: (what, listener) => (listeners.push(listener), port.start(what, listener)),
+      adopt: (identity, listener) => (listeners.push(listener), port.adopt(identity, listener)),
+    };
+  });
+  return listeners;
+}
 
 describe('A node', () => {
+  it('finds the quorum provider that a singleton needs in its configuration', async () => {
+    for (const provider of ['corosync_votequorum', undefined]) {
+      const sam = { process: [{ name: NAME, command: 'serve', singleton: 'yes' }] };
+      const plugins = [locksPlugin, { name: 'sam', plugin, schema }];
+      const c = cluster({ nodes: 2, plugins, config: { sam, quorum: { provider: provider! } } });
+      c.start(1);
+      const node = c.node(1);
+      await c.run(100);
+      const said = [c.trace.text(), ...node.log].join();
+      assert.equal(/singleton: yes, but .*needs a quorum provider/.test(said), provider === undefined);
+    }
+  });
+
   function problemOf(more: object): string | undefined {
     const time = new ManualTime();
     const ports = { timers: time, clock: time, locks: {}, processes: {}, cluster: {}, hasProvider: false };
@@ -45,18 +76,10 @@ describe('The variables of a process that an earlier daemon has started', () => 
     await c.run(500);
     c.kill(1);
     c.write({ sam: { process: [{ name: NAME, command: 'serve' }] } });
-    // Simulated programs have no output, so the test writes to the listener.
-    let listener: ProcessListener | undefined;
-    const programs = c.programs(1);
-    const portOf = programs.of.bind(programs);
-    mock.method(programs, 'of', (...args: Parameters<typeof portOf>) => {
-      const port = portOf(...args);
-      const adopt: typeof port.adopt = (identity, given) => port.adopt(identity, (listener = given));
-      return { ...port, adopt };
-    });
+    const listeners = listenersOn(c);
     c.start(1);
-    await lab.until(() => listener !== undefined);
-    listener!.output!(['uses hunter2hunter2'], 0);
+    await lab.until(() => listeners.length > 0);
+    listeners[0]!.output!(['uses hunter2hunter2'], 0);
     return c.node(1).log.filter((line) => line.includes('| uses'));
   }
 
@@ -67,6 +90,28 @@ describe('The variables of a process that an earlier daemon has started', () => 
   });
 
   it('mute its output if they are unknown', async () => assert.deepEqual(await outputAfterRestart(true), []));
+});
+
+describe('The variables of a process that this daemon has started', () => {
+  it('are masked in its output, also after a reload has changed them', async () => {
+    const lab = await Lab.settled({});
+    const c = lab.cluster;
+    const sectionOf = (password: string) => ({
+      sam: { process: [{ name: NAME, command: 'serve', environment: `PASSWORD=${password}` }] },
+    });
+    c.leave(1);
+    await c.runUntil(() => c.alive(1) === undefined);
+    const listeners = listenersOn(c);
+    c.write(sectionOf('hunter2hunter2'));
+    c.start(1);
+    await lab.until(() => listeners.length === 1);
+    listeners[0]!.output!(['uses hunter2hunter2'], 0);
+    c.reload(sectionOf('hunter3hunter3'));
+    await lab.until(() => listeners.length === 2);
+    listeners[1]!.output!(['uses hunter3hunter3'], 0);
+    const lines = c.node(1).log.filter((line) => line.includes('| uses'));
+    assert.deepEqual([lines.length, /hunter/.test(lines.join())], [2, false]);
+  });
 });
 
 describe('The terms of a supervised program', () => {

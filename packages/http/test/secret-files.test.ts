@@ -2,9 +2,14 @@ import assert from 'node:assert/strict';
 import fs, { chmodSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import type { Config, Database, Refusals } from '@coterie/sdk';
+import { ManualTime, RecordedLog } from '@coterie/test-support';
 import { pretending, systemError } from '@coterie/test-support/pretend';
+import { check } from '../dist/cli/doctor.js';
 import { exposureOf } from '../dist/daemon/exposure.js';
 import { checkFiles } from '../dist/daemon/file-check.js';
+import { HttpFrontEnd } from '../dist/daemon/front-end.js';
+import type { Section } from '../dist/daemon/settings.js';
 
 describe('A file with secrets of the HTTP API', () => {
   const pretend = pretending();
@@ -112,6 +117,18 @@ describe('A file with secrets of the HTTP API', () => {
         failChown('EPERM');
         assert.deepEqual(faultsOf({ [name]: fileWith(0o644) }), [warning(name)]);
       });
+
+    it('is found by the check of the front end, which "coteried -t" runs, and by "coterie doctor"', async () => {
+      for (const [mode, count] of [[0o640, 0], [0o644, 1]] as const) {
+        const section = { token_file: fileWith(mode) };
+        const config: Config<Section> = { section: section as Section, present: true, onReload: () => () => undefined };
+        const [database, refusals] = [{} as Database, {} as Refusals];
+        const frontEnd = new HttpFrontEnd(config, database, new ManualTime(), new RecordedLog(), undefined, refusals);
+        const configuration = { transport: 'knet', address: '127.0.0.1', netmtu: undefined, section };
+        const examined = await check({ runDir: folder, configuration: { ...configuration, setting: () => undefined } });
+        assert.deepEqual([frontEnd.check().length, examined.length], [count, count]);
+      }
+    });
 
     it('is a warning if it is missing, and does not hide the faults of the other files', () => {
       const section = { token_file: join(folder, 'missing'), tls_key_file: fileWith(0o644) };

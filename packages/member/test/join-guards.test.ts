@@ -1,0 +1,80 @@
+/* The guards of `join`, through the two functions that call them. No node is started. */
+import assert from 'node:assert/strict';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import os from 'node:os';
+import { join } from 'node:path';
+import { mock } from 'node:test';
+import { setImmediate as turn } from 'node:timers/promises';
+import type { JoinOptions } from '@coterie/member';
+import { defineEngine, table } from '@coterie/sdk/define';
+import { hostNames } from '@coterie/sdk/transport';
+import { pretending } from '@coterie/test-support/pretend';
+import { configurationOf, type MemberConfiguration } from '../dist/configuration.js';
+import { MemberNode } from '../dist/node.js';
+
+const KEY = 'uT4mZ81qkXw0hLc93bRe';
+const shop = defineEngine({ name: 'shop', tables: { rows: table() }, settings: { size: 1 }, commands: {} });
+const refusal = (message: RegExp): object => ({ code: 'COTERIE_E_MEMBER_OPTIONS', message });
+
+function configured(more: object): MemberConfiguration {
+  const options = { cluster: 'shop', members: ['127.0.0.1:7001'], thread: 'program', ...more } as JoinOptions;
+  return configurationOf(options, { name: 'laptop', addresses: ['127.0.0.1', '10.0.0.1'] }, process.cwd());
+}
+
+describe('The options of join', () => {
+  it('are refused for an unknown name, an unset setting or a missing key', () => {
+    const members = ['10.0.0.1', '10.0.0.2'];
+    for (const accepted of [{}, { members, key: KEY }, { members, key: false }]) configured(accepted);
+    assert.throws(() => configured({ keys: KEY }), refusal(/no option "keys"/));
+    assert.throws(() => configured({ settings: { shop: { size: undefined } } }), refusal(/settings\.shop\.size/));
+    assert.throws(() => configured({ members }), refusal(/no key/));
+  });
+});
+
+describe('The node of a member', () => {
+  const pretend = pretending();
+  let folder: string;
+  let addresses: string[];
+
+  beforeEach(() => {
+    folder = mkdtempSync(join(os.tmpdir(), 'coterie-join-'));
+    addresses = ['10.0.0.1'];
+    pretend(os, { networkInterfaces: () => ({ eth0: [{ address: '10.0.0.1', family: 'IPv4' }] }) });
+    pretend(hostNames, { lookUp: () => ({ addresses: Promise.resolve(addresses), began: performance.now() }) });
+  });
+  afterEach(() => {
+    mock.timers.reset();
+    rmSync(folder, { recursive: true });
+  });
+
+  const listener = { open: () => assert.fail('the node has started'), close: () => Promise.resolve() };
+  const build = (more: object): Promise<MemberNode> =>
+    MemberNode.build(configured({ engines: [shop], folder: false, ...more }), '1', listener, () => undefined);
+
+  it('needs a choice of folder for an engine with tables', () =>
+    assert.rejects(build({ folder: undefined }), refusal(/"folder" for the data of shop/)));
+
+  it('is refused with a section that no engine declares', () =>
+    assert.rejects(build({ settings: { shops: { size: 2 } } }), refusal(/section "shops"/)));
+
+  it('is refused if it would ignore its stored data', async () => {
+    mkdirSync(join(folder, '1'));
+    writeFileSync(join(folder, '1', 'shop.store'), '');
+    await assert.rejects(build({ folder }), { code: 'COTERIE_E_STATE_FOREIGN' });
+  });
+
+  it('is refused if a name stands for several hosts, and ends when a name comes to do so', async () => {
+    const options = { members: ['shop.test'], key: KEY, settings: { shop: { size: 2 } } };
+    const shared = refusal(/stands for this host and for others/);
+    mock.timers.enable({ apis: ['setTimeout'] });
+    const node = await build(options);
+    node.ready.catch(() => undefined);
+    let hasEnded = false;
+    const ended = assert.rejects(node.ended, shared).finally(() => (hasEnded = true));
+    addresses = ['10.0.0.1', '10.0.0.2'];
+    for (let seconds = 0; seconds < 100 && !hasEnded; seconds++) await (mock.timers.tick(1000), turn());
+    assert.ok(hasEnded);
+    await ended;
+    await assert.rejects(build(options), shared);
+  });
+});
