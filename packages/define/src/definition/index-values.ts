@@ -3,7 +3,7 @@ import { encodePart } from '../storage/keys.js';
 import type { IndexSchema } from './table-schema.js';
 
 /** Stands for a null in an index with `nulls: 'first'`. Its tag sorts before the tags of all keys. */
-const NULL_PART = 'a\x01';
+export const NULL_PART = 'a\x01';
 
 /**
  * Encodes a row's indexed values. Returns undefined if the row is not in the index.

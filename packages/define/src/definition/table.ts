@@ -115,30 +115,40 @@ type SingleFields<Indexes> = Indexes extends [infer Field]
     ? string
     : never;
 
+/** A range selects a null only if both `gte` and `lte` have it. */
+type IndexRange<Range, Lookup> =
+  | Range
+  | (Omit<Range, 'gte' | 'lte'> & { readonly gte: KeyBound<Lookup>; readonly lte: KeyBound<Lookup> });
+
+/** The value of a field in a lookup. The first field of an index is never null. */
+type LookupPart<Type, At> =
+  | NonNullable<Type>
+  | (At extends '0' ? never : null extends Type ? null : undefined extends Type ? null : never);
+
 /**
  * An index, which finds the rows of a table by the values of their fields. Rows with equal values are returned in key
- * order.
+ * order. With `nulls: 'first'`, a `Lookup` selects the rows that lack a later field by a null in that position.
  */
-export interface TableIndex<Row, K, Value> {
+export interface TableIndex<Row, K, Value, Lookup = Value> {
   /**
    * Returns the first row with this value, or undefined if there is no such row.
    * @throws TypeError if the value is null or undefined, or omits a field of a compound index
    */
-  get(value: Value): Row | undefined;
+  get(value: Lookup): Row | undefined;
   /**
    * Yields the key and the row for each row with this value.
    * @throws TypeError in the same cases as {@link get}
    */
-  all(value: Value): IterableIterator<[K, Row]>;
+  all(value: Lookup): IterableIterator<[K, Row]>;
   /** Yields the keys and rows whose values are in a range, in the order of the index. */
-  range(range?: KeyRange<Value>): IterableIterator<[K, Row]>;
+  range(range?: IndexRange<KeyRange<Value>, Lookup>): IterableIterator<[K, Row]>;
   /**
    * Returns one page of a range. The page's cursor can resume between two rows with equal values, which a bound such as
    * `gt` cannot do.
    */
-  page(range?: PageRange<Value>): TablePage<K, Row>;
+  page(range?: IndexRange<PageRange<Value>, Lookup>): TablePage<K, Row>;
   /** Counts the rows in a range. The method visits every index entry in the range, but does not read the rows. */
-  count(bounds?: KeyBounds<Value>): number;
+  count(bounds?: IndexRange<KeyBounds<Value>, Lookup>): number;
 }
 
 /** A table as a query sees it. It works like a `ReadonlyMap` whose entries are sorted by key. */
@@ -166,7 +176,12 @@ export interface ReadonlyEngineTable<Row, K = string, Indexes = AnyIndex> extend
   ): TableIndex<Row, K, NonNullable<FieldType<Row, F>>>;
   by<F extends FieldName<Row>[] & Indexes>(
     ...fields: F
-  ): TableIndex<Row, K, { [At in keyof F]: NonNullable<FieldType<Row, F[At]>> }>;
+  ): TableIndex<
+    Row,
+    K,
+    { [At in keyof F]: NonNullable<FieldType<Row, F[At]>> },
+    { [At in keyof F]: LookupPart<FieldType<Row, F[At]>, At> }
+  >;
 }
 
 /**
@@ -296,13 +311,13 @@ type WithoutIndexes = { readonly indexes?: never; readonly unique?: never };
 export function table<Row = any, K extends RowKey = string>(
   schema: RowSchema<Row> | true,
   options?: NoInfer<EngineTableOptions<Row>> & WithoutIndexes,
-): TableBuilder<NoInfer<Row>, NoInfer<K>, never>;
+): NoInfer<TableBuilder<Row, K, never>>;
 /** Declares a table with a schema, whose indexes are listed in `options`. */
 // oxlint-disable-next-line typescript/no-explicit-any
 export function table<Row = any, K extends RowKey = string>(
   schema: RowSchema<Row> | true,
   options: NoInfer<EngineTableOptions<Row>>,
-): TableBuilder<NoInfer<Row>, NoInfer<K>>;
+): NoInfer<TableBuilder<Row, K>>;
 /**
  * Declares a table. Use it in the `tables` of a definition, for example `{ users: table<User>().unique('email') }`.
  * Keys are strings by default.
@@ -311,7 +326,7 @@ export function table<Row = any, K extends RowKey = string>(
 // oxlint-disable-next-line typescript/no-explicit-any
 export function table<Row = any, K extends RowKey = string>(
   options?: NoInfer<EngineTableOptions<Row>> & WithoutIndexes,
-): TableBuilder<NoInfer<Row>, NoInfer<K>, never>;
+): NoInfer<TableBuilder<Row, K, never>>;
 /**
  * Declares a table whose indexes are listed in `options`. TypeScript cannot infer the indexes when you specify `Row`
  * explicitly, so calls of `by` are checked only at run time.
@@ -319,12 +334,12 @@ export function table<Row = any, K extends RowKey = string>(
 // oxlint-disable-next-line typescript/no-explicit-any
 export function table<Row = any, K extends RowKey = string>(
   options?: NoInfer<EngineTableOptions<Row>>,
-): TableBuilder<NoInfer<Row>, NoInfer<K>>;
+): NoInfer<TableBuilder<Row, K>>;
 export function table(first: object | true = {}, second?: object): object {
   const hasSchema =
     second !== undefined ||
     first === true ||
-    ['~standard', ...SCHEMA_KEYWORDS].some((key) => key in Object(first));
+    ['~standard', '~refine', ...SCHEMA_KEYWORDS].some((key) => key in Object(first));
   return hasSchema ? builderOf(second ?? {}, first) : builderOf(first, undefined);
 }
 

@@ -2,6 +2,7 @@
  * All keys have one order, in which every Date precedes every number and every string. A bound of the wrong type would
  * therefore select all keys or none. So a range compares a part of a key only with a bound of the same type.
  */
+import { NULL_PART } from '../definition/index-values.js';
 import { TUPLE, skipParts } from '../storage/keys.js';
 import { prefixEnd, successor } from '../storage/keyspace.js';
 import type { OpenTable } from './open-table.js';
@@ -27,6 +28,8 @@ export interface BoundType {
 export function boundTypes(space: string, bound: string, side: BoundType['side']): BoundType[] {
   const types: BoundType[] = [];
   for (let at = 0; at < bound.length; at = bound[at] === TUPLE ? at + 1 : skipParts(bound, at, 1)) {
+    // A null is only ever matched exactly, and an index may have none.
+    if (bound.startsWith(NULL_PART, at)) continue;
     const lead = space + bound.slice(0, at);
     const tag = bound[at]!;
     const otherTypes =

@@ -6,6 +6,8 @@ import { TemporaryError } from './rows.js';
 import type { DeclaredIndex, TableSchema } from '../definition/table-schema.js';
 import type { KeyRange, PageRange, TableIndex } from '../definition/table.js';
 import type { Transaction } from './transaction.js';
+import { NULL_PART } from '../definition/index-values.js';
+import { SELECTED_NULL, withSelectedNulls } from './null-bounds.js';
 
 type Entries = IterableIterator<[unknown, unknown]>;
 
@@ -30,7 +32,7 @@ export function indexView(
       throw new TypeError(
         `the index of ${schema.name} has several fields, so its prefix must be an array: { prefix: [${fields[0]}] }`,
       );
-    return options;
+    return withSelectedNulls(options, declared);
   }
 
   /** @param isExact whether the range is the lookup of one value, which may have any type */
@@ -99,7 +101,11 @@ function orderOf(transaction: Transaction, table: OpenTable, declared: DeclaredI
     space: indexPrefix(index.id),
     // The name omits the fields, so that a cursor survives their renaming.
     name: `${table.schema.storedAs} ${declared.fields.length}`,
-    encode: (value) => [value].flat().map(encodePart).join(''),
+    encode: (value) =>
+      [value]
+        .flat()
+        .map((part) => (part === SELECTED_NULL ? NULL_PART : encodePart(part)))
+        .join(''),
     table,
   };
 }

@@ -1,7 +1,7 @@
 import { attempt, type Session } from '@coterie/contract';
 import type { Callers } from '../callers.js';
 import type { SettingValues } from '../../definition/spec.js';
-import { decodeKey, encodePart } from '../../storage/keys.js';
+import { encodePart } from '../../storage/keys.js';
 import { Prefix, writeLine } from '../../storage/keyspace.js';
 import { PagedStore } from '../../storage/paged-store.js';
 import type { StoredText } from '../../storage/memory/stored-text.js';
@@ -9,6 +9,7 @@ import { WINDOW, type Step, type StepOf } from '../../wire/index.js';
 import { CallerRows } from './caller-rows.js';
 import { isOutdated, named, readCatalog, validRowPrefix, type Catalog } from '../../definition/catalog.js';
 import type { CommitRecord } from './record.js';
+import { rowMap } from './row-map.js';
 import { storedRow } from '../../handlers/rows.js';
 import { beginShift, isShifting } from './shift-progress.js';
 
@@ -86,11 +87,8 @@ export class TableMachine {
   /** The rows of a table in the shapes in which they are stored. */
   dump(table: string): Map<unknown, unknown> {
     const prefix = validRowPrefix(named(this.catalog.tables, table) ?? { name: table });
-    return new Map(
-      Array.from(this.store.scan(prefix), ([key, row]) => [
-        decodeKey(key.slice(prefix.length)),
-        storedRow(row),
-      ]),
+    return rowMap(
+      Array.from(this.store.scan(prefix), ([key, row]) => [key.slice(prefix.length), storedRow(row)]),
     );
   }
 
