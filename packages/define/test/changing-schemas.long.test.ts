@@ -4,6 +4,7 @@ import { type } from 'arktype';
 import * as v from 'valibot';
 import { z } from 'zod';
 import { resultCheck } from '../dist/definition/schemas.js';
+import { writeValue } from '../dist/wire/values.js';
 import { started } from './defined-engines.js';
 import { database } from './one-table.js';
 
@@ -95,6 +96,15 @@ describe('a schema that changes its argument in place', () => {
     const row = { ...everyType(), never: new Date(NaN) };
     for (const schema of [z.any(), type('object')])
       database<Fields>(undefined, table<Fields>(schema as never))((rows) => rows.set('a', row));
+  });
+
+  it('receives a field named __proto__ as a field, and a value of any depth', () => {
+    const check = resultCheck(z.unknown(), true);
+    const odd: unknown = JSON.parse('{"__proto__":{"isAdmin":true}}');
+    assert.deepEqual(check(odd, true), odd);
+    let deep: unknown = [];
+    for (let depth = 0; depth < 50_000; depth++) deep = [deep];
+    assert.throws(() => writeValue(check(deep, true)), /more than 100 levels deep/);
   });
 
   it('may still remove a cycle from a result, and convert an instance of a class', () => {

@@ -95,10 +95,91 @@ describe('the result that an end user receives', () => {
     assert.deepEqual(shown(schema, { a: 1, b: 2, c: 3, d: 4 }), { a: 1, b: 2, c: 3 });
   });
 
-  it('lacks a field that only a condition mentions, or that only one of two schemas allows', () => {
-    // oxlint-disable-next-line unicorn/no-thenable
-    assert.deepEqual(shown({ ...Person, if: Whole, then: { required: ['name'] } }, ADA), SHOWN);
+  it('lacks a field that only one of two schemas allows', () => {
     assert.deepEqual(shown({ anyOf: [Person, { additionalProperties: true }] }, ADA), SHOWN);
+    assert.deepEqual(shown({ allOf: [Person], additionalProperties: true }, ADA), SHOWN);
+  });
+
+  it('lacks an entry whose key fits no pattern, unless the schema allows further fields', () => {
+    const byNumber = { type: 'object', patternProperties: { '^\\d+$': Person } };
+    assert.deepEqual(shown(byNumber, { 1: ADA, guest: ADA }), { 1: SHOWN });
+    const open = { ...byNumber, additionalProperties: true };
+    assert.deepEqual(shown(open, { 1: ADA, guest: ADA }), { 1: SHOWN, guest: ADA });
+  });
+
+  describe('under a condition', () => {
+    // oxlint-disable-next-line unicorn/no-thenable
+    const when = (condition: object, then: object) => ({ if: condition, then });
+    const isAdmin = { properties: { role: { const: 'admin' } }, required: ['role'] };
+    const rule = when(isAdmin, { properties: { level: { type: 'number' } } });
+    const admin = { ...ADA, role: 'admin', level: 1 };
+
+    it('contains the fields of the condition only if it is fulfilled', () => {
+      assert.deepEqual(shown({ ...Person, ...rule }, admin), { ...SHOWN, role: 'admin', level: 1 });
+      assert.deepEqual(shown({ ...Person, ...rule }, { ...admin, role: 'guest' }), SHOWN);
+    });
+
+    it('contains only the declared parts of a field that nothing but the condition declares', () => {
+      const schema = { ...named('id'), ...when({ properties: { owner: Person } }, { required: ['id'] }) };
+      assert.deepEqual(shown(schema, { id: 1, owner: ADA }), { id: 1, owner: SHOWN });
+    });
+
+    it('contains all fields of an object that is declared open, at any depth', () => {
+      const open = { ...Person, additionalProperties: true };
+      for (const schema of [
+        { ...open, ...rule },
+        { ...Person, unevaluatedProperties: true, allOf: [rule] },
+        { allOf: [{ $ref: '#/$defs/open' }, rule], $defs: { open } },
+        { ...open, ...when(isAdmin, { $ref: '#/$defs/person' }), $defs: { person: Person } },
+        { ...open, dependentSchemas: { role: named('level') } },
+      ])
+        assert.deepEqual(shown(schema, admin), admin);
+      const inner = when({ properties: { user: isAdmin } }, { properties: { user: named('level') } });
+      assert.deepEqual(shown({ properties: { user: open }, ...inner }, { user: admin }), { user: admin });
+    });
+
+    it('lacks the undeclared fields of an object that only the consequence describes', () => {
+      assert.deepEqual(shown({ type: 'object', ...rule }, admin), { role: 'admin', level: 1 });
+      const schema = { additionalProperties: true, ...when({}, { properties: { owner: Person } }) };
+      assert.deepEqual(shown(schema, { id: 1, owner: ADA }), { id: 1, owner: SHOWN });
+      const openBranch = { ...Person, ...when(isAdmin, { additionalProperties: true }) };
+      assert.deepEqual(shown(openBranch, admin), { ...SHOWN, role: 'admin' });
+    });
+
+    it('is not narrowed by the condition itself', () => {
+      assert.deepEqual(shown(when(isAdmin, { required: ['level'] }), admin), admin);
+    });
+  });
+
+  it('contains the fields that it needs to stay valid', () => {
+    for (const schema of [
+      { ...Person, dependentRequired: { name: ['title'] } },
+      { $schema: DRAFT_7, ...Person, dependencies: { name: ['title'] } },
+    ]) {
+      assert.deepEqual(shown(schema, { ...ADA, title: 'Dr' }), { ...SHOWN, title: 'Dr' });
+      assert.deepEqual(shown(schema, { title: 'Dr' }), {});
+    }
+    for (const literal of [{ const: ADA }, { enum: [ADA] }])
+      assert.deepEqual(shown({ ...Person, ...literal }, ADA), ADA);
+    const owner = { ...ADA, isOwner: true };
+    const list = {
+      items: Person,
+      contains: { properties: { isOwner: { const: true } }, required: ['isOwner'] },
+    };
+    assert.deepEqual(shown(list, [owner, { ...ADA, isOwner: false }]), [{ ...SHOWN, isOwner: true }, SHOWN]);
+    assert.deepEqual(shown({ ...named('name'), contains: { required: ['name'] } }, [ADA]), [SHOWN]);
+  });
+
+  it('is an error if only its undeclared fields make it valid', () => {
+    const twins = [ADA, { ...ADA, passwordHash: 'y' }];
+    const [pair, unique] = [
+      { ...Person, minProperties: 2 },
+      { items: Person, uniqueItems: true },
+    ];
+    assert.throws(() => shown(pair, ADA), /without its undeclared fields, the result does not fit/);
+    assert.throws(() => shown(unique, twins), /without its undeclared fields, the result does not fit/);
+    assert.equal(resultCheck(unique, true)(twins, false), twins);
+    assert.deepEqual(shown(unique, [ADA, { ...ADA, name: 'Eve' }]), [SHOWN, { name: 'Eve' }]);
   });
 
   it('lacks an undeclared field that is named like a member of all objects, or is in an object without a prototype', () => {

@@ -197,6 +197,9 @@ export class Gateway {
       const reader: Principal = sender.access === 'read' ? { ...sender, access: 'full' } : sender;
       return {
         ...description,
+        ...(sender.auth !== undefined && {
+          resultSchemas: { ...description.resultSchemas, ...description.userResultSchemas },
+        }),
         commands: description.commands.filter((name) => !refusalFor(reader, description, 'command', name)),
         queries: description.queries.filter((name) => !refusalFor(reader, description, 'query', name)),
         events: description.events.filter((name) => !refusalFor(reader, description, 'event', name)),

@@ -3,21 +3,35 @@
  * the value in place, and lets each branch of `allOf` or `anyOf` remove the fields that the other branches declare.
  */
 import { prototypeOf } from '../wire/prototype.js';
-import type { SchemaNode } from './schema-graph.js';
+import { Role, type SchemaNode } from './schema-graph.js';
 
 type Fields = Readonly<Record<string, unknown>>;
+
+/** A subschema that applies to a value. */
+type Applying = readonly [SchemaNode, Role];
 
 /**
  * Returns the value without its undeclared fields. The value itself stays unchanged, because it may be a stored row.
  * @param json the value as HTTP would send it, which the schemas have accepted
  */
 export function declaredFields(value: unknown, json: unknown, schemas: readonly SchemaNode[]): unknown {
+  return filtered(
+    value,
+    json,
+    schemas.map((node) => [node, Role.describes]),
+  );
+}
+
+function filtered(value: unknown, json: unknown, schemas: readonly Applying[]): unknown {
   if (typeof value !== 'object' || value === null || schemas.length === 0) return value;
-  const applying = applyingTo(json, schemas);
+  const applying = applyingTo(json, value, schemas);
+  // The schema spells out such a value, with all its fields.
+  if (applying.some(([{ schema }]) => (schema.const ?? schema.enum) !== undefined)) return value;
   const items = (list: unknown): unknown[] =>
-    Array.from(list as Iterable<unknown>, (item, at) =>
-      declaredFields(item, (json as Fields | undefined)?.[at], schemasOfItem(applying, at)),
-    );
+    Array.from(list as Iterable<unknown>, (item, at) => {
+      const itemJson = (json as Fields | undefined)?.[at];
+      return filtered(item, itemJson, schemasOfItem(applying, at, itemJson, item));
+    });
   switch (prototypeOf(value)) {
     case Array.prototype:
       return items(value);
@@ -35,35 +49,64 @@ export function declaredFields(value: unknown, json: unknown, schemas: readonly 
 }
 
 /** Returns the schemas with all that they refer to, but without the branches that the value does not match. */
-function applyingTo(json: unknown, schemas: readonly SchemaNode[]): SchemaNode[] {
-  const found = new Set(schemas);
-  for (const { inPlace } of found) for (const [node, holds] of inPlace) if (holds(json)) found.add(node);
+function applyingTo(json: unknown, value: unknown, schemas: readonly Applying[]): readonly Applying[] {
+  if (schemas.length === 1 && schemas[0]![0].inPlace.length === 0) return schemas;
+  const found = new Map<SchemaNode, Role>();
+  const add = (node: SchemaNode, role: Role): void => {
+    if (role >= (found.get(node) ?? Infinity)) return;
+    found.set(node, role);
+    for (const [inner, holds, own = role] of node.inPlace)
+      if (holds(json, value)) add(inner, own > role ? own : role);
+  };
+  for (const [node, role] of schemas) add(node, role);
   return [...found];
 }
 
-function fieldsOf(value: object, json: Fields | undefined, applying: readonly SchemaNode[]): Fields {
-  const keepsOthers = !applying.some(isClosed);
+function fieldsOf(value: object, json: Fields | undefined, applying: readonly Applying[]): Fields {
+  const keepsOthers = closing(applying).length === 0;
   const kept: [string, unknown][] = [];
   for (const [key, field] of Object.entries(value)) {
-    const schemas: SchemaNode[] = [];
-    let isKept = keepsOthers;
-    for (const { schema, properties, patterns, otherProperties } of applying) {
+    let schemas: Applying[] = [];
+    let [isKept, isSelected] = [keepsOthers, false];
+    for (const [{ schema, properties, patterns, otherProperties }, role] of applying) {
       const own = patterns.filter(([pattern]) => pattern.test(key)).map(([, node]) => node);
       if (properties.has(key)) own.push(properties.get(key)!);
-      isKept ||= own.length > 0 || schema.required?.includes(key) === true;
-      schemas.push(...(own.length === 0 && otherProperties !== undefined ? [otherProperties] : own));
+      if (own.length > 0 || schema.required?.includes(key) === true) {
+        if (role === Role.selects) isSelected = true;
+        else isKept = true;
+      }
+      if (own.length === 0 && otherProperties !== undefined) own.push(otherProperties);
+      for (const node of own) schemas.push([node, role]);
     }
-    if (isKept) kept.push([key, declaredFields(field, json?.[key], schemas)]);
+    // If only a condition declares the field, then only that condition says which parts of the field may be shown.
+    if (!isKept)
+      schemas = schemas.map(([node, role]) => [node, role === Role.selects ? Role.addsRules : role]);
+    if (isKept || isSelected) kept.push([key, filtered(field, json?.[key], schemas)]);
   }
   return Object.fromEntries(kept);
 }
 
-function schemasOfItem(applying: readonly SchemaNode[], at: number): SchemaNode[] {
-  const schemas = applying.flatMap(({ tuple, otherItems }) => tuple[at] ?? otherItems ?? []);
+function schemasOfItem(applying: readonly Applying[], at: number, json: unknown, item: unknown): Applying[] {
+  const schemas: Applying[] = [];
+  for (const [{ tuple, otherItems, contains }, role] of applying) {
+    const node = tuple[at] ?? otherItems;
+    if (node !== undefined) schemas.push([node, role]);
+    if (contains?.[1](json, item) === true) schemas.push([contains[0], Role.selects]);
+  }
   // Without `type`, the schema of one row also accepts a list of rows, which must not escape with all their fields.
-  return schemas.length > 0 ? schemas : applying.filter(isClosed);
+  return schemas.some(([, role]) => role !== Role.selects) ? schemas : [...schemas, ...closing(applying)];
 }
 
-function isClosed({ schema, otherProperties }: SchemaNode): boolean {
-  return schema.properties !== undefined && otherProperties === undefined;
+/** Returns the schemas that admit no undeclared field. */
+function closing(applying: readonly Applying[]): Applying[] {
+  const isDeclaredOpen = applying.some(
+    ([{ otherProperties }, role]) => role === Role.describes && otherProperties !== undefined,
+  );
+  const lastRole = isDeclaredOpen ? Role.describes : Role.addsRules;
+  return applying.filter(
+    ([{ schema, otherProperties }, role]) =>
+      role <= lastRole &&
+      (schema.properties ?? schema.patternProperties) !== undefined &&
+      otherProperties === undefined,
+  );
 }

@@ -1,5 +1,7 @@
 import { createRequire } from 'node:module';
 import type { Ajv, Options, ValidateFunction } from 'ajv';
+import { addOwnKeywords } from './schema-keywords.js';
+import { compilableCopy } from './typebox.js';
 
 /** The module of ajv for each dialect. */
 const DIALECTS = { latest: 'ajv/dist/2020.js', draft2019: 'ajv/dist/2019.js', draft7: 'ajv' } as const;
@@ -19,11 +21,18 @@ const compilers = new Map<Dialect, Ajv>();
 
 /** Compiles an author's JSON Schema in the dialect that it names. @throws Error for an invalid one */
 export function compileSchema(given: object): ValidateFunction {
-  return inDialect(given, (dialect, schema) => {
-    const ajv = compilers.get(dialect) ?? createCompiler(dialect);
-    compilers.set(dialect, ajv);
-    return withExtensions(ajv, schema).compile(schema);
+  const validate = inDialect(compilableCopy(given), (dialect, schema) => {
+    const shared = compilers.get(dialect) ?? createCompiler(dialect);
+    compilers.set(dialect, shared);
+    if (!JSON.stringify(schema).includes('"$id":')) return withExtensions(shared, schema).compile(schema);
+    // A reference needs its `$id` to be registered, but different schemas may use the same one.
+    void shared.validateSchema(schema, true);
+    const own = createCompiler(dialect, { validateSchema: false, addUsedSchema: true });
+    return withExtensions(own, schema).compile(schema);
   });
+  // Its result would be a promise, which counts as true for every value.
+  if ('$async' in validate) throw new TypeError('a schema must be synchronous, so remove "$async"');
+  return validate;
 }
 
 export interface SubschemaFinder {
@@ -77,7 +86,15 @@ function withExtensions(ajv: Ajv, schema: object): Ajv {
 function createCompiler(dialect: Dialect, options: Options = {}): Ajv {
   const require = createRequire(import.meta.url);
   const { default: Compiler } = require(DIALECTS[dialect]) as { default: typeof Ajv };
-  const ajv = new Compiler({ strictTypes: false, strictTuples: false, addUsedSchema: false, ...options });
+  const ajv = new Compiler({
+    strictTypes: false,
+    strictTuples: false,
+    addUsedSchema: false,
+    passContext: true,
+    verbose: true,
+    ...options,
+  });
+  addOwnKeywords(ajv, require('ajv') as typeof import('ajv'));
   (require('ajv-formats') as (ajv: Ajv) => void)(ajv);
   // ajv-formats lacks the international formats, which allow any letter where the others allow one of ASCII.
   for (const [name, ascii] of Object.entries({

@@ -2,8 +2,9 @@ import { isDeepStrictEqual, types } from 'node:util';
 import { prototypeOf } from '../wire/prototype.js';
 import { declaredFields } from './declared-fields.js';
 import { schemaGraph, type JsonSchema } from './schema-graph.js';
-import { checkOf, jsonSchemaOf } from './schemas.js';
+import { jsonSchemaOf } from './schemas.js';
 import type { ArgumentSchema } from './spec.js';
+import { storableCheck } from './storable.js';
 import { strictFieldRemover } from './strict-fields.js';
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -25,7 +26,7 @@ export type RowCheck = (
  * @throws Error for an invalid schema, or one that admits no row with an indexed field
  */
 export function rowCheck(schema: ArgumentSchema, indexed: readonly string[]): RowCheck {
-  const check = checkOf(schema);
+  const check = storableCheck(schema);
   const { properties, additionalProperties, patternProperties, ...others } = jsonSchemaOf(
     schema,
   ) as JsonSchema;

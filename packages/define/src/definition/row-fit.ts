@@ -5,6 +5,7 @@ import { isPlainObject } from './structure.js';
 import { jsonSchemaOf } from './schemas.js';
 import type { ArgumentSchema } from './spec.js';
 import type { RowMigration } from './table.js';
+import { compilableCopy } from './typebox.js';
 
 const DIGEST_CHARS = 12;
 /** Rewording these changes no rule. */
@@ -39,7 +40,8 @@ export function fitOf(
 }
 
 function rulesOf(schema: ArgumentSchema): unknown {
-  if (schema === true || !('~standard' in schema)) return schema;
+  if (schema === true) return schema;
+  if (!('~standard' in schema)) return compilableCopy(schema);
   const { jsonSchema } = schema['~standard'] as { readonly jsonSchema?: { input(options: object): unknown } };
   // Without a JSON Schema, the object itself is the only evidence. Valibot keeps all its rules there.
   if (jsonSchema === undefined) return schema;

@@ -1,4 +1,6 @@
 import { subschemaFinder } from './json-schemas.js';
+import type { Validation } from './schema-keywords.js';
+import { compilableCopy } from './typebox.js';
 
 type Named = Readonly<Record<string, unknown>>;
 
@@ -16,6 +18,9 @@ export interface JsonSchema {
   readonly else?: unknown;
   readonly dependentSchemas?: Named;
   readonly dependencies?: Named;
+  readonly dependentRequired?: Named;
+  readonly const?: unknown;
+  readonly enum?: unknown;
   readonly required?: readonly string[];
   readonly properties?: Named;
   readonly patternProperties?: Named;
@@ -25,20 +30,35 @@ export interface JsonSchema {
   readonly items?: unknown;
   readonly additionalItems?: unknown;
   readonly unevaluatedItems?: unknown;
+  readonly contains?: unknown;
 }
 
-type Condition = (json: unknown) => boolean;
+/** @param json the value as the schema validates it */
+type Condition = (json: unknown, value: unknown) => boolean;
+
+/** Why a subschema applies to a value. Each role has less say about undeclared fields than the one before it. */
+export const Role = {
+  describes: 0,
+  /** It adds rules for some values, as `then` does. */
+  addsRules: 1,
+  /** It only selects values, as `if` does. */
+  selects: 2,
+} as const;
+export type Role = (typeof Role)[keyof typeof Role];
+
+type Branch<Schema> = [Schema, Condition, Role?];
 
 /** A subschema with its references resolved. The schemas `true` and `false` become nodes without keywords. */
 export interface SchemaNode {
   readonly schema: JsonSchema;
   /** The further subschemas that describe the same value, if their condition holds for it. */
-  readonly inPlace: [SchemaNode, Condition][];
+  readonly inPlace: Branch<SchemaNode>[];
   readonly properties: Map<string, SchemaNode>;
   readonly patterns: [RegExp, SchemaNode][];
   otherProperties?: SchemaNode | undefined;
   readonly tuple: SchemaNode[];
   otherItems?: SchemaNode | undefined;
+  contains?: Branch<SchemaNode>;
 }
 
 /** Where a subschema is: its own URI, and the URI against which its references are resolved. */
@@ -55,7 +75,7 @@ const ALWAYS: Condition = () => true;
  */
 export function schemaGraph(given: object): SchemaNode {
   // In the copy, an object that the author has used twice has two places.
-  const root = { $id: 'coterie-result', ...(JSON.parse(JSON.stringify(given)) as object) };
+  const root = { $id: 'coterie-result', ...compilableCopy(given) };
   const { find, resolve } = subschemaFinder(root);
   const places = new Map<unknown, Place>();
   const nodes = new Map<unknown, SchemaNode>();
@@ -70,7 +90,9 @@ export function schemaGraph(given: object): SchemaNode {
   }
 
   function matches(branch: unknown): Condition {
-    return typeof branch === 'boolean' ? () => branch : find(places.get(branch)!.uri)!;
+    if (typeof branch === 'boolean') return () => branch;
+    const validate = find(places.get(branch)!.uri)!;
+    return (json, value) => validate.call({ original: value } satisfies Validation, json);
   }
 
   function targetOf(schema: JsonSchema, reference: string): unknown {
@@ -81,20 +103,28 @@ export function schemaGraph(given: object): SchemaNode {
     throw new TypeError(`the reference ${reference} leads out of the schema: copy its target into "$defs"`);
   }
 
-  function inPlaceOf(schema: JsonSchema): [unknown, Condition][] {
+  function inPlaceOf(schema: JsonSchema): Branch<unknown>[] {
     if ((schema.$dynamicRef ?? schema.$recursiveRef) !== undefined)
       throw new TypeError('the fields behind a dynamic reference are not known: use "$ref"');
-    const found = (schema.allOf ?? []).map((each): [unknown, Condition] => [each, ALWAYS]);
+    const found = (schema.allOf ?? []).map((each): Branch<unknown> => [each, ALWAYS]);
     if (schema.$ref !== undefined) found.push([targetOf(schema, schema.$ref), ALWAYS]);
     for (const branch of [...(schema.anyOf ?? []), ...(schema.oneOf ?? [])])
       found.push([branch, matches(branch)]);
     if (schema.if !== undefined) {
       const holds = matches(schema.if);
-      found.push([schema.then, holds], [schema.else, (json) => !holds(json)]);
+      found.push(
+        [schema.if, holds, Role.selects],
+        [schema.then, holds, Role.addsRules],
+        [schema.else, (json, value) => !holds(json, value), Role.addsRules],
+      );
     }
-    for (const named of [schema.dependencies, schema.dependentSchemas])
+    for (const named of [schema.dependencies, schema.dependentSchemas, schema.dependentRequired])
       for (const [key, each] of Object.entries(named ?? {}))
-        found.push([each, (json) => Object.hasOwn(Object(json) as object, key)]);
+        found.push([
+          Array.isArray(each) ? { required: each } : each,
+          (json) => Object.hasOwn(Object(json) as object, key),
+          Role.addsRules,
+        ]);
     return found;
   }
 
@@ -104,7 +134,7 @@ export function schemaGraph(given: object): SchemaNode {
     const schema: JsonSchema = typeof part === 'object' && !Array.isArray(part) ? part! : {};
     const node: SchemaNode = { schema, inPlace: [], properties: new Map(), patterns: [], tuple: [] };
     nodes.set(part, node);
-    for (const [each, condition] of inPlaceOf(schema)) node.inPlace.push([nodeOf(each), condition]);
+    for (const [each, ...when] of inPlaceOf(schema)) node.inPlace.push([nodeOf(each), ...when]);
     for (const [key, each] of Object.entries(schema.properties ?? {})) node.properties.set(key, nodeOf(each));
     for (const [pattern, each] of Object.entries(schema.patternProperties ?? {}))
       node.patterns.push([new RegExp(pattern, 'u'), nodeOf(each)]);
@@ -115,6 +145,7 @@ export function schemaGraph(given: object): SchemaNode {
       : [schema.prefixItems, schema.items];
     node.tuple.push(...tuple.map(nodeOf));
     node.otherItems = optional(others ?? schema.unevaluatedItems);
+    if (schema.contains !== undefined) node.contains = [nodeOf(schema.contains), matches(schema.contains)];
     return node;
   }
 

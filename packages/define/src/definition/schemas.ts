@@ -2,33 +2,21 @@ import { attempt } from '@coterie/contract';
 import type { ArgumentSchema, EngineDescription } from './spec.js';
 import { declaredFields } from './declared-fields.js';
 import { droppedField } from './dropped-fields.js';
-import { compileSchema } from './json-schemas.js';
-import { privateCopy } from './private-copy.js';
+import { checkOf, inPlaceCheck } from './value-check.js';
+import { RefinementError } from './schema-errors.js';
 import { schemaGraph } from './schema-graph.js';
 import { toPlainJson } from '../wire/plain-json.js';
 
-/**
- * Validates a value, and returns what the handler gets.
- * @throws Error if the value is invalid
- */
-type Check = (value: unknown) => unknown;
+export { checkOf };
 
-/** The part of https://standardschema.dev that is needed here. */
-interface Standard {
-  validate(
-    value: unknown,
-  ): { readonly value?: unknown; readonly issues?: readonly Issue[] } | Promise<unknown>;
-}
 /** The JSON Schema extension of Standard Schema, which Zod and ArkType implement. */
 interface StandardJson {
-  readonly jsonSchema?: {
-    input(options: { readonly target: string; readonly libraryOptions?: object }): object;
-  };
+  readonly jsonSchema?: Readonly<
+    Record<Side, (options: { readonly target: string; readonly libraryOptions?: object }) => object>
+  >;
 }
-interface Issue {
-  readonly message: string;
-  readonly path?: readonly (PropertyKey | { readonly key: PropertyKey })[];
-}
+/** What a schema accepts, or what it returns. */
+type Side = 'input' | 'output';
 
 const DATE = { type: 'string', format: 'date-time' };
 const SENT_AS: Readonly<Record<string, object>> = {
@@ -52,8 +40,14 @@ const AS_HTTP_SENDS = {
   fallback: { date: () => DATE, default: ({ base }: { base: object }) => base },
 };
 
-/** @param lossless whether to refuse an argument from which its schema would drop a field */
-export type ArgumentCheck = (args: unknown[], lossless: boolean) => unknown[];
+/** The keywords that a value can violate by losing a field which no schema requires. */
+const COUNTS_FIELDS = /"(minProperties|uniqueItems|not|oneOf|if|maxContains)":/;
+
+/**
+ * @param lossless whether to refuse an argument from which its schema would drop a field
+ * @param purpose `user` for the call of an end user, and `replica` if every member checks the call
+ */
+export type ArgumentCheck = (args: unknown[], lossless: boolean, purpose?: 'user' | 'replica') => unknown[];
 
 /**
  * Validates a result, and returns what the caller receives. An end user receives only what the schema declares.
@@ -69,17 +63,19 @@ export function argumentCheck(schemas: readonly ArgumentSchema[] | true): Argume
   if (schemas === true) return (args) => args;
   // Arguments have just been parsed, and the handler receives only the schema's output.
   const checks = schemas.map(inPlaceCheck);
-  return (args, lossless) => {
+  return (args, lossless, purpose) => {
     if (args.length > checks.length)
       throw new TypeError(`${args.length} arguments, for ${checks.length} at most`);
     return checks.map((check, at) => {
       try {
-        const value = check(args[at]);
+        const value = check(args[at], { isReplica: purpose === 'replica' });
         const dropped = lossless ? droppedField(args[at], value, check) : undefined;
         if (dropped !== undefined) throw new TypeError(`${dropped} is unknown to the schema on this node`);
         return value;
       } catch (error) {
-        throw new TypeError(`argument ${at + 1}: ${(error as Error).message}`, { cause: error });
+        const isHidden = purpose === 'user' && error instanceof RefinementError;
+        const reason = isHidden ? RefinementError.SUMMARY : (error as Error).message;
+        throw new TypeError(`argument ${at + 1}: ${reason}`, { cause: error });
       }
     });
   };
@@ -92,22 +88,28 @@ export function argumentCheck(schemas: readonly ArgumentSchema[] | true): Argume
  */
 export function resultCheck(schema: ArgumentSchema, isExposed: boolean): ResultCheck {
   const check = checkOf(schema);
-  const fit = (value: unknown): unknown => {
+  const fit = (value: unknown, original: unknown, title = 'the result'): unknown => {
     try {
-      return check(value);
+      return check(value, { original });
     } catch (cause) {
-      throw new TypeError(`the result does not fit "returns": ${(cause as Error).message}`, { cause });
+      throw new TypeError(`${title} does not fit "returns": ${(cause as Error).message}`, { cause });
     }
   };
   if (schema === true || '~standard' in schema)
     return (result, isForUser) => {
-      const output = fit(result);
+      const output = fit(result, result);
       return isForUser ? output : result;
     };
   const graph = isExposed ? [schemaGraph(schema)] : [];
+  const countsFields = COUNTS_FIELDS.test(JSON.stringify(schema));
   return (result, isForUser) => {
-    const json = fit(JSON.parse(toPlainJson(result)));
-    return isForUser ? declaredFields(result, json, graph) : result;
+    const text = toPlainJson(result);
+    const json = fit(JSON.parse(text), result);
+    if (!isForUser) return result;
+    const shown = declaredFields(result, json, graph);
+    const shownText = countsFields ? toPlainJson(shown) : text;
+    if (shownText !== text) fit(JSON.parse(shownText), shown, 'without its undeclared fields, the result');
+    return shown;
   };
 }
 
@@ -117,31 +119,41 @@ type Declared<T> = Readonly<Record<string, T | undefined>> | undefined;
 export function jsonSchemasOf(spec: {
   readonly schemas?: Declared<readonly ArgumentSchema[] | true>;
   readonly returns?: Declared<ArgumentSchema>;
-}): Pick<EngineDescription, 'argumentSchemas' | 'requiredArguments' | 'resultSchemas'> {
+  readonly expose?: { readonly calls?: readonly string[] };
+}): Pick<EngineDescription, 'argumentSchemas' | 'requiredArguments' | 'resultSchemas' | 'userResultSchemas'> {
   const lists = Object.entries(spec.schemas ?? {}).flatMap(([name, list]) =>
     list === true ? [] : [[name, list!] as const],
   );
   const required = lists.map(([name, list]) => [name, list.findLastIndex((one) => !isOptional(one)) + 1]);
-  const args = lists.map(([name, list]) => [name, list.map(jsonSchemaOf)]);
-  const results = Object.entries(spec.returns ?? {}).map(([name, one]) => [name, resultSchemaOf(one!)]);
+  const args = lists.map(([name, list]) => [name, list.map((one) => jsonSchemaOf(one))]);
+  const returns = Object.entries(spec.returns ?? {});
+  const results = returns.map(([name, one]) => [name, resultSchemaOf(one!, 'input')]);
+  const outputs = returns
+    .filter(([name, one]) => spec.expose?.calls?.includes(name) === true && '~standard' in Object(one))
+    .map(([name, one]) => [name, resultSchemaOf(one!, 'output')]);
   return {
     ...(args.length > 0 && {
       argumentSchemas: Object.fromEntries(args),
       requiredArguments: Object.fromEntries(required),
     }),
     ...(results.length > 0 && { resultSchemas: Object.fromEntries(results) }),
+    ...(outputs.length > 0 && { userResultSchemas: Object.fromEntries(outputs) }),
   };
 }
 
 /** Returns the empty schema, which accepts anything, if the schema's library cannot convert it. */
-export function jsonSchemaOf(schema: ArgumentSchema): object {
+export function jsonSchemaOf(
+  schema: ArgumentSchema,
+  side: Side = 'input',
+  libraryOptions: object = AS_HTTP_SENDS,
+): object {
   if (schema === true) return {};
   if (!('~standard' in schema)) return schema;
   const { jsonSchema } = schema['~standard'] as StandardJson;
   const target = 'draft-2020-12';
   return (
-    attempt(() => jsonSchema?.input({ target })) ??
-    attempt(() => jsonSchema?.input({ target, libraryOptions: AS_HTTP_SENDS })) ??
+    attempt(() => jsonSchema?.[side]({ target, libraryOptions })) ??
+    attempt(() => jsonSchema?.[side]({ target })) ??
     {}
   );
 }
@@ -151,45 +163,10 @@ function isOptional(schema: ArgumentSchema): boolean {
 }
 
 /** Like {@link jsonSchemaOf}, but an optional result may be null, because JSON has no undefined. */
-function resultSchemaOf(schema: ArgumentSchema): object {
-  const json = jsonSchemaOf(schema);
-  if (json === schema || !isOptional(schema)) return json;
+function resultSchemaOf(schema: ArgumentSchema, side: Side): object {
+  const json = jsonSchemaOf(schema, side);
+  const isAbsent = (): boolean => side === 'input' || checkOf(schema)(undefined) === undefined;
+  if (json === schema || !isOptional(schema) || !isAbsent()) return json;
   const { $defs, $schema: _, ...rest } = json as Record<string, unknown>;
   return { anyOf: [rest, { type: 'null' }], ...($defs !== undefined && { $defs }) };
-}
-
-/** Returns a check that never changes its argument, which may be a row that the transaction is about to save. */
-export function checkOf(schema: ArgumentSchema): Check {
-  const check = inPlaceCheck(schema);
-  return schema !== true && '~standard' in schema ? (value) => check(privateCopy(value)) : check;
-}
-
-function inPlaceCheck(schema: ArgumentSchema): Check {
-  if (schema === true) return (value) => value;
-  return '~standard' in schema ? standardCheck(schema['~standard'] as Standard) : jsonCheck(schema);
-}
-
-function standardCheck(schema: Standard): Check {
-  return (value) => {
-    const result = schema.validate(value);
-    if (result instanceof Promise) {
-      result.catch(() => undefined);
-      throw new TypeError('its schema is asynchronous');
-    }
-    if (result.issues === undefined) return result.value;
-    const { message = 'invalid', path = [] } = result.issues[0] ?? {};
-    const keys = path.map((step) => `/${String(typeof step === 'object' ? step.key : step)}`).join('');
-    throw new TypeError(`${keys} ${message}`.trimStart());
-  };
-}
-
-function jsonCheck(schema: object): Check {
-  const validate = compileSchema(schema);
-  const fallback: unknown = Reflect.get(schema, 'default');
-  return (value) => {
-    if (value === undefined && fallback !== undefined) return structuredClone(fallback);
-    if (validate(value)) return value;
-    const { instancePath = '', message = 'invalid' } = validate.errors?.[0] ?? {};
-    throw new TypeError(`${instancePath} ${message}`.trimStart());
-  };
 }

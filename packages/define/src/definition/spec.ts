@@ -459,6 +459,11 @@ export interface EngineDescription {
    * property.
    */
   readonly resultSchemas?: Readonly<Record<string, object>>;
+  /**
+   * Replaces entries of `resultSchemas` for end users, who receive the output of a Standard Schema. Only
+   * `describeEngine` sets this property.
+   */
+  readonly userResultSchemas?: Readonly<Record<string, object>>;
   /** The calls and events that end users may use. Absent if the definition does not set `expose`. */
   readonly exposed?: Exposure;
 }

@@ -44,8 +44,11 @@ export interface Invocation {
   readonly auth: Identity | undefined;
 }
 
-/** `lossless` also refuses an argument of which its schema would drop a field. */
-export type Validation = 'none' | 'schema' | 'lossless';
+/**
+ * `lossless` also refuses an argument of which its schema would drop a field. `replica` is for a call that every member
+ * validates.
+ */
+export type Validation = 'none' | 'schema' | 'lossless' | 'replica';
 
 /**
  * Finds the handler and the arguments of a call. Returns the failure answer instead if the call is invalid.
@@ -80,8 +83,9 @@ export function resolve(
     if (handler.internal && kind === 'command') throw new TypeError('the command is internal');
     if (auth !== undefined && handler.check === undefined && args.length > 0)
       throw new TypeError('end users cannot pass arguments, because "schemas" has no entry for this call');
+    const purpose = validation === 'replica' ? validation : auth && 'user';
     if (validation !== 'none' && handler.check !== undefined)
-      args = handler.check(args, validation === 'lossless');
+      args = handler.check(args, validation === 'lossless', purpose);
     return { name, handler, args, auth };
   } catch (error) {
     return invalid(`${title()}: ${describe(error).message}`);

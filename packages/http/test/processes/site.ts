@@ -2,6 +2,7 @@ import { once } from 'node:events';
 import { createServer, type RequestListener, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join, type Member } from '@coterie/member';
+import type { Plugin } from '@coterie/sdk';
 import { defineEngine, event, table } from '@coterie/sdk/define';
 import { z } from 'zod';
 import { notes } from './notes.js';
@@ -49,9 +50,9 @@ export class Site {
 
   private constructor(readonly members: readonly Member[]) {}
 
-  static async start(count: number): Promise<Site> {
+  static async start(count: number, engines: readonly Plugin[] = [counter, notes]): Promise<Site> {
     const settings = { quorum: { handover_timeout: 100 } };
-    const members = await join.local(count, { engines: [counter, notes], settings, log: () => undefined });
+    const members = await join.local(count, { engines, settings, log: () => undefined });
     await Promise.all(members.map(({ ready }) => ready));
     return new Site(members);
   }

@@ -235,7 +235,7 @@ export class Machine {
   private command(line: string, caller: string, validate: boolean): string {
     this.caller = caller;
     const answer = this.answer(
-      resolve(line, this.version!, 'command', validate ? 'schema' : 'none'),
+      resolve(line, this.version!, 'command', validate ? 'replica' : 'none'),
       'command',
       this.context,
     );
