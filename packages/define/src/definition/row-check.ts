@@ -55,7 +55,7 @@ export function rowCheck(schema: ArgumentSchema, indexed: readonly string[]): Ro
       const fault = (what: string): TypeError => new TypeError(`/${path.join('/')} ${what}`);
       if (output === undefined) throw fault('is unknown to the schema');
       if (given === undefined)
-        throw fault('is missing: only a stored row gets a default, and only a constant one');
+        throw fault('is missing, and only stored rows get a default, if it is constant');
       if (hasFields(given) && hasFields(output) && Array.isArray(given) === Array.isArray(output))
         for (const key of Object.keys({ ...given, ...output }))
           compare(given[key], output[key], [...path, key]);

@@ -23,8 +23,8 @@ export interface Structure {
 /** Returns the parts that each value has, unless it is null. The branches of other unions and references are not followed. */
 export function structureOf(described: Described): Structure {
   const { properties, additionalProperties, patternProperties, items, prefixItems, anyOf } = described;
-  const branches = anyOf?.filter(({ type }) => type !== 'null');
-  if (branches?.length === 1 && properties === undefined) return structureOf(branches[0]!);
+  const branches = Array.isArray(anyOf) ? anyOf.filter(({ type }) => type !== 'null') : [];
+  if (branches.length === 1 && properties === undefined) return structureOf(branches[0]!);
   return {
     fields: properties,
     item: Array.isArray(items) || prefixItems !== undefined ? undefined : (items as Described | undefined),
