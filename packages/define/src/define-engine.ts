@@ -44,13 +44,14 @@ type Nothing = Record<never, never>;
 export function defineEngine<
   S extends object,
   N extends string,
-  C extends Handlers<CommandContext<S, N, E, Widened<T>> & Injected<I>>,
-  Q extends Handlers<QueryContext<S, Widened<T>> & Injected<I>> | Nothing,
+  C extends Handlers<CommandContext<S, N, E, Widened<Omit<T, Secret>>> & Injected<I>>,
+  Q extends Handlers<QueryContext<S, Widened<Omit<T, Secret>>> & Injected<I>> | Nothing,
   E extends EventTypes = Nothing,
   T extends SettingValues = Nothing,
   I extends Tokens = Nothing,
   Old = never,
->(spec: EngineSpec<S, N, C, Q, E, T, I, Old>): EngineDefinition<S, CallsOf<C & Q> & WatchesOf<Q>, E>;
+  Secret extends string = never,
+>(spec: EngineSpec<S, N, C, Q, E, T, I, Old, Secret>): EngineDefinition<S, CallsOf<C & Q> & WatchesOf<Q>, E>;
 /**
  * Defines a replicated service that consists of tables and of the transactions that change and read them. The result is
  * a plugin, and you can pass it to `use` to create a typed client. Coterie handles quorum, flow control, state transfer
@@ -67,7 +68,7 @@ export function defineEngine<
 export function defineEngine<
   B extends TableTypes,
   C,
-  Q extends Handlers<ReadContext<B, Widened<T>, U> & Injected<I>> | Nothing,
+  Q extends Handlers<ReadContext<B, Widened<Omit<T, Secret>>, U> & Injected<I>> | Nothing,
   P,
   N extends string = never,
   E extends EventTypes = Nothing,
@@ -80,8 +81,9 @@ export function defineEngine<
   Commands extends string = never,
   Queries extends string = never,
   Any = Anything,
+  Secret extends string = never,
 >(
-  spec: TablesSpec<B, N, P, C, Q, E, T, I, Old, M, A, U, Commands, Queries, Any>,
+  spec: TablesSpec<B, N, P, C, Q, E, T, I, Old, M, A, U, Commands, Queries, Any, Secret>,
 ): EngineDefinition<
   MapsOf<B>,
   CallsOf<C & Q> & WatchesOf<Q> & Migratable,

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { defineEngine, event, serviceOf, table, type EngineDefinition } from '@coterie/sdk/define';
+import { defineEngine, event, serviceOf, table } from '@coterie/sdk/define';
 import { started } from './defined-engines.js';
 
 describe("The schema of an engine's settings", () => {
@@ -82,16 +82,72 @@ describe('A secret setting of a node', () => {
   };
   const options = { nodes: 1, config: { mail: { host: 'relay', token: 'sesame' } } };
 
-  for (const [kind, form] of Object.entries({
-    tables: { tables: {} },
-    'a state': { durable: false, state: () => ({}) },
-  }))
-    it(`reaches no command and no query of an engine with ${kind}`, async () => {
-      const mail: EngineDefinition = defineEngine({ ...spec, ...form, secrets: ['token'] } as never);
-      const client = (await started([mail], options)).use(mail);
-      for (const name of ['inQuery', 'inCommand', 'inQuery'])
-        assert.deepEqual(await client.call(name), { host: 'relay', token: '' });
+  const SECRET = /the setting token is secret, so only an action can read it/;
+  const secret = { settings: { host: '', token: '' }, name: 'mail' };
+
+  it('is absent from the commands and queries of an engine with tables, which fail if they read it', async () => {
+    const mail = defineEngine({
+      ...secret,
+      secrets: ['token'],
+      tables: { rows: table() },
+      commands: {
+        store: ({ rows, settings }) =>
+          rows
+            .set('a', settings)
+            .set('b', { ...settings })
+            .get('a'),
+        // @ts-expect-error: the type lacks the secret too
+        sign: ({ settings }) => settings.token,
+      },
+      queries: {
+        all: ({ settings }) => settings,
+        host: ({ settings: { host } }) => host.toUpperCase(),
+        // @ts-expect-error: the type lacks the secret too
+        verify: ({ settings }, signature: string) => signature === settings.token,
+      },
+      actions: { send: ({ settings }) => Promise.resolve(settings.token.length) },
     });
+    const client = (await started([mail], options)).use(mail);
+    for (const call of [client.all, client.store, client.all])
+      assert.deepEqual(await call(), { host: 'relay' });
+    assert.equal(await client.host(), 'RELAY');
+    await assert.rejects(client.sign(), SECRET);
+    await assert.rejects(client.verify(''), SECRET);
+  });
+
+  it('is absent from the queries of an engine with a state, whose commands get the default as on 0.1.10', async () => {
+    const mail = defineEngine({
+      ...secret,
+      secrets: ['token'],
+      durable: false,
+      state: () => ({}),
+      // @ts-expect-error: the type lacks the secret too
+      commands: { sign: ({ settings }) => [settings.token, { ...settings }] },
+      queries: {
+        all: ({ settings }) => settings,
+        // @ts-expect-error: the type lacks the secret too
+        verify: ({ settings }, signature: string) => signature === settings.token,
+      },
+    });
+    const client = (await started([mail], options)).use(mail);
+    // The first round runs before the engine has a state.
+    for (let round = 0; round < 2; round++) {
+      assert.deepEqual(await client.all(), { host: 'relay' });
+      await assert.rejects(client.verify(''), SECRET);
+      assert.deepEqual(await client.sign(), ['', { host: 'relay', token: '' }]);
+    }
+  });
+
+  it('stays secret if only an earlier version names it', async () => {
+    const from = defineEngine({ ...spec, secrets: ['token'], durable: false, state: () => ({}) });
+    const mail = defineEngine({
+      ...secret,
+      upgrade: { from, migrate: () => ({}) },
+      tables: {},
+      commands: { sign: ({ settings }) => settings.token },
+    });
+    await assert.rejects((await started([mail], options)).use(mail).sign(), SECRET);
+  });
 
   it('keeps the engine from starting if an outdated schema would expose it', async () => {
     const { schema } = defineEngine({ ...spec, tables: {} });

@@ -24,7 +24,7 @@ describe('A secret setting of defineEngine', () => {
     });
     const client = c.use(mail);
     for (const call of [client.shown, client.send, client.shown])
-      assert.deepEqual(await call(), { api_key: 'none', from: 'ada' });
+      assert.deepEqual(await call(), { from: 'ada' });
     await c.run(1000);
     c.reload({ mail: { api_key: 'hunter3' } });
     await client.send();

@@ -94,7 +94,7 @@ export type ArgumentSchema = object | true;
  * The argument of `defineEngine` for an engine with `state`. Handlers must be synchronous, and commands may use only
  * their context and their arguments.
  */
-export interface EngineSpec<S, N extends string, C, Q, E, T, I, Old> {
+export interface EngineSpec<S, N extends string, C, Q, E, T, I, Old, Secret extends string = never> {
   /**
    * The engine's name, which is 2 to 40 characters long. It starts with a lower-case letter, and may contain only a-z,
    * 0-9 and `-`.
@@ -122,7 +122,7 @@ export interface EngineSpec<S, N extends string, C, Q, E, T, I, Old> {
    * A handler that runs as a command when the client identified by `caller` has closed or lost its connection, or when
    * that client's node has left the ring.
    */
-  readonly gone?: NoInfer<(context: CommandContext<S, N, E, Widened<T>> & Injected<I>) => void>;
+  readonly gone?: NoInfer<(context: CommandContext<S, N, E, Widened<Omit<T, Secret>>> & Injected<I>) => void>;
   /**
    * Maps the name of a command or query to a list that contains one schema for each argument, or to `true`, which
    * accepts any arguments.
@@ -132,9 +132,9 @@ export interface EngineSpec<S, N extends string, C, Q, E, T, I, Old> {
   readonly settings?: T;
   /**
    * The names of the settings that are secret. Secret values are neither replicated nor stored. An action receives the
-   * values that are configured on its own node, and all other handlers receive the defaults.
+   * values that are configured on its own node. All other handlers lack these settings, and reading one throws.
    */
-  readonly secrets?: NoInfer<readonly (keyof T & string)[]>;
+  readonly secrets?: readonly Secret[] & NoInfer<readonly (keyof T & string)[]>;
   /**
    * Dependencies to add to the handlers' context. Each property contains the token of an object that the executive or
    * another plugin provides, for example `{ log: Logger }`.
@@ -322,8 +322,9 @@ export interface TablesSpec<
   Commands extends string = never,
   Queries extends string = never,
   Any = Anything,
+  Secret extends string = never,
 > extends Pick<
-  EngineSpec<never, never, never, Q, E, T, I, never>,
+  EngineSpec<never, never, never, Q, E, T, I, never, Secret>,
   'name' | 'service' | 'events' | 'settings' | 'secrets' | 'inject' | 'version' | 'onFailure'
 > {
   /**
@@ -341,7 +342,9 @@ export interface TablesSpec<
   readonly internal?: P &
     NoInfer<Synchronous<P, Any>> &
     Readonly<Record<N, unknown>> &
-    Handlers<NoInfer<TransactionContext<B, Record<N | M, unknown>, E, Widened<T>, U> & Injected<I>>>;
+    Handlers<
+      NoInfer<TransactionContext<B, Record<N | M, unknown>, E, Widened<Omit<T, Secret>>, U> & Injected<I>>
+    >;
   /**
    * Async functions that may perform I/O. A command schedules an action with `after`. The action starts on one node
    * after that command has become safe. It is retried until it succeeds, throws a `TerminalError` or reaches
@@ -374,7 +377,11 @@ export interface TablesSpec<
   readonly commands: C &
     NoInfer<Synchronous<C, Any>> &
     Readonly<Record<Commands, unknown>> &
-    Handlers<NoInfer<TransactionContext<B, P & A & Record<N | M, unknown>, E, Widened<T>, U> & Injected<I>>>;
+    Handlers<
+      NoInfer<
+        TransactionContext<B, P & A & Record<N | M, unknown>, E, Widened<Omit<T, Secret>>, U> & Injected<I>
+      >
+    >;
   /**
    * The handlers that only read the tables. A query runs on the caller's node and reads that node's copy of the tables.
    */
@@ -391,7 +398,10 @@ export interface TablesSpec<
    * that client's node has left the ring.
    */
   readonly gone?: NoInfer<
-    (context: TransactionContext<B, P & A & Record<N | M, unknown>, E, Widened<T>, U> & Injected<I>) => void
+    (
+      context: TransactionContext<B, P & A & Record<N | M, unknown>, E, Widened<Omit<T, Secret>>, U> &
+        Injected<I>,
+    ) => void
   >;
   /**
    * Maps the name of a command or query to a list that contains one schema for each argument, or to `true`, which

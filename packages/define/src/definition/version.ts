@@ -31,7 +31,8 @@ type Untyped = EngineSpec<
   EventTypes,
   SettingValues,
   Tokens,
-  object
+  object,
+  string
 >;
 
 export interface Handler {

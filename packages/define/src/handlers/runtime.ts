@@ -7,6 +7,7 @@ import { DEFAULT_MAX_BYTES, type QuotaSource } from '../storage/quota.js';
 import type { Version } from '../definition/version.js';
 import { type Repair } from '../wire/index.js';
 import type { TableSchema } from '../definition/table-schema.js';
+import { withoutSecrets } from './guarded-settings.js';
 import { injectedForHandlers } from './side-effects.js';
 import { TableView } from './table-view.js';
 import type { Transaction } from './transaction.js';
@@ -38,6 +39,7 @@ export class Runtime {
     const { spec } = version;
     this.schemas = version.tables!;
     const merged = (this.settings = () => ({ ...spec.settings, ...settings() }));
+    const isRunning = (): boolean => this.transaction !== undefined;
     const running = (): Transaction => {
       if (this.transaction === undefined)
         throw new TypeError('the context is used after its handler has returned');
@@ -51,7 +53,7 @@ export class Runtime {
       ...Object.fromEntries(this.schemas.map((schema) => [schema.name, new TableView(schema, running)])),
       ...effectsContext(version, environment, writing),
       get settings() {
-        return merged();
+        return withoutSecrets(merged(), version, isRunning);
       },
       get now() {
         return running().now;

@@ -234,7 +234,7 @@ const LINES: Readonly<Record<string, () => Promise<void>>> = {
     await install(open, [3]);
     assert.deepEqual(await settings(2), { token: 'sesame' });
     await install(secret, [2, 3]);
-    for (const id of c.ids) assert.deepEqual(await settings(id), { token: '' });
+    for (const id of c.ids) assert.deepEqual(await settings(id), {});
   },
 
   async '`inject`, `maxBytes`, `handlerTimeout`, `queryTimeout`, `onFailure`'() {

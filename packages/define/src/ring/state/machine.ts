@@ -1,5 +1,6 @@
 import { crc32 } from 'node:zlib';
 import { attempt } from '@coterie/contract';
+import { withoutSecrets } from '../../handlers/guarded-settings.js';
 import { Callers, MAX_UNREAD_CHARS, unreadChars, type SavedCallers } from '../callers.js';
 import type { QueryContext, SettingValues } from '../../definition/spec.js';
 import {
@@ -206,8 +207,12 @@ export class Machine {
     const context: QueryContext<object> = {
       state: this.version === undefined ? version.spec.state() : this.state,
       now,
-      settings:
-        this.version === undefined ? { ...version.spec.settings, ...settings } : this.context.settings,
+      settings: withoutSecrets(
+        this.version === undefined
+          ? { ...version.spec.settings, ...settings }
+          : (this.context.settings as SettingValues),
+        code,
+      ),
       ...this.injectedForQueries(code),
     };
     return this.answer(resolve(line, code, 'query', 'schema'), 'query', context);
@@ -368,6 +373,7 @@ export class Machine {
     this.context = Object.freeze({
       ...injectedForHandlers(version, this.environment, this.admitsEffect),
       state,
+      // The defaults of secrets stay, because a command must have the same result on members of 0.1.10.
       settings: Object.freeze({ ...version.spec.settings, ...this.settings }),
       get now() {
         return now();
