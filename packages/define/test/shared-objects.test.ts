@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { Logger } from '@coterie/sdk';
 import { defineEngine, event, table } from '@coterie/sdk/define';
 import { started } from './defined-engines.js';
 import { database } from './one-table.js';
@@ -36,13 +37,16 @@ describe('An object that a command passes to "set"', () => {
       return value;
     };
 
-    it(`is what "get" returns, and gets its content back afterwards, if it is ${kind}`, () => {
+    it(`is what "get" returns, and stays as it is as a template, if it is ${kind}`, () => {
       const template = make();
-      run((rows) => {
-        assert.equal(rows.set('a', template).get('a'), template);
-        change(template);
+      const isSame = run((rows) => {
+        const row = make();
+        rows.set('a', row).get('a');
+        change(row);
+        return rows.get('a') === row;
       });
-      assert.deepEqual([all(), template], [{ a: changed() }, make()]);
+      run((rows) => change(rows.set('b', template).get('b')));
+      assert.deepEqual([isSame, all(), template], [true, { a: changed(), b: changed() }, make()]);
       assert.equal(JSON.stringify(template), JSON.stringify(make()));
     });
 
@@ -165,18 +169,63 @@ describe('An object that a command passes to "set"', () => {
     assert.deepEqual([all(), tries], [{ queue: [], running: { tries: 1 } }, 1]);
   });
 
-  it('does not make an ordinary command run twice', () => {
+  it('may contain new objects, whose variables show each change through "get"', () => {
+    const seen = run((rows) => {
+      const [tags, item] = [[] as string[], { count: 0 }];
+      rows.set('a', { tags }).get('a').tags.push('x');
+      rows.set('b', { count: tags.length, items: [item] });
+      return rows.get('b').items.indexOf(item);
+    });
+    assert.deepEqual([all(), seen], [{ a: { tags: ['x'] }, b: { count: 1, items: [{ count: 0 }] } }, 0]);
+  });
+
+  it('may contain a part of a template that only this row uses, and which the command goes on to read', () => {
+    const template = { tags: [] };
+    run((rows) => {
+      rows
+        .set('a', { ...template })
+        .get('a')
+        .tags.push('x');
+      rows.set('b', structuredClone(template));
+    });
+    assert.deepEqual([all(), template], [{ a: { tags: ['x'] }, b: { tags: [] } }, { tags: [] }]);
+  });
+
+  it('may contain both new objects and parts of a template that the command has made', () => {
+    run((rows) => {
+      const template = { tags: [] };
+      for (const key of 'ab') {
+        const notes: string[] = [];
+        const row = rows.set(key, { ...template, notes }).get(key);
+        row.tags.push(key);
+        row.notes.push(key);
+        row.count = notes.length;
+      }
+    });
+    assert.deepEqual(all(), {
+      a: { tags: ['a'], notes: ['a'], count: 1 },
+      b: { tags: ['b'], notes: ['b'], count: 1 },
+    });
+  });
+
+  it('does not make a command run twice unless "get" returns new nested objects', () => {
+    run((rows) => rows.set('a', { count: 0, tags: [] }));
     const runs = runsOf((rows) => {
-      const row = { count: 0, tags: [] as string[] };
-      rows.set('a', row).get('a').tags.push('x');
+      rows.set('flat', { count: 0 }).get('flat').count++;
+      rows.set('unread', { tags: [] });
+      const row = rows.get('a');
       row.count++;
+      rows.set('a', row).get('a').tags.push('x');
       rows.set('a', row).set('a', { ...rows.get('a') });
       const moved = rows.get('a');
       rows.set('b', moved).delete('a');
       rows.get('b').tags.push('y');
       moved.count++;
     });
-    assert.deepEqual([all(), runs], [{ b: { count: 2, tags: ['x', 'y'] } }, 1]);
+    assert.deepEqual(
+      [all(), runs],
+      [{ b: { count: 2, tags: ['x', 'y'] }, flat: { count: 1 }, unread: { tags: [] } }, 1],
+    );
   });
 
   for (const setsAgain of [false, true])
@@ -196,7 +245,7 @@ describe('An object that a command passes to "set"', () => {
     const list: number[] = [];
     assert.throws(
       () => run((rows) => (rows.set('a', { list }).get('a'), list.push(1))),
-      /the row "a" of rows has a copy of an object that outlives the command.* pass a copy/,
+      /the row "a" of rows has a copy of an object from a template.* pass a copy/,
     );
   });
 });
@@ -207,6 +256,7 @@ describe('A command of an engine that passes objects to "set"', () => {
     name: 'lists',
     tables: { lists: table<typeof TEMPLATE>(), history: table<typeof TEMPLATE>() },
     events: { made: event<string>() },
+    inject: { log: Logger },
     internal: { count: ({ lists }, key: string) => void lists.get(key)!.count++ },
     commands: {
       make({ lists, emit, after }, keys: string[]) {
@@ -214,6 +264,12 @@ describe('A command of an engine that passes objects to "set"', () => {
         emit('made', keys.join(''));
         after(10, 'count', keys[0]!);
         return lists.get(keys[0]!);
+      },
+      create({ lists, log }) {
+        const key = `${Math.random()}`;
+        log.info(`creates ${key}`);
+        lists.set(key, { count: 0, list: [] }).get(key)!.list.push('x');
+        return key;
       },
       refuse({ lists }) {
         const row = lists.set('x', { ...TEMPLATE }).get('x')!;
@@ -239,6 +295,15 @@ describe('A command of an engine that passes objects to "set"', () => {
     assert.deepEqual(await client.all(), { a: { count: 1, list: ['a'] }, b: { count: 0, list: ['b'] } });
     assert.deepEqual([events, TEMPLATE], [['ab'], { count: 0, list: [] }]);
     await assert.rejects(client.archive('a'), /"a" of history and the row "a" of lists share/);
+  });
+
+  it('logs only the lines of the run that takes effect', async () => {
+    const c = await started([lists], { nodes: 1 });
+    const key = await c.use(lists).create();
+    assert.deepEqual(
+      c.node(1).log.flatMap((line) => /creates (\S+)/.exec(line)?.[1] ?? []),
+      [key],
+    );
   });
 
   it('reports a row in its error as the row was when it threw', async () => {

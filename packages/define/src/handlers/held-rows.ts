@@ -49,7 +49,7 @@ export function isCurrent(given: Given): boolean {
   return given.row.given === given;
 }
 
-export function isSameRow(a: RowValue, b: RowValue): boolean {
+function isSameRow(a: RowValue, b: RowValue): boolean {
   return a.table === b.table && a.key === b.key;
 }
 

@@ -1,12 +1,22 @@
 import { attempt } from '@coterie/contract';
-import { isCurrent, isSameRow, type Given, type HeldRow } from './held-rows.js';
+import { isCurrent, type Given, type HeldRow } from './held-rows.js';
 import { contentOf, copyWith, fill, isSameContent, partsOf, type Content } from './parts.js';
+
+/** What the first run of a command tells the second about the objects that `get` must copy. */
+export interface Templates {
+  /** The objects that the first run has met. One that the second run meets too outlives the command. */
+  readonly objects: ReadonlySet<object>;
+  /** Where the first run has met an object that the command makes anew in each run, and uses for several rows. */
+  readonly places: ReadonlySet<string>;
+}
 
 /** An object that `get` has replaced with a copy. */
 interface Original {
   readonly part: object;
   readonly content: Content;
   readonly row: HeldRow;
+  /** The number of the call of `set`, and the number of the part in its object. */
+  readonly place: string;
   /** The object of the row from which the handler has taken the part, if there is one. */
   readonly source: unknown;
 }
@@ -16,29 +26,21 @@ export class Ownership {
   /** The row for which an object was parsed, copied or borrowed. */
   readonly owners = new Map<object, HeldRow>();
   readonly borrowed = new Map<object, Content>();
+  readonly originals: Original[] = [];
   /** The calls of `set` after which `get` has returned an object that another row may have too. */
   readonly stillShared = new Set<Given>();
   /** How many calls of `set` have been noted. */
   noted = 0;
   private readonly lastGiven = new Map<object, Given>();
   private readonly shared = new Set<object>();
-  private readonly originals: Original[] = [];
-  private readonly originalOf = new Map<object, object>();
-  /** The row that last had a copy of an object. */
-  private readonly copiedFor = new Map<object, HeldRow>();
-  /** Whether an object was passed to `set` again, so that it has displaced its own copy. */
-  private hasDisplacedCopy = false;
 
-  constructor(private readonly templates: ReadonlySet<object> | undefined) {}
+  /** @param templates undefined in the first run */
+  constructor(private readonly templates: Templates | undefined) {}
 
   note(given: Given): void {
+    if (!isCurrent(given)) return;
     const { row, parts } = given;
     for (const part of parts) {
-      const copiedFor = this.copiedFor.get(part);
-      this.hasDisplacedCopy ||= copiedFor !== undefined && isSameRow(copiedFor, row);
-      const original = this.originalOf.get(part);
-      if (original !== undefined) this.copiedFor.set(original, row);
-      if (!isCurrent(given)) continue;
       const last = this.lastGiven.get(part);
       if (this.otherOwner(part, row) !== undefined || (last && last.row !== row && isCurrent(last)))
         this.shared.add(part);
@@ -47,20 +49,24 @@ export class Ownership {
   }
 
   separate(row: HeldRow): void {
+    const given = row.given!;
     const results = new Map<unknown, object>();
+    let count = 0;
     const visit = (part: unknown): unknown => {
       if (typeof part !== 'object' || part === null) return part;
       let result = results.get(part);
       if (result !== undefined) return result;
       const content = contentOf(part);
-      if (this.mayKeep(part, row)) {
+      const place = `${given.number} ${count++}`;
+      if (this.mayKeep(part, row, place)) {
         if (!this.owners.has(part)) this.borrowed.set(part, content);
-        if (this.shared.has(part)) this.stillShared.add(row.given!);
-        fill((result = part), content.map(visit));
+        if (this.shared.has(part)) this.stillShared.add(given);
+        const separated = content.map(visit);
+        if (!isSameContent(content, separated)) fill(part, separated);
+        result = part;
       } else {
-        this.originals.push({ part, content, row, source: this.otherOwner(part, row)?.value });
-        this.copiedFor.set(part, row);
-        this.originalOf.set((result = copyWith(part, content.map(visit))), part);
+        this.originals.push({ part, content, row, place, source: this.otherOwner(part, row)?.value });
+        result = copyWith(part, content.map(visit));
       }
       results.set(part, result);
       this.owners.set(result, row);
@@ -70,33 +76,48 @@ export class Ownership {
     row.given = undefined;
   }
 
-  isContradicted(): boolean {
-    return (
-      this.hasDisplacedCopy ||
-      [...this.borrowed.keys()].some((part) => this.shared.has(part)) ||
-      this.changedOriginal() !== undefined ||
-      this.hasCopiedMovedPart()
+  /**
+   * Returns the places of the copies that were right, or undefined if the run needs no repetition.
+   * @param current the calls of `set` that no `get` has followed
+   */
+  review(current: readonly Given[]): Set<string> | undefined {
+    const isShared = this.sharedOriginals(current);
+    const right = this.originals.filter(
+      (original) =>
+        Object.isFrozen(original.part) ||
+        (isShared(original) && !this.borrowed.has(original.part) && !hasChanged(original)),
     );
+    const isRight =
+      right.length === this.originals.length &&
+      ![...this.borrowed.keys()].some((part) => this.shared.has(part));
+    return isRight ? undefined : new Set(right.map(({ place }) => place));
   }
 
   changedOriginal(): Original | undefined {
-    return this.originals.find(({ part, content }) => !isSameContent(contentOf(part), content));
+    return this.originals.find(hasChanged);
   }
 
-  /** An object that has left its row is shared with nothing, so its new row should have had the object itself. */
-  private hasCopiedMovedPart(): boolean {
+  /** Returns the test for whether another row that still exists has the object, or has got a copy of it. */
+  private sharedOriginals(current: readonly Given[]): (original: Original) => boolean {
+    const users = new Map<object, HeldRow | 'several'>();
+    const use = (part: object, row: HeldRow): void => {
+      if (row.value !== undefined) users.set(part, (users.get(part) ?? row) === row ? row : 'several');
+    };
+    for (const { part, row } of this.originals) use(part, row);
+    for (const { parts, row } of current) for (const part of parts) use(part, row);
     const remaining = new Map<unknown, ReadonlySet<object>>();
-    return this.originals.some(({ part, source }) => {
-      if (source === undefined) return false;
-      // The handler may have made the row cyclic.
+    return ({ part, source }) => {
+      if (users.get(part) === 'several') return true;
+      // The handler may have made the source cyclic.
       if (!remaining.has(source)) remaining.set(source, new Set(attempt(() => partsOf(source))));
-      return !remaining.get(source)!.has(part);
-    });
+      return remaining.get(source)!.has(part);
+    };
   }
 
-  private mayKeep(part: object, row: HeldRow): boolean {
+  private mayKeep(part: object, row: HeldRow, place: string): boolean {
+    const { templates } = this;
     if (Object.isFrozen(part)) return false;
-    if (this.templates !== undefined) return !this.templates.has(part);
+    if (templates !== undefined) return !templates.objects.has(part) && !templates.places.has(place);
     if (this.owners.has(part)) return this.otherOwner(part, row) === undefined;
     return part === row.value && !this.shared.has(part);
   }
@@ -105,4 +126,8 @@ export class Ownership {
     const owner = this.owners.get(part);
     return owner === row || owner?.value === undefined ? undefined : owner;
   }
+}
+
+function hasChanged({ part, content }: Original): boolean {
+  return !isSameContent(contentOf(part), content);
 }

@@ -4,10 +4,13 @@
  * object is older than the command, so a command first runs on two assumptions:
  *
  * - The object itself is new. The row borrows it, and its content is restored when the command ends.
- * - The objects within it belong to a template, unless they came from this row. `get` replaces them with copies.
+ * - The objects within it belong to a template or to another row, unless they came from this row. `get` replaces them
+ *   with copies.
  *
- * If the handler does something that contradicts them, it runs a second time. An object that both runs have passed to
- * `set` outlives the command, so it is a template and is copied. All other objects are then treated as in a Map.
+ * The run counts if the borrowed objects have each served one row, and the copied objects have each served several
+ * rows and have not changed. Otherwise the command runs a second time. An object that both runs meet outlives the
+ * command, so it is a template. The second run copies such objects and those that the first run was right to copy, and
+ * treats all others as a Map does.
  */
 import {
   isCurrent,
@@ -18,7 +21,7 @@ import {
   type HeldRow,
   type Holder,
 } from './held-rows.js';
-import { Ownership } from './ownership.js';
+import { Ownership, type Templates } from './ownership.js';
 import { fill, partsOf } from './parts.js';
 
 /** The objects that one run of a command has received from `get` and passed to `set`. */
@@ -30,8 +33,8 @@ export class RowObjects {
   /** Few commands call `get` after `set`, so only those pay for finding out who has which object. */
   private ownership: Ownership | undefined;
 
-  /** @param templates in the second run, the objects that the first run has passed to `set` */
-  constructor(private readonly templates?: ReadonlySet<object>) {}
+  /** @param templates undefined in the first run */
+  constructor(private readonly templates?: Templates) {}
 
   get hasBorrowed(): boolean {
     return (this.ownership?.borrowed.size ?? 0) > 0;
@@ -60,10 +63,14 @@ export class RowObjects {
     this.updated()!.separate(row);
   }
 
-  /** Returns the objects for a second run, if this is the first run and its assumptions were wrong. */
-  forSecondRun(): RowObjects | undefined {
-    if (this.templates !== undefined || this.updated()?.isContradicted() !== true) return undefined;
-    return new RowObjects(new Set(this.givens.flatMap(({ parts }) => parts)));
+  /** Returns undefined unless this is the first run, and the command has to run again. */
+  forSecondRun(): Templates | undefined {
+    const ownership = this.templates === undefined ? this.updated() : undefined;
+    const places = ownership?.review(this.givens.filter(isCurrent));
+    if (places === undefined) return undefined;
+    const objects = new Set(ownership!.originals.map(({ part }) => part));
+    for (const { parts } of this.givens) for (const part of parts) objects.add(part);
+    return { objects, places };
   }
 
   /** @throws TypeError if a change would be lost, or would reach two rows */
@@ -71,7 +78,7 @@ export class RowObjects {
     const changed = this.templates && this.ownership?.changedOriginal();
     if (changed !== undefined)
       throw new TypeError(
-        `${titleOf(changed.row)} has a copy of an object that outlives the command, and that object was changed after "get": ${PASS_A_COPY}`,
+        `${titleOf(changed.row)} has a copy of an object from a template or another row, and that object was changed after "get": ${PASS_A_COPY}`,
       );
     refuseSharedChanges(
       this.givens.filter((given) => isCurrent(given) || this.ownership?.stillShared.has(given)),

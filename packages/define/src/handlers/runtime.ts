@@ -1,3 +1,4 @@
+import { Logger } from '@coterie/contract';
 import { claimingStrayErrors } from '@coterie/contract/host';
 import type { TimeLimit } from './time-limit/port.js';
 import { RealTimeLimit } from './time-limit/time-limit.js';
@@ -8,6 +9,10 @@ import type { Version } from '../definition/version.js';
 import { type Repair } from '../wire/index.js';
 import type { TableSchema } from '../definition/table-schema.js';
 import { withoutSecrets } from './guarded-settings.js';
+import { HeldLog } from './held-log.js';
+import type { Templates } from './ownership.js';
+import { RowObjects } from './row-objects.js';
+import { markOutput } from './time-limit/held-output.js';
 import { injectedForHandlers } from './side-effects.js';
 import { TableView } from './table-view.js';
 import type { Transaction } from './transaction.js';
@@ -20,6 +25,9 @@ export class Runtime {
   /** What a handler has started can no longer reach its transaction, so its errors need not suspend the engine. */
   private readonly stray = (error: unknown): void =>
     this.environment.threw('a promise or callback that a handler has left behind', error, false);
+  private readonly log = new HeldLog();
+  /** The second run that is in progress, or that the time limit has ended. */
+  private secondRun: { readonly job: string; readonly templates: Templates } | undefined;
   /** The transaction on which the context works. */
   transaction: Transaction | undefined;
   /** Undefined outside the ring's thread: in a trial process or a query runner. */
@@ -66,12 +74,11 @@ export class Runtime {
     if (version.exposed !== undefined)
       Object.defineProperty(own, 'auth', { get: () => running().auth, enumerable: true });
     // A spread would call the getters.
-    this.context = Object.freeze(
-      Object.defineProperties(
-        own,
-        Object.getOwnPropertyDescriptors(injectedForHandlers(version, environment)),
-      ),
-    );
+    const injected = Object.getOwnPropertyDescriptors(injectedForHandlers(version, environment));
+    for (const [key, token] of Object.entries(spec.inject ?? {}))
+      if (token === Logger && injected[key]?.value !== undefined)
+        injected[key] = { value: this.log.wrap(injected[key].value as Logger), enumerable: true };
+    this.context = Object.freeze(Object.defineProperties(own, injected));
   }
 
   /** Runs transactions under the time limit, which may call `work` again. Returns false if the work was terminated. */
@@ -82,6 +89,41 @@ export class Runtime {
       // A handler that was terminated has not run its own `finally`.
       this.transaction?.objects.restore();
       this.transaction = undefined;
+      this.log.release();
+    }
+  }
+
+  /**
+   * Runs a command as a job of the time limit, and closes its transaction. If the command needs a second run, that run
+   * has the whole limit for itself, and what the first run has logged or printed is dropped.
+   * @param attempts how often the job may exceed the time limit
+   * @throws what `work` or the transaction throws
+   */
+  transact<T>(transaction: Transaction, job: string, attempts: number, work: () => T): T {
+    const { secondRun: earlier, timeLimit, log } = this;
+    const dropOutput = markOutput();
+    const beginSecondRun = (templates: Templates): void => {
+      log.drop();
+      dropOutput();
+      this.secondRun = { job, templates };
+      timeLimit.begin(`${job} again`, attempts);
+    };
+    // The testkit's limit repeats terminated work without leaving `limited`.
+    this.transaction?.objects.restore();
+    this.transaction = transaction;
+    try {
+      if (earlier?.job === job) {
+        transaction.objects = new RowObjects(earlier.templates);
+        beginSecondRun(earlier.templates);
+      } else {
+        timeLimit.begin(job, attempts);
+        log.hold();
+      }
+      return transaction.run(work, beginSecondRun);
+    } finally {
+      this.secondRun = earlier?.job === job ? undefined : earlier;
+      this.transaction = undefined;
+      log.release();
     }
   }
 

@@ -8,6 +8,7 @@ import { copyOf, MAX_VALUE_BYTES } from '../wire/values.js';
 import { alterCatalog, indexPrefix, named, type Catalog } from '../definition/catalog.js';
 import { ForeignFields } from './foreign-fields.js';
 import { OpenTable } from './open-table.js';
+import type { Templates } from './ownership.js';
 import { RowObjects } from './row-objects.js';
 import { TemporaryError } from './rows.js';
 import type { IndexSchema, TableSchema } from '../definition/table-schema.js';
@@ -74,11 +75,12 @@ export class Transaction implements Effects {
   /**
    * Runs a command, twice if `row-objects.ts` needs that, and closes the transaction.
    * @param work must serialise its result, because borrowed objects are restored afterwards
+   * @param again is called between the two runs
    * @throws what `work` or {@link close} throws
    */
-  run<T>(work: () => T): T {
+  run<T>(work: () => T, again?: (templates: Templates) => void): T {
     const { objects, catalog } = this;
-    let next: RowObjects | undefined;
+    let next: Templates | undefined;
     try {
       const result = work();
       if ((next = objects.forSecondRun()) === undefined) {
@@ -90,12 +92,13 @@ export class Transaction implements Effects {
     } finally {
       objects.restore();
     }
-    this.objects = next;
+    this.objects = new RowObjects(next);
     this.catalog = catalog;
     this.writes = new WriteSet(this.base);
     this.events.length = this.tables.length = 0;
     this.blocked = undefined;
     this.hasBriefKey = this.storesAnswer = false;
+    again?.(next);
     return this.run(work);
   }
 

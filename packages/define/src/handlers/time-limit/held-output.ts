@@ -9,6 +9,16 @@ const MAX_CHARS_AFTER_STOP = 16 * 1024;
 
 type Write = Parameters<NodeJS.WriteStream['write']>;
 
+/** The writes of the innermost call of {@link holdingOutput}. */
+let current: unknown[] | undefined;
+
+/** Returns a function that drops what has been held back since this call. */
+export function markOutput(): () => void {
+  const writes = current ?? [];
+  const { length } = writes;
+  return () => void (writes.length = length);
+}
+
 /**
  * Holds back what `run` writes to standard output and standard error, and writes it afterwards. A termination in the
  * middle of a write would leave the stream waiting for the end of that write forever. `cork` would prevent that too, but
@@ -36,12 +46,15 @@ export function holdingOutput(run: () => boolean): boolean {
     }) as typeof write;
   stdout.write = holder(stdout, writeOut);
   stderr.write = holder(stderr, writeError);
+  const outer = current;
+  current = held;
   let finished = true;
   try {
     return (finished = run());
   } finally {
     const writes = held;
     held = undefined;
+    current = outer;
     stdout.write = writeOut;
     stderr.write = writeError;
     let room = finished ? Infinity : MAX_CHARS_AFTER_STOP;

@@ -96,16 +96,13 @@ export class Batch {
     body: (transaction: Transaction) => string,
     attempts = 1,
   ): string | Aborted {
-    const { runtime } = this;
-    const transaction = (runtime.transaction = new Transaction(this.writes, this.catalog, this.now, caller));
+    const transaction = new Transaction(this.writes, this.catalog, this.now, caller);
     try {
-      runtime.timeLimit.begin(job, attempts);
-      const answer = transaction.run(() => body(transaction));
+      const answer = this.runtime.transact(transaction, job, attempts, () => body(transaction));
       return this.accept(transaction, answer);
     } catch (error) {
       return { error, blocked: transaction.blocked };
     } finally {
-      runtime.transaction = undefined;
       this.count++;
     }
   }
