@@ -84,7 +84,7 @@ export function indexKeys(
 ): { keys: string[]; next: string | null } {
   const order = orderOf(transaction, table, declared);
   if (order === undefined) return { keys: [], next: null };
-  const { pairs, next } = pageOf(order, range);
+  const { pairs, next } = pageOf(transaction, order, range);
   return { keys: pairs.map(([entry]) => keyOf(entry, declared)), next };
 }
 
@@ -101,6 +101,7 @@ function orderOf(transaction: Transaction, table: OpenTable, declared: DeclaredI
     space: indexPrefix(index.id),
     // The name omits the fields, so that a cursor survives their renaming.
     name: `${table.schema.storedAs} ${declared.fields.length}`,
+    index: { fields: declared.fields, place: table.schema.indexes.indexOf(declared) },
     encode: (value) =>
       [value]
         .flat()

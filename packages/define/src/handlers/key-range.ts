@@ -2,24 +2,20 @@ import { InvalidCallError } from '../wire/limit-error.js';
 import { encodeKey } from '../storage/keys.js';
 import { prefixEnd, successor, type Cursor, type Pair } from '../storage/keyspace.js';
 import { boundTypes, refuseAbsentTypes, type BoundType } from './bound-types.js';
+import { cursorOf, positionOf, type Listing } from './cursors.js';
+import type { Transaction } from './transaction.js';
 import type { OpenTable } from './open-table.js';
 import type { KeyRange, PageRange } from '../definition/table.js';
-
-// The bundle would load an import at its first use, in a handler, whose time limit could leave it half loaded.
-const { createHash } = process.getBuiltinModule('node:crypto');
 
 const BOUNDS = ['gt', 'gte', 'lt', 'lte', 'prefix'];
 const RANGE = [...BOUNDS, 'reverse', 'limit'];
 const OPTIONS = { bounds: BOUNDS, range: RANGE, page: [...RANGE, 'after'] };
 const DEFAULT_PAGE_ROWS = 50;
-const CHECKSUM_BYTES = 4;
 
 /** The ordered keys of a table or of an index. */
-export interface Order {
+export interface Order extends Listing {
   /** The prefix of all keys in this order. */
   readonly space: string;
-  /** Equal for the orders between which a cursor can move, in any version of the code. */
-  readonly name: string;
   encode(bound: unknown): string;
   readonly table: OpenTable;
 }
@@ -133,36 +129,27 @@ function cursorOver({ table }: Order, { from, to, reverse, types }: Interval): C
 }
 
 /** A cursor is the last key of its page, so no write can make it invalid. @throws InvalidCallError */
-export function pageOf(order: Order, range: PageRange<unknown>): { pairs: Pair[]; next: string | null } {
+export function pageOf(
+  transaction: Transaction,
+  order: Order,
+  range: PageRange<unknown>,
+): { pairs: Pair[]; next: string | null } {
   const limit = range.limit ?? DEFAULT_PAGE_ROWS;
   if (!Number.isInteger(limit) || limit < 1)
     throw new InvalidCallError('the limit of a page is a whole number from 1');
   const interval = intervalOf(order, range);
   const { reverse } = interval;
   let { from, to } = interval;
-  const listing = `${order.name} ${reverse}`;
+  const listing = { name: `${order.name} ${reverse}`, index: order.index };
   if (isGiven(range.after) && range.after !== '') {
-    const last = order.space + positionOf(range.after, listing);
+    const last = order.space + positionOf(transaction, range.after, listing);
     if (reverse) to = min(to, last);
     else from = max(from, successor(last));
   }
   const pairs = [...scan(order, { ...interval, from, to }, limit + 1)];
   if (pairs.length <= limit) return { pairs, next: null };
   pairs.pop();
-  return { pairs, next: cursorOf(pairs.at(-1)![0], listing) };
-}
-
-function cursorOf(position: string, listing: string): string {
-  const checksum = createHash('sha256').update(`${listing} ${position}`).digest().subarray(0, CHECKSUM_BYTES);
-  return Buffer.concat([checksum, Buffer.from(position)]).toString('base64url');
-}
-
-function positionOf(cursor: unknown, listing: string): string {
-  const position =
-    typeof cursor === 'string' ? Buffer.from(cursor, 'base64url').toString('utf8', CHECKSUM_BYTES) : '';
-  if (cursorOf(position, listing) !== cursor)
-    throw new InvalidCallError('the cursor is not from this listing');
-  return position;
+  return { pairs, next: cursorOf(transaction, pairs.at(-1)![0], listing) };
 }
 
 function isGiven(bound: unknown): boolean {

@@ -64,7 +64,7 @@ export class TableView {
   }
 
   page(range?: PageRange<unknown>): TablePage<unknown, unknown> {
-    const { pairs, next } = pageOf(rowOrderOf(this.#table), optionsOf(range, 'page'));
+    const { pairs, next } = pageOf(this.#running(), rowOrderOf(this.#table), optionsOf(range, 'page'));
     return { items: pairs.map(([key, stored]) => [decodeKey(key), this.#table.get(key, stored)]), next };
   }
 

@@ -1,4 +1,5 @@
 import { ObservedKeyspace, Prefix, lowerBound, type Cursor, type Keyspace } from '../storage/keyspace.js';
+import { CURSOR_KEY } from './cursors.js';
 
 /*
  * A node has received each write that any ring member has answered, but may not know yet that it is safe. So a query on
@@ -18,7 +19,8 @@ export function readableKeys(writes: readonly string[]): string {
     const tab = write.indexOf('\t');
     const key = tab < 0 ? write : write.slice(0, tab);
     if (key === Prefix.catalog || key === Prefix.settings || keys.length > MAX_UNSAFE_CHARS) return ALL_KEYS;
-    if (key[0] === Prefix.row || key[0] === Prefix.index || key[0] === Prefix.rowCount) keys += `${key}\n`;
+    if (key === CURSOR_KEY || key[0] === Prefix.row || key[0] === Prefix.index || key[0] === Prefix.rowCount)
+      keys += `${key}\n`;
   }
   return keys;
 }

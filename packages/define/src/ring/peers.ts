@@ -61,6 +61,7 @@ export class Peers {
       durable: memoryReason === undefined,
       memoryReason,
       refusesEffects: true,
+      readsEncryptedCursors: true,
     };
   }
 

@@ -32,6 +32,8 @@ export interface CodeSummary {
   readonly memoryReason?: MemoryReason | undefined;
   /** Whether a side effect in a command throws on the node. 0.1.10 permits side effects unless all members send it. */
   readonly refusesEffects?: boolean;
+  /** Absent in 0.1.10, which reads only the plain cursors of pages. */
+  readonly readsEncryptedCursors?: boolean;
   /**
    * Whether the node's data is in tables as the synchronisation begins, and not in a `state`. Absent in 0.1.10. A release
    * that no longer runs a `state` needs this field to know which rings it can join.

@@ -72,7 +72,7 @@ function slice(
     if (indexed !== undefined) return indexed;
     // A scan also takes the place of an index that is incomplete, or that refuses a bound.
     transaction.blocked = undefined;
-    const { pairs, next } = pageOf(rowOrderOf(table), range);
+    const { pairs, next } = pageOf(transaction, rowOrderOf(table), range);
     return { keys: pairs.map(([key]) => key), next };
   };
   const found: string[] = [];

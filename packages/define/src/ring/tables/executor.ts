@@ -11,6 +11,7 @@ import type { Replica } from '../replica.js';
 import { MIGRATE_LINE } from '../../wire/index.js';
 import { Batch } from './batch.js';
 import { CallQueue, type Taken } from './call-queue.js';
+import { isCursorKeyOutdated } from './cursor-key.js';
 import { EMPTY_RECORD, encodeRecord, type CommitRecord } from './record.js';
 import { runCall } from './run-call.js';
 import type { Runtime } from '../../handlers/runtime.js';
@@ -89,7 +90,8 @@ export class Executor {
   get due(): number {
     const { started, callers, store, catalog } = this.replica.tables;
     if (!started) return this.runtime.version.cron.size > 0 ? 0 : Infinity;
-    if (callers.gone.length > 0 || isShifting(store)) return 0;
+    if (callers.gone.length > 0 || isShifting(store) || isCursorKeyOutdated(store, this.replica.peers))
+      return 0;
     return Math.min(
       this.scheduled.due(store),
       this.actions.due(store, this.sender.now()),

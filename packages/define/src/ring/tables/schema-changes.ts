@@ -8,6 +8,7 @@ import type { RunCall } from './call-queue.js';
 import { nextChange } from './catalog-changes.js';
 import { duplicatesPrefix, indexPrefix, named, type Catalog } from '../../definition/catalog.js';
 import { continueClearing } from './clearing.js';
+import { updateCursorKey } from './cursor-key.js';
 import { advanceCheck, verdictOf } from './migration-check.js';
 import { advanceScan, dueOf, scansOf } from './scan-pass.js';
 import { storedIn, type TableSchema } from '../../definition/table-schema.js';
@@ -40,6 +41,7 @@ export class SchemaChanges {
    * transactions of a batch.
    */
   declare(batch: Batch): void {
+    updateCursorKey(batch, this.peers);
     for (;;) {
       const change = nextChange(batch.writes, batch.catalog, this.schemas, this.peers);
       if (change === undefined) return;

@@ -1,8 +1,10 @@
+import { CURSOR_KEY } from '../../handlers/cursors.js';
 import { formatLeases, moveTimer, parseLeases, type ActionFailure } from '../../storage/action-rows.js';
 import { Prefix, prefixEnd, type Pair } from '../../storage/keyspace.js';
 import { timerWith } from '../../storage/timer-queue.js';
 import type { Batch } from './batch.js';
 import { rewindCronJob } from './cron-jobs.js';
+import { shiftCursorKey } from './cursor-key.js';
 import { shiftExpiry } from './idempotency.js';
 import type { ShiftProgress } from './shift-progress.js';
 
@@ -17,7 +19,10 @@ type Move = (batch: Batch, row: Pair, progress: ShiftProgress) => boolean | void
 
 const PHASES: readonly (readonly [prefix: string, Move])[] = [
   [Prefix.gone, ({ writes, now }, [key]) => writes.put(key, `${now}`)],
-  [Prefix.catalog, retryBackfills],
+  [
+    Prefix.catalog,
+    (batch, [key], { byMs }) => (key === CURSOR_KEY ? shiftCursorKey(batch, byMs) : retryBackfills(batch)),
+  ],
   [Prefix.cron, rewindCronJob],
   [Prefix.leases, moveLeases],
   [Prefix.failure, moveFailure],

@@ -1,0 +1,199 @@
+import assert from 'node:assert/strict';
+import { createHash } from 'node:crypto';
+import { mock } from 'node:test';
+import { defineEngine, table, type EngineTableOptions } from '@coterie/sdk/define';
+import type { SimulatedCluster } from '@coterie/testkit';
+import { CURSOR_KEY } from '../dist/handlers/cursors.js';
+import { readableKeys } from '../dist/handlers/unsafe-keys.js';
+import { Peers } from '../dist/ring/peers.js';
+import { encodeKey } from '../dist/storage/keys.js';
+import { HOUR, restartAll } from './clock-engines.js';
+import { deployed, restart } from './defined-engines.js';
+
+// oxlint-disable-next-line typescript/no-explicit-any
+type Any = any;
+const INVALID = { code: 'COTERIE_E_CALL_INVALID', message: /not from this listing/ };
+const EXPIRED = { code: 'COTERIE_E_CALL_INVALID', message: /the cursor has expired/ };
+const KEYS = ['ada@example.org', 'bo@example.org', 'cy@example.org'] as const;
+
+function peopleOf(options: EngineTableOptions<Any> = { indexes: ['born', 'nick'] }) {
+  return defineEngine({
+    name: 'people',
+    durable: true,
+    tables: { people: table<Any>(options) },
+    expose: { calls: ['page', 'pageInCommand'] },
+    schemas: { page: true, pageInCommand: true },
+    commands: {
+      put: ({ people }, key: string, row: Any) => people.set(key, row),
+      pageInCommand: ({ people }, after: string) => people.page({ after }).items.length,
+      refill({ people }, rows: number) {
+        people.clear();
+        for (let at = 0; at < rows; at++) people.set(`row ${at}`, {});
+        return people.page({ limit: 1 }).next!;
+      },
+    },
+    queries: {
+      page({ people }, after?: string | null, by?: string | null, reverse?: boolean) {
+        const { items, next } = (by ? people.by(by) : people).page({ after, limit: 1, reverse });
+        return { key: items[0]?.[0], next: next! };
+      },
+    },
+  });
+}
+const people = peopleOf();
+
+/** Makes a cursor for the table as 0.1.10 does, and as anybody can. */
+function plainCursorOf(key: string): string {
+  const checksum = createHash('sha256')
+    .update(`people false ${encodeKey(key)}`)
+    .digest()
+    .subarray(0, 4);
+  return Buffer.concat([checksum, Buffer.from(encodeKey(key))]).toString('base64url');
+}
+
+const textOf = (cursor: string): string => Buffer.from(cursor, 'base64url').toString('latin1');
+const asUser = (c: SimulatedCluster, node = 1) => c.use(people, node).withOptions({ auth: { id: 'eve' } });
+
+async function filled(options: Parameters<typeof deployed>[1] = {}) {
+  const deployment = await deployed(people, options);
+  for (const [at, key] of KEYS.entries())
+    await deployment.c.use(people).put(key, { born: `198${at}-02-03`, nick: `nick ${at}` });
+  return deployment;
+}
+
+describe('The cursor of a page', () => {
+  it('shows neither the key nor the indexed values, and leads through all rows on any node', async () => {
+    const { c } = await filled();
+    for (const by of [null, 'born']) {
+      let after: string | null = null;
+      for (const [at, key] of KEYS.entries()) {
+        const page: { key: unknown; next: string } = await asUser(c, at + 1).page(after, by);
+        assert.equal(page.key, key);
+        assert.doesNotMatch(textOf((after = page.next) ?? ''), /example|-02-03/);
+      }
+      assert.equal(after, null);
+    }
+  });
+
+  it('is the same for a position on all nodes and after a restart, and different in another cluster', async () => {
+    const { c } = await filled();
+    const cursors = await Promise.all(c.ids.map(async (id) => (await c.use(people, id).page()).next));
+    await restartAll(c, [0, 0, 0]);
+    assert.deepEqual(cursors, Array(3).fill((await c.use(people).page()).next));
+    const other = (await filled({ seed: 77 })).c.use(people);
+    await assert.rejects(other.page(cursors[0]), INVALID);
+  });
+
+  it('grows in steps of 32 bytes, and holds a key of any length', async () => {
+    const client = (await filled({ nodes: 1 })).c.use(people);
+    const sizes = new Set<number>();
+    for (let length = 0; length < 50; length++) {
+      await client.put(`0é${'x'.repeat(length)}`, {});
+      await client.put(`0é${'x'.repeat(length + 1)}`, {});
+    }
+    for (let length = 0, after: string | undefined; length <= 50; length++) {
+      const { key, next } = await client.page(after);
+      assert.equal(key, `0é${'x'.repeat(length)}`);
+      assert.match((after = next), /^[\w-]+$/);
+      sizes.add(textOf(next).length);
+    }
+    assert.deepEqual([...sizes], [48, 80]);
+  });
+
+  it('is refused if any byte has changed, or by another listing', async () => {
+    const client = (await filled({ nodes: 1 })).c.use(people);
+    const { next } = await client.page(null, 'nick');
+    assert.equal((await client.page(next, 'nick')).key, KEYS[1]);
+    const bytes = Buffer.from(next, 'base64url');
+    const changed = Array.from(bytes, (byte, at) => Buffer.from(bytes).fill(byte ^ 1, at, at + 1));
+    for (const other of [...changed, bytes.subarray(0, -1), bytes.subarray(0, 15)])
+      await assert.rejects(client.page(other.toString('base64url'), 'nick'), INVALID);
+    await assert.rejects(client.page(`${next} `, 'nick'), INVALID);
+    await assert.rejects(client.page(next), INVALID);
+    await assert.rejects(client.page(next, 'born'), INVALID);
+    await assert.rejects(client.page(next, 'nick', true), INVALID);
+  });
+
+  it('survives a new order of the indexes, and the renaming of a field', async () => {
+    const { c, install } = await filled({ nodes: 1 });
+    const { next } = await c.use(people).page(null, 'nick');
+    await install(peopleOf({ indexes: ['nick', 'born'] }));
+    assert.equal((await c.use(people).page(next, 'nick')).key, KEYS[1]);
+    const up = ({ nick, ...row }: Any) => ({ ...row, alias: nick });
+    const down = ({ alias, ...row }: Any) => ({ ...row, nick: alias });
+    await install(peopleOf({ indexes: ['born', 'alias'], migrations: [{ up, down }] }));
+    assert.equal((await c.use(people).page(next, 'alias')).key, KEYS[1]);
+  });
+
+  it('is also encrypted in a command that has cleared a large table', async () => {
+    const client = (await filled({ nodes: 1 })).c.use(people);
+    await client.refill(1001);
+    const next = await client.refill(2);
+    assert.doesNotMatch(textOf(next), /row/);
+    assert.equal((await client.page(next)).key, 'row 1');
+  });
+
+  it('cannot be forged by an end user of a new engine, while a program may pass a plain one', async () => {
+    const { c } = await filled({ nodes: 1 });
+    const forged = plainCursorOf(KEYS[1]);
+    await assert.rejects(asUser(c).page(forged), EXPIRED);
+    await assert.rejects(asUser(c).pageInCommand(forged), EXPIRED);
+    assert.equal((await c.use(people).page(forged)).key, KEYS[2]);
+  });
+
+  it('makes a query wait while a change of its key is not safe', () => {
+    assert.equal(readableKeys([`${CURSOR_KEY}\t{}`]), `${CURSOR_KEY}\n`);
+  });
+});
+
+describe('The cursors of a ring with members that cannot read encrypted ones', () => {
+  const earlier = new Set<number>();
+  const plain = plainCursorOf(KEYS[0]);
+
+  beforeEach(() => {
+    for (const id of [1, 2, 3]) earlier.add(id);
+    // oxlint-disable-next-line typescript/unbound-method
+    const { init } = Peers.prototype;
+    mock.method(Peers.prototype, 'init', function (this: Any, view: Any) {
+      if (earlier.has(this.cluster.nodeId)) delete this.own.readsEncryptedCursors;
+      init.call(this, view);
+    });
+  });
+  afterEach(() => mock.restoreAll());
+
+  async function upgrade(c: SimulatedCluster, ...ids: number[]): Promise<void> {
+    for (const id of ids) await (earlier.delete(id), restart(c, id));
+  }
+  const hoursLater = (c: SimulatedCluster, hours: number): Promise<void> =>
+    restartAll(c, Array(3).fill(hours * HOUR));
+
+  it('are plain until the last one has left, and end users may pass plain ones for another day', async () => {
+    const { c } = await filled();
+    await upgrade(c, 1, 2);
+    await hoursLater(c, 48);
+    assert.deepEqual([(await asUser(c).page()).next, (await asUser(c).page(plain)).key], [plain, KEYS[1]]);
+    await upgrade(c, 3);
+    const { next } = await asUser(c).page();
+    assert.doesNotMatch(textOf(next), /example/);
+    await hoursLater(c, 48 + 23.9);
+    assert.equal((await asUser(c).page(plain)).key, KEYS[1]);
+    await hoursLater(c, 48 + 24.1);
+    await assert.rejects(asUser(c).page(plain), EXPIRED);
+    assert.deepEqual(
+      [(await asUser(c).page(next)).key, (await c.use(people).page(plain)).key],
+      [KEYS[1], KEYS[1]],
+    );
+  });
+
+  it('are plain again after a rollback, and have the same key after the next upgrade', async () => {
+    earlier.clear();
+    const { c } = await filled();
+    const { next } = await asUser(c).page();
+    earlier.add(3);
+    await restart(c, 3);
+    assert.equal((await asUser(c).page()).next, plain);
+    for (const cursor of [plain, next]) assert.equal((await asUser(c).page(cursor)).key, KEYS[1]);
+    await upgrade(c, 3);
+    assert.deepEqual([(await asUser(c).page()).next, (await asUser(c).page(plain)).key], [next, KEYS[1]]);
+  });
+});
