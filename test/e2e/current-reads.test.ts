@@ -9,6 +9,7 @@ import { ConfdbClient } from '@coterie/engine-confdb/client';
 import { ObjectClient } from '@coterie/engine-confdb/objects';
 import { CsError, u32, value } from '@coterie/sdk';
 import { retry } from '@coterie/sdk/client';
+import { EngineAdmin } from '@coterie/sdk/define';
 import { ROOT } from '@coterie/test-support';
 import { Deployment, HOSTS, PATIENCE_MS } from '@coterie/test-support/members/deployment';
 import { releasedProject } from '@coterie/test-support/projects/released';
@@ -69,18 +70,21 @@ async function clientsOf(deployment: Deployment, node: number) {
   };
 }
 
+const adminOf = (runDir: string, stale = false): Promise<EngineAdmin> =>
+  EngineAdmin.connect({ name: 'app' }, { runDir, stale });
+
 async function first<T>(items: AsyncIterable<T>): Promise<T | undefined> {
   for await (const item of items) return item;
   return undefined;
 }
 
-/** Returns the keys of the database as the dashboard of a node receives them. */
-async function dashboardKeys(runDir: string): Promise<string> {
+/** Returns what the dashboard of a node receives from this path. */
+async function onDashboard(runDir: string, path: string): Promise<string> {
   const args = [join(ROOT, 'packages/cli/bin/coterie.js'), 'dashboard', '--port', '0', '--run-dir', runDir];
   const dashboard = spawn(process.execPath, args);
   try {
     const [url] = /http\S+/.exec(String(await once(dashboard.stdout, 'data')))!;
-    return await (await fetch(`${url}database`)).text();
+    return await (await fetch(url + path)).text();
   } finally {
     dashboard.kill();
   }
@@ -95,15 +99,20 @@ for (const host of HOSTS)
       deployed(async (deployment) => {
         await using writer = await clientsOf(deployment, 1);
         await using reader = await clientsOf(deployment, 3);
+        await using admin = await adminOf(reader.runDir);
+        await using exporter = await adminOf(reader.runDir);
         await writer.write(1);
         assert.deepEqual([await reader.read(), await reader.read(true)].flat(), Array(6).fill(1));
         deployment.process(3).kill('SIGSTOP');
         await writer.write(2);
         const read = reader.read();
+        const found = Promise.all([admin.get('sessions', 'ann'), exporter.snapshot('sessions')]);
         // The requests reach the node's sockets before it resumes.
         await sleep(200);
         deployment.process(3).kill('SIGCONT');
         assert.deepEqual(await read, [2, 2, 2]);
+        const [row, { batches, isCurrent }] = await found;
+        assert.deepEqual([row?.row, (await first(batches))![0]!.row, isCurrent], [2, 2, true]);
       }));
 
     if (host === 'member')
@@ -162,6 +171,24 @@ for (const host of HOSTS)
           const refused = Promise.all(
             reads.map((read) => assert.rejects(read, { csError: CsError.TRY_AGAIN })),
           );
+          await using admin = await adminOf(reader.runDir);
+          const timedOut = Promise.all(
+            [
+              admin.get('sessions', 'ann'),
+              admin.find('sessions', { a: 1 }),
+              admin.tryLoad('sessions', []),
+            ].map((read) => assert.rejects(read, { code: 'COTERIE_E_CALL_TIMEOUT' })),
+          );
+          const exported = deployment.coterie(3, 'export', 'app', 'sessions');
+          await using staleAdmin = await adminOf(reader.runDir, true);
+          assert.equal((await staleAdmin.get('sessions', 'ann'))?.row, 4);
+          assert.equal((await staleAdmin.snapshot('sessions')).isCurrent, false);
+          assert.equal((await admin.schema()).tables[0]?.name, 'sessions');
+          assert.match(
+            await deployment.coterie(3, 'export', 'app', 'sessions', '--stale'),
+            /"row":4.* may lack the latest writes/,
+          );
+          assert.match(await deployment.coterie(3, 'inspect', 'app', 'sessions', '--key', 'ann'), /ann.* 4/);
           const entry = await table.get('ann', { stale: true });
           assert.deepEqual([entry?.value, entry?.stale], [4, true]);
           assert.equal((await reader.staleMap.get('cluster.ann'))?.value, 4);
@@ -171,16 +198,22 @@ for (const host of HOSTS)
           assert.equal(((await first(table.watch())) as { value: number }).value, 4);
           assert.match(await deployment.coterie(3, 'db', 'tree'), /ann \(u32\) = 4/);
           assert.match(await deployment.coterie(3, 'db', 'get', 'cluster.ann'), /not quorate/);
-          assert.match(await dashboardKeys(reader.runDir), /"cluster\.ann"/);
+          assert.match(await onDashboard(reader.runDir, 'database'), /"cluster\.ann"/);
+          assert.match(await onDashboard(reader.runDir, 'data?engine=app&value=ann'), /"cells":\[\[.*ann/);
           assert.match(
             await deployment.coterie(3, 'report', join(deployment.folder, 'report.tgz')),
             /has \d+ parts/,
           );
-          await refused;
+          await Promise.all([refused, timedOut]);
+          assert.match(await exported, /^COTERIE_E_CALL_TIMEOUT: .*no quorum.*export --stale/);
+          const waiting = admin.get('sessions', 'ann');
+          deployment.start(1);
+          deployment.start(2);
+          assert.equal((await waiting)?.row, 4);
         }));
   });
 
-describe('Reads of checkpoint tables and the cluster map', function () {
+describe('Reads of checkpoint tables, the cluster map and EngineAdmin', function () {
   this.timeout(300_000);
 
   it('work on a daemon of the previous release', async () =>
@@ -188,6 +221,8 @@ describe('Reads of checkpoint tables and the cluster map', function () {
       await using clients = await clientsOf(deployment, 1);
       await clients.write(5);
       assert.deepEqual(await clients.read(), [5, 5, 5]);
+      await using admin = await adminOf(clients.runDir);
+      assert.equal((await admin.get('sessions', 'ann'))?.row, 5);
       await using objects = await ObjectClient.connect({ runDir: clients.runDir });
       const cluster = (await first(objects.root.find('cluster')))!;
       assert.equal((await cluster.get('ann'))?.value, 5);

@@ -9,7 +9,7 @@ import { TABLE_ARGS, administering, usage } from '../engines/defined-engine.js';
 export default class Export extends DaemonCommand {
   static override summary = 'Write the rows of a table as JSON Lines, from the cluster or from a backup';
   static override description =
-    'Exports a consistent snapshot of the table while the engine keeps running. Each line has the form {"key": KEY, "row": ROW, "shape": N}, where N is the number of migrations that have been applied to the row. A value that JSON cannot represent is written as {"$": TYPE, "v": VALUE}. TYPE is "Date", "bigint", "number", "undefined", "Map", "Set", "Buffer", "Uint8Array" or "object". The last is used for an object that has a field named "$" of its own.';
+    'Exports a consistent snapshot of the table while the engine keeps running. Like a query, the command waits until this node has all acknowledged writes, and fails after 30 s without quorum. Each line has the form {"key": KEY, "row": ROW, "shape": N}, where N is the number of migrations that have been applied to the row. A value that JSON cannot represent is written as {"$": TYPE, "v": VALUE}. TYPE is "Date", "bigint", "number", "undefined", "Map", "Set", "Buffer", "Uint8Array" or "object". The last is used for an object that has a field named "$" of its own.';
   static override examples = [
     'shop orders orders.jsonl',
     'shop orders | gzip > orders.jsonl.gz',
@@ -25,6 +25,10 @@ export default class Export extends DaemonCommand {
         'Read the rows from this backup file, or from standard input if FILE is -. No daemon is needed',
       helpValue: 'FILE',
     }),
+    stale: Flags.boolean({
+      summary: "Export this node's copy without waiting, also without quorum. It may lack the latest writes",
+      exclusive: ['backup'],
+    }),
   };
   protected override readOnly = true;
 
@@ -32,8 +36,11 @@ export default class Export extends DaemonCommand {
     const { args, flags } = await this.parse(Export);
     const { engine, table, file = STANDARD_STREAM } = args;
     if (flags.backup === undefined)
-      return administering(engine, this.runDir(flags), async (admin) =>
-        this.write(await admin.snapshot(table), file),
+      return administering(
+        engine,
+        this.runDir(flags),
+        async (admin) => this.write(await admin.snapshot(table), file),
+        { stale: flags.stale },
       );
     const { snapshotOfEntries } = await import('@coterie/sdk/define');
     await using backup = await openSeekable(flags.backup);
@@ -48,7 +55,7 @@ export default class Export extends DaemonCommand {
 
   private async write(snapshot: TableSnapshot, file: string): Promise<void> {
     if (!snapshot.isCurrent)
-      this.logToStderr(paint.warn('This node has no quorum, so it may lack the latest writes.'));
+      this.logToStderr(paint.warn("This is one node's copy, which may lack the latest writes."));
     const rows = await (file === STANDARD_STREAM ? exportToOutput(snapshot) : exportToFile(snapshot, file));
     if (rows !== undefined) this.logToStderr(`Exported ${rowsText(rows)}.`);
   }

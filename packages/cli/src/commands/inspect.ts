@@ -76,8 +76,14 @@ export default class Inspect extends DaemonCommand {
             ? this.list(await listFailing(inspector, page))
             : this.overview(engine, inspector, runDir);
         })
-      : administering(engine, runDir, async (admin) =>
-          this.list(await (search ? listFound(admin, table!, search, page) : listUnfit(admin, table!, page))),
+      : administering(
+          engine,
+          runDir,
+          async (admin) =>
+            this.list(
+              await (search ? listFound(admin, table!, search, page) : listUnfit(admin, table!, page)),
+            ),
+          { stale: true },
         ));
     const { toPlainJson } = await import('@coterie/sdk/define');
     return JSON.parse(toPlainJson(found));

@@ -54,7 +54,9 @@ export async function readEngineData(runDir: string, query: URLSearchParams): Pr
     if (view === 'waiting' || view === 'running') return withCells(await listJobs(inspector, view, after));
     const value = query.get('value');
     const { items, next } = await (value
-      ? administering(engine, runDir, (admin) => find(admin, table, query.get('by'), value, after))
+      ? administering(engine, runDir, (admin) => find(admin, table, query.get('by'), value, after), {
+          stale: true,
+        })
       : inspector.rows(table, { after }));
     const fields = [...new Set((await inspector.indexes(table)).map(([first]) => first!))];
     return { ...withCells({ ...rowColumns(items), next }), fields };

@@ -41,14 +41,18 @@ export async function inspecting<T>(
   return await look(inspector).catch(explained(name));
 }
 
-/** As {@link inspecting}. */
+/**
+ * As {@link inspecting}.
+ * @param stale whether reads accept this node's copy, also without quorum
+ */
 export async function administering<T>(
   name: string,
   runDir: string,
   work: (admin: EngineAdmin) => Promise<T>,
+  { stale = false } = {},
 ): Promise<T> {
   const { EngineAdmin } = await import('@coterie/sdk/define');
-  await using admin = await EngineAdmin.connect(await definedEngine(name, runDir), { runDir });
+  await using admin = await EngineAdmin.connect(await definedEngine(name, runDir), { runDir, stale });
   return await work(admin).catch(explained(name));
 }
 

@@ -61,10 +61,7 @@ export interface LoadTrial extends LoadCounts {
 export interface TableSnapshot {
   /** The number of rows. */
   readonly size: number;
-  /**
-   * False if the snapshot may be missing writes that other nodes have acknowledged, for example because it was taken on
-   * a node without quorum.
-   */
+  /** False if the snapshot was taken with `stale`, and may therefore lack writes that other nodes have acknowledged. */
   readonly isCurrent: boolean;
   /**
    * The rows in key order, as they are stored and without being migrated. You can iterate over the batches only once.

@@ -1,4 +1,4 @@
-import type { Connection, DaemonOptions } from '@coterie/contract/client';
+import { checkDaemonOptions, type Connection, type DaemonOptions } from '@coterie/contract/client';
 import {
   argumentOutOfRange,
   checkArgument,
@@ -14,6 +14,7 @@ import { REPAIR, type Inspection, type Load, type LoadedRow, type Repair } from 
 import { valueAt } from '../../definition/index-values.js';
 import { orderedTypeOf, type Condition, type Where } from '../../wire/conditions.js';
 import { ask } from './ask.js';
+import { CurrentConnection } from './current-connection.js';
 import { rowOf, rowsOf } from './table-snapshot.js';
 import type {
   EngineSchema,
@@ -43,28 +44,36 @@ interface Found {
 }
 
 /**
- * An administrative client that finds, exports and repairs the rows of an engine with tables. It reads from a single
- * node, even if that node has no quorum. Its changes are ordinary transactions, which the node logs. Only root and the
- * user who runs the node may make changes. An invalid request fails with `COTERIE_E_CALL_INVALID`.
+ * An administrative client that finds, exports and repairs the rows of an engine with tables. Its reads wait as queries
+ * do until its node is current, and fail with `COTERIE_E_CALL_TIMEOUT` after 30 s. Its changes are ordinary transactions,
+ * which the node logs. Only root and the user who runs the node may make changes. An invalid request fails with
+ * `COTERIE_E_CALL_INVALID`.
  */
 export class EngineAdmin implements AsyncDisposable {
   private constructor(
-    private readonly connection: Connection,
+    private connection: Connection,
     private readonly client: ClientBase,
+    /** Undefined if reads may be stale. */
+    private readonly current: CurrentConnection | undefined,
   ) {}
 
   /**
    * Connects to an engine, by default on the local daemon.
+   * @param options With `stale`, reads do not wait: a node that has no quorum, or that was paused, answers from its copy.
    * @throws CoterieError in the same cases as `connect` of `@coterie/sdk/client`
    */
   static async connect(
     engine: { readonly name: string; readonly service?: number },
-    daemon: DaemonOptions = {},
+    options: DaemonOptions & { readonly stale?: boolean | undefined } = {},
   ): Promise<EngineAdmin> {
     const { name, service } = addressOf(engine);
+    const { stale = false, ...daemon } = checkDaemonOptions(options, ['stale']);
+    const isStale = checkArgument('stale', stale, 'flag');
+    const connection = await connectTo(engine, daemon);
     return new EngineAdmin(
-      await connectTo(engine, daemon),
+      connection,
       use({ name, service, commands: [], queries: [], events: [], arity: {} }, daemon),
+      isStale ? undefined : new CurrentConnection(connection, { name, service }, daemon),
     );
   }
 
@@ -125,7 +134,11 @@ export class EngineAdmin implements AsyncDisposable {
   async snapshot(table: string): Promise<TableSnapshot> {
     type Begun = Omit<TableSnapshot, 'batches'> & { readonly prefix: string };
     const { prefix, ...rest } = (await this.ask<Begun>({ kind: 'snapshot', table })).value;
-    return { ...rest, batches: rowsOf(this.read('log'), this.read('pages'), prefix) };
+    return {
+      ...rest,
+      isCurrent: this.current !== undefined,
+      batches: rowsOf(this.read('log'), this.read('pages'), prefix),
+    };
   }
 
   /**
@@ -181,14 +194,17 @@ export class EngineAdmin implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await Promise.all([this.client.close(), this.connection.close()]);
+    await Promise.all([this.client.close(), this.connection.close(), this.current?.close()]);
   }
 
   private repair<T>(repair: Repair): Promise<T> {
     return this.client.call(REPAIR, repair) as Promise<T>;
   }
 
-  private ask<T>(inspection: Inspection): Promise<{ value: T; lines: string }> {
+  private async ask<T>(inspection: Inspection): Promise<{ value: T; lines: string }> {
+    // The schema comes from the node's code, and a snapshot stays as current as it was when it was taken.
+    if (this.current !== undefined && inspection.kind !== 'schema' && inspection.kind !== 'read')
+      this.connection = await this.current.wait(WAIT_MS);
     return ask<T>(this.connection, inspection, WAIT_MS);
   }
 
