@@ -86,6 +86,13 @@ describeWith(needs, 'programs of libcfg, libcmap, libcpg, libquorum and libvoteq
     });
   }
 
+  it('join a group again after a leave, on the same connection to coteried', async () => {
+    const joins = (await said(twins.coteried, 'cpg-suite', 'rejoin')).match(
+      /^group \S+(?=.* joined 1\/self)/gm,
+    );
+    assert.deepEqual(joins, ['group suite-first', 'group suite-first', 'group suite-second']);
+  });
+
   it('cause every error that the manual names for a function', async () => {
     const seen = new Set<string>();
     for (const [suite, ...args] of [['cmap-suite'], ['cpg-suite', 'calls']] as const) {

@@ -11,10 +11,10 @@ import { SharedBuffers } from './shared-buffers.js';
 
 /**
  * A connection's progress in joining and leaving its group (exec/cpg.c, enum cpd_state). The state is `joining` or
- * `leaving` from the client's request until the ring delivers the corresponding message. A connection that has left
- * stays in the state `left`, because it cannot join again.
+ * `leaving` from the client's request until the ring delivers the corresponding message. After a leave, the connection
+ * may join again. It is `finalized` once the client has ended it.
  */
-export type ConnectionState = 'unjoined' | 'joining' | 'joined' | 'leaving' | 'left';
+export type ConnectionState = 'unjoined' | 'joining' | 'joined' | 'leaving' | 'finalized';
 
 /** The connection of a local process to the engine. */
 export class Connection {

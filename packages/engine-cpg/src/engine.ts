@@ -141,7 +141,7 @@ export class CpgEngine implements Engine {
     if (this.groups.has(group, { nodeId: this.cluster.nodeId, pid }) || this.departures.has(group, pid)) {
       return CsError.TRY_AGAIN;
     }
-    if (connection.state === 'leaving' || connection.state === 'left') return CsError.BUSY;
+    if (connection.state === 'leaving' || connection.state === 'finalized') return CsError.BUSY;
     if (connection.state !== 'unjoined') return CsError.EXIST;
     if (this.local.size >= MAX_LOCAL) return CsError.NO_RESOURCES;
     const members = this.groups.find(group)?.processes.length ?? 0;
@@ -384,7 +384,7 @@ export class CpgEngine implements Engine {
   private depart(connection: Connection): void {
     const { member, group, pid } = connection;
     this.local.remove(connection);
-    connection.state = 'left';
+    connection.state = 'finalized';
     if (member) this.departures.add(group, pid);
   }
 }

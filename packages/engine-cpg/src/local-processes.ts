@@ -5,8 +5,8 @@ const none: readonly Connection[] = [];
 /** The connections of this node's processes, by their groups. */
 export class LocalProcesses {
   /**
-   * The connections by {@link identity}, from the join request to the end of the connection. So a process can join a
-   * group only once.
+   * The connections by {@link identity}, from the join request until the leave is delivered or the connection ends. So a
+   * process is in a group only once.
    */
   private readonly byIdentity = new Map<string, Connection>();
   /**
@@ -45,16 +45,12 @@ export class LocalProcesses {
     this.byGroup.set(connection.group, [...this.in(connection.group), connection]);
   }
 
-  /** Stops sending events to the connection. Its process still cannot join the group again. */
-  detach(connection: Connection): void {
+  /** Stops sending events to the connection, and lets its process join the group again. */
+  remove(connection: Connection): void {
+    this.pending.delete(connection);
     const rest = this.in(connection.group).filter((other) => other !== connection);
     if (rest.length > 0) this.byGroup.set(connection.group, rest);
     else this.byGroup.delete(connection.group);
-  }
-
-  remove(connection: Connection): void {
-    this.pending.delete(connection);
-    this.detach(connection);
     const key = identity(connection.group, connection.pid);
     if (this.byIdentity.get(key) === connection) this.byIdentity.delete(key);
   }

@@ -39,8 +39,8 @@ export class Notices implements SynchronisationEvents {
     }
     const listeners = this.local.in(group);
     for (const connection of this.own(group, left)) {
-      connection.state = 'left';
-      this.local.detach(connection);
+      connection.state = 'unjoined';
+      this.local.remove(connection);
     }
     if (listeners.length === 0) return;
     for (const connection of listeners) connection.configurationSent();

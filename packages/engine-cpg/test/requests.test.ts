@@ -65,15 +65,43 @@ describe('requests', () => {
     assert.equal(node.leave(client, 'other', 1), CsError.NOT_EXIST);
     assert.equal(node.leave(client, 'g', 1), CsError.OK);
     node.mcast(client, 'leaving');
-    for (let again = 0; again < 2; again++) {
-      assert.equal(node.leave(client, 'g', 1), CsError.NOT_EXIST);
-      assert.equal(node.join(client, 'g', 1), CsError.EXIST);
-      assert.equal(node.join(client, 'h', 1), CsError.BUSY);
-      ring.settle();
-    }
+    assert.equal(node.leave(client, 'g', 1), CsError.NOT_EXIST);
+    assert.equal(node.join(client, 'g', 1), CsError.EXIST);
+    assert.equal(node.join(client, 'h', 1), CsError.BUSY);
+    ring.settle();
+    assert.equal(node.leave(client, 'g', 1), CsError.NOT_EXIST);
     node.mcast(client, 'left');
     assert.deepEqual(client.texts(), ['joining', 'joined']);
     assert.equal(refused(), 3);
+  });
+
+  for (const next of ['g', 'h'])
+    it(`let a connection that has left the group g join ${next}, and send it only the messages of that group`, () => {
+      const { ring, node } = alone();
+      const [client, inG, inH] = [ring.member(1, 'g', 1), ring.member(1, 'g', 2), ring.member(1, 'h', 3)];
+      node.leave(client, 'g', 1);
+      node.mcast(inG, 'between');
+      ring.settle();
+      assert.equal(node.join(client, next, 1), CsError.OK);
+      ring.settle();
+      node.mcast(inG, 'g');
+      node.mcast(inH, 'h');
+      node.mcast(client, 'own');
+      ring.settle();
+      assert.deepEqual(client.texts(), [next, 'own']);
+    });
+
+  it('keep the new membership of a process when the connection on which it has left ends', () => {
+    const { ring, node, client } = alone();
+    const previous = ring.member(1, 'g', 1);
+    node.leave(previous, 'g', 1);
+    ring.settle();
+    assert.equal(node.join(client, 'g', 1), CsError.OK);
+    previous.close('gone');
+    ring.settle();
+    node.mcast(client, 'still here');
+    ring.settle();
+    assert.deepEqual(client.texts(), ['still here']);
   });
 
   it('let a process join again only after its leave was delivered (E8)', () => {

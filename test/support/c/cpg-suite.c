@@ -3,6 +3,7 @@
  *
  * usage: cpg-suite calls       calls all functions on one node
  *        cpg-suite zero-copy   calls those for buffers that the program shares with the daemon
+ *        cpg-suite rejoin      joins and leaves groups on one connection, which hangs with corosync 3.0.3 to 3.2.0
  *        cpg-suite watch       joins a group, prints changes of its members, and ends when it is alone again
  *        cpg-suite join        joins the same group and stays until it is killed
  * build: cc -o cpg-suite cpg-suite.c -lcpg
@@ -260,7 +261,6 @@ static void calls(void)
 	DISPATCH_UNTIL(fd, cpg_dispatch(handle, CS_DISPATCH_ALL), changes >= wanted);
 	SAY(cpg_leave(handle, &group));
 	SAY(cpg_mcast_joined(handle, CPG_TYPE_AGREED, &iov, 1));
-	SAY(cpg_join(handle, &group));
 	SAY(cpg_finalize(handle));
 	without_connection(handle);
 }
@@ -356,6 +356,24 @@ static void send_safely(void)
 	SAY(cpg_finalize(handle));
 }
 
+static void rejoin(void)
+{
+	const char *names[] = { "suite-first", "suite-first", "suite-second" };
+	cpg_handle_t handle;
+	int fd;
+
+	SAY(cpg_model_initialize(&handle, CPG_MODEL_V1, (cpg_model_data_t *)&model, NULL));
+	SAY(cpg_fd_get(handle, &fd));
+	for (int i = 0; i < 3; i++) {
+		struct cpg_name group = named(names[i]);
+		SAY(cpg_join(handle, &group));
+		DISPATCH_UNTIL(fd, cpg_dispatch(handle, CS_DISPATCH_ALL), joins > i);
+		SAY(cpg_leave(handle, &group));
+		DISPATCH_UNTIL(fd, cpg_dispatch(handle, CS_DISPATCH_ALL), leaves > i);
+	}
+	SAY(cpg_finalize(handle));
+}
+
 int main(int argc, char **argv)
 {
 	const char *what = argc == 2 ? argv[1] : "";
@@ -365,6 +383,8 @@ int main(int argc, char **argv)
 		calls();
 	else if (strcmp(what, "zero-copy") == 0)
 		zero_copy();
+	else if (strcmp(what, "rejoin") == 0)
+		rejoin();
 	else if (strcmp(what, "watch") == 0)
 		watch(1);
 	else if (strcmp(what, "join") == 0)
