@@ -2,8 +2,9 @@ import { isDeepStrictEqual, types } from 'node:util';
 import { prototypeOf } from '../wire/prototype.js';
 import { declaredFields } from './declared-fields.js';
 import { schemaGraph, type JsonSchema } from './schema-graph.js';
-import { checkOf, jsonSchemaOf } from './schemas.js';
+import { jsonSchemaOf } from './schemas.js';
 import type { ArgumentSchema } from './spec.js';
+import { storableCheck } from './storable.js';
 import { strictFieldRemover } from './strict-fields.js';
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -25,7 +26,7 @@ export type RowCheck = (
  * @throws Error for an invalid schema, or one that admits no row with an indexed field
  */
 export function rowCheck(schema: ArgumentSchema, indexed: readonly string[]): RowCheck {
-  const check = checkOf(schema);
+  const check = storableCheck(schema);
   const { properties, additionalProperties, patternProperties, ...others } = jsonSchemaOf(
     schema,
   ) as JsonSchema;
@@ -47,13 +48,15 @@ export function rowCheck(schema: ArgumentSchema, indexed: readonly string[]): Ro
   const graph = schema === true || '~standard' in schema ? [] : [schemaGraph(schema)];
   const withoutKept = strictFieldRemover(jsonSchemaOf(schema));
   return (whole, stored, mayKeep) => {
-    const isKept = (path: readonly string[]): boolean => hasField(stored?.(), path) || mayKeep?.(path) === true;
+    const isKept = (path: readonly string[]): boolean =>
+      hasField(stored?.(), path) || mayKeep?.(path) === true;
     const row = withoutKept(whole, isKept);
     const compare = (given: unknown, output: unknown, path: readonly string[]): void => {
       if (Object.is(given, output) || (output === undefined && isKept(path))) return;
       const fault = (what: string): TypeError => new TypeError(`/${path.join('/')} ${what}`);
       if (output === undefined) throw fault('is unknown to the schema');
-      if (given === undefined) throw fault('is missing, and a table applies no defaults');
+      if (given === undefined)
+        throw fault('is missing, and only stored rows get a default, if it is constant');
       if (hasFields(given) && hasFields(output) && Array.isArray(given) === Array.isArray(output))
         for (const key of Object.keys({ ...given, ...output }))
           compare(given[key], output[key], [...path, key]);

@@ -1,10 +1,11 @@
 import { createHash } from 'node:crypto';
 import { attempt } from '@coterie/contract';
 import { constantDefaults, type Default } from './defaults.js';
-import { isPlainObject } from './described-parts.js';
+import { isPlainObject } from './structure.js';
 import { jsonSchemaOf } from './schemas.js';
 import type { ArgumentSchema } from './spec.js';
 import type { RowMigration } from './table.js';
+import { compilableCopy } from './typebox.js';
 
 const DIGEST_CHARS = 12;
 /** Rewording these changes no rule. */
@@ -32,11 +33,15 @@ export function fitOf(
   if (schema === true && key === undefined) return undefined;
   const defaults = constantDefaults(schema);
   const rules = [rulesOf(schema), defaults.map(({ path }) => path), key, migrations.map(({ up }) => up)];
-  return { digest: createHash('sha256').update(textOf(rules)).digest('base64').slice(0, DIGEST_CHARS), defaults };
+  return {
+    digest: createHash('sha256').update(textOf(rules)).digest('base64').slice(0, DIGEST_CHARS),
+    defaults,
+  };
 }
 
 function rulesOf(schema: ArgumentSchema): unknown {
-  if (schema === true || !('~standard' in schema)) return schema;
+  if (schema === true) return schema;
+  if (!('~standard' in schema)) return compilableCopy(schema);
   const { jsonSchema } = schema['~standard'] as { readonly jsonSchema?: { input(options: object): unknown } };
   // Without a JSON Schema, the object itself is the only evidence. Valibot keeps all its rules there.
   if (jsonSchema === undefined) return schema;
@@ -45,7 +50,9 @@ function rulesOf(schema: ArgumentSchema): unknown {
   const override = ({ zodSchema }: { zodSchema: ZodPart }): void => {
     for (const { _zod } of zodSchema._zod.def.checks ?? []) if (_zod.def.fn) refinements.push(_zod.def.fn);
   };
-  attempt(() => jsonSchema.input({ target: 'draft-2020-12', libraryOptions: { unrepresentable: 'any', override } }));
+  attempt(() =>
+    jsonSchema.input({ target: 'draft-2020-12', libraryOptions: { unrepresentable: 'any', override } }),
+  );
   return [jsonSchemaOf(schema), refinements];
 }
 

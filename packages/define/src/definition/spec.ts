@@ -104,7 +104,7 @@ export interface EngineSpec<S, N extends string, C, Q, E, T, I, Old> {
   readonly service?: number;
   /**
    * Returns the initial state, which must be a new object that contains only plain data. Commands modify this object in
-   * place.
+   * place. This form of definition is being retired: see docs/reference/sdk-state.md for the way to tables.
    */
   readonly state: () => S;
   /**
@@ -459,6 +459,11 @@ export interface EngineDescription {
    * property.
    */
   readonly resultSchemas?: Readonly<Record<string, object>>;
+  /**
+   * Replaces entries of `resultSchemas` for end users, who receive the output of a Standard Schema. Only
+   * `describeEngine` sets this property.
+   */
+  readonly userResultSchemas?: Readonly<Record<string, object>>;
   /** The calls and events that end users may use. Absent if the definition does not set `expose`. */
   readonly exposed?: Exposure;
 }
