@@ -7,7 +7,7 @@ describe('A new definition of an engine', () => {
   const engine = (code: keyof typeof COMMANDS, module: string | undefined, more: object = {}): never =>
     Object.setPrototypeOf(
       { module, ...more },
-      defineEngine({ name: 'shop', durable: false, state: () => ({}), commands: COMMANDS[code] }),
+      defineEngine({ name: 'shop', durable: false, tables: {}, commands: COMMANDS[code] }),
     ) as never;
 
   function warns(

@@ -9,17 +9,16 @@ import {
   type NodeId,
   type Synchroniser,
 } from '@coterie/sdk';
-import { defineEngine } from '@coterie/sdk/define';
+import { defineEngine, table } from '@coterie/sdk/define';
 import { cluster, type SimulatedCluster, type SimulatedNode, type SimulatedPlugin } from '@coterie/testkit';
 import { REPORT, type Report } from '../../contract/dist/replication/report.js';
 import type { NodeParts } from '../../core/dist/assembly/node.js';
 
 const notes = defineEngine({
   name: 'notes',
-  durable: true,
-  state: () => ({ all: [] as string[] }),
-  commands: { add: ({ state }, note: string) => state.all.push(note) },
-  queries: { all: ({ state }) => state.all },
+  tables: { rows: table<string, number>() },
+  commands: { add: ({ rows }, note: string) => (rows.set(rows.size, note), rows.size) },
+  queries: { all: ({ rows }) => [...rows.values()] },
 });
 const PLUGINS = [{ name: 'notes', plugin: notes }];
 

@@ -214,7 +214,7 @@ describe('An engine with settings and a secret, however it is packaged', functio
 
   it("still reads its plugin's section if the author's schema has described its settings there", async () => {
     const code = `export const inner = define.defineEngine({
-        name: 'inner', service: 2200, durable: false, state: () => ({}), commands: {}, settings: { limit: 1 }, queries: { show: ({ settings }) => settings.limit },
+        name: 'inner', service: 2200, durable: false, tables: {}, commands: {}, settings: { limit: 1 }, queries: { show: ({ settings }) => settings.limit },
       });
       export const plugin = sdk.definePlugin({ engines: [inner.engine] });`;
     const schema = {

@@ -9,7 +9,7 @@ const PARTS = `
 import { definePlugin, provide, ServiceEngine, token } from '${import.meta.resolve('@coterie/sdk')}';
 import { defineEngine } from '${import.meta.resolve('@coterie/sdk/define')}';
 const provides = [provide(token('tax/Tax'), { useValue: 1 })];
-const prices = defineEngine({ name: 'prices', service: 3000, durable: false, state: () => ({}), commands: {} });
+const prices = defineEngine({ name: 'prices', service: 3000, durable: false, tables: {}, commands: {} });
 class Audit {}
 ServiceEngine({ name: 'audit', service: 3001 })(Audit);`;
 

@@ -1,13 +1,19 @@
 import assert from 'node:assert/strict';
 import { join, type Member } from '@coterie/member';
-import { defineEngine } from '@coterie/sdk/define';
+import { defineEngine, table } from '@coterie/sdk/define';
 
 const tally = defineEngine({
   name: 'tally',
   durable: false,
-  state: () => ({ sum: 0 }),
+  tables: { sums: table<number>() },
   settings: { factor: 1 },
-  commands: { add: ({ state, settings }, amount: number) => (state.sum += amount * settings.factor) },
+  commands: {
+    add({ sums, settings }, amount: number) {
+      const sum = (sums.get('all') ?? 0) + amount * settings.factor;
+      sums.set('all', sum);
+      return sum;
+    },
+  },
 });
 
 describe('A member with a definition', function () {
@@ -37,7 +43,7 @@ describe('A member with a definition', function () {
     const locks = defineEngine({
       name: 'locks',
       durable: false,
-      state: () => ({}),
+      tables: {},
       commands: { f: () => 1 },
     });
     const wrong = [

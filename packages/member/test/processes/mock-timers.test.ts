@@ -6,7 +6,7 @@ const LOAD = `
   const { join } = await import('@coterie/member');
   const { defineEngine } = await import('@coterie/sdk/define');`;
 const CALL = `
-  const tally = defineEngine({ name: 'tally', durable: false, state: () => ({}), commands: { add: () => 1 } });
+  const tally = defineEngine({ name: 'tally', durable: false, tables: {}, commands: { add: () => 1 } });
   const [member] = await join.local(1, { engines: [tally] });
   console.log('result', await member.use(tally).add());`;
 

@@ -80,7 +80,7 @@ describe('a reload', function () {
       const engine = `
         import { defineEngine } from '@coterie/sdk/define';
         import { step } from './step.mjs';
-        export const tally = defineEngine({ name: 'tally', durable: false, state: () => ({}), commands: { add: () => step + 0 } });`;
+        export const tally = defineEngine({ name: 'tally', durable: false, tables: {}, commands: { add: () => step + 0 } });`;
       writeFileSync(join(app.folder, 'step.mjs'), 'export const step = 1;');
       writeFileSync(join(app.folder, 'tally.mjs'), engine);
       // A member's thread imports the modules anew, and the program's thread gets the definition itself.
