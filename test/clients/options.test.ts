@@ -18,7 +18,13 @@ import { type Client, empty, Locks } from '@coterie/sdk';
 import { connect, SOCKET_NAME } from '@coterie/sdk/client';
 import { defineEngine, EngineAdmin, EngineInspector, table, use } from '@coterie/sdk/define';
 import { ROOT, StreamServer } from '@coterie/test-support';
-import { cluster, locksPlugin, pluginIn, type SimulatedClient, type SimulatedCluster } from '@coterie/testkit';
+import {
+  cluster,
+  locksPlugin,
+  pluginIn,
+  type SimulatedClient,
+  type SimulatedCluster,
+} from '@coterie/testkit';
 import { createAdapter } from '@coterie/web/socket.io';
 
 const BYTE = Uint8Array.of(1);
@@ -107,7 +113,12 @@ describe('A client', () => {
 
   const merged = (known: object, more: object): never => ({ ...known, ...more }) as never;
   const terms = { command: ['true'], policy: 'quit' } as const;
-  const http = (): object => ({ engine: 'notes', urls: ['http://127.0.0.1'], fetch: assert.fail });
+  const http = (): object => ({
+    engine: 'notes',
+    urls: ['http://127.0.0.1'],
+    token: 'unused',
+    fetch: assert.fail,
+  });
 
   /** The type `never` lets a case pass any value, as a program in JavaScript can. */
   const methods: Record<string, (options: never) => unknown> = {
@@ -142,11 +153,12 @@ describe('A client', () => {
     'locks.acquire': (x) => c.locks.acquire('a', x),
     'locks.request': (x) => c.locks.request('a', x, nothing),
     'locks.query': (x) => c.locks.query('a', x),
-    'locks.watch': (x) => c.locks.watch('a', x),
     'locks.lead': (x) => c.locks.lead('a', x, nothing),
     'Locks.request of a plugin': (x) =>
       new Promise((resolve) => {
-        node.actions.fake(notes, { tidy: (context) => resolve(Reflect.get(context, 'locks').request('a', nothing, x)) });
+        node.actions.fake(notes, {
+          tidy: (context) => resolve(Reflect.get(context, 'locks').request('a', nothing, x)),
+        });
         void c.client.later();
       }),
     'quorum.watch': (x) => c.quorum.watch(x),

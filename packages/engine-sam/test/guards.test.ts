@@ -27,15 +27,15 @@ function listenersOn(c: SimulatedCluster): ProcessListener[] {
 
 describe('A node', () => {
   it('finds the quorum provider that a singleton needs in its configuration', async () => {
-    for (const provider of ['corosync_votequorum', undefined]) {
+    for (const provider of ['corosync_votequorum', []]) {
       const sam = { process: [{ name: NAME, command: 'serve', singleton: 'yes' }] };
       const plugins = [locksPlugin, { name: 'sam', plugin, schema }];
-      const c = cluster({ nodes: 2, plugins, config: { sam, quorum: { provider: provider! } } });
+      const c = cluster({ nodes: 2, plugins, config: { sam, quorum: { provider } } });
       c.start(1);
       const node = c.node(1);
       await c.run(100);
       const said = [c.trace.text(), ...node.log].join();
-      assert.equal(/singleton: yes, but .*needs a quorum provider/.test(said), provider === undefined);
+      assert.equal(/singleton: yes, but .*needs a quorum provider/.test(said), provider.length === 0);
     }
   });
 

@@ -185,13 +185,30 @@ describe('A file with secrets of the HTTP API', () => {
       });
 
     it('is found by the check of the front end, which "coteried -t" runs, and by "coterie doctor"', async () => {
-      for (const [mode, count] of [[0o640, 0], [0o644, 1]] as const) {
+      for (const [mode, count] of [
+        [0o640, 0],
+        [0o644, 1],
+      ] as const) {
         const section = { token_file: fileWith(mode) };
-        const config: Config<Section> = { section: section as Section, present: true, onReload: () => () => undefined };
+        const config: Config<Section> = {
+          section: section as Section,
+          present: true,
+          onReload: () => () => undefined,
+        };
         const [database, refusals] = [{} as Database, {} as Refusals];
-        const frontEnd = new HttpFrontEnd(config, database, new ManualTime(), new RecordedLog(), undefined, refusals);
+        const frontEnd = new HttpFrontEnd(
+          config,
+          database,
+          new ManualTime(),
+          new RecordedLog(),
+          undefined,
+          refusals,
+        );
         const configuration = { transport: 'knet', address: '127.0.0.1', netmtu: undefined, section };
-        const examined = await check({ runDir: folder, configuration: { ...configuration, setting: () => undefined } });
+        const examined = await check({
+          runDir: folder,
+          configuration: { ...configuration, setting: () => undefined },
+        });
         assert.deepEqual([frontEnd.check().length, examined.length], [count, count]);
       }
     });

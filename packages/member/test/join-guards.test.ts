@@ -3,13 +3,13 @@ import assert from 'node:assert/strict';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import os from 'node:os';
 import { join } from 'node:path';
-import { mock } from 'node:test';
-import { setImmediate as turn } from 'node:timers/promises';
+import timers from 'node:timers/promises';
 import type { JoinOptions } from '@coterie/member';
 import { defineEngine, table } from '@coterie/sdk/define';
 import { hostNames } from '@coterie/sdk/transport';
 import { pretending } from '@coterie/test-support/pretend';
 import { configurationOf, type MemberConfiguration } from '../dist/configuration.js';
+import type { Log } from '../dist/log.js';
 import { MemberNode } from '../dist/node.js';
 
 const KEY = 'uT4mZ81qkXw0hLc93bRe';
@@ -26,7 +26,10 @@ describe('The options of join', () => {
     const members = ['10.0.0.1', '10.0.0.2'];
     for (const accepted of [{}, { members, key: KEY }, { members, key: false }]) configured(accepted);
     assert.throws(() => configured({ keys: KEY }), refusal(/no option "keys"/));
-    assert.throws(() => configured({ settings: { shop: { size: undefined } } }), refusal(/settings\.shop\.size/));
+    assert.throws(
+      () => configured({ settings: { shop: { size: undefined } } }),
+      refusal(/settings\.shop\.size/),
+    );
     assert.throws(() => configured({ members }), refusal(/no key/));
   });
 });
@@ -40,16 +43,19 @@ describe('The node of a member', () => {
     folder = mkdtempSync(join(os.tmpdir(), 'coterie-join-'));
     addresses = ['10.0.0.1'];
     pretend(os, { networkInterfaces: () => ({ eth0: [{ address: '10.0.0.1', family: 'IPv4' }] }) });
-    pretend(hostNames, { lookUp: () => ({ addresses: Promise.resolve(addresses), began: performance.now() }) });
+    pretend(hostNames, {
+      lookUp: () => ({ addresses: Promise.resolve(addresses), began: performance.now() }),
+    });
   });
-  afterEach(() => {
-    mock.timers.reset();
-    rmSync(folder, { recursive: true });
-  });
+  afterEach(() => rmSync(folder, { recursive: true }));
 
-  const listener = { open: () => assert.fail('the node has started'), close: () => Promise.resolve() };
-  const build = (more: object): Promise<MemberNode> =>
-    MemberNode.build(configured({ engines: [shop], folder: false, ...more }), '1', listener, () => undefined);
+  const listener = {
+    open: () => assert.fail('the node has started'),
+    defer: () => undefined,
+    close: () => Promise.resolve(),
+  };
+  const build = (more: object, log: Log = () => undefined): Promise<MemberNode> =>
+    MemberNode.build(configured({ engines: [shop], folder: false, ...more }), '1', listener, log);
 
   it('needs a choice of folder for an engine with tables', () =>
     assert.rejects(build({ folder: undefined }), refusal(/"folder" for the data of shop/)));
@@ -63,18 +69,16 @@ describe('The node of a member', () => {
     await assert.rejects(build({ folder }), { code: 'COTERIE_E_STATE_FOREIGN' });
   });
 
-  it('is refused if a name stands for several hosts, and ends when a name comes to do so', async () => {
+  it('watches its name, and is not built while that name stands for several hosts', async () => {
     const options = { members: ['shop.test'], key: KEY, settings: { shop: { size: 2 } } };
-    const shared = refusal(/stands for this host and for others/);
-    mock.timers.enable({ apis: ['setTimeout'] });
-    const node = await build(options);
-    node.ready.catch(() => undefined);
-    let hasEnded = false;
-    const ended = assert.rejects(node.ended, shared).finally(() => (hasEnded = true));
+    const pauses: (() => void)[] = [];
+    pretend(timers, { setTimeout: () => new Promise<void>((resolve) => pauses.push(resolve)) });
+    const lines: string[] = [];
+    await build(options, (_, line) => void lines.push(line));
     addresses = ['10.0.0.1', '10.0.0.2'];
-    for (let seconds = 0; seconds < 100 && !hasEnded; seconds++) await (mock.timers.tick(1000), turn());
-    assert.ok(hasEnded);
-    await ended;
-    await assert.rejects(build(options), shared);
+    for (const end of pauses.splice(0)) end();
+    await timers.setImmediate();
+    assert.match(lines.join(), /stands for this host and for others/);
+    await assert.rejects(build(options), /stands for this host and for others/);
   });
 });
