@@ -17,7 +17,7 @@ import {
 
 const timers: Record<string, SectionSchema> = {
   token: milliseconds(
-    'The token timeout. If a node does not receive the token for this long, it declares the token lost, and the nodes form a new ring. For each node after the second, token_coefficient is added to this value. Default: 3000.',
+    'The token timeout. If a node does not receive the token for this long, it declares the token lost, and the nodes form a new ring. For each node after the second, token_coefficient is added to this value. If the nodes have different values, the ring uses the longest one. Default: 3000.',
   ),
   token_coefficient: milliseconds(
     'The time that is added to the token timeout for each node in the nodelist after the second.',

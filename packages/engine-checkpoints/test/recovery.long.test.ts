@@ -249,7 +249,8 @@ describe('durable state in doubt', function () {
       d.c.start(1, 2);
       assert.ok(await d.c.runUntil(() => d.c.node(1).view?.members.length === 2));
       for (const id of [1, 2]) d.c.disk(id).noSpace = true;
-      assert.ok(await d.c.runUntil(() => d.isReady(1)));
+      // The node names the lease only when it waits for nothing else.
+      assert.ok(await d.c.runUntil(() => /waits for the lease/.test(String(d.key(1, 'state.waiting')))));
       for (const id of [1, 2]) d.c.crash(id);
       for (const id of [1, 2]) d.c.disk(id).noSpace = false;
     }

@@ -9,6 +9,7 @@ import {
   type RingStall,
   type View,
 } from '@coterie/contract';
+import type { CustodyVerdict } from '@coterie/contract/host';
 import { Listeners } from './listeners.js';
 
 /** What the engines of one daemon know about the ring. The executive keeps it up to date. */
@@ -98,6 +99,13 @@ export class ClusterState implements QuorumControl {
   /** Whether the provider finds the current ring quorate, for callers that do not wait for the verdict. */
   get foundQuorate(): boolean {
     return this.verdict && (!this.provided || this.judged === this.view.ring.sequence);
+  }
+
+  /** Returns whether a replicated engine with this verdict on its state is about to learn if it may accept writes. */
+  isUndecided(verdict: CustodyVerdict | undefined): boolean {
+    return (
+      this.foundQuorate && (verdict?.kind === 'pending' || (verdict?.kind === 'writable' && this.isWithheld))
+    );
   }
 
   /** Keeps a positive verdict from the engines, or passes it on to them. */

@@ -58,9 +58,7 @@ export class EngineCluster implements Cluster {
    * for a lease to end.
    */
   get undecided(): boolean {
-    const { foundQuorate, isWithheld } = this.state;
-    const kind = this.participation.verdict?.kind;
-    return foundQuorate && (kind === 'pending' || (isWithheld && kind !== 'waiting'));
+    return this.state.isUndecided(this.participation.verdict);
   }
 
   /**

@@ -102,6 +102,8 @@ export class StateKeys {
     const waits = (of: readonly Readiness[]): string[] =>
       ofRing === undefined ? of.flatMap(({ waiting }) => waiting ?? []) : [ofRing];
     const reasons = waits(all);
+    if (reasons.length === 0 && state.isWithheld)
+      reasons.push('the ring waits for the lease of an absent node to end');
     if (reasons.length === 0) {
       this.firstReady?.();
       this.firstReady = undefined;
@@ -141,10 +143,8 @@ export class StateKeys {
   }
 }
 
-function whyRingNotReady(state: ClusterState): string | undefined {
-  const { synchronising, open, foundQuorate, isWithheld } = state;
+function whyRingNotReady({ synchronising, open, foundQuorate }: ClusterState): string | undefined {
   if (synchronising || !open) return 'the members are synchronising';
-  if (isWithheld && foundQuorate) return 'the ring waits for the lease of an absent node to end';
   return foundQuorate ? undefined : 'this part of the cluster has no quorum';
 }
 

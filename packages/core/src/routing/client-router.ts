@@ -351,7 +351,7 @@ export class LocalClientRouter implements ClientRouter {
 
   /** Returns whether the engine is about to learn if it may accept writes. */
   private isUndecided({ participation }: RunningEngine): boolean {
-    return participation.verdict?.kind === 'pending' && this.ports.state.foundQuorate;
+    return this.ports.state.isUndecided(participation.verdict);
   }
 
   private admits(bytes: number): boolean {

@@ -49,4 +49,22 @@ export const cutOffBugs: readonly ScriptedBug[] = [
     script: 'deathAfterEviction',
     violation: /^Q8:/,
   },
+  {
+    name: 'recovering-leases-ignored',
+    what: 'a node does not wait for the lease of a member of a ring that it has never installed',
+    file: lease,
+    find: 'union(membership.members, this.recovering)',
+    replace: 'membership.members',
+    script: 'cutInMerge',
+    violation: /^quorum:/,
+  },
+  {
+    name: 'timeouts-not-agreed',
+    what: 'each member uses its own timeouts, so a paused one counts on a lease that the others do not honour',
+    file: 'totem/dist/ring/failure/failure-timeout.js',
+    find: '!hasLeases || isFutile',
+    replace: 'true',
+    script: 'pauseWithLongTimeouts',
+    violation: /^lease:/,
+  },
 ];

@@ -1,6 +1,7 @@
 import type { NodeId } from '@coterie/sdk';
 import { runScript, type Script, type Step } from '@coterie/test-support/ring-campaign/index';
 import { drawPlan, runPlan, type Plan } from '../../resignations.js';
+import { runEpisode } from '../../ring-changes/run.js';
 import { lines } from './script.js';
 
 /** An idle ring of five nodes over knet, which leaves the faults four seconds to act. */
@@ -47,6 +48,17 @@ export const scripts = {
     { at: 2000, fault: { kind: 'partition', groups: [[1], [2, 3, 4, 5]] } },
     { at: 2000, fault: { kind: 'start', node: 5 } },
   ),
+  cutInMerge: () =>
+    runEpisode({ cause: 'merge', step: 'install 1', victim: 4, fault: 'cut', returns: true, unequal: false }),
+  pauseWithLongTimeouts: () =>
+    runEpisode({
+      cause: 'reload',
+      step: 'synchronised 4',
+      victim: 4,
+      fault: 'pause',
+      returns: false,
+      unequal: true,
+    }),
   mergeAfterResignation: resignations(2, [[1], [3]], []),
   deathAfterEviction: resignations(
     5,
