@@ -1,13 +1,15 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { mock } from 'node:test';
+import { f64 } from '@coterie/sdk';
 import { defineEngine, table, type EngineTableOptions } from '@coterie/sdk/define';
 import type { SimulatedCluster } from '@coterie/testkit';
 import { CURSOR_KEY } from '../dist/handlers/cursors.js';
 import { readableKeys } from '../dist/handlers/unsafe-keys.js';
 import { Peers } from '../dist/ring/peers.js';
 import { encodeKey } from '../dist/storage/keys.js';
-import { HOUR, restartAll } from './clock-engines.js';
+import { RequestId } from '../dist/wire/index.js';
+import { HOUR, restartAll, setClocks } from './clock-engines.js';
 import { deployed, restart } from './defined-engines.js';
 
 // oxlint-disable-next-line typescript/no-explicit-any
@@ -141,6 +143,13 @@ describe('The cursor of a page', () => {
     assert.equal((await c.use(people).page(forged)).key, KEYS[2]);
   });
 
+  it("has a key that is not in the engine's diagnostics", async () => {
+    const { c } = await filled({ nodes: 1 });
+    const dump = JSON.stringify((c.node(1).engine(people.engine) as Any).dump());
+    assert.match(dump, /catalog/);
+    assert.doesNotMatch(dump, /[0-9a-f]{128}/);
+  });
+
   it('makes a query wait while a change of its key is not safe', () => {
     assert.equal(readableKeys([`${CURSOR_KEY}\t{}`]), `${CURSOR_KEY}\n`);
   });
@@ -183,6 +192,21 @@ describe('The cursors of a ring with members that cannot read encrypted ones', (
       [(await asUser(c).page(next)).key, (await c.use(people).page(plain)).key],
       [KEYS[1], KEYS[1]],
     );
+  });
+
+  it("keep that day if an operator resets the engine's clock", async () => {
+    const { c } = await filled();
+    await hoursLater(c, 1000);
+    await upgrade(c, 1, 2, 3);
+    setClocks(c, [0, 0, 0]);
+    await c.run(3000);
+    const operator = c.node(1).connect(people.service);
+    operator.request(RequestId.resetClock, f64, -1000 * HOUR);
+    await c.run(3000);
+    await hoursLater(c, 23);
+    assert.equal((await asUser(c).page(plain)).key, KEYS[1]);
+    await hoursLater(c, 25);
+    await assert.rejects(asUser(c).page(plain), EXPIRED);
   });
 
   it('are plain again after a rollback, and have the same key after the next upgrade', async () => {

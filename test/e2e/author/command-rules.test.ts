@@ -30,12 +30,6 @@ export const plugin = defineEngine({
       accounts.set(id, { notes: [] }).get(id).notes.push('new');
       return id;
     },
-    create({ accounts }) {
-      const id = String(Math.random());
-      console.log('creates', id);
-      accounts.set(id, { notes: [] }).get(id).notes.push('new');
-      return id;
-    },
     hang({ accounts }) {
       accounts.set('hung', TEMPLATE).get('hung').balance = -1;
       for (;;);
@@ -71,13 +65,6 @@ describe('The handlers of a member', function () {
       await client.call('order', 'ada', [40, 40, 40]);
       assert.deepEqual(await client.call('get', 'ada'), { balance: 20, orders: 1, notes: ['for ada'] });
       assert.deepEqual(await client.call('get', 'bo'), { balance: 100, orders: 0, notes: ['for bo'] });
-    }));
-
-  it('print once if they have to run twice', () =>
-    deployed(async (deployment) => {
-      const id = (await deployment.client(1).call('create')) as string;
-      await deployment.until(() => deployment.log(1).includes(`creates ${id}`), 'the output');
-      assert.equal(deployment.log(1).match(/^creates /gm)!.length, 1);
     }));
 
   it('print once if they have to run twice', () =>
