@@ -61,9 +61,12 @@ describe('an engine with tables', function () {
   it('runs a command once, on one node, and recovers without running it again', async () => {
     let runs = 0;
     assert.equal(await read(({ users }) => users.by('email').get('a')), undefined);
-    const id = await run(
-      ({ any }) => (runs++, any.set('__proto__', [crypto.randomUUID(), new Date(), 1n]).get('__proto__')),
-    );
+    const id = await run(({ any }) => {
+      const row = [crypto.randomUUID(), new Date(), 1n];
+      runs++;
+      any.set('__proto__', row);
+      return row;
+    });
     for (const node of c.ids) c.restart(node);
     assert.deepEqual((await agreed(c, lab)).any, new Map([['__proto__', id]]));
     assert.equal(runs, 1);
