@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -17,7 +16,7 @@ for (const host of rotate(1, HOSTS))
     const mails = many(5, 'ignores', 0, 'other');
 
     /** Occupies the first process of the node, lets `fill` use the memory of the container, and schedules the mails. */
-    async function scheduleMails(deployment: Deployment, fill: () => unknown): Promise<Jobs> {
+    async function scheduleMails(deployment: Deployment, fill: () => Promise<void>): Promise<Jobs> {
       const jobs = new Jobs(deployment);
       const long = many(1, 'blocksAndStores', NEVER_MS);
       await jobs.add(long);
@@ -45,19 +44,19 @@ for (const host of rotate(1, HOSTS))
       await Deployment.of(host, jobsEngine(), options, async (deployment) => {
         // Unlike the folder for temporary files, this one is never a tmpfs.
         const file = join('/var/tmp', `coterie-page-cache-${process.pid}`);
-        const [shell, ...write] = [
-          ...cgroup.prefix,
-          'dd',
-          'if=/dev/zero',
-          `of=${file}`,
-          'bs=1M',
-          'count=500',
-        ];
+        // A busy machine drops the cache by itself, so the reader keeps it full.
+        const script = 'truncate -s 450M "$0" && while cat "$0" > /dev/null; do echo cached; sleep 0.5; done';
+        const log = join(deployment.folder, 'reader.log');
+        const readers: ReturnType<typeof launch>[] = [];
         try {
-          const jobs = await scheduleMails(deployment, () => execFileSync(shell!, [...write, 'status=none']));
+          const jobs = await scheduleMails(deployment, async () => {
+            readers.push(launch([...cgroup.prefix, 'sh', '-c', script, file], { cwd: ROOT, log }));
+            await deployment.until(() => readFileSync(log, 'utf8').includes('cached'), 'the page cache');
+          });
           await assertFurtherProcess(deployment, jobs);
           assert.equal(cgroup.kills, 0);
         } finally {
+          await killAll(readers);
           rmSync(file, { force: true });
         }
       });
