@@ -2,8 +2,9 @@ import { isDeepStrictEqual, types } from 'node:util';
 import { prototypeOf } from '../wire/prototype.js';
 import { declaredFields } from './declared-fields.js';
 import { schemaGraph, type JsonSchema } from './schema-graph.js';
-import { checkOf, jsonSchemaOf } from './schemas.js';
+import { jsonSchemaOf } from './schemas.js';
 import type { ArgumentSchema } from './spec.js';
+import { storableCheck } from './storable.js';
 import { strictFieldRemover } from './strict-fields.js';
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -25,7 +26,7 @@ export type RowCheck = (
  * @throws Error for an invalid schema, or one that admits no row with an indexed field
  */
 export function rowCheck(schema: ArgumentSchema, indexed: readonly string[]): RowCheck {
-  const check = checkOf(schema);
+  const check = storableCheck(schema);
   const { properties, additionalProperties, patternProperties, ...others } = jsonSchemaOf(
     schema,
   ) as JsonSchema;
@@ -55,7 +56,7 @@ export function rowCheck(schema: ArgumentSchema, indexed: readonly string[]): Ro
       const fault = (what: string): TypeError => new TypeError(`/${path.join('/')} ${what}`);
       if (output === undefined) throw fault('is unknown to the schema');
       if (given === undefined)
-        throw fault('is missing: only a stored row gets a default, and only a constant one');
+        throw fault('is missing, and only stored rows get a default, if it is constant');
       if (hasFields(given) && hasFields(output) && Array.isArray(given) === Array.isArray(output))
         for (const key of Object.keys({ ...given, ...output }))
           compare(given[key], output[key], [...path, key]);
