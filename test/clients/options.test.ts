@@ -153,6 +153,7 @@ describe('A client', () => {
     'locks.acquire': (x) => c.locks.acquire('a', x),
     'locks.request': (x) => c.locks.request('a', x, nothing),
     'locks.query': (x) => c.locks.query('a', x),
+    'locks.leader': (x) => c.locks.leader('a', x),
     'locks.lead': (x) => c.locks.lead('a', x, nothing),
     'Locks.request of a plugin': (x) =>
       new Promise((resolve) => {

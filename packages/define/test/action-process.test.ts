@@ -179,7 +179,8 @@ describe('a callback of an action', () => {
   it('fails each of the concurrent methods that share it, but no later method that awaits it', async () => {
     const port = service();
     const keep: Callback = (row) => row > 1;
-    await Promise.all([1, 2].map(() => assert.rejects(port.filterLater(keep), NOT_AWAITED)));
+    const inTurn = [port.filterAtOnce(keep), port.filterAtOnce(keep), port.filterLater(keep)];
+    await Promise.all(inTurn.map((each) => assert.rejects(each, NOT_AWAITED)));
     assert.deepEqual(await port.filterAwaiting(keep), [2, 3]);
   });
 

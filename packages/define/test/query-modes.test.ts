@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { mock } from 'node:test';
 import { type CallHook, CallHooks, type Client, definePlugin, extend } from '@coterie/sdk';
 import { defineEngine, table } from '@coterie/sdk/define';
 import { ManualTime } from '@coterie/test-support/manual-time';
@@ -13,9 +14,11 @@ import {
   QueryRequest,
   QueryResult,
   RequestId,
+  Share,
   withIdentity,
 } from '../dist/wire/index.js';
-import { ledgerOf, started } from './defined-engines.js';
+import { Control } from '../dist/workers/queries/control.js';
+import { ledger, ledgerOf, started } from './defined-engines.js';
 
 const DISK_MS = 500;
 const GET = 'j["get"]';
@@ -87,11 +90,11 @@ describe('A node with a write that is not safe yet', () => {
   });
 
   it('never defers the query of a state', async () => {
-    const ledger = ledgerOf(true);
-    const c = await started([ledger]);
-    await slowly(c, c.use(ledger).add);
+    const durable = ledgerOf(true);
+    const c = await started([durable]);
+    await slowly(c, c.use(durable).add);
     const request = { call: 'j["present"]', linearizable: true, onUnsafe: 'defer' } as const;
-    assert.deepEqual(await eventsOf(c, [programOn(c, ledger.service).query(request)]), [['', 'other']]);
+    assert.deepEqual(await eventsOf(c, [programOn(c, durable.service).query(request)]), [['', 'other']]);
   });
 
   it('lets a fence pass only once the write is safe', async () => {
@@ -141,6 +144,37 @@ describe('A node that is cut off', () => {
     for (const events of [linearizable, later]) assert.deepEqual(events, [['unavailable'], ['refused']]);
     // The client repeats a query that was unavailable, so call hooks see only an answer.
     assert.deepEqual(outcomes, ['put ok', 'get ok']);
+  });
+});
+
+describe('A node that was paused', () => {
+  afterEach(() => mock.reset());
+
+  it('gives an old answer only to a stale query, and no lease to a program that reads its memory', async () => {
+    const c = await started([notes, ledger]);
+    await c.use(notes).put('old');
+    await c.use(ledger).add('old');
+    const publications = mock.method(Control.prototype, 'publish').mock;
+    const [ordinary, stale, sharing] = [
+      programOn(c, ledger.service),
+      programOn(c, ledger.service),
+      c.node(2).connect(notes.service),
+    ];
+    sharing.request(RequestId.share, Share, { channel: 'paused-node' });
+    await c.run(100);
+    const lease = publications.calls.at(-1)!.arguments[1]!;
+    assert.ok(lease() > 0);
+    c.node(2).process.pause(20_000);
+    stale.query({ call: 'j["entries"]', onUnsafe: 'ignore' });
+    ordinary.query({ call: 'j["entries"]' });
+    await c.run(10_000);
+    await c.use(ledger).add('new');
+    assert.equal(lease(), 0);
+    await c.run(15_000);
+    c.leave(2);
+    await c.runUntil(() => c.alive(2) === undefined);
+    assert.ok(!ordinary.events.includes('old'));
+    assert.deepEqual(stale.events, ['old']);
   });
 });
 

@@ -78,6 +78,26 @@ describe("The reader of a node's checkpoint tables", () => {
     assert.deepEqual([...answers], ['CS_ERR_TRY_AGAIN']);
   });
 
+  it('tells a follower that its tables are current again only after the synchronisation', async () => {
+    const { c } = await opened(3);
+    c.partition([1], [2], [3]);
+    await c.settled();
+    const follower = c.node(1).connect(wire.SERVICE);
+    const told: [stale: number, isSynchronised: boolean][] = [];
+    follower.onFrame = ({ kind, body }) => {
+      if (kind === 'event') told.push([body.getUint32(0, true), c.node(1).synchronised]);
+    };
+    follower.request(CheckpointsRequest.follow, empty, undefined);
+    await c.run(10);
+    c.heal();
+    await c.settled();
+    await c.run(100);
+    assert.deepEqual(told, [
+      [1, true],
+      [0, true],
+    ]);
+  });
+
   it('returns the requested part of a value, but at most one piece', async () => {
     const { program, table, requestOf } = await opened();
     const version = await program.set(table, 'a', 'xy', { flags: WriteFlag.part, offset: MAX_PIECE });

@@ -4,6 +4,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import os from 'node:os';
 import { join } from 'node:path';
 import timers from 'node:timers/promises';
+import type { Executive } from '@coterie/core';
 import type { JoinOptions } from '@coterie/member';
 import { defineEngine, table } from '@coterie/sdk/define';
 import { hostNames } from '@coterie/sdk/transport';
@@ -61,12 +62,17 @@ describe('The node of a member', () => {
     assert.rejects(build({ folder: undefined }), refusal(/"folder" for the data of shop/)));
 
   it('is refused with a section that no engine declares', () =>
-    assert.rejects(build({ settings: { shops: { size: 2 } } }), refusal(/section "shops"/)));
+    assert.rejects(build({ settings: { billing: { rate: 2 } } }), refusal(/section "billing"/)));
 
   it('is refused if it would ignore its stored data', async () => {
     mkdirSync(join(folder, '1'));
     writeFileSync(join(folder, '1', 'shop.store'), '');
     await assert.rejects(build({ folder }), { code: 'COTERIE_E_STATE_FOREIGN' });
+  });
+
+  it('publishes the names of its settings, which "coterie db set" refuses', async () => {
+    const { database } = Reflect.get(await build({}), 'executive') as Executive;
+    assert.equal(database.get('runtime.settings.shop')?.value, 'size');
   });
 
   it('watches its name, and is not built while that name stands for several hosts', async () => {

@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Cluster, ServiceEngine, definePlugin, inject, type Plugin } from '@coterie/contract';
+import { defineEngine, table } from '@coterie/sdk/define';
 import { ManualTime, RecordedLog } from '@coterie/test-support';
 import { rehearse } from '../../dist/adapters/rehearsal.js';
 import { Executive, type LoadedPlugin } from '../../dist/index.js';
@@ -122,4 +123,23 @@ describe('The check of a configuration', () => {
     assert.ok(!others.join().includes('front-end') && !others.join().includes('undefined'));
     assert.deepEqual(await found({ runDir: folder, stateDir: folder }), [...others, 'a front-end objects.']);
   });
+});
+
+describe('A node without a plugin that stores data', () => {
+  for (const durable of [undefined, false])
+    it(`${durable === false ? 'accepts' : 'refuses'} an engine with tables and durable: ${durable}`, async () => {
+      const tables = { rows: table() };
+      const shop = defineEngine({
+        name: 'shop',
+        tables,
+        commands: {},
+        ...(durable === false && { durable }),
+      });
+      const problems = await rehearse(
+        configuration(),
+        withTransport(definePlugin({ engines: [shop.engine] })),
+      );
+      const lacksStore = problems.some(({ message }) => message.includes('has no plugin that stores data'));
+      assert.equal(lacksStore, durable === undefined);
+    });
 });
