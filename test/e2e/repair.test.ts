@@ -181,7 +181,7 @@ describeWith([program('setpriv')], 'the data of a running service', function () 
         /^{"key":0,"row":{"mail":"0@example.org",.*"shape":0}\n/,
       );
       await says(
-        `echo '{"id":"7","mail":"flat@example.org","joined":"2026-03-01"}' | coterie import app users --key id`,
+        `echo '{"id":"7","mail":"flat@example.org","joined":"2026-03-01"}' | coterie import app users --key id --any-key`,
         /^Added 1 row[^]*line 1: the key is a string, and in other rows a number[^]*"joined" is a string, and in other rows a Date/,
       );
       await says(
