@@ -23,7 +23,7 @@ function configured(more: object): MemberConfiguration {
 }
 
 describe('The options of join', () => {
-  it('are refused for an unknown name, an unset setting or a missing key', () => {
+  it('are refused for an unknown name, an unset setting, an empty folder or a missing key', () => {
     const members = ['10.0.0.1', '10.0.0.2'];
     for (const accepted of [{}, { members, key: KEY }, { members, key: false }]) configured(accepted);
     assert.throws(() => configured({ keys: KEY }), refusal(/no option "keys"/));
@@ -31,6 +31,7 @@ describe('The options of join', () => {
       () => configured({ settings: { shop: { size: undefined } } }),
       refusal(/settings\.shop\.size/),
     );
+    assert.throws(() => configured({ folder: '' }), refusal(/folder/));
     assert.throws(() => configured({ members }), refusal(/no key/));
   });
 });

@@ -2,19 +2,11 @@ import { types } from 'node:util';
 import * as contract from '@coterie/contract';
 import { attempt, CoterieError, Logger } from '@coterie/contract';
 import { explain } from '../../handlers/explain.js';
-import { hasOwnClass } from './base-classes.js';
 import { blockingProxy, emptyInstanceOf, handleFor, type Trap, TRAPS } from './blocking-proxy.js';
 import { type Answer, CallbackAnswers, resultNotAwaited } from './callback-answers.js';
 import { CallbackResult, CallbackWatch } from './callback-result.js';
-import {
-  cannotPass,
-  classNameOf,
-  isError,
-  isObject,
-  type Packed,
-  packKey,
-  type Reference,
-} from './packed.js';
+import { lossOf, refuseLoss, staysInNode } from './copying.js';
+import { cannotPass, classNameOf, isObject, type Packed, type Reference } from './packed.js';
 import { Packer, type Position } from './packer.js';
 import { References, type Released } from './references.js';
 import { RemoteSignals, type SignalEnded } from './remote-signals.js';
@@ -390,34 +382,6 @@ export class RemoteObjects {
   }
 }
 
-/** Describes an object of an action whose copy would behave differently. Returns undefined for data. */
-function lossOf(value: object): string | undefined {
-  if (hasOwnClass(value)) return `an instance of ${classNameOf(value)}`;
-  if (classNameOf(value) !== undefined) return undefined;
-  const key = Object.getOwnPropertySymbols(value).find(
-    (each) => packKey(each) === undefined && Object.prototype.propertyIsEnumerable.call(value, each),
-  );
-  return key && `an object with the key ${String(key)}`;
-}
-
-function refuseLoss(value: object, { inReport }: Position): undefined {
-  const loss = inReport ? undefined : lossOf(value);
-  if (loss !== undefined) throw cannotPass(loss);
-}
-
 function isThenable(value: unknown): boolean {
   return isObject(value) && attempt(() => typeof Reflect.get(value, 'then')) === 'function';
-}
-
-/** Whether an object of the node has state or behaviour, so that an action gets a proxy and no copy. */
-function staysInNode(value: object, { inCollection }: Position): boolean {
-  if ([Array.isArray, types.isMap, types.isSet, types.isDate].some((is) => is(value))) return false;
-  if (isError(value) || value instanceof URL) return false;
-  if (classNameOf(value) !== undefined) return true;
-  const fields = Object.getOwnPropertyDescriptors(value);
-  const keys = Reflect.ownKeys(fields) as string[];
-  // A `Counter` is such a cell, which its user assigns to. In a collection, anything but a number is a row.
-  const isCell =
-    keys.length === 1 && keys[0] === 'value' && (!inCollection || typeof fields['value']!.value === 'number');
-  return isCell || keys.some((key) => !('value' in fields[key]!) || typeof fields[key].value === 'function');
 }
