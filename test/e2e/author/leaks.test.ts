@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { execFile, execFileSync, spawn } from 'node:child_process';
+import { createHmac } from 'node:crypto';
 import { once } from 'node:events';
 import {
   chmodSync,
@@ -52,6 +53,23 @@ function secret(kind: string): string {
   return `${MARKER}-${kind}-0123456789abcdef0123`;
 }
 
+/** Returns the JWT of an end user. */
+function userToken(): string {
+  const claims = { sub: 'ada', iss: 'login', aud: 'mail', exp: Math.floor(Date.now() / 1000) + 3600 };
+  const text = [{ alg: 'HS256' }, claims]
+    .map((part) => Buffer.from(JSON.stringify(part)).toString('base64url'))
+    .join('.');
+  return `${text}.${createHmac('sha256', secret('jwt')).update(text).digest('base64url')}`;
+}
+
+/** Checks that an end user receives the declared parts of the query `senders`, and an operator all of it. */
+async function assertFiltered(get: (path: string, token: string) => Promise<string>): Promise<void> {
+  const path = `mail/senders?args=${encodeURIComponent(JSON.stringify([secret('hash')]))}`;
+  assert.deepEqual(JSON.parse(await get(path, userToken())), { 1: { name: 'Ada', role: 'admin' } });
+  assert.equal((await get(path, secret('token'))).split(MARKER).length - 1, 2);
+  assertLacks([MARKER], 'openapi.json', await get('openapi.json', userToken()), /mail\.senders\.result/);
+}
+
 /** Its action fails with an error that quotes all its secrets. */
 const MAIL = {
   name: 'mail',
@@ -67,7 +85,17 @@ const MAIL = {
     settings: { inline: '', stored: '', variable: '' }, secrets: ['inline', 'stored', 'variable'], maxAttempts: { deliver: 1 },
     actions: { async deliver({ settings }) { throw new Error('no login with ' + JSON.stringify(settings)); } },
     commands: { send: ({ rows, after }, text) => { rows.set('draft', text); after(0, 'deliver'); } },
-    queries: { count: ({ rows }) => rows.size },
+    expose: { calls: ['senders'] },
+    schemas: { senders: [{ type: 'string' }] },
+    returns: {
+      senders: { patternProperties: { '^[0-9]+$': {
+        properties: { name: true }, if: { properties: { role: { const: 'admin' } } }, then: { required: ['name'] },
+      } } },
+    },
+    queries: {
+      count: ({ rows }) => rows.size,
+      senders: (_, passwordHash) => ({ 1: { name: 'Ada', role: 'admin', passwordHash }, guest: { passwordHash } }),
+    },
   });`,
 };
 
@@ -270,6 +298,14 @@ describeWith(
         /no errors\n.*no installed plugin has the section "billing".*\nexit code 0$/,
       );
     });
+
+    it('sends an end user no field that a result does not declare', () =>
+      assertFiltered((path, token) => {
+        const request = ['-sk', '--noproxy', '*', '-H', `Authorization: Bearer ${token}`];
+        return new Promise((resolve) =>
+          execFile('curl', [...request, `https://127.0.0.1:${ports.http}/${path}`], (_, out) => resolve(out)),
+        );
+      }));
 
     it('refuses a token file that anybody can read, until its mode is corrected', async () => {
       const advice = /token_file: every user of this machine has access to \S+: run "chmod o-rwx"/;
@@ -565,7 +601,9 @@ describe('a member with a marker in every kind of secret', function () {
     member = await start(
       { settings: { mail: mail(), logging: { debug: 'on' } } },
       `await member.ready;
-      const engines = member.http({ engines: [plugin], tokens: { full: '${secret('token')}' } });
+      const { jwt } = await import('@coterie/http');
+      const authenticate = jwt({ secret: '${secret('jwt')}', issuer: 'login', audience: 'mail' });
+      const engines = member.http({ engines: [plugin], tokens: { full: '${secret('token')}' }, authenticate });
       const { createServer } = await import('node:http');
       const { inspect } = await import('node:util');
       createServer(async (request, response) => {
@@ -586,6 +624,9 @@ describe('a member with a marker in every kind of secret', function () {
     await member.says(/no login with .*redacted/);
     assertClean('the log', member.said);
   });
+
+  it('sends an end user no field that a result does not declare', () =>
+    assertFiltered(async (path, token) => (await call(path, token)).text()));
 
   it('refuses the section of a plugin that it lacks, and other mistakes, without quoting a secret', async () => {
     const mistakes: [object, RegExp][] = [
