@@ -110,7 +110,7 @@ describe("The schema of a table's rows", () => {
   it('may admit an indexed field in any other way', () => {
     const keywords = '$ref allOf anyOf oneOf if dependentSchemas dependencies unevaluatedProperties';
     for (const keyword of [...keywords.split(' '), 'additionalProperties', 'patternProperties'])
-      rowCheck(standard({ properties: {}, [keyword]: {} }), ['a']);
+      rowCheck(standard({ properties: {}, [keyword]: [] }), ['a']);
     rowCheck(true, ['a'])({ b: 1 });
   });
 
@@ -121,7 +121,7 @@ describe("The schema of a table's rows", () => {
   });
 
   it('refuses a row that it would complete, strip or convert, and names the field', () => {
-    assert.equal(faultOf({ a: [{}] }, { a: [{ b: 1 }] }), '/a/0/b is missing,');
+    assert.equal(faultOf({ a: [{}] }, { a: [{ b: 1 }] }), '/a/0/b is missing:');
     assert.equal(faultOf({ a: { b: 1 } }, { a: {} }), '/a/b is unknown');
     assert.equal(faultOf(Object.assign(Object.create(null), { a: 1 }), {}), '/a is unknown');
     for (const pair of [

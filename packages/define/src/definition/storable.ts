@@ -102,6 +102,6 @@ function isTransformed(schema: object, sides: Sides, path: readonly string[]): b
 function typesOf(shape: Shape | undefined): string[] | undefined {
   if (shape?.type !== undefined)
     return [shape.type].flat().map((type) => (type === 'integer' ? 'number' : type));
-  const branches = Array.isArray(shape?.anyOf) ? shape.anyOf.map(typesOf) : undefined;
+  const branches = shape?.anyOf?.map(typesOf);
   return branches?.every((each) => each !== undefined) === true ? (branches.flat() as string[]) : undefined;
 }
