@@ -121,7 +121,7 @@ describe("The schema of a table's rows", () => {
   });
 
   it('refuses a row that it would complete, strip or convert, and names the field', () => {
-    assert.equal(faultOf({ a: [{}] }, { a: [{ b: 1 }] }), '/a/0/b is missing:');
+    assert.equal(faultOf({ a: [{}] }, { a: [{ b: 1 }] }), '/a/0/b is missing,');
     assert.equal(faultOf({ a: { b: 1 } }, { a: {} }), '/a/b is unknown');
     assert.equal(faultOf(Object.assign(Object.create(null), { a: 1 }), {}), '/a is unknown');
     for (const pair of [
