@@ -55,7 +55,7 @@ function secret(kind: string): string {
 
 /** Returns the JWT of an end user. */
 function userToken(): string {
-  const claims = { sub: 'ada', iss: 'login', aud: 'mail', exp: Math.floor(Date.now() / 1000) + 3600 };
+  const claims = { sub: 'ada', iss: 'login', aud: 'mail', exp: 2 ** 32 };
   const text = [{ alg: 'HS256' }, claims]
     .map((part) => Buffer.from(JSON.stringify(part)).toString('base64url'))
     .join('.');
