@@ -15,6 +15,7 @@ const PLAIN = [
     'jobs',
     'locks',
     'operations',
+    'schema-changes',
   ],
   ...['query-threads', 'reads', 'rows', 'sam', 'sick', 'start', 'steps', 'transactions', 'web', 'write'],
 ];
