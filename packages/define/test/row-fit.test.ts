@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict';
 import { table, type EngineTable, type TableType } from '@coterie/sdk/define';
 import { type } from 'arktype';
+import { Type } from 'typebox';
 import * as v from 'valibot';
 import { z } from 'zod';
+import * as mini from 'zod/mini';
 import { schemasOf } from '../dist/definition/table-schema.js';
 import { load } from '../dist/handlers/repaired-rows.js';
 import { TableView } from '../dist/handlers/table-view.js';
@@ -175,6 +177,10 @@ describe('the digest of a schema', () => {
           ),
         }),
       ),
+    () => table(mini.object({ host: mini.string().check(mini.minLength(1)) })),
+    () => table(mini.object({ host: mini.string().check(mini.minLength(2)) })),
+    () => table(Type.Object({ host: Type.Refine(Type.String(), (host) => host !== 'a') }) as never),
+    () => table(Type.Object({ host: Type.Refine(Type.String(), (host) => host !== 'b') }) as never),
     () => table(type({ host: 'string > 1' })),
     () => table(type({ host: 'string > 2' })),
   ];

@@ -28,7 +28,9 @@ export function codeOf(
     name: 'ipam',
     maxBytes,
     tables: { devices: devices as TableType<Row, string> },
+    actions: { probe: async () => undefined },
     commands: {
+      probeAll: ({ after }, count: number) => Array.from({ length: count }, () => after(0, 'probe')),
       put: ({ devices }, key: string, row: Row) => void devices.set(key, row),
       patch: ({ devices }, key: string, fields: Row) => void Object.assign(devices.get(key)!, fields),
       remove: ({ devices }, key: string) => devices.delete(key),

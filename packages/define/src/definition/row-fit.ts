@@ -11,7 +11,7 @@ const DIGEST_CHARS = 12;
 /** Rewording these changes no rule. */
 const ANNOTATIONS = new Set(['title', 'description', 'examples', '$comment', 'message']);
 /** The keys of these objects are the names of fields. */
-const FIELD_MAPS = new Set(['properties', 'entries']);
+const FIELD_MAPS = new Set(['properties', 'entries', 'shape']);
 
 /** What a table demands of its stored rows. */
 export interface RowFit {
@@ -43,7 +43,7 @@ function rulesOf(schema: ArgumentSchema): unknown {
   if (schema === true) return schema;
   if (!('~standard' in schema)) return compilableCopy(schema);
   const { jsonSchema } = schema['~standard'] as { readonly jsonSchema?: { input(options: object): unknown } };
-  // Without a JSON Schema, the object itself is the only evidence. Valibot keeps all its rules there.
+  // Without a JSON Schema, the object itself is the only evidence. Valibot and Zod Mini keep their rules there.
   if (jsonSchema === undefined) return schema;
   // A JSON Schema omits the functions of Zod's `refine`.
   const refinements: unknown[] = [];
@@ -66,12 +66,13 @@ function textOf(value: unknown, hasFieldNames = false, above: readonly unknown[]
   if (above.includes(value)) return 'cycle';
   const inner = [...above, value];
   if (Array.isArray(value)) return `[${value.map((item) => textOf(item, false, inner)).join()}]`;
-  if (!isPlainObject(value)) return 'instance';
+  if (!isPlainObject(value))
+    return '_zod' in value ? textOf((value as ZodPart)._zod.def, false, inner) : 'instance';
   const fieldText = (key: string): string | [] => {
     if (hasFieldNames) return key + textOf(value[key], false, inner);
     if (ANNOTATIONS.has(key) || /^~(standard|run)$/.test(key)) return [];
-    if (key === 'default') return key + typeof value[key];
+    if (key === 'default' || key === 'defaultValue') return key + typeof value[key];
     return key + textOf(value[key], FIELD_MAPS.has(key), inner);
   };
-  return `{${Object.keys(value).sort().flatMap(fieldText).join()}}`;
+  return `{${Object.getOwnPropertyNames(value).sort().flatMap(fieldText).join()}}`;
 }

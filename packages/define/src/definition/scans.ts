@@ -33,6 +33,11 @@ export function digestOf({ fit }: TableSchema): string {
   return fit?.digest ?? NO_SCHEMA;
 }
 
+/** The derivations of a table's indexes, followed by that of its scan. */
+export function derivationsOf({ indexes, fit }: TableSchema): string[] {
+  return [...indexes.map(({ derivation }) => derivation), ...(fit ? [fit.digest] : [])];
+}
+
 export function scanOf({ derived }: CatalogTable, digest: string | undefined): Scan | undefined {
   return digest ? derived?.find(({ derivation }) => derivation === digest) : undefined;
 }

@@ -10,7 +10,7 @@ import { syncDelivery } from '@coterie/contract/host';
 import type { EngineClock } from './clock/engine-clock.js';
 import type { Capacity } from '../storage/quota.js';
 import { speakersOf, votersOf } from './ports.js';
-import { NO_SCHEMA } from '../definition/scans.js';
+import { derivationsOf, digestOf } from '../definition/scans.js';
 import type { Version } from '../definition/version.js';
 import type { MemoryReason } from '../wire/members.js';
 import { Hello, MessageId, type CodeSummary } from '../wire/index.js';
@@ -49,13 +49,13 @@ export class Peers {
       gone: spec.gone !== undefined,
       capacity: tables && capacity,
       names: tables && [...commands.keys(), ...actions.keys()],
-      tables: tables?.map(({ storedAs, shape, indexes, fit }) => ({
-        name: storedAs,
-        shape,
-        indexes: indexes.map(({ signature }) => signature),
-        since: indexes.map(({ since }) => since),
-        derivations: [...indexes.map(({ derivation }) => derivation), ...(fit ? [fit.digest] : [])],
-        digest: fit?.digest ?? NO_SCHEMA,
+      tables: tables?.map((schema) => ({
+        name: schema.storedAs,
+        shape: schema.shape,
+        indexes: schema.indexes.map(({ signature }) => signature),
+        since: schema.indexes.map(({ since }) => since),
+        derivations: derivationsOf(schema),
+        digest: digestOf(schema),
       })),
       cron: spec.cron ?? {},
       durable: memoryReason === undefined,

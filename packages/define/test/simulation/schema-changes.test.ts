@@ -197,6 +197,21 @@ describe('a schema that the stored rows do not fit', function () {
     assert.ok(await site.becomesReady(1));
   });
 
+  it('leaves jobs to the nodes with the earlier code, if there are any', async () => {
+    const takers = async (site: Site): Promise<number[]> => {
+      const before = site.c.actions.runs.length;
+      await site.on(1).probeAll(20);
+      assert.ok(await site.c.runUntil(() => site.c.actions.runs.length === before + 20));
+      return site.c.actions.runs.slice(before).map(({ node }) => node);
+    };
+    const [ring, single] = [await Site.of(plain), await Site.of(plain, { nodes: 1 })];
+    for (const site of [ring, single]) assert.equal(await site.deploy(1, withCredits), false);
+    assert.ok(!(await takers(ring)).includes(1));
+    assert.ok((await takers(single)).includes(1));
+    await ring.accept(1);
+    assert.ok((await takers(ring)).includes(1));
+  });
+
   it('writes no record while it waits', async () => {
     const site = await Site.of(optionalCredits, { nodes: 1, rows: 250 });
     assert.equal(await site.deploy(1, withCredits), false);

@@ -58,6 +58,7 @@ export class ActionScheduler {
     private readonly runner: ActionRunner,
     private readonly cluster: Cluster,
     private readonly peers: Peers,
+    private readonly leavesToOthers: (action: string) => boolean = () => false,
   ) {}
 
   due(keyspace: Keyspace, now: number): number {
@@ -98,7 +99,7 @@ export class ActionScheduler {
     const { nodeId } = this.cluster;
     const timer =
       leases.length < this.maxLeases(action, leases) && runner.accepts && firstTimerOf(keyspace, action.name);
-    if (!timer) return undefined;
+    if (!timer || this.leavesToOthers(action.name)) return undefined;
     // Under a backlog the first job changes all the time, and the alarm of an idle node must not restart each time.
     const due = Math.max(dueOn(nodeId, keyspace, timer), Math.min(now, this.vacancies.get(action) ?? now));
     if (!runner.hasRoom) return { ...timer, startsAt: Math.max(due, now + ROOM_POLL_MS) };

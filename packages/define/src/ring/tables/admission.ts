@@ -1,11 +1,12 @@
 import type { Owner } from '@coterie/contract';
 import { catalogIndexOf, named, rowCountOf, type CatalogTable } from '../../definition/catalog.js';
-import { isOnTrial, scanOf } from '../../definition/scans.js';
+import { derivationsOf, isOnTrial, scanOf } from '../../definition/scans.js';
 import type { DeclaredIndex, TableSchema } from '../../definition/table-schema.js';
 import { pendingPrefix } from '../../handlers/derived-entries.js';
 import { MAX_INLINE_ROWS } from '../../handlers/stored-table.js';
 import { pairsWith } from '../../storage/keyspace.js';
 import { hasNewFaults } from '../../handlers/unfit-rows.js';
+import type { CodeSummary } from '../../wire/index.js';
 import type { Replica } from '../replica.js';
 import { hasIndexedDefault } from './scan-changes.js';
 
@@ -15,6 +16,7 @@ import { hasIndexedDefault } from './scan-changes.js';
  */
 export class Admission {
   private isAdmitted = false;
+  private hasReason = false;
   /** The definition may inject the engine's own owner, and give that a reason too. */
   private waiting: Owner | undefined;
 
@@ -30,7 +32,19 @@ export class Admission {
     const reason = this.schemas.map((schema) => this.reasonFor(schema)).find((each) => each !== undefined);
     if (reason !== undefined) this.waiting ??= this.owner.child();
     this.waiting?.setUnready(reason);
+    this.hasReason = reason !== undefined;
     this.isAdmitted = reason === undefined && isCurrent;
+  }
+
+  /** While this node waits, its jobs might spend their attempts on rows that members with the earlier code can read. */
+  leavesToOthers(action: string): boolean {
+    if (!this.hasReason) return false;
+    const isEarlier = ({ tables }: CodeSummary): boolean =>
+      this.schemas.some((schema) => {
+        const theirs = named(tables, schema.storedAs)?.derivations;
+        return derivationsOf(schema).some((own) => theirs?.includes(own) === false);
+      });
+    return this.replica.peers.codes.some((code) => code.names?.includes(action) === true && isEarlier(code));
   }
 
   /** Health checks show the reason to anybody, so it contains nothing of the rows. */

@@ -9,6 +9,7 @@ import type { Trials } from '../isolation/trials.js';
 import type { Ports } from '../ports.js';
 import type { Replica } from '../replica.js';
 import { MIGRATE_LINE } from '../../wire/index.js';
+import type { Admission } from './admission.js';
 import { Batch } from './batch.js';
 import { CallQueue, type Taken } from './call-queue.js';
 import { isCursorKeyOutdated } from './cursor-key.js';
@@ -31,6 +32,7 @@ const MIN_CALLS_TO_GATHER = 3;
 
 /** What runs beside the transactions on this node. */
 export interface ExecutorDependencies {
+  readonly admission: Admission;
   readonly runner: ActionRunner;
   readonly statistics: CallStatistics;
   readonly trials: Trials;
@@ -79,7 +81,9 @@ export class Executor {
   ) {
     const { peers } = replica;
     this.calls = new CallQueue(ports.Refusals);
-    this.actions = new ActionScheduler(runtime.version, dependencies.runner, ports.Cluster, peers);
+    this.actions = new ActionScheduler(runtime.version, dependencies.runner, ports.Cluster, peers, (action) =>
+      dependencies.admission.leavesToOthers(action),
+    );
     this.scheduled = new Scheduled(runtime.version, peers, ports, dependencies.trials);
     this.schemaChanges = new SchemaChanges(runtime.schemas, peers);
     this.conflicts = ports.Counters.counter('conflicts');

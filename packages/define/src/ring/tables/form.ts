@@ -125,6 +125,7 @@ export class TablesForm implements Form {
     this.repairs = this.runtime.repairs = new Repairs(this.runtime, ports, replica, this.trials);
     this.inspections = new Inspections(this.runtime, replica, ports.Cluster);
     const dependencies = {
+      admission: this.admission,
       trials: this.trials,
       runner: this.runner,
       statistics,
