@@ -45,6 +45,7 @@ describe('a member with another transport', () => {
   for (const [what, declared] of [
     ['has no capability', {}],
     ['only encrypts', ENCRYPTS],
+    ['is a fork of knet that does not declare the capability', fork],
     ["has knet's keys and denies the capability", { ...knet, learnsMembers: false }],
   ] as const) {
     it(`is refused beyond the list, and only there, if the transport ${what}`, async () => {
@@ -59,8 +60,7 @@ describe('a member with another transport', () => {
 
   for (const [what, declared] of [
     ['declares learnsMembers', { ...ENCRYPTS, learnsMembers: true }],
-    ['is a fork of knet that does not declare it', fork],
-    ['is such a fork with other keys', { ...fork, totem: {}, interface: {} }],
+    ['is knet under another name', knet],
   ] as const) {
     it(`learns and admits unlisted nodes if the transport ${what}`, async () => {
       for (const node of [1, 3] as const)
@@ -74,6 +74,6 @@ describe('a member with another transport', () => {
       (await configured(declared, 1, { secondaryKey: `${KEY}2` })).warnings.join();
     assert.match(await warnings(ENCRYPTS), /^COTERIE_W_MEMBER_OPTION: transport other .*"secondaryKey"/);
     assert.equal(await warnings({ ...ENCRYPTS, secondaryKey: true }), '');
-    assert.equal(await warnings(fork), '');
+    assert.match(await warnings(fork), /"secondaryKey"/);
   });
 });

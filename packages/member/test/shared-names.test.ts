@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { setMaxListeners } from 'node:events';
 import os from 'node:os';
 import { mock } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
@@ -18,6 +19,8 @@ describe("The members' names", () => {
 
   beforeEach(() => {
     [addresses, lookups, heard, end] = [[HERE], [], [], new AbortController()];
+    // The mocked timers leave their listeners on the signal.
+    setMaxListeners(0, end.signal);
     mock.timers.enable({ apis: ['setTimeout'] });
     pretend(os, { networkInterfaces: () => ({ eth0: [{ address: HERE, family: 'IPv4' }] }) });
     pretend(hostNames, {
