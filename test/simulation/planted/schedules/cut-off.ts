@@ -52,7 +52,7 @@ export const scripts = {
     runEpisode({ cause: 'merge', step: 'install 1', victim: 4, fault: 'cut', returns: true, unequal: false }),
   pauseWithLongTimeouts: () =>
     runEpisode({
-      cause: 'reload',
+      cause: 'kill',
       step: 'synchronised 4',
       victim: 4,
       fault: 'pause',
