@@ -9,8 +9,10 @@ import type { Trials } from '../isolation/trials.js';
 import type { Ports } from '../ports.js';
 import type { Replica } from '../replica.js';
 import { MIGRATE_LINE } from '../../wire/index.js';
+import type { Admission } from './admission.js';
 import { Batch } from './batch.js';
 import { CallQueue, type Taken } from './call-queue.js';
+import { isCursorKeyOutdated } from './cursor-key.js';
 import { EMPTY_RECORD, encodeRecord, type CommitRecord } from './record.js';
 import { runCall } from './run-call.js';
 import type { Runtime } from '../../handlers/runtime.js';
@@ -30,6 +32,7 @@ const MIN_CALLS_TO_GATHER = 3;
 
 /** What runs beside the transactions on this node. */
 export interface ExecutorDependencies {
+  readonly admission: Admission;
   readonly runner: ActionRunner;
   readonly statistics: CallStatistics;
   readonly trials: Trials;
@@ -78,7 +81,9 @@ export class Executor {
   ) {
     const { peers } = replica;
     this.calls = new CallQueue(ports.Refusals);
-    this.actions = new ActionScheduler(runtime.version, dependencies.runner, ports.Cluster, peers);
+    this.actions = new ActionScheduler(runtime.version, dependencies.runner, ports.Cluster, peers, (action) =>
+      dependencies.admission.leavesToOthers(action),
+    );
     this.scheduled = new Scheduled(runtime.version, peers, ports, dependencies.trials);
     this.schemaChanges = new SchemaChanges(runtime.schemas, peers);
     this.conflicts = ports.Counters.counter('conflicts');
@@ -89,7 +94,8 @@ export class Executor {
   get due(): number {
     const { started, callers, store, catalog } = this.replica.tables;
     if (!started) return this.runtime.version.cron.size > 0 ? 0 : Infinity;
-    if (callers.gone.length > 0 || isShifting(store)) return 0;
+    if (callers.gone.length > 0 || isShifting(store) || isCursorKeyOutdated(store, this.replica.peers))
+      return 0;
     return Math.min(
       this.scheduled.due(store),
       this.actions.due(store, this.sender.now()),
