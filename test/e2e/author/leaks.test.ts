@@ -70,6 +70,18 @@ async function assertFiltered(get: (path: string, token: string) => Promise<stri
   assertLacks([MARKER], 'openapi.json', await get('openapi.json', userToken()), /mail\.senders\.result/);
 }
 
+/** Checks that an end user pages through rows without learning their keys or their indexed values. */
+async function assertOpaqueCursors(get: (path: string, token: string) => Promise<string>): Promise<void> {
+  const page = (after: string | null): Promise<string> =>
+    get(`mail/contacts?args=${encodeURIComponent(JSON.stringify([after]))}`, userToken());
+  const first = JSON.parse(await page(null)) as { names: string[]; next: string };
+  assertLacks([MARKER], 'the cursor', first.next + Buffer.from(first.next, 'base64url').toString('latin1'));
+  assert.deepEqual(
+    [first.names, JSON.parse(await page(first.next))],
+    [['Ada'], { names: ['Bo'], next: null }],
+  );
+}
+
 /** Its action fails with an error that quotes all its secrets. */
 const MAIL = {
   name: 'mail',
@@ -81,12 +93,15 @@ const MAIL = {
     ),
   },
   code: `export const plugin = define.defineEngine({
-    name: 'mail', service: 2002, durable: true, tables: { rows: define.table() },
+    name: 'mail', service: 2002, durable: true, tables: { rows: define.table(), people: define.table().index('born') },
     settings: { inline: '', stored: '', variable: '' }, secrets: ['inline', 'stored', 'variable'], maxAttempts: { deliver: 1 },
     actions: { async deliver({ settings }) { throw new Error('no login with ' + JSON.stringify(settings)); } },
-    commands: { send: ({ rows, after }, text) => { rows.set('draft', text); after(0, 'deliver'); } },
-    expose: { calls: ['senders'] },
-    schemas: { senders: [{ type: 'string' }] },
+    commands: {
+      send: ({ rows, after }, text) => { rows.set('draft', text); after(0, 'deliver'); },
+      meet: ({ people }, email, born) => ['Ada', 'Bo'].forEach((name) => people.set(name + email, { name, born })),
+    },
+    expose: { calls: ['senders', 'contacts'] },
+    schemas: { senders: [{ type: 'string' }], contacts: true },
     returns: {
       senders: { patternProperties: { '^[0-9]+$': {
         properties: { name: true }, if: { properties: { role: { const: 'admin' } } }, then: { required: ['name'] },
@@ -94,6 +109,10 @@ const MAIL = {
     },
     queries: {
       count: ({ rows }) => rows.size,
+      contacts({ people }, after) {
+        const { items, next } = people.by('born').page({ after, limit: 1 });
+        return { names: items.map(([, { name }]) => name), next };
+      },
       senders: (_, passwordHash) => ({ 1: { name: 'Ada', role: 'admin', passwordHash }, guest: { passwordHash } }),
     },
   });`,
@@ -189,6 +208,13 @@ describeWith(
       const url = `https://127.0.0.1:${ports.http}/mail/count`;
       return new Promise((resolve) =>
         execFile('curl', [...request, '--noproxy', '*', url], (_, out) => resolve(out)),
+      );
+    }
+
+    function bodyOf(path: string, token: string): Promise<string> {
+      const request = ['-sk', '--noproxy', '*', '-H', `Authorization: Bearer ${token}`];
+      return new Promise((resolve) =>
+        execFile('curl', [...request, `https://127.0.0.1:${ports.http}/${path}`], (_, out) => resolve(out)),
       );
     }
 
@@ -299,13 +325,12 @@ describeWith(
       );
     });
 
-    it('sends an end user no field that a result does not declare', () =>
-      assertFiltered((path, token) => {
-        const request = ['-sk', '--noproxy', '*', '-H', `Authorization: Bearer ${token}`];
-        return new Promise((resolve) =>
-          execFile('curl', [...request, `https://127.0.0.1:${ports.http}/${path}`], (_, out) => resolve(out)),
-        );
-      }));
+    it('sends an end user no field that a result does not declare', () => assertFiltered(bodyOf));
+
+    it('sends an end user no key and no indexed value in a cursor', async () => {
+      await asRoot('call', 'mail', 'meet', secret('email'), secret('born'));
+      await assertOpaqueCursors(bodyOf);
+    });
 
     it('refuses a token file that anybody can read, until its mode is corrected', async () => {
       const advice = /token_file: every user of this machine has access to \S+: run "chmod o-rwx"/;
@@ -627,6 +652,13 @@ describe('a member with a marker in every kind of secret', function () {
 
   it('sends an end user no field that a result does not declare', () =>
     assertFiltered(async (path, token) => (await call(path, token)).text()));
+
+  it('sends an end user no key and no indexed value in a cursor', async () => {
+    assert.ok(
+      (await call('mail/meet', secret('token'), JSON.stringify([secret('email'), secret('born')]))).ok,
+    );
+    await assertOpaqueCursors(async (path, token) => (await call(path, token)).text());
+  });
 
   it('refuses the section of a plugin that it lacks, and other mistakes, without quoting a secret', async () => {
     const mistakes: [object, RegExp][] = [
