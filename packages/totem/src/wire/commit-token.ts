@@ -108,7 +108,8 @@ export function decodeCommitToken(view: DataView, offset: number, length: number
     token.adaptiveToken = view.getUint16(offset + end + 4, true);
   const at = commitTokenSize(count, token);
   if (length >= at + TIMEOUTS_SIZE && view.getUint32(offset + at, true) === TIMEOUTS_MARK) {
-    const read = (field: number): number => Math.min(view.getUint32(offset + at + field, true), MAX_TIMEOUT_MS);
+    const read = (field: number): number =>
+      Math.min(view.getUint32(offset + at + field, true), MAX_TIMEOUT_MS);
     token.timeouts = { token: read(4), consensus: read(8), heartbeat: read(12) };
   }
   const reason = checkCommitToken(token);

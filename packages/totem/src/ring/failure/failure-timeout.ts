@@ -82,7 +82,10 @@ export class FailureTimeout {
     const wereLonger = this.timeouts.installed();
     this.shortest = this.longest = this.latest;
     this.apply();
-    if (before > Math.max(adaptive.longest, configured.token) || (wereLonger && this.longestLease < longestLease))
+    if (
+      before > Math.max(adaptive.longest, configured.token) ||
+      (wereLonger && this.longestLease < longestLease)
+    )
       this.formerLeaseEnd = Math.max(this.formerLeaseEnd, r.ports.clock.now() + longestLease);
     this.report();
   }
@@ -149,7 +152,11 @@ function tokenLossTimeout(settings: TotemSettings): number {
   return Math.min(settings.token, heartbeatTimeout(settings));
 }
 
-function heartbeatTimeout({ tokenRetransmit, heartbeatFailuresAllowed, maxNetworkDelay }: TotemSettings): number {
+function heartbeatTimeout({
+  tokenRetransmit,
+  heartbeatFailuresAllowed,
+  maxNetworkDelay,
+}: TotemSettings): number {
   if (heartbeatFailuresAllowed === 0) return MAX_TIMEOUT_MS;
   return Math.min(MAX_TIMEOUT_MS, heartbeatFailuresAllowed * tokenRetransmit + maxNetworkDelay);
 }

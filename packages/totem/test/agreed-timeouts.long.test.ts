@@ -109,7 +109,9 @@ describe('Ring members with unequal timeouts', () => {
 
   it('keep their own timeouts if any member forwards the commit token without the votes', () => {
     for (const id of IDS) {
-      const trial = new Trial(SHORT).rewrite(id, (bytes) => (hasTimeouts(bytes) ? bytes.slice(0, -ADDITION) : bytes));
+      const trial = new Trial(SHORT).rewrite(id, (bytes) =>
+        hasTimeouts(bytes) ? bytes.slice(0, -ADDITION) : bytes,
+      );
       trial.gather().reload(withToken(2000), 2);
       assert.deepEqual(trial.tokens, [1500, 2000, 1500]);
       assert.equal(trial.settle(), false);
@@ -124,7 +126,8 @@ describe('Ring members with unequal timeouts', () => {
         .rewrite(2, (bytes) => {
           found ||= hasTimeouts(bytes);
           const view = new DataView(bytes.buffer, bytes.byteOffset);
-          const isMarked = bytes[3] === PacketType.join && decodeJoin(view, 0, bytes.length).join?.grantsLeases;
+          const isMarked =
+            bytes[3] === PacketType.join && decodeJoin(view, 0, bytes.length).join?.grantsLeases;
           return ignoresRenewals && isMarked ? bytes.slice(0, -4) : bytes;
         })
         .gather();
