@@ -35,6 +35,8 @@ interface Change {
 
 const REQUIRED = { schema: '.extend({ credits: z.number() })', fields: 'credits: 0' };
 const CHANGES: Readonly<Record<string, Change>> = {
+  // What the restarts alone cost.
+  none: {},
   optional: { schema: '.extend({ owner: z.string().optional() })', fields: `owner: 'ada'` },
   default: { schema: `.extend({ env: z.enum(['prod', 'test']).default('prod') })`, fields: `env: 'test'` },
   'indexed-default': {
@@ -169,8 +171,8 @@ await Deployment.of('member', sourceOf({}), { patience: PATIENCE_MS }, async (de
   print(
     '| Change | Calls | Failed | Longest write, s | Longest start, s | Load |\n| --- | --- | --- | --- | --- | --- |',
   );
-  for (const name of ['none', ...values.changes.split(',')]) {
-    const change = name === 'none' ? {} : (CHANGES[name] ?? assert.fail(`there is no change "${name}"`));
+  for (const name of values.changes.split(',')) {
+    const change = CHANGES[name] ?? assert.fail(`there is no change "${name}"`);
     tally = newTally();
     await deploy(deployment.nodes, change);
     await deploy(change.stops === true ? [1] : deployment.nodes, {});
