@@ -10,6 +10,7 @@ const FOR_DEVELOPERS =
 /** Builds for browsers and bundlers, which Node.js does not load. */
 const UNUSED = {
   '@opentelemetry/api': /^build\/es/,
+  '@sqlite.org/sqlite-wasm': /^(?!(package\.json|node\.mjs|.*\/sqlite3(-node\.mjs|\.wasm))$)/,
   tsyringe: /^dist\/esm/,
   yaml: /^browser\//,
   bintrees: /^dist\//,

@@ -3,7 +3,7 @@ import { Help } from '@oclif/core';
 /** The words that can follow `coterie`, by task. Those of a user's plugins come last. */
 const TASKS: Readonly<Record<string, readonly string[]>> = {
   DEVELOP: ['generate', 'dev', 'exec', 'check'],
-  'USE ENGINES': ['call', 'inspect', 'action', 'lock', 'db', 'cpg', 'groups', 'sam'],
+  'USE ENGINES': ['call', 'inspect', 'sql', 'action', 'lock', 'db', 'cpg', 'groups', 'sam'],
   'REPAIR DATA': ['set-row', 'delete-row', 'accept-rows', 'drop-table', 'export', 'import'],
   'SET UP AND CHANGE A CLUSTER': [
     'cluster',

@@ -1,9 +1,6 @@
-import { existsSync } from 'node:fs';
-import { open, rename, rm } from 'node:fs/promises';
-import { interruption, readerGone } from '@coterie/cli-kit';
+import { readerGone } from '@coterie/cli-kit';
 import type { TableSnapshot } from '@coterie/sdk/define';
-import { usage } from '../engines/defined-engine.js';
-import { failing } from './files.js';
+import { writeNewFile } from './new-file.js';
 import { Progress } from './progress.js';
 import { toRowJson } from './row-json.js';
 
@@ -15,23 +12,9 @@ export async function exportToOutput(snapshot: TableSnapshot): Promise<number | 
   return writeLines(snapshot, write, readerGone, !process.stdout.isTTY);
 }
 
-/** The file appears only when it is whole, and only its owner may read it. Returns the number of rows. */
-export async function exportToFile(snapshot: TableSnapshot, path: string): Promise<number> {
-  if (existsSync(path)) throw usage(`${path} exists already`);
-  const partial = `${path}.partial`;
-  const fail = failing('write', path);
-  const interrupted = interruption();
-  await rm(partial, { force: true }).catch(fail);
-  await using file = await open(partial, 'wx', 0o600).catch(fail);
-  try {
-    const rows = await writeLines(snapshot, (text) => file.appendFile(text).catch(fail), interrupted, true);
-    if (rows === undefined) throw usage(`interrupted: ${path} was not written`);
-    await file.sync().catch(fail);
-    await rename(partial, path).catch(fail);
-    return rows;
-  } finally {
-    await rm(partial, { force: true });
-  }
+/** Returns the number of rows. */
+export function exportToFile(snapshot: TableSnapshot, path: string): Promise<number> {
+  return writeNewFile(path, (write, interrupted) => writeLines(snapshot, write, interrupted, true));
 }
 
 async function writeLines(

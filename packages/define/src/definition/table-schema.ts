@@ -1,7 +1,10 @@
 import { createHash } from 'node:crypto';
 import { coversAny } from './defaults.js';
+import { describeDefaults } from './library-defaults.js';
 import { rowCheck, type RowCheck } from './row-check.js';
 import { fitOf, type RowFit } from './row-fit.js';
+import type { ArgumentSchema } from './spec.js';
+import { structureOf } from './structure.js';
 import type { EngineTableOptions, IndexOptions, RowMigration, TableTypes } from './table.js';
 
 const NAME = /^[a-zA-Z]\w{0,39}$/;
@@ -39,6 +42,7 @@ export interface TableSchema {
   readonly indexes: readonly DeclaredIndex[];
   /** Throws if a row does not fit the table's schema. */
   readonly check?: RowCheck | undefined;
+  readonly rowSchema?: ArgumentSchema | undefined;
   /** The fields whose values are the key of each row. */
   readonly key?: readonly string[] | undefined;
   /** Absent if the table has neither a schema nor key fields. */
@@ -97,7 +101,17 @@ export function schemasOf(
       ...declare(index, migrations),
       hasDefault: coversAny(fit?.defaults, index.fields),
     }));
-    return { name, storedAs, shape: migrations.length, migrations, indexes: declared, check, key, fit };
+    return {
+      name,
+      storedAs,
+      shape: migrations.length,
+      migrations,
+      indexes: declared,
+      check,
+      rowSchema: type.schema,
+      key,
+      fit,
+    };
   });
   for (const schema of schemas) {
     const first = storedIn(schemas, schema.storedAs)!;
@@ -111,6 +125,14 @@ export function schemasOf(
 
 export function storedIn(schemas: readonly TableSchema[], storedAs: string): TableSchema | undefined {
   return schemas.find((schema) => schema.storedAs === storedAs);
+}
+
+/** The top-level fields that a table's schema, key and indexes name. */
+export function namedFields({ rowSchema = true, key = [], indexes }: TableSchema): string[] {
+  const described = rowSchema === true ? {} : structureOf(describeDefaults(rowSchema)).fields;
+  const paths = [...key, ...indexes.flatMap(({ fields }) => fields)];
+  // With a dot, the name may be a path or a field.
+  return [...new Set([...Object.keys(described ?? {}), ...paths.filter((path) => !path.includes('.'))])];
 }
 
 /** Whether the entries of an index follow from the stored rows, so that every node computes them. */

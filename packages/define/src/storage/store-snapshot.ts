@@ -3,20 +3,33 @@ import type { StoredText } from './memory/stored-text.js';
 
 const CHUNK_CHARS = 64 * 1024;
 
+type Unread = (StoredText | string)[];
+
 /**
- * A snapshot of the log and of the pages that can have keys with a prefix. Entries are immutable, so none is copied.
+ * A snapshot of the log and of the pages that can have keys with some prefixes. Entries are immutable, so none is copied.
  */
 export class StoreSnapshot {
   /** The unread entries, in reverse order so that each is dropped when it has been read. */
-  private readonly parts: Record<'log' | 'pages', (StoredText | string)[]>;
+  private readonly log: Unread;
+  private readonly pages: Unread[];
 
-  constructor(store: PagedStore, prefix: string) {
-    this.parts = { log: store.logEntries().reverse(), pages: store.pagesWith(prefix).reverse() };
+  constructor(store: PagedStore, ...prefixes: readonly string[]) {
+    this.log = store.logEntries().reverse();
+    this.pages = prefixes.map((prefix) => store.pagesWith(prefix).reverse());
   }
 
-  /** Returns the next whole lines of a part, or an empty string at its end. */
-  read(part: 'log' | 'pages'): string {
-    const texts = this.parts[part];
+  /** Releases what has not been read. */
+  close(): void {
+    for (const texts of [this.log, ...this.pages])
+      for (const text of texts.splice(0)) if (typeof text !== 'string') text.release();
+  }
+
+  /**
+   * Returns the next whole lines of a part, or an empty string at its end.
+   * @param at the position of the prefix whose pages to read
+   */
+  read(part: 'log' | 'pages', at = 0): string {
+    const texts = part === 'log' ? this.log : (this.pages[at] ?? []);
     let lines = '';
     while (texts.length > 0) {
       const next = texts.pop()!;

@@ -59,12 +59,25 @@ export interface LoadTrial extends LoadCounts {
 
 /** All rows of a table at one moment. */
 export interface TableSnapshot {
+  /** The name of the table. */
+  readonly name: string;
+  /**
+   * Present if the node applies the migrations and defaults of its code to the rows. A row with another `shape` could
+   * not be migrated.
+   */
+  readonly declared?: {
+    readonly shape: number;
+    /** The top-level fields that the table's schema, key and indexes name. */
+    readonly fields: readonly string[];
+    /** The fields that form the key, if the table declares them. */
+    readonly key?: readonly string[] | undefined;
+  };
   /** The number of rows. */
   readonly size: number;
   /** False if the snapshot was taken with `stale`, and may therefore lack writes that other nodes have acknowledged. */
   readonly isCurrent: boolean;
   /**
-   * The rows in key order, as they are stored and without being migrated. You can iterate over the batches only once.
+   * The rows in key order. Without `declared`, they are as they are stored. You can iterate over the batches only once.
    */
   readonly batches: AsyncIterable<readonly TableRow[]>;
 }

@@ -49,8 +49,24 @@ export type Inspection =
     }
   | ({ readonly kind: 'try' } & Load)
   | { readonly kind: 'snapshot'; readonly table: string }
-  /** Reads the next lines of the connection's snapshot. An empty response ends that part. */
-  | { readonly kind: 'read'; readonly part: 'log' | 'pages' };
+  /** Takes one snapshot of all tables, and is answered with a list of {@link HeldTable}. 0.1.10 refuses it. */
+  | { readonly kind: 'snapshots' }
+  /**
+   * Reads the next lines of the connection's snapshot. An empty response ends that part.
+   * `table` is the position of a table in the answer to `snapshots`.
+   */
+  | { readonly kind: 'read'; readonly part: 'log' | 'pages'; readonly table?: number };
+
+/** A table in a snapshot of all tables. The node migrates its rows, and the client adds the defaults. */
+export interface HeldTable {
+  readonly name: string;
+  readonly prefix: string;
+  readonly size: number;
+  readonly shape: number;
+  readonly fields: readonly string[];
+  readonly defaults: readonly { readonly path: readonly (string | 0)[]; readonly json: string }[];
+  readonly key?: readonly string[] | undefined;
+}
 
 export interface InspectRequest {
   /** The request's number, which is the same in each retry. */

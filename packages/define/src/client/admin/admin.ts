@@ -15,7 +15,8 @@ import { valueAt } from '../../definition/index-values.js';
 import { orderedTypeOf, type Condition, type Where } from '../../wire/conditions.js';
 import { ask } from './ask.js';
 import { CurrentConnection } from './current-connection.js';
-import { rowOf, rowsOf } from './table-snapshot.js';
+import { snapshotOfAll, snapshotOfTable } from './node-snapshots.js';
+import { rowOf } from './table-snapshot.js';
 import type {
   EngineSchema,
   LoadCounts,
@@ -132,13 +133,20 @@ export class EngineAdmin implements AsyncDisposable {
    * takes another snapshot. A node keeps at most four snapshots.
    */
   async snapshot(table: string): Promise<TableSnapshot> {
-    type Begun = Omit<TableSnapshot, 'batches'> & { readonly prefix: string };
-    const { prefix, ...rest } = (await this.ask<Begun>({ kind: 'snapshot', table })).value;
-    return {
-      ...rest,
-      isCurrent: this.current !== undefined,
-      batches: rowsOf(this.read('log'), this.read('pages'), prefix),
-    };
+    const snapshot = await snapshotOfTable((inspection) => this.ask(inspection), table);
+    return { ...snapshot, isCurrent: this.current !== undefined };
+  }
+
+  /**
+   * Takes a snapshot of all tables at one revision, which counts as one {@link snapshot}. The rows have the migrations
+   * and defaults of the node's code. Read the tables one after the other.
+   *
+   * A node of 0.1.10 supplies the rows as they are stored. If its data changes between the reads of two tables, the
+   * second read fails with a RangeError.
+   */
+  async snapshots(): Promise<TableSnapshot[]> {
+    const snapshots = await snapshotOfAll((inspection) => this.ask(inspection));
+    return snapshots.map((snapshot) => ({ ...snapshot, isCurrent: this.current !== undefined }));
   }
 
   /**
@@ -261,10 +269,6 @@ export class EngineAdmin implements AsyncDisposable {
       };
     });
     return { items, chars: lines.length, ...(typeof value.next === 'string' && { next: value.next }) };
-  }
-
-  private async *read(part: 'log' | 'pages'): AsyncGenerator<string, void> {
-    for (let lines; (lines = (await this.ask({ kind: 'read', part })).lines) !== '';) yield lines;
   }
 }
 

@@ -38,7 +38,7 @@ export class CurrentConnection {
       if (error !== signal.reason) throw error;
       throw new CoterieError(
         'COTERIE_E_CALL_TIMEOUT',
-        `${this.engine.name}: no answer within ${timeout / 1000} s, because the node has no quorum or is not running. To read a node's own copy, use "coterie export --stale", or the option "stale" of EngineAdmin`,
+        `${this.engine.name}: no answer within ${timeout / 1000} s, because the node has no quorum or is not running. To read a node's own copy, use "coterie export --stale", "coterie sql --stale", or the option "stale" of EngineAdmin`,
       );
     }
   }

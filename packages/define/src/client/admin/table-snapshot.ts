@@ -2,7 +2,7 @@ import { argumentOutOfRange } from '@coterie/contract/portable';
 import { EntryKind } from '../../storage/entry.js';
 import { decodeKey } from '../../storage/keys.js';
 import { Prefix, type Pair } from '../../storage/keyspace.js';
-import { named, parseCatalog, validRowPrefix } from '../../definition/catalog.js';
+import { named, parseCatalog, validRowPrefix, type CatalogTable } from '../../definition/catalog.js';
 import { shapeOf, storedRow } from '../../handlers/rows.js';
 import { noSuchTable } from '../../handlers/repaired-rows.js';
 import type { TableRow, TableSnapshot } from '../../wire/repair-types.js';
@@ -19,28 +19,40 @@ const MAX_BATCH_ROWS = 1000;
  * @param storedAs the name under which the table is stored
  * @throws RangeError if the entries contain no such table
  */
-export async function snapshotOfEntries(
+export function snapshotOfEntries(
   entries: () => AsyncIterable<Uint8Array>,
   storedAs: string,
-): Promise<TableSnapshot> {
+): Promise<TableSnapshot>;
+/** Reads all tables from the entries. The function `entries` is called once, and again for each table that you read. */
+export function snapshotOfEntries(entries: () => AsyncIterable<Uint8Array>): Promise<TableSnapshot[]>;
+export async function snapshotOfEntries(
+  entries: () => AsyncIterable<Uint8Array>,
+  storedAs?: string,
+): Promise<TableSnapshot | TableSnapshot[]> {
   async function* textsOf(...kinds: readonly number[]): AsyncGenerator<string, void> {
     for await (const entry of entries()) if (kinds.includes(entry[0]!)) yield Buffer.from(entry).toString();
   }
-  const countKey = Prefix.rowCount + storedAs;
   const log: string[] = [];
   const described: string[] = [];
   for await (const text of textsOf(EntryKind.page, EntryKind.log))
     if (text.charCodeAt(0) === EntryKind.log) log.push(text);
-    else if ([Prefix.catalog, countKey].some((key) => text.includes(`\n${key}\t`))) described.push(text);
+    else if ([Prefix.catalog, Prefix.rowCount].some((prefix) => text.includes(`\n${prefix}`)))
+      described.push(text);
   const get = async (key: string): Promise<string | undefined> => {
     for await (const [first] of merged(log, described, key)) return first![0] === key ? first![1] : undefined;
     return undefined;
   };
   const { tables } = parseCatalog(await get(Prefix.catalog));
+  const snapshotOf = async (table: CatalogTable): Promise<TableSnapshot> => ({
+    name: table.name,
+    size: Number((await get(Prefix.rowCount + table.name)) ?? 0),
+    isCurrent: true,
+    batches: rowsOf(log, textsOf(EntryKind.page), validRowPrefix(table)),
+  });
+  if (storedAs === undefined) return Promise.all(tables.map(snapshotOf));
   const table = named(tables, storedAs);
   if (table === undefined) throw argumentOutOfRange(noSuchTable(storedAs, tables));
-  const batches = rowsOf(log, textsOf(EntryKind.page), validRowPrefix(table));
-  return { size: Number((await get(countKey)) ?? 0), isCurrent: true, batches };
+  return snapshotOf(table);
 }
 
 /** @param prefix the prefix of the table's keys */

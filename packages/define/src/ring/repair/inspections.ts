@@ -21,7 +21,9 @@ import {
   type Load,
 } from '../../wire/index.js';
 import { NO_ADMINISTRATOR, load, refusing, schemaNamed } from '../../handlers/repaired-rows.js';
-import { StoreSnapshot } from '../../storage/store-snapshot.js';
+import { namedFields } from '../../definition/table-schema.js';
+import type { HeldTable } from '../../wire/repair.js';
+import { HeldSnapshot, type SnapshotPart } from './held-snapshot.js';
 import type { EngineSchema, LoadTrial } from '../../wire/repair-types.js';
 
 /** Each snapshot keeps the table's old pages in memory. */
@@ -32,7 +34,7 @@ type Result = readonly [value: unknown, lines?: string];
 
 /** Answers an administrator's tools from this node's copy, also without quorum. It changes nothing. */
 export class Inspections {
-  private readonly snapshots = new Map<Client, StoreSnapshot>();
+  private readonly snapshots = new Map<Client, HeldSnapshot>();
 
   constructor(
     private readonly runtime: Runtime,
@@ -41,17 +43,32 @@ export class Inspections {
   ) {}
 
   answer({ number, inspection }: InspectRequest, client: Client): void {
-    const response = isReading(inspection)
-      ? this.inTransaction(`inspection ${client.id} ${number}`, (transaction) =>
-          this.read(inspection, client, transaction),
-        )
-      : responseOf(() => this.describe(inspection, client));
+    const response = this.responseTo(inspection, client, `inspection ${client.id} ${number}`);
     if (response === undefined) client.respond(RequestId.inspect, CsError.TRY_AGAIN);
     else client.respond(RequestId.inspect, CsError.OK, InspectResponse, response);
   }
 
   disconnected(client: Client): void {
-    this.snapshots.delete(client);
+    this.release(client);
+  }
+
+  private responseTo(inspection: Inspection, client: Client, job: string): InspectResponse | undefined {
+    if (isReading(inspection))
+      return this.inTransaction(job, (transaction) => this.read(inspection, client, transaction));
+    const snapshot = this.snapshots.get(client);
+    if (inspection?.kind !== 'read' || snapshot === undefined)
+      return responseOf(() => this.describe(inspection, client));
+    const at = Number.isInteger(inspection.table) ? inspection.table! : 0;
+    const response = snapshot.read(
+      inspection.part === 'log' ? 'log' : 'pages',
+      at,
+      (lines, runsMigrations) => {
+        const work = (): Result => [undefined, lines()];
+        return runsMigrations ? this.inTransaction(job, work) : responseOf(work);
+      },
+    );
+    if (snapshot.isFinished) this.release(client);
+    return response;
   }
 
   /**
@@ -76,12 +93,8 @@ export class Inspections {
   private describe(inspection: Inspection, client: Client): Result {
     if (inspection?.kind === 'schema') return [this.schema];
     if (inspection?.kind === 'snapshot') return this.snapshot(inspection.table, client);
-    const snapshot = this.snapshots.get(client);
-    if (inspection?.kind !== 'read' || snapshot === undefined)
-      throw new InvalidCallError('this node cannot answer that');
-    const lines = snapshot.read(inspection.part === 'log' ? 'log' : 'pages');
-    if (lines === '' && inspection.part !== 'log') this.snapshots.delete(client);
-    return [undefined, lines];
+    if (inspection?.kind === 'snapshots') return [this.snapshotOfAll(client)];
+    throw new InvalidCallError('this node cannot answer that');
   }
 
   private get schema(): EngineSchema {
@@ -101,12 +114,37 @@ export class Inspections {
   private snapshot(name: string, client: Client): Result {
     const { store, catalog } = this.replica.tables;
     const { storedAs } = schemaNamed(this.runtime.schemas, catalog, name);
-    this.snapshots.delete(client);
+    const prefix = validRowPrefix(named(catalog.tables, storedAs) ?? { name: storedAs });
+    this.hold(client, [{ prefix }]);
+    return [{ prefix, size: rowCountOf(store, storedAs), isCurrent: this.cluster.quorate }];
+  }
+
+  private snapshotOfAll(client: Client): HeldTable[] {
+    const { store, catalog } = this.replica.tables;
+    const parts: SnapshotPart[] = [];
+    const tables = allSchemas(this.runtime.schemas, catalog).map((schema): HeldTable => {
+      const { name, storedAs, shape, key, migrations, fit } = schema;
+      const stored = named(catalog.tables, storedAs);
+      const prefix = validRowPrefix(stored ?? { name: storedAs });
+      const isBehind = (stored?.oldestShape ?? 0) < migrations.length;
+      parts.push({ prefix, migrated: isBehind ? schema : undefined });
+      const size = rowCountOf(store, storedAs);
+      return { name, prefix, size, shape, key, fields: namedFields(schema), defaults: fit?.defaults ?? [] };
+    });
+    this.hold(client, parts);
+    return tables;
+  }
+
+  private hold(client: Client, parts: readonly SnapshotPart[]): void {
+    this.release(client);
     if (this.snapshots.size >= MAX_SNAPSHOTS)
       throw new InvalidCallError(`${MAX_SNAPSHOTS} exports are running on this node: wait for one to end`);
-    const prefix = validRowPrefix(named(catalog.tables, storedAs) ?? { name: storedAs });
-    this.snapshots.set(client, new StoreSnapshot(store, prefix));
-    return [{ prefix, size: rowCountOf(store, storedAs), isCurrent: this.cluster.quorate }];
+    this.snapshots.set(client, new HeldSnapshot(this.replica.tables.store, parts));
+  }
+
+  private release(client: Client): void {
+    this.snapshots.get(client)?.close();
+    this.snapshots.delete(client);
   }
 
   private read(inspection: Reading, client: Client, transaction: Transaction): Result {

@@ -1,0 +1,100 @@
+import { Args, DaemonCommand, Flags, paint, printable } from '@coterie/cli-kit';
+import type { TableSnapshot } from '@coterie/sdk/define';
+import { backupEntries } from '@coterie/store-leveldb/client';
+import { STANDARD_STREAM, openSeekable } from '../data/files.js';
+import { refuseExisting } from '../data/new-file.js';
+import { TABLE_ARGS, administering, usage } from '../engines/defined-engine.js';
+import { answerJson, answerText, tablesText } from '../sql/answer-text.js';
+import { copyTables, writeDatabase, type EngineCopy } from '../sql/engine-copy.js';
+import { answerOf } from '../sql/question.js';
+import { Sqlite } from '../sql/sqlite.js';
+
+export default class Sql extends DaemonCommand {
+  static override summary = "Run a SELECT statement on a copy of an engine's tables";
+  static override description =
+    'Copies the tables into SQLite, in this process, and prints the result of one statement. Without a statement, it lists the tables and their columns. All tables come from one revision, and the engine keeps running. Like a query, the command waits until this node has all acknowledged writes, and fails after 30 s without quorum. A table has the column _key, or _key1, _key2 and so on for the parts of a tuple, and a column for each top-level field. A row that is not an object is in the column _value. Dates are ISO text in UTC, booleans are 0 and 1, and nested values are JSON. A statement that writes is refused.';
+  static override examples = [
+    'shop',
+    "shop 'SELECT status, count(*), sum(total) FROM orders GROUP BY status'",
+    `shop "SELECT _key FROM orders WHERE address ->> 'city' = 'Oslo' AND placed >= '2030-01-31'" --json`,
+    'shop --backup monday.backup --output monday.sqlite',
+  ].map((words) => `<%= config.bin %> sql ${words}`);
+  static override enableJsonFlag = true;
+  static override args = {
+    engine: TABLE_ARGS.engine,
+    statement: Args.string({
+      description: "One statement that reads, in SQLite's dialect",
+      ignoreStdin: true,
+    }),
+  };
+  static override flags = {
+    backup: Flags.string({
+      summary:
+        'Read the rows from this backup file, or from standard input if FILE is -. No daemon is needed',
+      helpValue: 'FILE',
+    }),
+    stale: Flags.boolean({
+      summary: "Read this node's copy without waiting, also without quorum. It may lack the latest writes",
+      exclusive: ['backup'],
+    }),
+    output: Flags.string({
+      summary: 'Create this SQLite database with all tables, which only you can read. It takes no statement',
+      helpValue: 'FILE',
+    }),
+  };
+  protected override readOnly = true;
+
+  async run(): Promise<unknown> {
+    const { args, flags } = await this.parse(Sql);
+    const { engine, statement } = args;
+    const { backup, output, stale } = flags;
+    if (output !== undefined) {
+      // The user would expect the result of the statement in the file.
+      if (statement !== undefined) throw usage('--output writes all tables, and takes no statement');
+      if (output === STANDARD_STREAM) throw usage('--output takes the name of a file');
+      refuseExisting(output);
+    }
+    using sqlite = await Sqlite.open();
+    const load = (snapshots: readonly TableSnapshot[]): Promise<EngineCopy> => {
+      if (stale) this.remark("This is one node's copy, which may lack the latest writes.");
+      if (snapshots.some(({ declared }) => declared === undefined))
+        this.remark(
+          `${backup === undefined ? 'This node runs Coterie 0.1.10' : 'A backup has no code'}, so rows appear as they are stored, without pending migrations or defaults.`,
+        );
+      return copyTables(sqlite, snapshots, statement);
+    };
+    const copy = await (backup === undefined
+      ? administering(engine, this.runDir(flags), async (admin) => load(await admin.snapshots()), { stale })
+      : fromBackup(backup, engine, load));
+    for (const warning of copy.warnings) this.remark(warning);
+
+    if (statement === undefined) {
+      if (output !== undefined) await writeDatabase(sqlite, output);
+      this.log(output === undefined ? tablesText(copy.tables) : `Wrote ${printable(output)}.`);
+      return copy.tables;
+    }
+    const answer = answerOf(sqlite, copy, statement);
+    return this.jsonEnabled() ? answerJson(answer) : this.log(answerText(answer));
+  }
+
+  /** Unlike `logToStderr`, this also prints with --json. */
+  private remark(text: string): void {
+    process.stderr.write(`${paint.warn(printable(text))}\n`);
+  }
+}
+
+async function fromBackup<T>(
+  path: string,
+  engine: string,
+  load: (snapshots: readonly TableSnapshot[]) => Promise<T>,
+): Promise<T> {
+  const { snapshotOfEntries } = await import('@coterie/sdk/define');
+  await using backup = await openSeekable(path);
+  try {
+    const snapshots = await snapshotOfEntries(() => backupEntries(backup, engine));
+    if (snapshots.length === 0) throw new RangeError(`it has no tables of ${engine}`);
+    return await load(snapshots);
+  } catch (error) {
+    throw error instanceof RangeError ? usage(`cannot read ${path}: ${error.message}`) : error;
+  }
+}

@@ -1,0 +1,64 @@
+import { usage } from '../engines/defined-engine.js';
+import type { EngineCopy } from './engine-copy.js';
+import { distinctNames } from './names.js';
+import type { Sqlite, SqlValue, Statement } from './sqlite.js';
+
+/** The result is held in memory, and a recursive statement may have no end. */
+const MAX_RESULT_BYTES = 256 * 1024 * 1024;
+const BYTES_PER_VALUE = 24;
+const MAX_HINT_COLUMNS = 40;
+const ONLY_READS =
+  'only a statement that reads, such as SELECT, is allowed, because it runs on a copy and cannot change the cluster. To change rows, use "coterie set-row" or "coterie delete-row"';
+
+export interface Answer {
+  readonly columns: readonly string[];
+  readonly rows: readonly (readonly SqlValue[])[];
+}
+
+/** @throws CoterieError COTERIE_E_USAGE unless the text is one valid statement that only reads */
+export function answerOf(sqlite: Sqlite, copy: EngineCopy, sql: string): Answer {
+  const statement = prepared(sqlite, copy, sql);
+  const { columns, isReadOnly, parameters } = sqlite.describe(statement);
+  // SQLite also counts BEGIN, ATTACH and the setting of a PRAGMA as reads.
+  if (!isReadOnly || columns.length === 0) throw usage(ONLY_READS);
+  if (parameters > 0)
+    throw usage('the statement has a parameter, such as ? or $name: write its value instead');
+  const rows: SqlValue[][] = [];
+  let bytes = 0;
+  for (const row of sqlite.rows(statement)) {
+    for (const value of row)
+      bytes +=
+        BYTES_PER_VALUE + (typeof value === 'string' || value instanceof Uint8Array ? value.length : 0);
+    if (bytes > MAX_RESULT_BYTES)
+      throw usage('the result is larger than 256 MiB: add a LIMIT, or write the database with --output');
+    rows.push(row);
+  }
+  // A join often has two columns of one name, of which a JSON object would keep only one.
+  const isAmbiguous = new Set(columns).size < columns.length;
+  return { columns: isAmbiguous ? distinctNames(columns) : columns, rows };
+}
+
+function prepared(sqlite: Sqlite, copy: EngineCopy, sql: string): Statement {
+  let first: ReturnType<Sqlite['prepare']>;
+  try {
+    first = sqlite.prepare(sql);
+  } catch (error) {
+    const { message } = error as Error;
+    throw usage(message + hintFor(message, copy));
+  }
+  if (first.statement === undefined) throw usage('the statement is empty');
+  if (first.rest.replace(/--.*|\/\*[^]*?(\*\/|$)|[\s;]/g, '') !== '')
+    throw usage('give only one statement. To name a step, use WITH');
+  return first.statement;
+}
+
+function hintFor(message: string, { names, tables }: EngineCopy): string {
+  if (message.startsWith('no such table')) return `. The tables are ${names.join(', ') || 'none'}`;
+  if (!/no such column|no column named/.test(message)) return '';
+  const hints = tables.map(({ name, rows, columns }) => {
+    const list = columns.slice(0, MAX_HINT_COLUMNS).map((column) => column.name);
+    if (columns.length > list.length) list.push('and more');
+    return `. ${name} has ${rows === 0 ? 'no rows, and ' : ''}the columns ${list.join(', ')}`;
+  });
+  return hints.join('');
+}
