@@ -110,7 +110,7 @@ describe("The schema of a table's rows", () => {
   it('may admit an indexed field in any other way', () => {
     const keywords = '$ref allOf anyOf oneOf if dependentSchemas dependencies unevaluatedProperties';
     for (const keyword of [...keywords.split(' '), 'additionalProperties', 'patternProperties'])
-      rowCheck(standard({ properties: {}, [keyword]: {} }), ['a']);
+      rowCheck(standard({ properties: {}, [keyword]: [] }), ['a']);
     rowCheck(true, ['a'])({ b: 1 });
   });
 
