@@ -94,11 +94,8 @@ describeWith([program('setpriv')], 'the data of a running service', function () 
         `coterie inspect app users --where 'visits>1' --where 'mail>=99@' --where 'joined>{"$":"Date","v":"2016-01-01"}' --limit 3`,
         /^Key +Row\n(9|99) .*\n(9|99) .*\n$/,
       );
-      for (const operator of '<=')
-        await says(
-          `coterie inspect app users --where 'joined${operator}2016-01-01'`,
-          /^failed: .*no row of users has a string in joined, whose type is Date/,
-        );
+      await says(`coterie inspect app users --where 'joined<2016-01-01'`, /^There are none/);
+      await says(`coterie inspect app users --where 'joined=2016-01-01'`, /For a whole day/);
       await says(
         'coterie inspect app users --where taem=desk',
         /^failed: .*no row of users has a value in taem/,

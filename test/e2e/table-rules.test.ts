@@ -20,7 +20,7 @@ export const plugin = defineEngine({
 describe('A table with a schema and an index of dates', function () {
   this.timeout(300_000);
 
-  it('refuses dates as text and misspelt fields in "import" and "set-row", and a bound that HTTP has sent as text', () =>
+  it('refuses ambiguous dates and misspelt fields in "import" and "set-row", and a bound that HTTP has sent as text', () =>
     Deployment.of('member', SOURCE, { size: 1 }, async (deployment) => {
       const expires = { $: 'Date', v: '2030-01-31T12:00:00.000Z' };
       const file = join(deployment.folder, 'sessions.jsonl');
@@ -32,8 +32,8 @@ describe('A table with a schema and an index of dates', function () {
         deployment.coterie(1, 'set-row', NAME, 'sessions', 's0', JSON.stringify(row));
 
       assert.match(
-        await importing({ user: 'a', expires }, { user: 'b', expires: expires.v }),
-        /line 2.*\/expires .*expected date/s,
+        await importing({ user: 'a', expires }, { user: 'b', expires: '01/02/2030' }),
+        /line 2.*"expires" .*which part is the day/s,
       );
       assert.doesNotMatch(await importing({ user: 'a', expires }), /invalid/);
       assert.match(await setting({ user: 'a', expires, expirse: 1 }), /\/expirse is unknown/);

@@ -170,7 +170,7 @@ describe('a file of rows', () => {
       ['key,row\n1,2', 1, /it is CSV.*--key/],
       ['\ufeff"key";"row"\r\n1;2', 1, /it is CSV/],
       [' row_to_json \n-------------\n {"a":1}', 1, /psql -At/],
-      ['rows', 1, /"r" in place of an object/],
+      [`${ONE}\nrows`, 2, /"r" in place of an object/],
       [Buffer.from('PK\x03\x04\x14\0\0\0', 'latin1'), 1, /zip archive/],
       ...[
         '9007199254740993.00',

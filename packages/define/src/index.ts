@@ -73,6 +73,7 @@ export type {
   TableRow,
   TableSnapshot,
   UnfitRow,
+  ValueType,
 } from './wire/repair-types.js';
 export type { Condition, Where } from './wire/conditions.js';
 export {

@@ -1,21 +1,23 @@
 import { Args, DaemonCommand, Flags, printable } from '@coterie/cli-kit';
 import { CoterieError } from '@coterie/sdk';
 import type { LoadCounts } from '@coterie/sdk/define';
+import { BadRows } from '../data/bad-rows.js';
 import { STANDARD_STREAM, openInput } from '../data/files.js';
 import { CopyError, LineError } from '../data/json-values.js';
 import { ANY_KEY_FLAG, KindCheck, keyFieldsOf, warning } from '../data/kind-check.js';
 import { Progress, rowsText } from '../data/progress.js';
 import type { NumberedRow } from '../data/row-batches.js';
 import { TableImport } from '../data/table-import.js';
-import { TABLE_ARGS, administering, inspecting } from '../engines/defined-engine.js';
+import { TABLE_ARGS, administering, inspecting, usage } from '../engines/defined-engine.js';
 
 export default class Import extends DaemonCommand {
   static override summary = 'Add the rows from a file to a table while the engine is running';
   static override description =
-    'The file must contain objects of the form {"key": KEY, "row": ROW}, as "coterie export" writes them, either one after another or in a single array. To import data from other tools, use --key, which a table that declares its key does not need. Each object is then a row, and Extended JSON from mongoexport is converted. Rows with an earlier "shape" are migrated, and rows with any "shape" keep the fields that the table\'s schema does not know. The command writes the rows in many transactions, so if it fails or is interrupted, run the same command again. With --replace, rows that exchange unique values are written together in the last transaction.\n\nConvert other formats to JSON first. Use "mlr --icsv --ojsonl cat" for CSV, also for a spreadsheet that you have saved as CSV. Use "sqlite3 -json" for SQLite, and "psql -At" with row_to_json for PostgreSQL. Pipe a compressed file through gunzip or a similar program.';
+    'The file must contain objects of the form {"key": KEY, "row": ROW}, as "coterie export" writes them, either one after another or in a single array. To import data from other tools, use --key, which a table that declares its key does not need. Each object is then a row, and Extended JSON from mongoexport is converted. Rows with an earlier "shape" are migrated, and rows with any "shape" keep the fields that the table\'s schema does not know. The command writes the rows in many transactions, so if it fails or is interrupted, run the same command again. With --replace, rows that exchange unique values are written together in the last transaction.\n\nA file that is not JSON is read as CSV, with commas, semicolons or tabs. Its first line names the fields. Save a spreadsheet as "CSV UTF-8". Use "sqlite3 -json" for SQLite, and "psql -At" with row_to_json, or "psql --csv", for PostgreSQL. Text becomes the date, number, bigint, boolean, list or object that the table\'s schema wants, if it has only one meaning and nothing is lost. Without a schema, only the fields that --type names are converted. Pipe a compressed file through gunzip or a similar program.';
   static override examples = [
     'shop orders orders.jsonl --dry-run',
     'shop users users.jsonl --key _id',
+    'shop products products.csv --key sku --type cents=number',
     'shop orders --replace < orders.jsonl',
   ].map((words) => `<%= config.bin %> import ${words}`);
   static override enableJsonFlag = true;
@@ -31,10 +33,17 @@ export default class Import extends DaemonCommand {
       multiple: true,
       multipleNonGreedy: true,
     }),
+    type: Flags.string({
+      summary:
+        'Convert this field to date, number, bigint, boolean, json or string. The type utc is a date whose times are in UTC unless they have a zone. Both date and utc cut times to milliseconds. Repeat the flag for each field',
+      helpValue: 'FIELD=TYPE',
+      multiple: true,
+      multipleNonGreedy: true,
+    }),
     'any-key': ANY_KEY_FLAG,
     replace: Flags.boolean({ summary: 'Also overwrite rows that exist and differ', default: false }),
     'dry-run': Flags.boolean({
-      summary: 'Check and count the rows without changing anything',
+      summary: 'Check and count the rows without changing anything, and report all bad rows by kind',
       default: false,
     }),
   };
@@ -42,9 +51,13 @@ export default class Import extends DaemonCommand {
   async run(): Promise<LoadCounts> {
     const { args, flags } = await this.parse(Import);
     const { engine, table, file = STANDARD_STREAM } = args;
-    const options = { replace: flags.replace, dryRun: flags['dry-run'] };
+    const badRows = new BadRows();
+    const onBadRow = flags['dry-run'] ? (error: LineError) => badRows.add(error) : undefined;
+    const options = { replace: flags.replace, dryRun: flags['dry-run'], onBadRow };
     const runDir = this.runDir(flags);
     const { rowBatches } = await import('../data/row-batches.js');
+    const { Conversion, namedTypesOf } = await import('../data/conversion.js');
+    const namedTypes = namedTypesOf(flags.type ?? []);
     await using input = await openInput(file);
     const { counts, growthBytes, unknownFields } = await administering(engine, runDir, async (admin) => {
       // A wrong table or user is reported even for an empty file.
@@ -52,34 +65,63 @@ export default class Import extends DaemonCommand {
       const kinds = await inspecting(engine, runDir, (inspector) => KindCheck.of(inspector, admin, table));
       const warn = (line: number, message: string): void =>
         warning(`${input.name}, line ${line}: ${message}`);
-      const rowOptions = { keyFields: flags.key, declaredKey: await keyFieldsOf(admin, table), warn };
+      const rowType = await admin.rowType(table);
+      const conversion = new Conversion(rowType, namedTypes, warning);
+      const onCsv = (): void => {
+        if (rowType === undefined)
+          throw usage(
+            'this node runs Coterie 0.1.10, which cannot tell the types of the columns. Import CSV on an upgraded node',
+          );
+        if (rowType.types === undefined && namedTypes.size === 0)
+          warning(
+            `no schema of ${table} names the types of its fields, so they all stay text. --type converts a field`,
+          );
+      };
+      const declaredKey = await keyFieldsOf(admin, table);
+      const rowOptions = { keyFields: flags.key, declaredKey, conversion, warn, onCsv, onBadRow };
+      const hasFittingKey = ({ key, line }: NumberedRow): boolean => {
+        const fault = flags['any-key'] ? undefined : kinds.keyFault(key);
+        if (fault === undefined) return true;
+        if (onBadRow === undefined) throw new LineError(line, fault);
+        onBadRow(new LineError(line, fault));
+        return false;
+      };
       async function* checked(): AsyncGenerator<NumberedRow[], void> {
-        for await (const batch of rowBatches(input.chunks, rowOptions)) {
-          for (const { key, line } of flags['any-key'] ? [] : batch) {
-            const fault = kinds.keyFault(key);
-            if (fault !== undefined) throw new LineError(line, fault);
-          }
+        for await (const all of rowBatches(input.chunks, rowOptions)) {
+          const batch = all.filter(hasFittingKey);
           for (const row of batch) for (const message of kinds.warnings(row)) warn(row.line, message);
-          yield batch;
+          if (batch.length > 0) yield batch;
         }
+        if (badRows.count === 0)
+          for (const name of conversion.unusedNames)
+            warning(
+              `--type had no effect on ${name}: no row has that field, except perhaps rows with a "shape"`,
+            );
       }
       const job = new TableImport(admin, table, options);
       using progress = new Progress();
       await job
         .run(checked(), () => progress.show(job.rows, input.share()))
         .catch((error: unknown) => {
+          if (error instanceof LineError && badRows.count > 0)
+            throw importError([
+              ...badRows.report(input.name),
+              `The check has ended at line ${error.line}: ${error.message}`,
+            ]);
           const written = options.dryRun ? 0 : job.counts.added + job.counts.replaced;
           const rest =
             written === 0
               ? ''
               : `. ${rowsText(written)} written so far: mend the cause, and run the command again${error instanceof CopyError ? ' with --replace' : ''}`;
           if (error instanceof LineError)
-            throw new CoterieError(
-              'COTERIE_E_IMPORT',
-              printable(`${input.name}, line ${error.line}: ${error.message}${rest}`),
-            );
+            throw importError([`${input.name}, line ${error.line}: ${error.message}${rest}`]);
           throw error instanceof CoterieError ? new CoterieError(error.code, error.message + rest) : error;
         });
+      if (badRows.count > 0)
+        throw importError([
+          ...badRows.report(input.name),
+          `In all, ${rowsText(badRows.count)} would be refused.`,
+        ]);
       return job;
     });
     if (unknownFields.size > 0)
@@ -95,6 +137,10 @@ export default class Import extends DaemonCommand {
     if (kept > 0) this.log(`Different in the table, and kept: ${kept}. --replace overwrites them.`);
     return counts;
   }
+}
+
+function importError(lines: readonly string[]): CoterieError {
+  return new CoterieError('COTERIE_E_IMPORT', lines.map(printable).join('\n'));
 }
 
 async function checkRoom(engine: string, runDir: string, growthBytes: number): Promise<void> {

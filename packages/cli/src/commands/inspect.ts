@@ -1,6 +1,8 @@
 import { Args, DaemonCommand, paint, printable } from '@coterie/cli-kit';
-import type { Condition, EngineInspector, PageRequest } from '@coterie/sdk/define';
+import type { EngineInspector, PageRequest } from '@coterie/sdk/define';
 import { Flags } from '@oclif/core';
+import { WHERE_FLAG, wordConditions } from '../data/filters.js';
+import { warning } from '../data/kind-check.js';
 import { VALUES_HELP } from '../data/words.js';
 import { administering, inspecting, usage } from '../engines/defined-engine.js';
 import {
@@ -36,13 +38,7 @@ export default class Inspect extends DaemonCommand {
   };
   static override flags = {
     key: Flags.string({ summary: 'Find the row with this key', exclusive: ['where'] }),
-    where: Flags.string({
-      summary:
-        'Find rows by a field, also with <, <=, > or >= in place of =. A missing field equals null. The node scans the table unless an index fits',
-      helpValue: 'FIELD=VALUE',
-      multiple: true,
-      multipleNonGreedy: true,
-    }),
+    where: WHERE_FLAG,
     unfit: Flags.boolean({
       summary:
         "Check the rows against the table's schema in this node's code, and list those that do not fit",
@@ -116,7 +112,7 @@ export default class Inspect extends DaemonCommand {
     return { ...overview, handlers: handlers.items };
   }
 
-  private list({ columns, cells, items, next }: Listing): object {
+  private list({ columns, cells, items, next, doubt }: Listing): object {
     const widths = columns.map(({ length }, at) =>
       Math.max(length, ...cells.map((row) => Math.min(MAX_PADDING, row[at]!.length))),
     );
@@ -125,9 +121,11 @@ export default class Inspect extends DaemonCommand {
         .map((cell, at) => cell.padEnd(widths[at]!))
         .join('  ')
         .trimEnd();
-    this.log(
-      cells.length === 0 ? 'There are none.' : [paint.quiet(line(columns)), ...cells.map(line)].join('\n'),
-    );
+    if (doubt !== undefined) warning(doubt);
+    else
+      this.log(
+        cells.length === 0 ? 'There are none.' : [paint.quiet(line(columns)), ...cells.map(line)].join('\n'),
+      );
     if (next !== undefined) this.log(paint.quiet(`There are more: add --after ${next}`));
     return { items, next };
   }
@@ -135,16 +133,5 @@ export default class Inspect extends DaemonCommand {
 
 function searchOf(key: string | undefined, conditions: readonly string[] | undefined): Search | undefined {
   if (conditions === undefined) return key === undefined ? undefined : { key };
-  const where = conditions.map((condition) => {
-    const [, field, operator, word] = /^([^=<>]*[^=<>!\s])\s*([<>]=?|=)(.*)$/s.exec(condition) ?? [];
-    if (field === undefined)
-      throw usage(`--where takes FIELD=VALUE, or the same in quotes with <, <=, > or >=, not "${condition}"`);
-    // A space after the operator is layout only if there is one before it too.
-    return [
-      field,
-      /\s/.test(condition[field.length]!) ? word!.trimStart() : word!,
-      operator as Condition[1],
-    ] as const;
-  });
-  return { where };
+  return { where: wordConditions(conditions) };
 }

@@ -1,15 +1,16 @@
-/* Names the files that people take for JSON, and says what to do with each. */
+/* Tells the formats of files apart, and says what to do with those that cannot be imported. */
 
 export const BINARY_ADVICE =
-  'Save a text file as UTF-8, and unpack a zip archive or a compressed file. For a spreadsheet or a database, see "coterie import --help"';
+  'Save a text file as UTF-8 and a spreadsheet as "CSV UTF-8", and unpack a zip archive or a compressed file. For a database, see "coterie import --help"';
 
 export const COPY_ADVICE =
   "Its backslashes are doubled, as by psql's \\copy, which also changes other rows: export with psql -At -c instead";
 
-/** @param text the beginning of a file that is no JSON */
-export function adviceForText(text: string): string | undefined {
-  const [first = '', second = ''] = text.split(/\r?\n|\r/, 2);
-  if (/^-{3}[-+]*$/.test(second)) return 'it is a table that psql has formatted: export with psql -At';
-  if (!/[,;\t]/.test(first)) return undefined;
-  return 'it is CSV, which has no types: convert it to JSON, as with "mlr --icsv --ojsonl cat", and name the key with --key';
+export const PSQL_ADVICE = 'it is a table that psql has formatted: export with psql -At, or with psql --csv';
+
+/** @param head the beginning of a file */
+export function formatOf(head: string): 'json' | 'psql' | 'csv' {
+  // Files that were joined have a byte order mark each, and DOS ends a file with Ctrl-Z.
+  if (['', '{', '[', '\x1a'].includes(head.trimStart().charAt(0))) return 'json';
+  return /^-{3}[-+]*$/.test(head.split(/\r?\n|\r/, 2)[1] ?? '') ? 'psql' : 'csv';
 }

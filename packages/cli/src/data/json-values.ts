@@ -2,14 +2,10 @@
  * Splits a file into JSON values without holding it in memory: JSON Lines, values over several lines, or the items of
  * one array.
  */
-import { NOT_TEXT } from '@coterie/sdk/host';
-import { attempt, decoderFor } from '@coterie/sdk/internal';
-import { BINARY_ADVICE, COPY_ADVICE, adviceForText } from './file-kinds.js';
+import { COPY_ADVICE } from './file-kinds.js';
 
 /** Above any row, even with its types and its indentation. */
 const MAX_VALUE_CHARS = 16 * 1024 * 1024;
-/** Enough for the byte order mark, and to recognise a text that is not JSON. */
-const HEAD_BYTES = 256;
 
 /** The text of a JSON object, which may yet be invalid. */
 export interface JsonText {
@@ -25,6 +21,8 @@ export class LineError extends Error {
   constructor(
     readonly line: number,
     message: string,
+    /** Equal for faults that have the same remedy. */
+    readonly kind?: string,
   ) {
     super(message);
   }
@@ -41,32 +39,14 @@ export function syntaxError(line: number, text: string, message: string): LineEr
 }
 
 /** @throws LineError */
-export async function* jsonTexts(chunks: AsyncIterable<Buffer>): AsyncGenerator<JsonText, void> {
+export async function* jsonTexts(texts: AsyncIterable<string>): AsyncGenerator<JsonText, void> {
   const splitter = new Splitter();
-  let decoder: ReturnType<typeof decoderFor> | undefined;
-  const decode = (bytes: Buffer, stream: boolean): string => {
-    // A row may contain U+FFFD, so only a fatal decoder can tell invalid bytes from that character.
-    const text = attempt(() => (decoder ??= decoderFor(head, true)).decode(bytes, { stream }));
-    if (text !== undefined && !text.includes('\0')) return text;
-    // The chunk may begin with the rest of a character.
-    const [valid = ''] = decoderFor(head, false)
-      .decode(bytes)
-      .replace(/^\ufffd{1,3}/, '')
-      .split(/[\0\ufffd]/, 1);
-    throw new LineError(splitter.line + valid.split('\n').length - 1, `it ${NOT_TEXT}. ${BINARY_ADVICE}`);
-  };
-  let head = Buffer.alloc(0);
-  for await (const chunk of chunks) {
-    if (decoder !== undefined) yield* splitter.split(decode(chunk, true));
-    else if ((head = Buffer.concat([head, chunk])).length >= HEAD_BYTES)
-      yield* splitter.split(decode(head, true));
-  }
-  yield* splitter.split(decode(decoder === undefined ? head : Buffer.alloc(0), false));
+  for await (const text of texts) yield* splitter.split(text);
   splitter.end();
 }
 
 class Splitter {
-  line = 1;
+  private line = 1;
   /** What may come next outside an object. */
   private expected: 'start' | 'object' | 'item' | 'comma' | 'nothing' = 'start';
   private depth = 0;
@@ -91,9 +71,6 @@ class Splitter {
       else if (char === '\n' || char === '\r') {
         if (char === '\r' || !this.afterReturn) this.line++;
       } else if (this.depth === 0) {
-        const isForeign = this.expected === 'start' && !'{[\ufeff\x1a'.includes(char);
-        const advice = isForeign ? adviceForText(chunk.slice(at)) : undefined;
-        if (advice !== undefined) throw new LineError(this.line, advice);
         this.between(char);
         start = at;
       } else if (char === '{' && !':,['.includes(this.last)) {

@@ -47,7 +47,16 @@ export class KindCheck {
    */
   warnings(row: TableRow): string[] {
     if (!this.hasSample) this.learn(row);
-    return partsOf(row).flatMap(([part, kind]) => {
+    return this.differences(partsOf(row));
+  }
+
+  /** Like {@link warnings}, for fields that are merged into existing rows. */
+  fieldWarnings(fields: object): string[] {
+    return this.differences(partsOf({ key: undefined, row: fields }).slice(1));
+  }
+
+  private differences(parts: ReturnType<typeof partsOf>): string[] {
+    return parts.flatMap(([part, kind]) => {
       const usual = this.kinds.get(part) ?? MIXED;
       if (usual === MIXED || usual === kind) return [];
       this.kinds.set(part, MIXED);

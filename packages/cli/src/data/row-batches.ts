@@ -1,8 +1,10 @@
 import { parsePlainJson, type TableRow } from '@coterie/sdk/define';
 import { jsonFault } from '@coterie/sdk/internal';
 import { withTypes } from '@coterie/sdk/portable';
+import { Conversion, type FieldError } from './conversion.js';
 import { fromExtendedJson } from './extended-json.js';
-import { COPY_ADVICE } from './file-kinds.js';
+import { COPY_ADVICE, PSQL_ADVICE, formatOf } from './file-kinds.js';
+import { textOfFile, type FileText } from './file-text.js';
 import { CopyError, LineError, jsonTexts, syntaxError, type JsonText } from './json-values.js';
 import { SeenValues } from './seen-values.js';
 import { toRowJson } from './row-json.js';
@@ -11,6 +13,9 @@ import { toRowJson } from './row-json.js';
 const BATCH_ROWS = 500;
 const BATCH_CHARS = 48 * 1024;
 const DOUBLED_ESCAPE = /\\\\(?:[bfnrt/]|u[\da-f]{4}|\\\\)/g;
+const STRING_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
+
+type Fields = Record<string, unknown>;
 
 export interface NumberedRow extends TableRow {
   readonly line: number;
@@ -21,67 +26,156 @@ export interface RowOptions {
   readonly keyFields?: readonly string[] | undefined;
   /** The key fields of the table. Without `keyFields`, they apply unless the file begins like an export. */
   readonly declaredKey?: readonly string[] | undefined;
+  readonly conversion?: Conversion;
   readonly warn?: (line: number, message: string) => void;
+  /** Called before a CSV file is read. */
+  readonly onCsv?: () => void;
+  /** If set, it receives the fault of a single row, and the rows after that one are read too. */
+  readonly onBadRow?: ((error: LineError) => void) | undefined;
+}
+
+/** A row whose extent in the file is known, but which may yet be invalid. */
+interface Entry {
+  readonly line: number;
+  readonly chars: number;
+  readonly read: () => NumberedRow;
 }
 
 /** The rows of a file, in batches for one transaction each. @throws LineError after the rows before that line */
 export async function* rowBatches(
   chunks: AsyncIterable<Buffer>,
-  { keyFields, declaredKey, warn }: RowOptions = {},
+  options: RowOptions = {},
 ): AsyncGenerator<NumberedRow[], void> {
+  const file = await textOfFile(chunks);
+  const format = formatOf(file.head);
+  if (format === 'psql') throw new LineError(1, PSQL_ADVICE);
   const keys = new SeenValues();
-  let form: Pick<RowOptions, 'keyFields'> | undefined;
-  const keyFieldsFor = (first: object): RowOptions['keyFields'] =>
-    (form ??= { keyFields: keyFields ?? (isExported(first) ? undefined : declaredKey) }).keyFields;
-  let batch: NumberedRow[] = [];
-  let chars = 0;
-  /** The first line with a backslash. `mayBeCopied` holds while all backslashes look like doubled escapes. */
-  let doubledFrom: number | undefined;
-  let mayBeCopied = true;
-  try {
-    for await (const json of jsonTexts(chunks)) {
-      const { line, text } = json;
-      const row = rowOf(json, keyFieldsFor);
-      if (mayBeCopied && text.includes('\\')) {
-        doubledFrom ??= line;
-        mayBeCopied = !text.replaceAll(DOUBLED_ESCAPE, '').includes('\\');
-      }
+  const rowOf = ({ line, read }: Entry): NumberedRow | undefined => {
+    try {
+      const row = read();
       const key = toRowJson(row.key);
       const earlier = keys.add(key, line);
-      if (earlier !== undefined)
-        throw new LineError(line, `the key ${key.slice(0, 200)} is also on line ${earlier}`);
-      if (batch.length === BATCH_ROWS || (batch.length > 0 && chars + text.length > BATCH_CHARS)) {
+      if (earlier === undefined) return row;
+      throw new LineError(line, `the key ${key.slice(0, 200)} is also on line ${earlier}`, 'repeated key');
+    } catch (cause) {
+      const error =
+        cause instanceof LineError
+          ? cause
+          : new LineError(line, (cause as Error).message, (cause as FieldError).kind);
+      if (options.onBadRow === undefined) throw error;
+      return void options.onBadRow(error);
+    }
+  };
+  let batch: NumberedRow[] = [];
+  let chars = 0;
+  try {
+    for await (const entry of (format === 'csv' ? csvEntries : jsonEntries)(file, options)) {
+      const row = rowOf(entry);
+      if (row === undefined) continue;
+      if (batch.length === BATCH_ROWS || (batch.length > 0 && chars + entry.chars > BATCH_CHARS)) {
         yield batch;
         [batch, chars] = [[], 0];
       }
       batch.push(row);
-      chars += text.length;
+      chars += entry.chars;
     }
   } catch (error) {
     // An earlier row may have a fault too, and the first one is to be named.
     if (batch.length > 0 && !(error instanceof CopyError)) yield batch;
     throw error;
   }
-  if (mayBeCopied && doubledFrom !== undefined) warn?.(doubledFrom, `check this row. ${COPY_ADVICE}`);
   if (batch.length > 0) yield batch;
 }
 
-function rowOf(
+async function* csvEntries(
+  { head, texts }: FileText,
+  { declaredKey, keyFields = declaredKey, conversion = new Conversion(), onCsv }: RowOptions,
+): AsyncGenerator<Entry, void> {
+  if (keyFields === undefined)
+    throw new LineError(
+      1,
+      'it is CSV, or at least no JSON object: name the column with the key, as in --key FIELD',
+    );
+  onCsv?.();
+  const { csvRecords } = await import('./csv-records.js');
+  for await (const { line, chars, separator, cells } of csvRecords(head, texts)) {
+    // Spreadsheets avoid the comma as a separator in the countries in which it marks decimals.
+    const source = { isCsv: true, mayGroup: separator !== ',' };
+    yield {
+      line,
+      chars,
+      read: () => flatRow(line, conversion.ofCells(cells(), source), keyFields, ['', null]),
+    };
+  }
+}
+
+async function* jsonEntries(
+  { texts }: FileText,
+  { keyFields, declaredKey, conversion = new Conversion(), warn }: RowOptions,
+): AsyncGenerator<Entry, void> {
+  let form: Pick<RowOptions, 'keyFields'> | undefined;
+  const keyFieldsFor = (first: object): RowOptions['keyFields'] =>
+    (form ??= { keyFields: keyFields ?? (isExported(first) ? undefined : declaredKey) }).keyFields;
+  /** The first line with a backslash. `mayBeCopied` holds while all backslashes look like doubled escapes. */
+  let doubledFrom: number | undefined;
+  let mayBeCopied = true;
+  for await (const json of jsonTexts(texts)) {
+    const { line, text } = json;
+    yield { line, chars: text.length, read: () => jsonRow(json, keyFieldsFor, conversion) };
+    if (mayBeCopied && text.includes('\\')) {
+      doubledFrom ??= line;
+      mayBeCopied = !text.replaceAll(DOUBLED_ESCAPE, '').includes('\\');
+    }
+  }
+  if (mayBeCopied && doubledFrom !== undefined) warn?.(doubledFrom, `check this row. ${COPY_ADVICE}`);
+}
+
+function jsonRow(
   { line, text, fields }: JsonText,
   keyFieldsFor: (json: object) => RowOptions['keyFields'],
+  conversion: Conversion,
 ): NumberedRow {
+  const { json, longIntegers } = parsed(line, text);
+  const keyFields = keyFieldsFor(json);
+  const source = { hasLongIntegers: longIntegers > 0 };
+  let row: NumberedRow;
+  if (keyFields === undefined) {
+    // A key and an exported row have their types already, so a long integer in them is a mistake.
+    if (longIntegers > 0) parsePlainJson(text, { exact: true });
+    row = exportedRow(line, json);
+    // A row with a shape comes from an export, perhaps of a time when its fields had other types.
+    if (row.shape === undefined) row = { ...row, row: conversion.ofJson(row.row) };
+  } else
+    row = flatRow(line, conversion.ofJson(withTypes(fromExtendedJson(json)), source) as Fields, keyFields, [
+      null,
+    ]);
+  if (fieldsIn(json) !== fields + 2 * longIntegers)
+    throw new TypeError('an object has two fields of one name, and would lose one');
+  return row;
+}
+
+/** Databases write a 64-bit integer as a plain number. It becomes a bigint, in the notation with two fields. */
+function parsed(line: number, text: string): { json: Fields; longIntegers: number } {
+  let longIntegers = 0;
+  const typed = (token: string): string => {
+    if (!/^-?\d+$/.test(token) || Number.isSafeInteger(Number(token))) return token;
+    longIntegers++;
+    return `{"$":"bigint","v":"${token}"}`;
+  };
   try {
-    const json = parsePlainJson(text, { exact: true }) as Record<string, unknown>;
-    const keyFields = keyFieldsFor(json);
-    const row = keyFields === undefined ? exportedRow(line, json) : flatRow(line, json, keyFields);
-    if (fieldsIn(json) !== fields)
-      throw new TypeError('an object has two fields of one name, and would lose one');
-    return row;
+    try {
+      return { json: parsePlainJson(text, { exact: true }) as Fields, longIntegers };
+    } catch (error) {
+      if (!(error instanceof RangeError)) throw error;
+      return {
+        json: parsePlainJson(text.replaceAll(STRING_OR_NUMBER, typed), { exact: true }) as Fields,
+        longIntegers,
+      };
+    }
   } catch (error) {
-    const { message } = error as Error;
     throw error instanceof SyntaxError
       ? syntaxError(line, text, `it is no JSON: ${jsonFault(error)}`)
-      : new LineError(line, message);
+      : error;
   }
 }
 
@@ -100,10 +194,15 @@ function exportedRow(line: number, { key, row, shape, ...others }: Record<string
   return { line, key: withTypes(key), row: withTypes(row), shape: shape as number | undefined };
 }
 
-function flatRow(line: number, json: object, keyFields: readonly string[]): NumberedRow {
-  const row = withTypes(fromExtendedJson(json)) as Record<string, unknown>;
+/** @param absent the values that stand for a missing key */
+function flatRow(
+  line: number,
+  row: Fields,
+  keyFields: readonly string[],
+  absent: readonly unknown[],
+): NumberedRow {
   const parts = keyFields.map((field) => {
-    if (Object.hasOwn(row, field) && row[field] !== null) return row[field];
+    if (Object.hasOwn(row, field) && !absent.includes(row[field])) return row[field];
     throw new TypeError(
       `it has no key in the field "${field}". Its fields: ${Object.keys(row).join(', ').slice(0, 300)}`,
     );

@@ -19,6 +19,8 @@ type RowError = CoterieError & { readonly at?: number; readonly unique?: unknown
 export interface ImportOptions {
   readonly replace: boolean;
   readonly dryRun: boolean;
+  /** If set in a dry run, it receives the fault of a single row, and the other rows are tried too. */
+  readonly onBadRow?: ((error: LineError) => void) | undefined;
 }
 
 /** Writes rows to a table, or finds out what that would do. */
@@ -110,15 +112,28 @@ export class TableImport {
         if (this.conflicts.push({ ...rows[at]!, message }) > MAX_CONFLICTS) throw this.tooManyConflicts();
         return this.send(rows.toSpliced(at, 1));
       }
-      if (at !== undefined) throw new LineError(rows[at]!.line, message);
+      if (at !== undefined) {
+        this.refuse(new LineError(rows[at]!.line, message));
+        await this.sendHalves(rows.slice(0, at));
+        return this.sendHalves(rows.slice(at + 1));
+      }
       if (OUT_OF_ROOM.includes(code))
         throw new CoterieError(code, `from line ${rows[0]!.line} on: ${message}`);
       if (!isTooLarge(error)) throw error;
-      if (rows.length === 1)
-        throw new LineError(rows[0]!.line, cause instanceof RangeError ? cause.message : message);
-      await this.send(rows.slice(0, rows.length >> 1));
-      await this.send(rows.slice(rows.length >> 1));
+      if (rows.length > 1) await this.sendHalves(rows);
+      else this.refuse(new LineError(rows[0]!.line, cause instanceof RangeError ? cause.message : message));
     }
+  }
+
+  /** Halving also keeps a batch with many bad rows from being sent once for each of them. */
+  private async sendHalves(rows: readonly NumberedRow[]): Promise<void> {
+    for (const half of [rows.slice(0, rows.length >> 1), rows.slice(rows.length >> 1)])
+      if (half.length > 0) await this.send(half);
+  }
+
+  private refuse(error: LineError): void {
+    if (this.options.onBadRow === undefined) throw error;
+    this.options.onBadRow(error);
   }
 
   private async attempt(rows: readonly NumberedRow[]): Promise<LoadCounts> {
@@ -128,7 +143,9 @@ export class TableImport {
       for (const [fields, values] of trial.uniqueValues[at]!) {
         const earlier = this.uniqueValues.add(`${fields}\n${values}`, line);
         if (earlier !== undefined && earlier !== line)
-          throw new LineError(line, `it has the same ${fields} as line ${earlier}, which must be unique`);
+          return this.refuse(
+            new LineError(line, `it has the same ${fields} as line ${earlier}, which must be unique`),
+          );
       }
     });
     for (const at of trial.releasing)
@@ -137,7 +154,8 @@ export class TableImport {
   }
 }
 
-function isTooLarge(error: unknown): boolean {
+/** Whether a transaction with fewer rows may succeed. */
+export function isTooLarge(error: unknown): boolean {
   const { code, cause } = error as CoterieError;
   return error instanceof RangeError || cause instanceof RangeError || SIZE_LIMITS.includes(code);
 }

@@ -19,6 +19,11 @@ export async function valueOfWord(word: string): Promise<unknown> {
   }
 }
 
+/** Like {@link valueOfWord}, for a search. No row has a number that would be rounded. */
+export async function soughtValue(word: string): Promise<unknown> {
+  return /^-?\d{16,}$/.test(word) && !Number.isSafeInteger(Number(word)) ? word : valueOfWord(word);
+}
+
 /** The message for a key that a table lacks. */
 export function noSuchRow(table: string, word: string, key: unknown): string {
   const hint =

@@ -1,7 +1,6 @@
 import { printable } from '@coterie/cli-kit';
 import { readKeys } from '@coterie/engine-confdb/internal';
 import type {
-  Condition,
   EngineAdmin,
   EngineInspector,
   InspectedPage,
@@ -9,13 +8,16 @@ import type {
   PageRequest,
   TableRow,
 } from '@coterie/sdk/define';
-import { valueOfWord } from '../data/words.js';
+import { filterOf, type WordCondition } from '../data/filters.js';
+import { soughtValue } from '../data/words.js';
 import { textOf, usage } from './defined-engine.js';
 
 /** A page of an engine's data, and the same as text for the terminal and the dashboard. */
 export interface Listing extends InspectedPage<unknown> {
   readonly columns: readonly string[];
   readonly cells: readonly (readonly string[])[];
+  /** Says how a filter was read, if it has found nothing and may have been meant differently. */
+  readonly doubt?: string;
 }
 
 export async function listRows(
@@ -29,10 +31,8 @@ export async function listRows(
   return rowListing(await inspector.rows(table, request));
 }
 
-/** The word of a key, or conditions with words for their values. The default operator is `=`. */
-export type Search =
-  | { readonly key: string }
-  | { readonly where: Iterable<readonly [field: string, word: string, operator?: Condition[1]]> };
+/** The word of a key, or conditions with words for their values. */
+export type Search = { readonly key: string } | { readonly where: Iterable<WordCondition> };
 
 /** Words are read as JSON first. If no row equals that value, they may be strings, such as a postal code. */
 export async function listFound(
@@ -47,32 +47,9 @@ export async function listFound(
       items: [(await admin.get(table, key)) ?? (await admin.get(table, search.key)) ?? []].flat(),
     });
   }
-  const exists = async (...condition: Condition): Promise<boolean> =>
-    (await admin.find(table, [condition], { limit: 1 })).items.length > 0;
-  const conditions: Condition[] = [];
-  for (const [field, word, operator = '='] of search.where) {
-    const value = await soughtValue(word);
-    // A misspelt field is missing from every row.
-    if (value === null && !(await exists(field, '!=', null)) && (await exists(field, '=', null)))
-      throw usage(`no row of ${table} has a value in ${field}`);
-    if (operator !== '=' || (await exists(field, '=', value))) conditions.push([field, operator, value]);
-    else if (value !== word && (await exists(field, '=', word))) conditions.push([field, '=', word]);
-    else {
-      // A comparison fails if the field is misspelt, or has another type.
-      if (value instanceof Date) await exists(field, '>=', value);
-      else if (typeof value !== 'object')
-        await exists(field, '>=', value).catch((error: unknown) =>
-          exists(field, '>=', word).catch(() => Promise.reject(error as Error)),
-        );
-      return rowListing({ items: [] });
-    }
-  }
-  return rowListing(await admin.find(table, conditions, request));
-}
-
-/** No row has a number that would be rounded. */
-async function soughtValue(word: string): Promise<unknown> {
-  return /^-?\d{16,}$/.test(word) && !Number.isSafeInteger(Number(word)) ? word : valueOfWord(word);
+  const { conditions, isEmpty, doubt } = await filterOf(admin, table, search.where);
+  const page = isEmpty ? { items: [] } : await admin.find(table, conditions, request);
+  return { ...rowListing(page), ...(page.items.length === 0 && doubt !== undefined && { doubt }) };
 }
 
 export async function listUnfit(admin: EngineAdmin, table: string, request: PageRequest): Promise<Listing> {

@@ -17,6 +17,20 @@ export interface TableDescription {
   readonly key?: readonly string[];
 }
 
+/** What the schema of a table accepts as a row, or as a part of one. */
+export interface ValueType {
+  /**
+   * The type names of JSON Schema, and also `date`, `bigint`, `set`, `map`, and `enum` for a choice of strings. An
+   * integer counts as a `number`. Undefined if the schema accepts any type, or does not reveal which.
+   */
+  readonly types?: readonly string[] | undefined;
+  /** Whether an object may lack this field. */
+  readonly isOptional?: boolean | undefined;
+  readonly fields?: ReadonlyMap<string, ValueType> | undefined;
+  /** The type of the items of an array, or of the values of a record. */
+  readonly items?: ValueType | undefined;
+}
+
 export interface TableRow {
   readonly key: unknown;
   readonly row: unknown;

@@ -1,4 +1,4 @@
-import type { Where } from './conditions.js';
+import type { Condition, Where } from './conditions.js';
 import { readValue, writeValue } from './values.js';
 import { inSlots, slots } from './layout.js';
 
@@ -17,6 +17,14 @@ export interface Load {
   readonly replace: boolean;
 }
 
+export interface Amendment {
+  readonly table: string;
+  readonly keys: readonly unknown[];
+  readonly where: readonly Condition[];
+  /** An object has the fields to merge into each row. */
+  readonly change: 'delete' | object;
+}
+
 export type Repair =
   | {
       readonly kind: 'set';
@@ -27,6 +35,7 @@ export type Repair =
     }
   | { readonly kind: 'delete'; readonly table: string; readonly key: unknown }
   | ({ readonly kind: 'load' } & Load)
+  | ({ readonly kind: 'amend' } & Amendment)
   | { readonly kind: 'drop'; readonly table: string }
   | { readonly kind: 'accept'; readonly table: string }
   | { readonly kind: 'run'; readonly command: string; readonly args: readonly unknown[] };
@@ -48,6 +57,8 @@ export type Inspection =
       readonly limit: number | undefined;
     }
   | ({ readonly kind: 'try' } & Load)
+  | ({ readonly kind: 'tryAmend' } & Amendment)
+  | { readonly kind: 'rowType'; readonly table: string }
   | { readonly kind: 'snapshot'; readonly table: string }
   /** Takes one snapshot of all tables, and is answered with a list of {@link HeldTable}. 0.1.10 refuses it. */
   | { readonly kind: 'snapshots' }

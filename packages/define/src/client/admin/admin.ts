@@ -24,6 +24,7 @@ import type {
   TableRow,
   TableSnapshot,
   UnfitRow,
+  ValueType,
 } from '../../wire/repair-types.js';
 
 const WAIT_MS = 30_000;
@@ -81,6 +82,16 @@ export class EngineAdmin implements AsyncDisposable {
   /** Returns the tables and internal commands of the engine. */
   async schema(): Promise<EngineSchema> {
     return (await this.ask<EngineSchema>({ kind: 'schema' })).value;
+  }
+
+  /** Returns the types that the table's schema wants. A node of 0.1.10 cannot tell, and the result is then undefined. */
+  async rowType(table: string): Promise<ValueType | undefined> {
+    try {
+      return (await this.ask<ValueType>({ kind: 'rowType', table })).value;
+    } catch (error) {
+      if ((error as Error).message.includes('this node cannot answer that')) return undefined;
+      throw error;
+    }
   }
 
   /**
@@ -167,6 +178,30 @@ export class EngineAdmin implements AsyncDisposable {
   /** Deletes a row. Returns false if there is no such row. */
   delete(table: string, key: unknown): Promise<boolean> {
     return this.repair({ kind: 'delete', table, key });
+  }
+
+  /**
+   * In one transaction, deletes or changes those of the given rows that match `where` at that moment. Returns the number
+   * of rows that it has deleted or changed. A node of 0.1.10 refuses the request.
+   * @param change an object is merged into each row, at every level. The value `undefined` removes a field.
+   */
+  amend(
+    table: string,
+    keys: readonly unknown[],
+    where: readonly Condition[],
+    change: 'delete' | object,
+  ): Promise<number> {
+    return this.repair({ kind: 'amend', table, keys, where, change });
+  }
+
+  /** Reports what {@link amend} would do if it merged these fields, without changing anything. */
+  async tryAmend(
+    table: string,
+    keys: readonly unknown[],
+    where: readonly Condition[],
+    fields: object,
+  ): Promise<LoadTrial> {
+    return (await this.ask<LoadTrial>({ kind: 'tryAmend', table, keys, where, change: fields })).value;
   }
 
   /** Runs an internal command, and returns its result. */

@@ -7,6 +7,8 @@ import { encodeKey } from '../../storage/keys.js';
 import { writeLine } from '../../storage/keyspace.js';
 import { allSchemas, named, rowCountOf, validRowPrefix } from '../../definition/catalog.js';
 import { indexValues, mustBeUnique } from '../../definition/index-values.js';
+import { valueTypeOf } from '../../definition/value-types.js';
+import { mergingLoad } from './amendments.js';
 import { search, searchUnfit } from './search.js';
 import type { OpenTable } from '../../handlers/open-table.js';
 import { readRow } from '../../handlers/fitting.js';
@@ -29,7 +31,7 @@ import type { EngineSchema, LoadTrial } from '../../wire/repair-types.js';
 /** Each snapshot keeps the table's old pages in memory. */
 const MAX_SNAPSHOTS = 4;
 
-type Reading = Inspection & { kind: 'get' | 'find' | 'unfit' | 'try' };
+type Reading = Inspection & { kind: 'get' | 'find' | 'unfit' | 'try' | 'tryAmend' };
 type Result = readonly [value: unknown, lines?: string];
 
 /** Answers an administrator's tools from this node's copy, also without quorum. It changes nothing. */
@@ -94,7 +96,13 @@ export class Inspections {
     if (inspection?.kind === 'schema') return [this.schema];
     if (inspection?.kind === 'snapshot') return this.snapshot(inspection.table, client);
     if (inspection?.kind === 'snapshots') return [this.snapshotOfAll(client)];
-    throw new InvalidCallError('this node cannot answer that');
+    if (inspection?.kind !== 'rowType') throw new InvalidCallError('this node cannot answer that');
+    const { rowSchema = true } = schemaNamed(
+      this.runtime.schemas,
+      this.replica.tables.catalog,
+      inspection.table,
+    );
+    return [valueTypeOf(rowSchema)];
   }
 
   private get schema(): EngineSchema {
@@ -149,6 +157,8 @@ export class Inspections {
 
   private read(inspection: Reading, client: Client, transaction: Transaction): Result {
     if (inspection.kind === 'try') return [this.tryLoad(inspection, client, transaction)];
+    if (inspection.kind === 'tryAmend')
+      return [this.tryLoad(mergingLoad(transaction, this.runtime.schemas, inspection), client, transaction)];
     const schema = schemaNamed(this.runtime.schemas, transaction.catalog, inspection.table);
     const table = transaction.open(schema);
     if (inspection.kind === 'get')
@@ -184,7 +194,7 @@ export class Inspections {
 }
 
 function isReading(inspection: Inspection): inspection is Reading {
-  return ['get', 'find', 'unfit', 'try'].includes(inspection?.kind);
+  return ['get', 'find', 'unfit', 'try', 'tryAmend'].includes(inspection?.kind);
 }
 
 function responseOf(work: () => Result): InspectResponse {

@@ -18,6 +18,7 @@ import type { Transaction } from '../../handlers/transaction.js';
 import { writeValue } from '../../wire/values.js';
 import { isSuccess, type Repair } from '../../wire/index.js';
 import { NO_ADMINISTRATOR, load, refusing, schemaNamed } from '../../handlers/repaired-rows.js';
+import { deleteMatching, mergingLoad } from './amendments.js';
 
 /** What to log once a call is committed. */
 type Note = { readonly what: string } | { readonly table: string; readonly rows: number };
@@ -75,7 +76,7 @@ export class Repairs {
 
   private change(transaction: Transaction, repair: Exclude<Repair, { kind: 'run' }>): Outcome {
     const { schemas } = this.runtime;
-    if (!['set', 'delete', 'load', 'drop', 'accept'].includes(repair?.kind))
+    if (!['set', 'delete', 'load', 'amend', 'drop', 'accept'].includes(repair?.kind))
       throw new InvalidCallError('this node knows no such repair');
     if (repair.kind === 'drop') return this.drop(transaction, repair.table);
     const schema = schemaNamed(schemas, transaction.catalog, repair.table);
@@ -87,6 +88,14 @@ export class Repairs {
       const counts = load(transaction, schemas, repair);
       const rows = counts.added + counts.replaced;
       return { answer: succeeded(counts), note: rows > 0 ? { table, rows } : undefined };
+    }
+    if (repair.kind === 'amend') {
+      const isDeletion = repair.change === 'delete';
+      const rows = isDeletion
+        ? deleteMatching(transaction, schema, repair)
+        : load(transaction, schemas, mergingLoad(transaction, schemas, repair)).replaced;
+      const what = `has ${isDeletion ? 'deleted' : 'changed'} ${rows} rows of ${table}`;
+      return { answer: succeeded(rows), note: rows > 0 ? { what } : undefined };
     }
     const key = refusing(() => encodeKey(repair.key));
     const open = transaction.open(schema);

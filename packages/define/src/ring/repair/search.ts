@@ -7,7 +7,7 @@ import { faultOf, readRow } from '../../handlers/fitting.js';
 import { storedRow } from '../../handlers/rows.js';
 import type { Transaction } from '../../handlers/transaction.js';
 import type { Inspection } from '../../wire/index.js';
-import type { DeclaredIndex } from '../../definition/table-schema.js';
+import type { DeclaredIndex, TableSchema } from '../../definition/table-schema.js';
 import type { KeyBounds } from '../../definition/table.js';
 import { InvalidCallError } from '../../wire/limit-error.js';
 import { valueAt } from '../../definition/index-values.js';
@@ -35,11 +35,19 @@ export function search(
   { where, ...page }: Pick<Inspection & { kind: 'find' }, 'where' | 'after' | 'limit'>,
 ): KeyPage {
   const { schema } = table;
+  const matches = matcherOf(schema, where);
+  return slice(transaction, table, planOf(schema.indexes, conditionsOf(where)), page, (_, stored) =>
+    matches(stored),
+  );
+}
+
+/** Returns a function that tests a stored row. @throws InvalidCallError */
+export function matcherOf(schema: TableSchema, where: Where): (stored: string) => boolean {
   const conditions = conditionsOf(where);
-  return slice(transaction, table, planOf(schema.indexes, conditions), page, (_, stored) => {
+  return (stored) => {
     const row = attempt(() => readRow(schema, stored)) ?? storedRow(stored);
     return conditions.every((condition) => holds(row, condition));
-  });
+  };
 }
 
 /** Like {@link search}, for the rows that do not fit the schema of this node's code. It checks each row anew. */

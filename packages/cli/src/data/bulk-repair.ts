@@ -1,0 +1,156 @@
+import { Flags, printable } from '@coterie/cli-kit';
+import { CoterieError } from '@coterie/sdk';
+import type { EngineAdmin, TableRow } from '@coterie/sdk/define';
+import { confirmed } from '../confirmed.js';
+import { usage } from '../engines/defined-engine.js';
+import { WHERE_FLAG, filterOf, wordConditions, type Filter } from './filters.js';
+import { Progress, rowsText } from './progress.js';
+import { toRowJson } from './row-json.js';
+import { SeenValues } from './seen-values.js';
+import { isTooLarge } from './table-import.js';
+
+/** A transaction of this size holds the ring for some milliseconds. */
+const BATCH_ROWS = 200;
+const SHOWN_ROWS = 5;
+const SHOWN_CHARS = 300;
+
+export const BULK_FLAGS = {
+  where: WHERE_FLAG,
+  'dry-run': Flags.boolean({
+    summary: 'With --where: check and count the rows without changing anything',
+    dependsOn: ['where'],
+  }),
+  yes: Flags.boolean({
+    char: 'y',
+    summary: 'With --where: do not ask for confirmation',
+    dependsOn: ['where'],
+  }),
+};
+
+export const BULK_HELP =
+  'With --where, the command shows how many rows match and some of them, and asks before it acts. Without a terminal, it needs --yes. It works in many transactions, and skips each row that no longer matches. If it fails or is interrupted, run it again.';
+
+export interface BulkRepair {
+  readonly table: string;
+  readonly change: 'delete' | object;
+  readonly flags: {
+    readonly where?: string[] | undefined;
+    readonly 'dry-run'?: boolean;
+    readonly yes?: boolean;
+  };
+  readonly log: (line: string) => void;
+}
+
+/** Deletes or changes the rows that match. */
+export async function repairMatching(
+  admin: EngineAdmin,
+  { table, change, flags, log }: BulkRepair,
+): Promise<void> {
+  const words = wordConditions(flags.where!);
+  await demandAmendments(admin, table);
+  const filter = await filterOf(admin, table, words);
+  const { keys, shown } = await matchingRows(admin, table, filter);
+  if (keys.length === 0) {
+    log(printable(filter.doubt ?? `No row of ${table} has ${filter.text}.`));
+    return;
+  }
+  log(printable(`Found ${rowsText(keys.length)} of ${table} with ${filter.text}:`));
+  for (const { key, row } of shown) log(`  ${shortened(`${toRowJson(key)}  ${toRowJson(row)}`)}`);
+  if (keys.length > shown.length) log(`  and ${keys.length - shown.length} more`);
+  const count = change === 'delete' ? keys.length : await checkMerge(admin, table, keys, filter, change);
+  const [verb, done] = change === 'delete' ? ['delete', 'Deleted'] : ['change', 'Changed'];
+  if (flags['dry-run'] === true) {
+    log(`Would ${verb} ${rowsText(count)}.`);
+    return;
+  }
+  if (flags.yes !== true) {
+    // A pipe into a pager must not count as consent.
+    if (!process.stdin.isTTY || !process.stdout.isTTY)
+      throw usage(
+        `nothing was changed, because there is no terminal to ask on. Add --yes to ${verb} ${rowsText(count)}`,
+      );
+    log(`This will ${verb} ${rowsText(count)}, for good.`);
+    if (!(await confirmed())) return log('Nothing was changed.');
+  }
+  let changed = 0;
+  {
+    using progress = new Progress();
+    await inBatches(keys, async (batch) => {
+      changed += await admin.amend(table, batch, filter.conditions, change);
+      progress.show(changed, changed / keys.length);
+    }).catch((error: unknown) => {
+      if (!(error instanceof CoterieError) || changed === 0) throw error;
+      throw new CoterieError(
+        error.code,
+        `${error.message}. ${done} ${rowsText(changed)} so far: mend the cause, and run the command again`,
+      );
+    });
+  }
+  const skipped = keys.length - changed;
+  const reason = change === 'delete' ? 'no longer matched' : 'had these values already or no longer matched';
+  log(`${done} ${rowsText(changed)}.${skipped > 0 ? ` Skipped ${skipped} that ${reason}.` : ''}`);
+}
+
+/** @throws CoterieError COTERIE_E_USAGE if the node is too old to test a row in the transaction that changes it */
+export async function demandAmendments(admin: EngineAdmin, table: string): Promise<void> {
+  if ((await admin.rowType(table)) === undefined)
+    throw usage(
+      'this node runs Coterie 0.1.10, which cannot repair with --where or --merge. Run the command on an upgraded node',
+    );
+}
+
+/** Only these rows are changed later, so a repair never touches more rows than the operator has agreed to. */
+async function matchingRows(
+  admin: EngineAdmin,
+  table: string,
+  { conditions, isEmpty }: Filter,
+): Promise<{ keys: unknown[]; shown: TableRow[] }> {
+  const keys = new Map<string, unknown>();
+  const shown: TableRow[] = [];
+  for (let after: string | undefined, isDone = isEmpty; !isDone; isDone = after === undefined) {
+    const { items, next } = await admin.find(table, conditions, { after, limit: 1000 });
+    // A row can appear twice if it moves in an index during the search.
+    for (const { key } of items) keys.set(toRowJson(key), key);
+    shown.push(...items.slice(0, SHOWN_ROWS - shown.length));
+    after = next;
+  }
+  return { keys: [...keys.values()], shown };
+}
+
+/** Tries all rows before the first is written, and returns how many would change. */
+async function checkMerge(
+  admin: EngineAdmin,
+  table: string,
+  keys: readonly unknown[],
+  { conditions }: Filter,
+  fields: object,
+): Promise<number> {
+  const seen = new SeenValues();
+  let count = 0;
+  await inBatches(keys, async (batch) => {
+    const { replaced, uniqueValues } = await admin.tryAmend(table, batch, conditions, fields);
+    count += replaced;
+    for (const [names, values] of uniqueValues.flat())
+      if (seen.add(`${names}\n${values}`, 1) !== undefined)
+        throw usage(`several rows would have the same ${names}, which must be unique`);
+  });
+  return count;
+}
+
+async function inBatches(
+  keys: readonly unknown[],
+  work: (batch: readonly unknown[]) => Promise<void>,
+): Promise<void> {
+  for (let at = 0, size = BATCH_ROWS; at < keys.length;)
+    try {
+      await work(keys.slice(at, at + size));
+      at += size;
+    } catch (error) {
+      if (size === 1 || !isTooLarge(error)) throw error;
+      size >>= 1;
+    }
+}
+
+function shortened(text: string): string {
+  return text.length > SHOWN_CHARS ? `${text.slice(0, SHOWN_CHARS)}…` : text;
+}

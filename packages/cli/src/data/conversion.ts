@@ -1,0 +1,199 @@
+import type { ValueType } from '@coterie/sdk/define';
+import { usage } from '../engines/defined-engine.js';
+import { TextError, bigintOf, booleanOf, dateOf, jsonOf, numberOf } from './text-values.js';
+
+const NAMED_TYPES = ['date', 'utc', 'number', 'bigint', 'boolean', 'json', 'string'];
+const CONVERTIBLE = ['date', 'number', 'bigint', 'boolean'];
+const MAX_QUOTED_CHARS = 60;
+
+type Fields = Record<string, unknown>;
+
+/** A field cannot be converted. All errors of one `kind` have the same remedy. */
+export class FieldError extends Error {
+  constructor(
+    message: string,
+    readonly kind: string,
+  ) {
+    super(message);
+  }
+}
+
+/** Where a value comes from. */
+export interface Source {
+  /** In CSV every value is text, so text does not show that a string is meant. */
+  readonly isCsv?: boolean;
+  /** Whether a point in a number may group thousands. */
+  readonly mayGroup?: boolean;
+  /** Whether the JSON had integers beyond the range of a number, which have been read as bigints. */
+  readonly hasLongIntegers?: boolean;
+}
+
+/** Reads the values of `--type`. @throws CoterieError COTERIE_E_USAGE */
+export function namedTypesOf(flags: readonly string[]): Map<string, string> {
+  return new Map(
+    flags.map((flag) => {
+      const [, field, type = ''] = /^(.+)=(\w+)$/s.exec(flag) ?? [];
+      if (NAMED_TYPES.includes(type.toLowerCase())) return [field!, type.toLowerCase()];
+      throw usage(`--type takes FIELD=TYPE, where TYPE is one of ${NAMED_TYPES.join(', ')}, not "${flag}"`);
+    }),
+  );
+}
+
+/** Converts the text in rows to the types that the table's schema wants, or that the user has named. */
+export class Conversion {
+  private readonly unused: Set<string>;
+  private readonly cut = new Set<string>();
+
+  /** @param named one of {@link NAMED_TYPES} for each of some paths, which leave out the positions in arrays */
+  constructor(
+    private readonly rowType: ValueType = {},
+    private readonly named: ReadonlyMap<string, string> = new Map(),
+    private readonly warn: (message: string) => void = () => undefined,
+  ) {
+    this.unused = new Set(named.keys());
+  }
+
+  /** The named fields that no row has had so far. */
+  get unusedNames(): string[] {
+    return [...this.unused];
+  }
+
+  /** Changes the row in place. @throws FieldError */
+  ofJson(row: unknown, source: Source = {}): unknown {
+    return this.converted(row, this.rowType, '', source);
+  }
+
+  /**
+   * Builds a row from the cells of a CSV record. A cell is null if it is empty and has no quotes.
+   * @throws FieldError
+   */
+  ofCells(cells: Iterable<readonly [column: string, cell: string | null]>, source: Source): Fields {
+    const row: Fields = {};
+    for (const [column, cell] of cells) {
+      const [path, type] = this.placeOf(column);
+      const value = this.ofCell(cell, type, column, source);
+      if (value === undefined) continue;
+      let parent = row;
+      for (const name of path.slice(0, -1))
+        parent = (Object.hasOwn(parent, name) ? parent[name] : (parent[name] = {})) as Fields;
+      parent[path.at(-1)!] = value;
+    }
+    return row;
+  }
+
+  /** A name with dots is a path if the schema has such a nested field. */
+  private placeOf(column: string): readonly [path: readonly string[], type: ValueType] {
+    const { fields, items = {} } = this.rowType;
+    const own = fields?.get(column);
+    if (own !== undefined) return [[column], own];
+    const path = column.split('.');
+    let type: ValueType | undefined = this.rowType;
+    for (const name of path) type = type?.fields?.get(name);
+    return type === undefined ? [[column], items] : [path, type];
+  }
+
+  private ofCell(cell: string | null, type: ValueType, path: string, source: Source): unknown {
+    if (cell !== null && cell !== '') return this.converted(cell, type, path, source);
+    this.unused.delete(path);
+    const named = this.named.get(path);
+    const { types, isOptional } = type;
+    const isText = named === undefined ? (types?.includes('string') ?? true) : named === 'string';
+    if (cell === '' && isText) return '';
+    if (types?.includes('null') === true) return null;
+    if (isOptional === true) return undefined;
+    if (isText) return '';
+    if (types === undefined) return null;
+    const message = `the field "${path}" is empty, and the schema requires a value. Fill it in, or make the field optional`;
+    throw new FieldError(message, message);
+  }
+
+  private converted(value: unknown, type: ValueType, path: string, source: Source): unknown {
+    this.unused.delete(path);
+    if (typeof value === 'object' && value !== null) return this.withParts(value, type, path, source);
+    if (!['string', 'number', 'bigint'].includes(typeof value)) return value;
+    try {
+      const result = this.scalar(value as string | number | bigint, type, path, source);
+      // A cell, or a column of SQLite, can hold JSON, whose own parts are converted in turn.
+      return typeof result === 'object' && result !== null ? this.withParts(result, type, path, {}) : result;
+    } catch (error) {
+      if (!(error instanceof TextError)) throw error;
+      const text =
+        typeof value === 'string'
+          ? JSON.stringify(value.slice(0, MAX_QUOTED_CHARS))
+          : String(value).slice(0, MAX_QUOTED_CHARS);
+      const remedy =
+        { utc: 'if the times are in UTC, add', date: 'add' }[error.acceptedAs ?? ''] ?? 'else add';
+      const flag = error.acceptedAs === undefined ? '' : `, or ${remedy} --type ${path}=${error.acceptedAs}`;
+      throw new FieldError(
+        `the field "${path}" has ${text}, which ${error.message}${flag}`,
+        `${path} ${error.message}`,
+      );
+    }
+  }
+
+  private withParts(value: object, type: ValueType, path: string, source: Source): object {
+    const { fields, items = {} } = type;
+    if (Array.isArray(value)) return value.map((item) => this.converted(item, items, path, source));
+    if (Object.getPrototypeOf(value) !== Object.prototype) return value;
+    for (const [name, field] of Object.entries(value))
+      (value as Fields)[name] = this.converted(
+        field,
+        fields?.get(name) ?? items,
+        path === '' ? name : `${path}.${name}`,
+        source,
+      );
+    return value;
+  }
+
+  private scalar(
+    value: string | number | bigint,
+    { types }: ValueType,
+    path: string,
+    source: Source,
+  ): unknown {
+    const named = this.named.get(path);
+    if (typeof value === 'bigint' && named === undefined) {
+      if (source.hasLongIntegers !== true || types?.includes('bigint') === true) return value;
+      throw new TextError('would be rounded as a number. Export it as a string', 'bigint');
+    }
+    if (typeof value === 'number' && (named === 'number' || named === 'json')) return value;
+    if (named !== undefined) return this.read(String(value), named, path, source);
+    const isOwnType = types?.includes(typeof value) ?? true;
+    if (types === undefined || (isOwnType && source.isCsv !== true)) return value;
+    const wanted = types.filter((each) => CONVERTIBLE.includes(each));
+    if (typeof value === 'string' && types.some((each) => each === 'object' || each === 'array'))
+      if ((wanted.length === 0 && !isOwnType) || /^\s*[[{]/.test(value)) wanted.push('json');
+    const readings = new Map<string, unknown>(isOwnType ? [['string', value]] : []);
+    let failure: TextError | undefined;
+    for (const each of wanted)
+      try {
+        readings.set(each, this.read(String(value), each, path, source));
+      } catch (error) {
+        failure ??= error as TextError;
+      }
+    const names = [...readings.keys()];
+    if (names.length > 1)
+      throw new TextError(
+        `the schema accepts as ${names.join(' and as ')}. Choose with --type ${path}=${names[0]} or ${path}=${names[1]}`,
+      );
+    if (names.length === 1) return readings.get(names[0]!);
+    // The schema itself names the fault of a value that is no candidate for a conversion.
+    if (failure === undefined || types.includes('enum')) return value;
+    throw failure;
+  }
+
+  private read(whole: string, type: string, path: string, { mayGroup }: Source): unknown {
+    if (type === 'string') return whole;
+    const text = whole.trim();
+    const isNamed = this.named.has(path);
+    if (type === 'number') return numberOf(text, mayGroup === true && !isNamed);
+    if (type === 'bigint') return bigintOf(text);
+    if (type === 'boolean') return booleanOf(text);
+    if (type === 'json') return jsonOf(text);
+    const onCut = (): void => {
+      if (!this.cut.has(path)) this.warn(`the times in the field "${path}" are cut to milliseconds`);
+      this.cut.add(path);
+    };
+    return dateOf(text, { isUtc: type === 'utc', onCut: isNamed ? onCut : undefined });
+  }
+}

@@ -1,0 +1,149 @@
+import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { EngineAdmin } from '@coterie/sdk/define';
+import { ROOT } from '@coterie/test-support';
+import { Deployment, NAME, PATIENCE_MS } from '@coterie/test-support/members/deployment';
+import { releasedProject } from '@coterie/test-support/projects/released';
+
+const SOURCE = `
+import { defineEngine, table } from '@coterie/sdk/define';
+import { z } from '${import.meta.resolve('zod')}';
+const Device = z.object({
+  id: z.number(),
+  host: z.string().min(3),
+  team: z.string(),
+  lastSeen: z.date(),
+  place: z.object({ room: z.string(), rack: z.number().optional() }),
+});
+export const plugin = defineEngine({
+  name: '${NAME}',
+  tables: { devices: table(Device).key('id').unique('host').index('team') },
+  commands: { move: ({ devices }, id, team) => void (devices.get(id).team = team) },
+  queries: {
+    get: ({ devices }, id) => devices.get(id),
+    count: ({ devices }, team) => devices.by('team').count({ gte: team, lte: team }),
+  },
+});`;
+
+const HEADER = 'id;host;team;lastSeen;place.room;place.rack';
+const LINES = Array.from(
+  { length: 900 },
+  (_, id) => `${id};cam-${id};${id % 3 === 0 ? 'ops' : 'lab'};2026-07-0${1 + (id % 9)};1.10;4`,
+);
+
+describe('many rows of a running service', function () {
+  this.timeout(5 * PATIENCE_MS);
+
+  it('are imported from CSV, found by a filter, and repaired', () =>
+    Deployment.of('member', SOURCE, { size: 1 }, async (deployment) => {
+      const client = deployment.client(1);
+      const says = async (pattern: RegExp, command: string, ...words: string[]): Promise<void> =>
+        assert.match(await deployment.coterie(1, command, NAME, 'devices', ...words), pattern);
+      const file = join(deployment.folder, 'devices.csv');
+      const bad = [
+        '901;x;lab;2026-07-01;a;',
+        '902;cam-902;lab;03/04/2026;a;',
+        '903;y;lab;2026-07-01;a;',
+        '904;cam-1;lab;2026-07-01;a;',
+      ];
+      writeFileSync(file, [HEADER, ...LINES, ...bad].join('\r\n'));
+      await says(
+        /line 902: .*host.*\n +2 rows of this kind, on lines 902, 904\n.*line 903: the field "lastSeen".*\n.*line 905: .*same host as line 3.*\nIn all, 4 rows/,
+        'import',
+        file,
+        '--dry-run',
+      );
+      writeFileSync(file, [HEADER, ...LINES].join('\r\n'));
+      await says(/Added 900 rows/, 'import', file);
+      const first = {
+        id: 1,
+        host: 'cam-1',
+        team: 'lab',
+        lastSeen: new Date('2026-07-02'),
+        place: { room: '1.10', rack: 4 },
+      };
+      assert.deepEqual(await client.call('get', 1), first);
+
+      await says(/read as host = the text "cam-1\*".*coterie sql/, 'inspect', '--where', 'host=cam-1*');
+      await says(
+        /read as team = the text "lab AND id=1".*coterie sql/,
+        'inspect',
+        '--where',
+        'team=lab AND id=1',
+      );
+      await says(/reads this as team < the text ">lab"/, 'delete-row', '--where', 'team<>lab', '--yes');
+      await says(/There are none/, 'inspect', '--where', 'host=cam-x');
+      await says(/which part is the day/, 'inspect', '--where', 'lastSeen<03/07/2026');
+
+      const merge = ['--merge', '--where', 'team=lab'];
+      const change = '{"team":"research","place":{"rack":{"$":"undefined"}}}';
+      await says(
+        /Found 600 rows[^]*and 595 more\nWould change 600 rows/,
+        'set-row',
+        ...merge,
+        change,
+        '--dry-run',
+      );
+      await says(/Add --yes to change 600 rows/, 'set-row', ...merge, change);
+      await says(/\/team .*expected string/, 'set-row', ...merge, '{"team":5}', '--yes');
+      await says(/must be unique/, 'set-row', ...merge, '{"host":"same"}', '--yes');
+      assert.deepEqual(await client.call('get', 1), first);
+      await says(/Changed 600 rows\./, 'set-row', ...merge, change, '--yes');
+      await says(/Changed\. It was/, 'set-row', '1', '{"host":"door"}', '--merge');
+      assert.deepEqual(await client.call('get', 1), {
+        ...first,
+        host: 'door',
+        team: 'research',
+        place: { room: '1.10' },
+      });
+      await says(/Deleted 200 rows\./, 'delete-row', '--where', 'lastSeen<2026-07-03', '--yes');
+      assert.deepEqual(
+        [await client.call('count', 'research'), await client.call('count', 'ops')],
+        [500, 200],
+      );
+      assert.match(deployment.log(1), /an administrator has deleted 200 rows of devices/);
+
+      // One row stops matching between the search and the repair.
+      await using admin = await EngineAdmin.connect({ name: NAME }, { runDir: deployment.runDir(1) });
+      await client.call('move', 3, 'sales');
+      const where = [['team', '=', 'ops']] as const;
+      assert.equal(await admin.amend('devices', [3, 6], where, { place: { room: 'b' } }), 1);
+      assert.equal(await admin.amend('devices', [3, 6], where, 'delete'), 1);
+      assert.deepEqual([await client.call('count', 'sales'), await client.call('get', 6)], [1, undefined]);
+    }));
+
+  it('are neither repaired nor read from CSV through a node of the previous release', async () =>
+    Deployment.of(
+      'member',
+      SOURCE.replace(".key('id')", ''),
+      { size: 1, checkout: await releasedProject() },
+      async (deployment) => {
+        const run = async (command: string, ...words: string[]): Promise<string> => {
+          const cli = join(ROOT, 'packages/cli/bin/coterie.js');
+          const args = [cli, command, NAME, 'devices', ...words, '--run-dir', deployment.runDir(1)];
+          return new Promise((resolve) =>
+            execFile(process.execPath, args, (_, out, err) => resolve(out + err)),
+          );
+        };
+        await deployment.client(1).call('count', 'lab');
+        const file = join(deployment.folder, 'devices');
+        writeFileSync(
+          file,
+          '{"id":1,"host":"cam-1","team":"lab","lastSeen":"2026-07-01","place":{"room":"a"}}',
+        );
+        assert.match(await run('import', file, '--key', 'id'), /expected date/);
+        assert.match(await run('import', file, '--key', 'id', '--type', 'lastSeen=date'), /Added 1 row/);
+        assert.match(await run('inspect', '--where', 'lastSeen<2026-07-03'), /cam-1/);
+        writeFileSync(file, `${HEADER}\n${LINES[2]}`);
+        for (const words of [
+          ['import', file, '--key', 'id'],
+          ['delete-row', '--where', 'team=lab', '--yes'],
+          ['set-row', '1', '{"team":"ops"}', '--merge'],
+        ] as [string, ...string[]][])
+          assert.match(await run(...words), /runs Coterie 0\.1\.10.*upgraded node/);
+        assert.equal(await deployment.client(1).call('count', 'lab'), 1);
+      },
+    ));
+});
