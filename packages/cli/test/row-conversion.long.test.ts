@@ -170,6 +170,24 @@ describe('a CSV file', () => {
     assert.deepEqual(await rowsOf('sep=;\nid;a,b\n1;2'), [{ id: '1', 'a,b': '2' }]);
   });
 
+  it('keeps the spaces in its cells, unless the header has one after each separator too', async () => {
+    assert.deepEqual(await rowsOf('id,a\n1, x'), [{ id: '1', a: ' x' }]);
+    assert.deepEqual(await rowsOf('id, a, b\n1, x, " y,z"'), [{ id: '1', a: 'x', b: ' y,z' }]);
+  });
+
+  it('fills fields whose names differ in case, and leaves out an optional object whose cells are empty', async () => {
+    const schema = z.object({
+      id: z.number(),
+      owner: z.object({ name: z.string(), age: z.number() }).optional(),
+    });
+    assert.deepEqual(await rowsOf('ID,Owner.Name,owner.age\n1,,\n2,,7', schema, [], { keyFields: ['ID'] }), [
+      { id: 1 },
+      { id: 2, owner: { name: '', age: 7 } },
+    ]);
+    for (const file of ['id,ID\n1,2', 'id,owner,owner.age\n1,{},2'])
+      await assert.rejects(rowsOf(file, schema), /fill the same field/);
+  });
+
   it('has its faults named with their lines', async () => {
     for (const [file, line, message] of [
       ['id,a\n1,"x\ny"\n2,3,4', 4, /3 cells, and the header has 2/],

@@ -8,6 +8,12 @@ const MAX_QUOTED_CHARS = 60;
 
 type Fields = Record<string, unknown>;
 
+interface Column {
+  readonly name: string;
+  readonly path: readonly string[];
+  readonly cell: string | null;
+}
+
 /** A field cannot be converted. All errors of one `kind` have the same remedy. */
 export class FieldError extends Error {
   constructor(
@@ -42,6 +48,7 @@ export function namedTypesOf(flags: readonly string[]): Map<string, string> {
 /** Converts the text in rows to the types that the table's schema wants, or that the user has named. */
 export class Conversion {
   private readonly unused: Set<string>;
+  private readonly paths = new Map<string, readonly string[]>();
   private readonly cut = new Set<string>();
 
   /** @param named one of {@link NAMED_TYPES} for each of some paths, which leave out the positions in arrays */
@@ -67,29 +74,63 @@ export class Conversion {
    * Builds a row from the cells of a CSV record. A cell is null if it is empty and has no quotes.
    * @throws FieldError
    */
-  ofCells(cells: Iterable<readonly [column: string, cell: string | null]>, source: Source): Fields {
-    const row: Fields = {};
-    for (const [column, cell] of cells) {
-      const [path, type] = this.placeOf(column);
-      const value = this.ofCell(cell, type, column, source);
-      if (value === undefined) continue;
-      let parent = row;
-      for (const name of path.slice(0, -1))
-        parent = (Object.hasOwn(parent, name) ? parent[name] : (parent[name] = {})) as Fields;
-      parent[path.at(-1)!] = value;
-    }
-    return row;
+  ofCells(cells: readonly (readonly [column: string, cell: string | null])[], source: Source): Fields {
+    const columns = cells.map(([name, cell]) => ({ name, cell, path: this.pathOf(name) }));
+    return this.ofColumns(columns, this.rowType, 0, source);
   }
 
-  /** A name with dots is a path if the schema has such a nested field. */
-  private placeOf(column: string): readonly [path: readonly string[], type: ValueType] {
-    const { fields, items = {} } = this.rowType;
-    const own = fields?.get(column);
-    if (own !== undefined) return [[column], own];
-    const path = column.split('.');
-    let type: ValueType | undefined = this.rowType;
-    for (const name of path) type = type?.fields?.get(name);
-    return type === undefined ? [[column], items] : [path, type];
+  /**
+   * Returns the field that a column fills. Its name may differ from the schema's in case, and a name with dots is a path
+   * if the schema has such a nested field.
+   */
+  pathOf(column: string): readonly string[] {
+    const found = (names: readonly string[]): string[] | undefined => {
+      const path: string[] = [];
+      let { fields } = this.rowType;
+      for (const name of names) {
+        const alike =
+          fields?.has(name) === true
+            ? [name]
+            : [...(fields?.keys() ?? [])].filter((each) => each.toLowerCase() === name.toLowerCase());
+        if (alike.length !== 1) return undefined;
+        path.push(alike[0]!);
+        ({ fields } = fields!.get(alike[0]!)!);
+      }
+      return path;
+    };
+    if (!this.paths.has(column))
+      this.paths.set(column, found([column]) ?? found(column.split('.')) ?? [column]);
+    return this.paths.get(column)!;
+  }
+
+  private ofColumns(
+    columns: readonly Column[],
+    { fields, items = {} }: ValueType,
+    depth: number,
+    source: Source,
+  ): Fields {
+    const groups = new Map<string, Column[]>();
+    for (const column of columns) {
+      const name = column.path[depth]!;
+      if (groups.get(name)?.push(column) === undefined) groups.set(name, [column]);
+    }
+    const object: Fields = {};
+    for (const [name, group] of groups) {
+      const type = fields?.get(name) ?? items;
+      const whole = group.find(({ path }) => path.length === depth + 1);
+      if (whole !== undefined && group.length > 1)
+        throw new TypeError(
+          `the columns ${group.map((each) => each.name).join(' and ')} fill the same field. Remove one of them`,
+        );
+      const mayBeAbsent = type.isOptional === true || type.types?.includes('null') === true;
+      let value: unknown;
+      if (whole !== undefined) value = this.ofCell(whole.cell, type, whole.name, source);
+      else if (mayBeAbsent && group.every(({ cell }) => cell === null))
+        value = this.ofCell(null, type, name, source);
+      else value = this.ofColumns(group, type, depth + 1, source);
+      if (value !== undefined) object[name] = value;
+    }
+    return object;
   }
 
   private ofCell(cell: string | null, type: ValueType, path: string, source: Source): unknown {

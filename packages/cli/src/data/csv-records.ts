@@ -35,8 +35,14 @@ export async function* csvRecords(
 ): AsyncGenerator<CsvRecord, void> {
   const declared = SEPARATOR_LINE.exec(head)?.[1];
   const separator = declared ?? separatorOf(head);
+  // Text is kept as it is, unless even the header has a space after each separator.
+  const [, ...names] = head
+    .trimStart()
+    .split(/[\r\n]/, 1)[0]!
+    .split(separator);
+  const ltrim = separator !== '\t' && names.length > 0 && names.every((name) => name.startsWith(' '));
   let columns: readonly string[] | undefined;
-  for await (const [line, cells] of recordsOf(texts, separator)) {
+  for await (const [line, cells] of recordsOf(texts, separator, ltrim)) {
     if ((declared !== undefined && line === 1) || cells.every(isBlank)) continue;
     if (columns === undefined) columns = columnsOf(line, cells);
     else {
@@ -53,11 +59,13 @@ export async function* csvRecords(
 async function* recordsOf(
   texts: AsyncIterable<string>,
   delimiter: string,
+  ltrim: boolean,
 ): AsyncGenerator<readonly [line: number, cells: Cell[]], void> {
   const records: (readonly [number, Cell[]])[] = [];
   let line = 1;
   const parser: Parser = parse({
     delimiter,
+    ltrim,
     record_delimiter: ['\r\n', '\n', '\r'],
     relax_column_count: true,
     max_record_size: MAX_RECORD_CHARS,

@@ -97,6 +97,7 @@ async function* csvEntries(
       'it is CSV, or at least no JSON object: name the column with the key, as in --key FIELD',
     );
   onCsv?.();
+  const key = keyFields.map((column) => conversion.pathOf(column).join('.'));
   const { csvRecords } = await import('./csv-records.js');
   for await (const { line, chars, separator, cells } of csvRecords(head, texts)) {
     // Spreadsheets avoid the comma as a separator in the countries in which it marks decimals.
@@ -104,7 +105,7 @@ async function* csvEntries(
     yield {
       line,
       chars,
-      read: () => flatRow(line, conversion.ofCells(cells(), source), keyFields, ['', null]),
+      read: () => flatRow(line, conversion.ofCells(cells(), source), key, ['', null]),
     };
   }
 }
