@@ -7,10 +7,11 @@ const IN_PACKAGE = /^(.*node_modules\/((?:@[^/]+\/)?[^/]+))\/(.+)$/;
 const LICENCE = /(^|\/)(licen[cs]e|copying|(copyright)?notice|authors)[^/]*$/i;
 const FOR_DEVELOPERS =
   /\.(map|md)$|(?<!\.d)\.[cm]?ts$|^(tests?|bench|benchmarks?|examples?|\.github)\/|^\.[^/]+$/;
-/** Builds for browsers and bundlers, which Node.js does not load. */
+/** Builds for browsers and bundlers, which Node.js does not load, and for systems on which Coterie does not run. */
 const UNUSED = {
   '@opentelemetry/api': /^build\/es/,
   '@sqlite.org/sqlite-wasm': /^(?!(package\.json|node\.mjs|.*\/sqlite3(-node\.mjs|\.wasm))$)/,
+  'classic-level': /^prebuilds\/(win32|android)-/,
   tsyringe: /^dist\/esm/,
   yaml: /^browser\//,
   bintrees: /^dist\//,
