@@ -95,7 +95,6 @@ describe('a change of a schema beside the previous release', function () {
       const keysWith = (env: string): string[] =>
         [...model.keys()].filter((key) => model.get(key) === env).sort();
       let lookups = 0;
-      assert.ok(await site.deploy(1, indexedEnv));
       for (const [at, { kind, node, key, env, release }] of fc
         .sample(step, { seed, numRuns: 130, unbiased: true })
         .entries()) {
@@ -111,15 +110,17 @@ describe('a change of a schema beside the previous release', function () {
         else if (kind === 'hold' && isNew && model.has(key)) {
           assert.equal(await client.countThenTest(key), keysWith('prod').length, where);
           model.set(key, 'test');
-        } else if (isNew) {
+        } else {
+          const reader = [node, ...site.c.ids].find((each) => site.codeOn(each) === indexedEnv);
+          if (reader === undefined) assert.ok(await site.deploy(node, indexedEnv), where);
           lookups++;
-          assert.deepEqual(await client.by('env', env), keysWith(env), where);
-          assert.equal((await client.get(key))?.['env'], model.get(key), where);
+          assert.deepEqual(await site.on(reader ?? node).by('env', env), keysWith(env), where);
+          assert.equal((await site.on(reader ?? node).get(key))?.['env'], model.get(key), where);
         }
       }
       await site.rollOut(indexedEnv);
       for (const env of ['prod', 'test']) assert.deepEqual(await site.on(1).by('env', env), keysWith(env));
       assert.equal(await site.problems(), '');
-      assert.ok(lookups >= 5, `only ${lookups} lookups`);
+      assert.ok(lookups >= 20, `only ${lookups} lookups`);
     });
 });
