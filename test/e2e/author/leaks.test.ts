@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { execFile, execFileSync, spawn } from 'node:child_process';
+import { createHmac } from 'node:crypto';
 import { once } from 'node:events';
 import {
   chmodSync,
@@ -52,6 +53,35 @@ function secret(kind: string): string {
   return `${MARKER}-${kind}-0123456789abcdef0123`;
 }
 
+/** Returns the JWT of an end user. */
+function userToken(): string {
+  const claims = { sub: 'ada', iss: 'login', aud: 'mail', exp: 2 ** 32 };
+  const text = [{ alg: 'HS256' }, claims]
+    .map((part) => Buffer.from(JSON.stringify(part)).toString('base64url'))
+    .join('.');
+  return `${text}.${createHmac('sha256', secret('jwt')).update(text).digest('base64url')}`;
+}
+
+/** Checks that an end user receives the declared parts of the query `senders`, and an operator all of it. */
+async function assertFiltered(get: (path: string, token: string) => Promise<string>): Promise<void> {
+  const path = `mail/senders?args=${encodeURIComponent(JSON.stringify([secret('hash')]))}`;
+  assert.deepEqual(JSON.parse(await get(path, userToken())), { 1: { name: 'Ada', role: 'admin' } });
+  assert.equal((await get(path, secret('token'))).split(MARKER).length - 1, 2);
+  assertLacks([MARKER], 'openapi.json', await get('openapi.json', userToken()), /mail\.senders\.result/);
+}
+
+/** Checks that an end user pages through rows without learning their keys or their indexed values. */
+async function assertOpaqueCursors(get: (path: string, token: string) => Promise<string>): Promise<void> {
+  const page = (after: string | null): Promise<string> =>
+    get(`mail/contacts?args=${encodeURIComponent(JSON.stringify([after]))}`, userToken());
+  const first = JSON.parse(await page(null)) as { names: string[]; next: string };
+  assertLacks([MARKER], 'the cursor', first.next + Buffer.from(first.next, 'base64url').toString('latin1'));
+  assert.deepEqual(
+    [first.names, JSON.parse(await page(first.next))],
+    [['Ada'], { names: ['Bo'], next: null }],
+  );
+}
+
 /** Its action fails with an error that quotes all its secrets. */
 const MAIL = {
   name: 'mail',
@@ -63,11 +93,28 @@ const MAIL = {
     ),
   },
   code: `export const plugin = define.defineEngine({
-    name: 'mail', service: 2002, durable: true, tables: { rows: define.table() },
+    name: 'mail', service: 2002, durable: true, tables: { rows: define.table(), people: define.table().index('born') },
     settings: { inline: '', stored: '', variable: '' }, secrets: ['inline', 'stored', 'variable'], maxAttempts: { deliver: 1 },
     actions: { async deliver({ settings }) { throw new Error('no login with ' + JSON.stringify(settings)); } },
-    commands: { send: ({ rows, after }, text) => { rows.set('draft', text); after(0, 'deliver'); } },
-    queries: { count: ({ rows }) => rows.size },
+    commands: {
+      send: ({ rows, after }, text) => { rows.set('draft', text); after(0, 'deliver'); },
+      meet: ({ people }, email, born) => ['Ada', 'Bo'].forEach((name) => people.set(name + email, { name, born })),
+    },
+    expose: { calls: ['senders', 'contacts'] },
+    schemas: { senders: [{ type: 'string' }], contacts: true },
+    returns: {
+      senders: { patternProperties: { '^[0-9]+$': {
+        properties: { name: true }, if: { properties: { role: { const: 'admin' } } }, then: { required: ['name'] },
+      } } },
+    },
+    queries: {
+      count: ({ rows }) => rows.size,
+      contacts({ people }, after) {
+        const { items, next } = people.by('born').page({ after, limit: 1 });
+        return { names: items.map(([, { name }]) => name), next };
+      },
+      senders: (_, passwordHash) => ({ 1: { name: 'Ada', role: 'admin', passwordHash }, guest: { passwordHash } }),
+    },
   });`,
 };
 
@@ -161,6 +208,13 @@ describeWith(
       const url = `https://127.0.0.1:${ports.http}/mail/count`;
       return new Promise((resolve) =>
         execFile('curl', [...request, '--noproxy', '*', url], (_, out) => resolve(out)),
+      );
+    }
+
+    function bodyOf(path: string, token: string): Promise<string> {
+      const request = ['-sk', '--noproxy', '*', '-H', `Authorization: Bearer ${token}`];
+      return new Promise((resolve) =>
+        execFile('curl', [...request, `https://127.0.0.1:${ports.http}/${path}`], (_, out) => resolve(out)),
       );
     }
 
@@ -269,6 +323,13 @@ describeWith(
         await check(),
         /no errors\n.*no installed plugin has the section "billing".*\nexit code 0$/,
       );
+    });
+
+    it('sends an end user no field that a result does not declare', () => assertFiltered(bodyOf));
+
+    it('sends an end user no key and no indexed value in a cursor', async () => {
+      await asRoot('call', 'mail', 'meet', secret('email'), secret('born'));
+      await assertOpaqueCursors(bodyOf);
     });
 
     it('refuses a token file that anybody can read, until its mode is corrected', async () => {
@@ -565,7 +626,9 @@ describe('a member with a marker in every kind of secret', function () {
     member = await start(
       { settings: { mail: mail(), logging: { debug: 'on' } } },
       `await member.ready;
-      const engines = member.http({ engines: [plugin], tokens: { full: '${secret('token')}' } });
+      const { jwt } = await import('@coterie/http');
+      const authenticate = jwt({ secret: '${secret('jwt')}', issuer: 'login', audience: 'mail' });
+      const engines = member.http({ engines: [plugin], tokens: { full: '${secret('token')}' }, authenticate });
       const { createServer } = await import('node:http');
       const { inspect } = await import('node:util');
       createServer(async (request, response) => {
@@ -585,6 +648,16 @@ describe('a member with a marker in every kind of secret', function () {
     assert.ok((await call('mail/send', secret('token'), JSON.stringify([secret('row')]))).ok);
     await member.says(/no login with .*redacted/);
     assertClean('the log', member.said);
+  });
+
+  it('sends an end user no field that a result does not declare', () =>
+    assertFiltered(async (path, token) => (await call(path, token)).text()));
+
+  it('sends an end user no key and no indexed value in a cursor', async () => {
+    assert.ok(
+      (await call('mail/meet', secret('token'), JSON.stringify([secret('email'), secret('born')]))).ok,
+    );
+    await assertOpaqueCursors(async (path, token) => (await call(path, token)).text());
   });
 
   it('refuses the section of a plugin that it lacks, and other mistakes, without quoting a secret', async () => {
