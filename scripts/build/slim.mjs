@@ -15,6 +15,7 @@ const UNUSED = {
   tsyringe: /^dist\/esm/,
   yaml: /^browser\//,
   bintrees: /^dist\//,
+  'csv-parse': /^dist\//,
 };
 /** The libraries that our exported types import. */
 const TYPED = ['@oclif/core', 'ajv', 'ansis', 'cli-spinners', 'fast-uri', 'reflect-metadata', 'tsyringe'];

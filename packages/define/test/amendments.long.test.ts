@@ -1,0 +1,43 @@
+import assert from 'node:assert/strict';
+import { table } from '@coterie/sdk/define';
+import { REPAIR } from '../dist/wire/repair.js';
+import { Site, WithEnv, codeOf } from './schema-site.js';
+
+describe('A bulk repair', () => {
+  const KEYS = ['d0', 'd1', 'd2', 'absent'];
+  let site: Site;
+  const amend = (change: unknown, where: unknown = [['env', '=', 'prod']]): Promise<unknown> =>
+    site.on(1).call(REPAIR, { kind: 'amend', table: 'devices', keys: KEYS, where, change });
+  const rows = (): Promise<unknown[]> =>
+    Promise.all(['d0', 'd1', 'd2', 'd3'].map((key) => site.on(2).get(key)));
+  const row = (at: number, env: string): object => ({ host: `h${at}`, env });
+
+  beforeEach(async () => {
+    site = await Site.of(codeOf(table(WithEnv).unique('host').index('env')), {
+      rows: 4,
+      fields: { env: 'prod' },
+    });
+    await site.on(2).patch('d1', { env: 'test' });
+  });
+
+  it('deletes only the given rows that still match', async () => {
+    assert.equal(await amend('delete'), 2);
+    assert.deepEqual(await rows(), [undefined, row(1, 'test'), undefined, row(3, 'prod')]);
+  });
+
+  it('merges fields into those rows, and updates their indexes', async () => {
+    assert.equal(await amend({ env: 'test' }), 2);
+    assert.deepEqual(await site.on(2).by('env', 'test'), ['d0', 'd1', 'd2']);
+    assert.deepEqual(await rows(), [row(0, 'test'), row(1, 'test'), row(2, 'test'), row(3, 'prod')]);
+  });
+
+  it('changes no row if one would violate the schema or a unique index, or if the request is malformed', async () => {
+    const before = await rows();
+    await assert.rejects(amend({ env: 'lab' }), /\/env/);
+    await assert.rejects(amend({ evn: 'test' }), /\/evn is unknown/);
+    await assert.rejects(amend({ host: 'same' }), /must be unique/);
+    await assert.rejects(amend(null), /fields to merge are an object/);
+    await assert.rejects(amend('delete', null), /are lists/);
+    assert.deepEqual(await rows(), before);
+  });
+});
