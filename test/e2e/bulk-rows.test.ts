@@ -50,7 +50,7 @@ describe('many rows of a running service', function () {
       ];
       writeFileSync(file, [HEADER, ...LINES, ...bad].join('\r\n'));
       await says(
-        /line 902: .*host.*\n +2 rows of this kind, on lines 902, 904\n.*line 903: the field "lastSeen".*\n.*line 905: .*same host as line 3.*\nIn all, 4 rows/,
+        /line 902: .*host.* 2 rows of this kind, on lines 902, 904 .*line 903: the field "lastSeen".*line 905: .*same host as line 3.* In all, 4 rows/,
         'import',
         file,
         '--dry-run',
@@ -66,6 +66,10 @@ describe('many rows of a running service', function () {
       };
       assert.deepEqual(await client.call('get', 1), first);
 
+      writeFileSync(file, `${HEADER};fax\n999;cam-999;spare;2026-07-09;a;;555`);
+      await says(/line 2: .*fax is unknown.*--keep-unknown/, 'import', file);
+      await says(/Added 1 row.*does not know: .*fax/, 'import', file, '--keep-unknown');
+
       await says(/read as host = the text "cam-1\*".*coterie sql/, 'inspect', '--where', 'host=cam-1*');
       await says(
         /read as team = the text "lab AND id=1".*coterie sql/,
@@ -80,7 +84,7 @@ describe('many rows of a running service', function () {
       const merge = ['--merge', '--where', 'team=lab'];
       const change = '{"team":"research","place":{"rack":{"$":"undefined"}}}';
       await says(
-        /Found 600 rows[^]*and 595 more\nWould change 600 rows/,
+        /Found 600 rows.*and 595 more Would change 600 rows/,
         'set-row',
         ...merge,
         change,

@@ -41,6 +41,9 @@ export default class Import extends DaemonCommand {
       multipleNonGreedy: true,
     }),
     'any-key': ANY_KEY_FLAG,
+    'keep-unknown': Flags.boolean({
+      summary: "Store the fields that the table's schema does not know, instead of refusing their rows",
+    }),
     replace: Flags.boolean({ summary: 'Also overwrite rows that exist and differ', default: false }),
     'dry-run': Flags.boolean({
       summary: 'Check and count the rows without changing anything, and report all bad rows by kind',
@@ -53,7 +56,12 @@ export default class Import extends DaemonCommand {
     const { engine, table, file = STANDARD_STREAM } = args;
     const badRows = new BadRows();
     const onBadRow = flags['dry-run'] ? (error: LineError) => badRows.add(error) : undefined;
-    const options = { replace: flags.replace, dryRun: flags['dry-run'], onBadRow };
+    const options = {
+      replace: flags.replace,
+      dryRun: flags['dry-run'],
+      keepUnknown: flags['keep-unknown'],
+      onBadRow,
+    };
     const runDir = this.runDir(flags);
     const { rowBatches } = await import('../data/row-batches.js');
     const { Conversion, namedTypesOf } = await import('../data/conversion.js');
@@ -101,7 +109,7 @@ export default class Import extends DaemonCommand {
       const job = new TableImport(admin, table, options);
       using progress = new Progress();
       await job
-        .run(checked(), () => progress.show(job.rows, input.share()))
+        .run(checked(), () => progress.show(job.rows + badRows.count, input.share()))
         .catch((error: unknown) => {
           if (error instanceof LineError && badRows.count > 0)
             throw importError([

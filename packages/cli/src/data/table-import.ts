@@ -19,6 +19,7 @@ type RowError = CoterieError & { readonly at?: number; readonly unique?: unknown
 export interface ImportOptions {
   readonly replace: boolean;
   readonly dryRun: boolean;
+  readonly keepUnknown?: boolean | undefined;
   /** If set in a dry run, it receives the fault of a single row, and the other rows are tried too. */
   readonly onBadRow?: ((error: LineError) => void) | undefined;
 }
@@ -72,12 +73,13 @@ export class TableImport {
   /** Rows that exchange unique values have to change in one transaction. */
   private async resolveConflicts(): Promise<void> {
     const { admin, table, conflicts, releasing } = this;
+    const options = { replace: true, keepUnknown: this.options.keepUnknown };
     conflicts.sort((a, b) => a.line - b.line);
     if (conflicts.length + releasing.length > MAX_CONFLICTS) throw this.tooManyConflicts();
     const rows = [...releasing, ...conflicts];
     try {
-      if (!this.options.dryRun) return this.count(await admin.load(table, rows, { replace: true }));
-      const counted = await admin.tryLoad(table, releasing, { replace: true });
+      if (!this.options.dryRun) return this.count(await admin.load(table, rows, options));
+      const counted = await admin.tryLoad(table, releasing, options);
       this.count(await this.attempt(rows));
       this.counts.replaced -= counted.replaced;
       this.growthBytes -= counted.growthBytes;
@@ -104,8 +106,10 @@ export class TableImport {
 
   private async send(rows: readonly NumberedRow[]): Promise<void> {
     try {
-      const { dryRun, replace } = this.options;
-      this.count(await (dryRun ? this.attempt(rows) : this.admin.load(this.table, rows, { replace })));
+      const { dryRun, replace, keepUnknown } = this.options;
+      this.count(
+        await (dryRun ? this.attempt(rows) : this.admin.load(this.table, rows, { replace, keepUnknown })),
+      );
     } catch (error) {
       const { at, unique, code, cause, message } = error as RowError;
       if (at !== undefined && unique !== undefined && this.options.replace) {
@@ -113,7 +117,7 @@ export class TableImport {
         return this.send(rows.toSpliced(at, 1));
       }
       if (at !== undefined) {
-        this.refuse(new LineError(rows[at]!.line, message));
+        this.refuse(refusal(rows[at]!, message));
         await this.sendHalves(rows.slice(0, at));
         return this.sendHalves(rows.slice(at + 1));
       }
@@ -137,7 +141,14 @@ export class TableImport {
   }
 
   private async attempt(rows: readonly NumberedRow[]): Promise<LoadCounts> {
-    const trial = await this.admin.tryLoad(this.table, rows, { replace: this.options.replace });
+    const { replace, keepUnknown, onBadRow } = this.options;
+    const trial = await this.admin.tryLoad(this.table, rows, {
+      replace,
+      keepUnknown,
+      skipInvalid: onBadRow !== undefined,
+    });
+    for (const [at, reason] of trial.invalid ?? [])
+      this.refuse(refusal(rows[at]!, `the row is invalid: ${reason}`));
     this.growthBytes += trial.growthBytes;
     rows.forEach(({ line }, at) => {
       for (const [fields, values] of trial.uniqueValues[at]!) {
@@ -152,6 +163,13 @@ export class TableImport {
       if (this.releasing.length <= MAX_CONFLICTS) this.releasing.push(rows[at]!);
     return trial;
   }
+}
+
+function refusal({ line }: NumberedRow, message: string): LineError {
+  const remedy = message.endsWith('is unknown to the schema')
+    ? '. Correct or remove the field, or add --keep-unknown to store it'
+    : '';
+  return new LineError(line, message + remedy);
 }
 
 /** Whether a transaction with fewer rows may succeed. */

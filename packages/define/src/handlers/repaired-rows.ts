@@ -5,9 +5,9 @@ import { InvalidCallError } from '../wire/limit-error.js';
 import { encodeKey } from '../storage/keys.js';
 import { allSchemas, named, type Catalog } from '../definition/catalog.js';
 import { addDefaults } from '../definition/defaults.js';
-import { readRow } from './fitting.js';
+import { checkKey, readRow } from './fitting.js';
 import { pathText } from './foreign-fields.js';
-import { upgradeRow } from './rows.js';
+import { decodeRow, upgradeRow } from './rows.js';
 import { storedIn, type TableSchema } from '../definition/table-schema.js';
 import type { Transaction } from './transaction.js';
 import type { Load } from '../wire/index.js';
@@ -53,12 +53,14 @@ function isConflict(error: unknown): error is { readonly unique: unknown } {
 /**
  * Writes rows through the migrations and indexes of this node's code.
  * @param written called for each row that is written
+ * @param skipped if set, a row that does not fit the schema is left out, and passed to this function
  */
 export function load(
   transaction: Transaction,
   declared: readonly TableSchema[],
-  { table: name, rows, replace }: Load,
+  { table: name, rows, replace, keepUnknown }: Load,
   written?: (at: number, row: unknown, old: string | undefined, schema: TableSchema) => void,
+  skipped?: (at: number, reason: string) => void,
 ): LoadCounts {
   const schema = schemaNamed(declared, transaction.catalog, name);
   if (!declared.includes(schema))
@@ -70,9 +72,22 @@ export function load(
     if (unknownFields.size < MAX_UNKNOWN_FIELDS) unknownFields.add(pathText(path));
     return true;
   };
+  // Only an export gives its rows a shape. Such a row was stored once, perhaps under another schema.
+  const keeperOf = (at: number): typeof keep | undefined =>
+    keepUnknown === true || rows[at]![2] !== undefined ? keep : undefined;
+  const isSkipped = (key: string, stored: string | undefined, row: unknown, at: number): boolean => {
+    if (skipped === undefined) return false;
+    try {
+      schema.check?.(row, () => stored && decodeRow(schema, stored), keeperOf(at));
+      checkKey(schema, key, row);
+      return false;
+    } catch (error) {
+      skipped(at, describe(error).message);
+      return true;
+    }
+  };
   const write = (key: string, stored: string | undefined, row: unknown, at: number): void => {
-    // Only an export gives its rows a shape. Such a row was stored once, perhaps under another schema.
-    table.replace(key, stored, row, rows[at]![2] === undefined ? undefined : keep);
+    table.replace(key, stored, row, keeperOf(at));
     table.checkClaims();
   };
   /** The rows whose unique values a later row may give up. They are deleted meanwhile, so their old values are free. */
@@ -90,7 +105,7 @@ export function load(
       if (stored !== undefined && attempt(() => isDeepStrictEqual(readRow(schema, stored), row)))
         counts.unchanged++;
       else if (stored !== undefined && !replace) counts.kept++;
-      else {
+      else if (!isSkipped(key, stored, row, at)) {
         postponed.delete(key);
         try {
           write(key, stored, row, at);

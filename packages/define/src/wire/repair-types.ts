@@ -69,6 +69,8 @@ export interface LoadTrial extends LoadCounts {
   readonly uniqueValues: readonly (readonly (readonly [fields: string, values: string])[])[];
   /** The indexes of the rows that would give up a unique value. */
   readonly releasing: readonly number[];
+  /** The rows that `skipInvalid` has skipped, by their indexes. A node of 0.1.10 skips none, and fails instead. */
+  readonly invalid?: readonly (readonly [at: number, reason: string])[];
 }
 
 /** All rows of a table at one moment. */

@@ -15,6 +15,8 @@ export interface Load {
   readonly rows: readonly LoadedRow[];
   /** Whether existing rows are replaced. */
   readonly replace: boolean;
+  /** Whether rows without a shape keep unknown fields too. 0.1.10 ignores this, and refuses them. */
+  readonly keepUnknown?: boolean;
 }
 
 export interface Amendment {
@@ -56,7 +58,7 @@ export type Inspection =
       readonly after: string | undefined;
       readonly limit: number | undefined;
     }
-  | ({ readonly kind: 'try' } & Load)
+  | ({ readonly kind: 'try'; readonly skipInvalid?: boolean } & Load)
   | ({ readonly kind: 'tryAmend' } & Amendment)
   | { readonly kind: 'rowType'; readonly table: string }
   | { readonly kind: 'snapshot'; readonly table: string }

@@ -39,6 +39,14 @@ type Search = { readonly table: string } & (
   | { readonly kind: 'unfit' }
 );
 
+const LOAD_OPTIONS = { replace: 'flag', keepUnknown: 'flag' } as const;
+
+interface LoadOptions {
+  readonly replace?: boolean | undefined;
+  /** Whether rows without a `shape` also keep the fields that the schema does not know. */
+  readonly keepUnknown?: boolean | undefined;
+}
+
 interface Found {
   readonly shape: number;
   readonly next?: string | null;
@@ -213,21 +221,24 @@ export class EngineAdmin implements AsyncDisposable {
    * Adds rows in one transaction. Existing rows are kept unless `replace` is set, in which case they may also exchange
    * unique values. If a row is invalid, the error's `at` property contains the index of that row.
    */
-  async load(
-    table: string,
-    rows: readonly TableRow[],
-    options: { readonly replace?: boolean | undefined } = {},
-  ): Promise<LoadCounts> {
+  async load(table: string, rows: readonly TableRow[], options: LoadOptions = {}): Promise<LoadCounts> {
     return this.repair({ kind: 'load', ...loadOf(table, rows, options) });
   }
 
-  /** Reports what {@link load} would do, without changing anything. */
+  /**
+   * Reports what {@link load} would do, without changing anything. With `skipInvalid`, the result lists the rows that do
+   * not fit the schema, and describes a load of the others.
+   */
   async tryLoad(
     table: string,
     rows: readonly TableRow[],
-    options: { readonly replace?: boolean | undefined } = {},
+    options: LoadOptions & { readonly skipInvalid?: boolean | undefined } = {},
   ): Promise<LoadTrial> {
-    return (await this.ask<LoadTrial>({ kind: 'try', ...loadOf(table, rows, options) })).value;
+    const { skipInvalid = false, ...others } = checkOptions(options, {
+      ...LOAD_OPTIONS,
+      skipInvalid: 'flag',
+    });
+    return (await this.ask<LoadTrial>({ kind: 'try', skipInvalid, ...loadOf(table, rows, others) })).value;
   }
 
   /** Deletes a table and all its rows. The table must no longer be declared on any node. */
@@ -307,15 +318,11 @@ export class EngineAdmin implements AsyncDisposable {
   }
 }
 
-function loadOf(
-  table: string,
-  rows: readonly TableRow[],
-  options: { readonly replace?: boolean | undefined },
-): Load {
-  const { replace = false } = checkOptions(options, { replace: 'flag' });
+function loadOf(table: string, rows: readonly TableRow[], options: LoadOptions): Load {
+  const { replace = false, keepUnknown = false } = checkOptions(options, LOAD_OPTIONS);
   if (!Array.isArray(rows)) throw wrongArgument('rows', 'an array', rows);
   // An undefined shape would take the whole call off the fast encoding.
   const listOf = ({ key, row, shape }: TableRow): LoadedRow =>
     shape === undefined ? [key, row] : [key, row, shape];
-  return { table, rows: rows.map(listOf), replace };
+  return { table, rows: rows.map(listOf), replace, ...(keepUnknown && { keepUnknown }) };
 }

@@ -9,7 +9,7 @@ import { allSchemas, named, rowCountOf, validRowPrefix } from '../../definition/
 import { indexValues, mustBeUnique } from '../../definition/index-values.js';
 import { valueTypeOf } from '../../definition/value-types.js';
 import { mergingLoad } from './amendments.js';
-import { search, searchUnfit } from './search.js';
+import { MAX_REASON_CHARS, search, searchUnfit } from './search.js';
 import type { OpenTable } from '../../handlers/open-table.js';
 import { readRow } from '../../handlers/fitting.js';
 import { decodeRow, encodeRow, shapeOf } from '../../handlers/rows.js';
@@ -176,20 +176,40 @@ export class Inspections {
     return [{ shape: schema.shape, ...rest }, keys.map((key) => lineOf(table, key)).join('\n')];
   }
 
-  private tryLoad(request: Load, client: Client, transaction: Transaction): LoadTrial {
+  private tryLoad(
+    request: Load & { readonly skipInvalid?: boolean },
+    client: Client,
+    transaction: Transaction,
+  ): LoadTrial {
     if (!isAdministrator(client)) throw new InvalidCallError(NO_ADMINISTRATOR);
     const uniqueValues = request.rows.map((): [string, string][] => []);
     const releasing = new Set<number>();
-    const counts = load(transaction, this.runtime.schemas, request, (at, row, old, schema) => {
+    const invalid: [number, string][] = [];
+    const skipped = (at: number, reason: string): void =>
+      void invalid.push([at, reason.slice(0, MAX_REASON_CHARS)]);
+    const written: Parameters<typeof load>[3] = (at, row, old, schema) => {
       for (const index of schema.indexes.filter(({ unique }) => unique)) {
         const values = indexValues(index, row);
         if (mustBeUnique(index, values)) uniqueValues[at]!.push([index.fields.join(' and '), values]);
         const before = old && attempt(() => indexValues(index, decodeRow(schema, old)));
         if (before !== undefined && before !== values) releasing.add(at);
       }
-    });
+    };
+    const counts = load(
+      transaction,
+      this.runtime.schemas,
+      request,
+      written,
+      request.skipInvalid === true ? skipped : undefined,
+    );
     transaction.close();
-    return { ...counts, growthBytes: transaction.writes.growth, uniqueValues, releasing: [...releasing] };
+    return {
+      ...counts,
+      growthBytes: transaction.writes.growth,
+      uniqueValues,
+      releasing: [...releasing],
+      ...(invalid.length > 0 && { invalid }),
+    };
   }
 }
 

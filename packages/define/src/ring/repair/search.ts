@@ -19,7 +19,7 @@ const SLICE_ROWS = 500;
 const SLICE_BYTES = 256 * 1024;
 /** Rows are read in small steps, because each may be as large as a slice. */
 const STEP_ROWS = 16;
-const MAX_REASON_CHARS = 300;
+export const MAX_REASON_CHARS = 300;
 
 type Page = Pick<Inspection & { kind: 'find' }, 'after' | 'limit'>;
 type KeyPage = ReturnType<typeof indexKeys>;
