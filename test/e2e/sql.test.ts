@@ -33,7 +33,7 @@ export const plugin = defineEngine({
 
 const CHANGED = sourceOf(
   `table(
-    { type: 'object', properties: { currency: { type: 'string', default: 'EUR' } } },
+    { type: 'object', properties: { balance: {}, currency: { type: 'string', default: 'EUR' } } },
     { migrations: [{
       up({ cents, ...rest }) { if (cents < 0) throw new Error('overdrawn'); return { ...rest, balance: cents }; },
       down: ({ balance, ...rest }) => ({ ...rest, cents: balance }),
@@ -134,7 +134,8 @@ describe('coterie sql', function () {
       await opened(deployment);
       await deployment.stop(1);
       deployment.start(1, { source: CHANGED });
-      await deployment.ready(1);
+      // `ready` would wait for the migration, which cannot begin while two nodes have the old code.
+      await deployment.client(1).call('put', 1, { cents: 0 });
       const question =
         'SELECT currency, sum(balance) AS sum, count(owner) AS loans FROM checking LEFT JOIN loans USING (_key) GROUP BY 1';
       assert.deepEqual(await rowsOf(deployment, question), [

@@ -1,4 +1,3 @@
-import { types } from 'node:util';
 import { isInteger, type SqlValue } from './sqlite.js';
 
 /** The value of a column for a key part or a field. What SQLite has no type for becomes text. */
@@ -15,21 +14,34 @@ export function sqlValueOf(value: unknown): SqlValue {
       return BigInt.asIntN(64, value) === value ? value : `${value}`;
   }
   if (value === null || value === undefined) return null;
-  if (types.isDate(value)) return value.toJSON() ?? 'Invalid Date';
-  return types.isUint8Array(value) ? value : jsonOf(value);
+  if (value instanceof Date) return Number.isNaN(value.getTime()) ? 'Invalid Date' : value.toISOString();
+  return value instanceof Uint8Array ? value : jsonOf(value);
 }
 
 /** JSON from which SQLite's `->>` extracts what {@link sqlValueOf} returns, except that bytes are hexadecimal text. */
 export function jsonOf(value: unknown): string {
-  if (typeof value === 'boolean') return `${value}`;
-  if (types.isUint8Array(value)) return `"${Buffer.from(value).toString('hex')}"`;
-  if (typeof value !== 'object' || value === null || types.isDate(value)) return leafJson(sqlValueOf(value));
-  if (Array.isArray(value) || types.isSet(value) || types.isMap(value))
+  if (isPlainJson(value)) return JSON.stringify(value);
+  if (value instanceof Uint8Array) return `"${Buffer.from(value).toString('hex')}"`;
+  if (typeof value !== 'object' || value === null || value instanceof Date)
+    return leafJson(sqlValueOf(value));
+  if (Array.isArray(value) || value instanceof Set || value instanceof Map)
     return `[${Array.from(value as Iterable<unknown>, jsonOf).join()}]`;
   let fields = '';
   for (const [name, field] of Object.entries(value))
     if (field !== undefined) fields += `,${JSON.stringify(name)}:${jsonOf(field)}`;
   return `{${fields.slice(1)}}`;
+}
+
+/** Most nested values are, and `JSON.stringify` is much faster. */
+function isPlainJson(value: unknown): boolean {
+  if (typeof value === 'number')
+    return isInteger(value) || (Number.isFinite(value) && !Number.isInteger(value));
+  if (typeof value !== 'object') return typeof value === 'string' || typeof value === 'boolean';
+  if (Array.isArray(value)) return value.every(isPlainJson);
+  return (
+    value === null ||
+    (Object.getPrototypeOf(value) === Object.prototype && Object.values(value).every(isPlainJson))
+  );
 }
 
 function leafJson(value: SqlValue): string {

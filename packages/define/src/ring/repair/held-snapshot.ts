@@ -44,7 +44,7 @@ export class HeldSnapshot {
     const tables = (part === 'log' ? this.parts : this.parts.slice(at, at + 1)).filter(
       (each) => each.migrated,
     );
-    const runsMigrations = tables.length > 0;
+    const runsMigrations = tables.length > 0 && lines !== '';
     const response = answer(
       () =>
         runsMigrations
