@@ -2,17 +2,11 @@ import { isInteger, type SqlValue } from './sqlite.js';
 
 /** The value of a column for a key part or a field. What SQLite has no type for becomes text. */
 export function sqlValueOf(value: unknown): SqlValue {
-  switch (typeof value) {
-    case 'string':
-      return value;
-    case 'number':
-      // SQLite would store NaN as NULL.
-      return Number.isNaN(value) ? 'NaN' : value;
-    case 'boolean':
-      return Number(value);
-    case 'bigint':
-      return BigInt.asIntN(64, value) === value ? value : `${value}`;
-  }
+  if (typeof value === 'string') return value;
+  // SQLite would store NaN as NULL.
+  if (typeof value === 'number') return Number.isNaN(value) ? 'NaN' : value;
+  if (typeof value === 'boolean') return Number(value);
+  if (typeof value === 'bigint') return BigInt.asIntN(64, value) === value ? value : `${value}`;
   if (value === null || value === undefined) return null;
   if (value instanceof Date) return Number.isNaN(value.getTime()) ? 'Invalid Date' : value.toISOString();
   return value instanceof Uint8Array ? value : jsonOf(value);
