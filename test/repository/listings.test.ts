@@ -36,7 +36,7 @@ describe('The listings of the manual', function () {
 
   /** Parses what follows `coterie`, without running it. @param whole false: a mention, which may omit the arguments */
   async function parse(line: string, whole = true): Promise<void> {
-    const words = line.trim().split(/\s+/);
+    const words = line.match(/(?:'[^']*'|\S)+/g) ?? [''];
     // The guide for operators adds this command, and its own test runs it.
     if (words[0] === 'reboots' && words[1] === 'request') return;
     const found = cli.findCommand(words.slice(0, 2).join(':')) ?? cli.findCommand(words[0]!);
