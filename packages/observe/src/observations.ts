@@ -20,6 +20,8 @@ export interface NodeState {
   readonly synchronising: boolean;
   /** That of the quorum provider. */
   readonly verdict: boolean;
+  /** Whether the engines get no quorum yet, whatever the verdict is. */
+  readonly isWithheld?: boolean;
   readonly stall: RingStall | undefined;
 }
 
@@ -65,7 +67,11 @@ export class NodeObservations implements Observations {
   }
 
   get unready(): readonly string[] {
-    return this.sources().owners?.unready ?? [];
+    const { owners, state } = this.sources();
+    const reasons = owners?.unready ?? [];
+    return state.isWithheld && state.verdict
+      ? ['the ring waits for the lease of an absent node to end', ...reasons]
+      : reasons;
   }
 
   get disconnected(): Observations['disconnected'] {

@@ -86,7 +86,10 @@ export interface Observations {
   /** The current stall. Undefined while the ring makes progress. */
   readonly ringStall?: RingStall | undefined;
   readonly engines: readonly ObservedEngine[];
-  /** The reasons that plugins have passed to `Owner.setUnready`. Each reason is prefixed with the plugin's name. */
+  /**
+   * Further reasons why the node is not ready. These are a wait for the lease of an absent node, and the reasons that
+   * plugins have passed to `Owner.setUnready`, each prefixed with the plugin's name.
+   */
   readonly unready?: readonly string[];
   /** The number of times that the process has been paused for a large part of the token timeout. */
   readonly stalls: number;
