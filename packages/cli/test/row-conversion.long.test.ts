@@ -94,6 +94,23 @@ describe('the conversion of imported text', () => {
     assert.deepEqual(await rowsOf('id,next\n1,', { $ref: '#/$defs/node', $defs: { node } }), [{ id: 1 }]);
   });
 
+  it('keeps the text that one branch or one position of a schema accepts', async () => {
+    for (const [field, value] of [
+      [z.tuple([z.string()], z.number()), ['1', 2]],
+      [z.array(z.number()).or(z.array(z.unknown())), ['1']],
+      [z.object({ n: z.number() }).or(z.record(z.string(), z.string())), { n: '1' }],
+      [z.date().or(z.string()), '2026-03-04'],
+    ] as const) {
+      const row = { id: 1, v: value };
+      assert.deepEqual(await rowsOf(JSON.stringify(row), z.object({ v: field })), [row]);
+    }
+    const either = z
+      .object({ at: z.date() })
+      .or(z.object({ n: z.number() }))
+      .nullable();
+    assert.deepEqual(await cellOf('"{""n"":""1""}"', either), { n: 1 });
+  });
+
   it('converts nothing without a schema, unless the field is named', async () => {
     const file = 'id,version,batch,cents,at\n007,1.10,12E3,1999,';
     const row = { id: '007', version: '1.10', batch: '12E3', cents: '1999', at: '' };

@@ -92,7 +92,11 @@ function ownType(shape: Shape, inner: (part: Shape | boolean | undefined) => Val
   return {
     types: types && shape.nullable === true ? [...types, 'null'] : types,
     fields: properties && new Map(fields),
-    items: typeof items === 'object' ? inner(items) : undefined,
+    // These keywords give some items another type.
+    items:
+      typeof items === 'object' && !('prefixItems' in shape || 'patternProperties' in shape)
+        ? inner(items)
+        : undefined,
   };
 }
 
@@ -109,17 +113,22 @@ function resolved(root: Shape, ref: string): Shape | undefined {
 
 function union(branches: readonly ValueType[]): ValueType {
   if (branches.some(({ types }) => types === undefined)) return UNKNOWN;
-  const objects = branches.flatMap(({ fields }) => (fields === undefined ? [] : [fields]));
-  const names = new Set(objects.flatMap((fields) => [...fields.keys()]));
+  const objects = branches.filter(({ types }) => types!.includes('object'));
+  const names = new Set(objects.flatMap(({ fields }) => [...(fields?.keys() ?? [])]));
   const fieldOf = (name: string): [string, ValueType] => {
-    const found = objects.flatMap((fields) => fields.get(name) ?? []);
-    const isOptional = found.length < objects.length || found.some((field) => field.isOptional);
+    // A record, or an object without declared fields, can have any field.
+    const found = objects.flatMap(
+      ({ fields, items }) => fields?.get(name) ?? items ?? (fields ? [] : UNKNOWN),
+    );
+    const isOptional = objects.some(({ fields }) => fields?.get(name)?.isOptional ?? true);
     return [name, { ...union(found), isOptional }];
   };
-  const items = branches.flatMap((branch) => branch.items ?? []);
+  const items = branches
+    .filter(({ types }) => types!.includes('array') || types!.includes('object'))
+    .map((branch) => branch.items ?? UNKNOWN);
   return {
     types: [...new Set(branches.flatMap(({ types }) => types!))],
-    fields: objects.length > 0 ? new Map([...names].map(fieldOf)) : undefined,
+    fields: names.size > 0 ? new Map([...names].map(fieldOf)) : undefined,
     items: items.length > 0 ? union(items) : undefined,
   };
 }
