@@ -37,7 +37,7 @@ describe('many rows of a running service', function () {
   this.timeout(5 * PATIENCE_MS);
 
   it('are imported from CSV, found by a filter, and repaired', () =>
-    Deployment.of('member', SOURCE, { size: 1 }, async (deployment) => {
+    Deployment.of('daemon', SOURCE, { size: 1 }, async (deployment) => {
       const client = deployment.client(1);
       const says = async (pattern: RegExp, command: string, ...words: string[]): Promise<void> =>
         assert.match(await deployment.coterie(1, command, NAME, 'devices', ...words), pattern);
