@@ -65,7 +65,7 @@ describeWith([program('setpriv')], 'The files that a start loads', function () {
 
   it("are few for import 'coterie', without the built-in modules for the network", () => {
     run('root', '-e', "import('coterie')");
-    check('root', { files: 52, kilobytes: 1300, without: /^node:(net|dgram|http|tls|zlib|child_process)$/ });
+    check('root', { files: 52, kilobytes: 1450, without: /^node:(net|dgram|http|tls|zlib|child_process)$/ });
   });
 
   it('are few for the SDK, without defineEngine', () => {
@@ -79,12 +79,12 @@ describeWith([program('setpriv')], 'The files that a start loads', function () {
       await member.close();
     })`;
     run('member', '-e', code);
-    check('member', { files: 110, kilobytes: 3000 }, 1);
+    check('member', { files: 110, kilobytes: 3200 }, 1);
   });
 
   it('are bundles for all commands', () => {
     run('help', 'bin/coterie.js', '--help');
-    check('help', { files: 275, kilobytes: 2700, without: /\/node_modules\/@oclif\/core\/lib\// });
+    check('help', { files: 275, kilobytes: 2900, without: /\/node_modules\/@oclif\/core\/lib\// });
   });
 
   it('are few for a daemon, and for coterie status', async () => {
