@@ -402,6 +402,10 @@ export const MUTATED = {
   'packages/define/src/definition/strict-fields.ts': ['row-fit'],
   'packages/define/src/handlers/fitting.ts': ['row-fit'],
   'packages/define/src/handlers/foreign-fields.ts': ['row-fit'],
+  // Bulk repairs, imports and SQL
+  'packages/define/src/ring/repair/amendments.ts': ['amendments.long'],
+  'packages/cli/src/data/text-values.ts': ['row-conversion.long'],
+  'packages/cli/src/sql/question.ts': ['sql.long'],
   // Jobs and leases
   'packages/define/src/ring/actions/late-renewals.ts': ['job-scheduling'],
   'packages/define/src/ring/work/unhandled-failures.ts': ['unhandled-failures'],

@@ -5,7 +5,7 @@ export default class AcceptRows extends DaemonCommand {
   static override summary =
     'Continue a rollout that has stopped because rows do not fit a new schema or index';
   static override description =
-    'The waiting node becomes ready, and its handlers read the rows as they are, although the rows lack what their type promises. The command changes no row, and "coterie status" keeps reporting the rows until you repair them. Lookups in an index that cannot be built still fail. To see the rows first, run "coterie inspect ENGINE TABLE --unfit" on the waiting node.';
+    'The waiting node becomes ready, and its handlers read the rows as they are, although the rows lack what their type promises. The command changes no row, and "coterie status" keeps reporting the rows until you repair them. A command that changes such a row fails unless it makes the row fit, and so do a migration and an import. A rollback ends the acceptance. Lookups in an index that cannot be built still fail. To see the rows first, run "coterie inspect ENGINE TABLE --unfit" on the waiting node.';
   static override examples = ['<%= config.bin %> accept-rows shop orders'];
   static override args = TABLE_ARGS;
 
@@ -16,7 +16,7 @@ export default class AcceptRows extends DaemonCommand {
     this.log(
       printable(
         isAccepted
-          ? `Accepted. Handlers now read the rows of ${table} as they are.`
+          ? `Accepted. Handlers now read the rows of ${table} as they are, but can change a row only by making it fit. A migration and an import refuse such rows. If you roll back, the acceptance ends.`
           : `Nothing was changed, because no node waits for a repair of the rows of ${table}.`,
       ),
     );

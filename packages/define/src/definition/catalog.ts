@@ -91,6 +91,8 @@ export interface CatalogTable {
   accepted?: string[];
   /** The digests of further schemas, and the signatures of indexes, whose faults keep no node from being ready. */
   excused?: string[];
+  /** Like `excused`, for the faults that an operator has accepted. A rollback removes these entries. */
+  waived?: string[];
 }
 
 /** The replicated description of the tables. With it, nodes with different code keep the same rules. */

@@ -52,10 +52,15 @@ export function isOnTrial(table: CatalogTable, { fit }: TableSchema): boolean {
   if (fit === undefined) return false;
   const scan = scanOf(table, fit.digest);
   if (scan !== undefined) return scan.isOnTrial === true;
-  const { accepted = [], excused = [] } = table;
-  if (accepted.includes(fit.digest) || excused.includes(fit.digest)) return false;
+  const { accepted = [] } = table;
+  if (accepted.includes(fit.digest) || isExcused(table, fit.digest)) return false;
   const baseline = baselineOf(table);
   return accepted.at(-1) === NO_SCHEMA || (baseline?.isChecked === true && !baseline.unlisted);
+}
+
+/** Whether the faults of the schema with this digest, or of the index with this signature, only warn. */
+export function isExcused({ excused = [], waived = [] }: CatalogTable, name: string): boolean {
+  return excused.includes(name) || waived.includes(name);
 }
 
 /** From now on, the faults of these schemas and indexes only warn. */

@@ -234,6 +234,17 @@ describe('a schema that the stored rows do not fit', function () {
     assert.equal(await site.deploy(1, withCredits), false, 'the acceptance has held for one rollout');
   });
 
+  it('keeps an acceptance through restarts of the first node, but not through its rollback', async () => {
+    const site = await Site.of(plain);
+    assert.equal(await site.deploy(1, withCredits), false);
+    assert.equal(await site.accept(1), true);
+    await site.stop(1);
+    await site.c.run(5000);
+    assert.ok(await site.deploy(1, withCredits));
+    await site.rollOut(plain);
+    assert.equal(await site.deploy(2, withCredits), false);
+  });
+
   it('stops a second faulty attempt on a single node too, and leaves the rows as they were', async () => {
     const site = await Site.of(plain, { nodes: 1 });
     assert.equal(await site.deploy(1, codeOf(table(WithEnv.extend({ credits: z.number() })))), false);
@@ -392,6 +403,9 @@ describe('the build of an index', function () {
     assert.equal(site.waiting(1), 'ipam: the index of devices on host cannot be built');
     assert.equal(await site.accept(1), true);
     assert.ok(await site.becomesReady(1));
+    assert.ok(await site.deploy(2, unique));
+    await site.rollOut(codeOf(table()));
+    assert.equal(await site.deploy(1, unique), false, 'the rollback has ended the acceptance');
   });
 
   it('does not stop a rollback at such a row', async () => {

@@ -9,7 +9,7 @@ import type { Replica } from '../replica.js';
 import { encodeKey } from '../../storage/keys.js';
 import { Prefix } from '../../storage/keyspace.js';
 import { dropDerived, named, schemaOf, type CatalogTable } from '../../definition/catalog.js';
-import { excuse, isScan, type Scan } from '../../definition/scans.js';
+import { isScan, MAX_REMEMBERED, type Scan } from '../../definition/scans.js';
 import type { TableSchema } from '../../definition/table-schema.js';
 import { hasNewFaults } from '../../handlers/unfit-rows.js';
 import type { Reply } from '../tables/machine.js';
@@ -175,7 +175,7 @@ function accept(transaction: Transaction, { name, storedAs }: TableSchema): Outc
   transaction.alter(({ tables }) => {
     const copy = named(tables, storedAs)!;
     for (const scan of failedScans(copy)) delete scan.isOnTrial;
-    excuse(copy, names);
+    copy.waived = [...new Set([...(copy.waived ?? []), ...names])].slice(-MAX_REMEMBERED);
   });
   return { answer: succeeded(true), note: { what: `has accepted the unfit rows of ${name}` } };
 }

@@ -1,6 +1,6 @@
 import type { Owner } from '@coterie/contract';
 import { catalogIndexOf, named, rowCountOf, type CatalogTable } from '../../definition/catalog.js';
-import { derivationsOf, isOnTrial, scanOf } from '../../definition/scans.js';
+import { derivationsOf, isExcused, isOnTrial, scanOf } from '../../definition/scans.js';
 import type { DeclaredIndex, TableSchema } from '../../definition/table-schema.js';
 import { pendingPrefix } from '../../handlers/derived-entries.js';
 import { MAX_INLINE_ROWS } from '../../handlers/stored-table.js';
@@ -60,7 +60,7 @@ export class Admission {
         return `the rows of ${schema.name} are being checked against its new schema`;
     }
     if (hasIndexedDefault(schema) && scan?.defaults !== 'stored' && scan?.backfill?.error === undefined)
-      return `the indexed defaults of ${schema.name} are being stored`;
+      return `the rows of ${schema.name} are being checked for missing defaults that an index needs`;
     for (const declared of schema.indexes) {
       const title = `the index of ${schema.name} on ${declared.fields.join(', ')}`;
       const index = catalogIndexOf(table, declared);
@@ -81,11 +81,11 @@ export class Admission {
   }
 
   /** An index that was stuck before, or that a rollback brings back, only warns. */
-  private isNew({ name, excused = [] }: CatalogTable, { signature, derivation }: DeclaredIndex): boolean {
+  private isNew(table: CatalogTable, { signature, derivation }: DeclaredIndex): boolean {
     return (
-      !excused.includes(signature) &&
+      !isExcused(table, signature) &&
       this.replica.peers.codes.some(
-        ({ tables }) => named(tables, name)?.derivations.includes(derivation) === false,
+        ({ tables }) => named(tables, table.name)?.derivations.includes(derivation) === false,
       )
     );
   }

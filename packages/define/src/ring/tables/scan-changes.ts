@@ -40,6 +40,7 @@ export function nextScanChange(
     forgetHistory(table, digests) ??
     (scan === undefined ? addScan(schema, table) : review(keyspace, scan)) ??
     (digests.every((each) => each === digest) ? accept(keyspace, table, digest) : undefined) ??
+    endWaivers(table, digest, peers) ??
     (scan && storeDefaults(schema, table, scan, peers)) ??
     dropScan(table, [digest, table.accepted?.at(-1), ...digests]);
   if (change === undefined && scan?.hasUnfit !== true) settled.set(table, peers.codes);
@@ -95,6 +96,22 @@ function accept(keyspace: Keyspace, current: CatalogTable, digest: string): Tabl
     if (excused !== undefined) table.excused = excused.filter((each) => each !== digest);
     if (digest !== NO_SCHEMA) delete scanOf(table, digest)!.isOnTrial;
   };
+}
+
+/**
+ * An operator accepts faults for one rollout. It is over when all voters have this schema, and no index with such a fault
+ * is left. Absent voters count, because a node that restarts is no rollback.
+ */
+function endWaivers(current: CatalogTable, digest: string, peers: Peers): TableChange | undefined {
+  const { name, waived = [], indexes, derived = [] } = current;
+  const isInUse = (each: string): boolean =>
+    each === digest || [...indexes, ...derived].some(({ signature }) => signature === each);
+  if (
+    waived.every(isInUse) ||
+    peers.lacking(({ tables }) => named(tables, name)?.digest === digest).length > 0
+  )
+    return undefined;
+  return (table) => void (table.waived = waived.filter(isInUse));
 }
 
 /**

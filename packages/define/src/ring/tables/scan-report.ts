@@ -57,7 +57,7 @@ function unfit(
   return {
     what: `In the engine ${engine}, ${share} ${verb} fit the ${isBlocking ? 'new ' : ''}schema${when}: ${examplesOf(listed)}.${others}`,
     hint: isBlocking
-      ? `A node with this schema fails to read these rows, and does not become ready. Give a new field a constant default, add a migration, repair the rows, or roll back. ${listing} To go on with the rows as they are, run "coterie accept-rows ${engine} ${name}".`
+      ? `A node with this schema fails to read these rows, and does not become ready after its start. Give a new field a constant default, add a migration, repair the rows, or roll back. ${listing} To go on with the rows as they are, run "coterie accept-rows ${engine} ${name}".`
       : `Handlers read these rows as they are, and can change one only by making it fit. Correct the schema, or repair the rows with a command, "coterie set-row" or "coterie delete-row". ${listing}`,
   };
 }
@@ -93,7 +93,10 @@ function building(engine: string, { tables }: Replica, schemas: readonly TableSc
   const passes = [
     ...scansOf(catalog, schemas).flatMap(({ schema: { name }, table, scan: { backfill, defaults } }) => {
       if (backfill === undefined || backfill.error !== undefined) return [];
-      const work = defaults === 'storing' ? 'checked and given their defaults' : 'checked against the schema';
+      const work =
+        defaults === 'storing'
+          ? 'checked against the schema, and for missing defaults'
+          : 'checked against the schema';
       return `the rows of ${name} are being ${work}${progress(table, backfill)}`;
     }),
     ...builds.map((task) => `${titleOf(task)} is being built${progress(task.table, task.backfill)}`),
