@@ -8,8 +8,7 @@ const at = (path: string): string => join(ROOT, `${path}`);
 describe('A representative that cannot send', () => {
   it('loses quorum first when the others form a ring with the sequence that it has committed to', () => {
     const command = [
-      at('packages/cli/bin/coterie.js'),
-      'sim',
+      at('test/support/dist/ring-campaign/command/main.js'),
       '--schedule',
       at('test/simulation/same-sequence.json'),
     ];

@@ -6,6 +6,7 @@ import {
   MAX_RTR,
   OrfToken,
   PacketType,
+  commitTokenSize,
   encodeOrfToken,
   joinSize,
   orfTokenSize,
@@ -108,6 +109,8 @@ async function samples(): Promise<Map<number, Uint8Array>> {
   speaker!.say(100);
   await c.run(100);
   assert.deepEqual([...heard.keys()].sort(), Object.values(PacketType));
+  // A commit token is complete without the additions that follow its entries, which corosync never sends.
+  heard.set(PacketType.commitToken, heard.get(PacketType.commitToken)!.slice(0, commitTokenSize(3)));
   return heard;
 }
 
