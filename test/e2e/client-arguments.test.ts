@@ -249,7 +249,7 @@ describe('The clients, called from JavaScript', function () {
       [`${client.name}.connect`, 'engine', NO_ENGINE, (x) => client.connect(x, c.member)],
       [`${client.name}.connect`, 'options', NO_OPTIONS, (x) => client.connect(engine, x)],
     ]),
-    ...(['get', 'delete', 'snapshot', 'drop'] as const).map(
+    ...(['get', 'delete', 'snapshot', 'drop', 'rowType', 'accept'] as const).map(
       (method) =>
         [
           `data.${method}`,
@@ -278,6 +278,17 @@ describe('The clients, called from JavaScript', function () {
       (x) => c.data.set('rows', 'key', x, { create: true }),
     ],
     ['data.set', 'create', NO_FLAG, (create) => c.data.set('rows', 'key', row, { create })],
+    ['data.unfit', /there is no table|in the field table/, NO_TEXT, (x) => c.data.unfit(x)],
+    ...(['amend', 'tryAmend'] as const).flatMap((method): typeof refused => [
+      [`data.${method}`, /are lists|in the field keys/, NO_TEXT, (x) => c.data[method]('rows', x, [], row)],
+      [`data.${method}`, /are lists|in the field where/, NO_TEXT, (x) => c.data[method]('rows', [], x, row)],
+      [
+        `data.${method}`,
+        /the fields to merge are an object|in the field change/,
+        [undefined, NaN, 'remove', [row], PROMISE],
+        (x) => c.data[method]('rows', ['key'], [], x),
+      ],
+    ]),
     ['data.run', /no such internal command|in the field command/, NO_TEXT, (x) => c.data.run(x)],
     ...(['load', 'tryLoad'] as const).flatMap((method): typeof refused => [
       [`data.${method}`, 'rows', NO_TEXT, (x) => c.data[method]('rows', x)],
