@@ -36,6 +36,8 @@ describe("An administrator's search", () => {
     await assert.rejects(keysOf([{ v: 1 }], ['v', '<', 'a']), /has a string in v, whose type is number$/);
     await assert.rejects(keysOf([{ v: {} }], ['v', '<', 1]), /whose type is object$/);
     await assert.rejects(keysOf([{ v: new Date(0) }], ['v', '>', 1]), /is Date. In a command, write/);
+    await assert.rejects(keysOf([{ v: '6' }], ['v', '>=', 5]), /double quotes .* as in 'v>="5"'$/);
+    await assert.rejects(keysOf([{ v: true }], ['v', '>=', 'TRUE']), /write true or false$/);
     await assert.rejects(keysOf([{ v: 1 }], ['w', '>=', 1]), /no row of rows has a value in w/);
   });
 

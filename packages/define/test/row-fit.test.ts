@@ -275,6 +275,29 @@ for (const [kind, object] of [
         load(transaction, schemas, { table: 'archive', rows: [row], replace: false }),
       );
 
+    it('are refused in a row that the table would not take only if the load is asked to skip invalid rows', () => {
+      const invalid: number[] = [];
+      const counts = (row: Row, skipped?: (at: number) => void, keepUnknown = false) =>
+        run((_, transaction, schemas) =>
+          load(
+            transaction,
+            schemas,
+            { table: 'rows', rows: [['ada', row]], replace: false, keepUnknown },
+            undefined,
+            skipped,
+          ),
+        );
+      const skip = (at: number): void => void invalid.push(at);
+      const kept = { added: 0, replaced: 0, unchanged: 0, kept: 1 };
+      const misspelt = { ...STORED, nmae: 'Eve' };
+      assert.deepEqual(counts(misspelt), kept);
+      assert.deepEqual(counts(misspelt, skip, true), kept);
+      assert.deepEqual(counts({ ...STORED, name: 'Eve' }, skip), kept);
+      assert.deepEqual(invalid, []);
+      assert.deepEqual(counts(misspelt, skip), { ...kept, kept: 0 });
+      assert.deepEqual(invalid, [0]);
+    });
+
     it('survive a change, a move, an archive and a wrapper', () => {
       run(({ rows }) => (rows!.get('ada')!['name'] = 'Eve'));
       run(({ rows }) => rows!.set('eve', { ...rows!.get('ada') }).delete('ada'));

@@ -53,7 +53,8 @@ function isConflict(error: unknown): error is { readonly unique: unknown } {
 /**
  * Writes rows through the migrations and indexes of this node's code.
  * @param written called for each row that is written
- * @param skipped if set, a row that does not fit the schema is left out, and passed to this function
+ * @param skipped if set, a row that does not fit the schema is left out, and passed to this function, even if
+ * the table would keep its own row
  */
 export function load(
   transaction: Transaction,
@@ -75,10 +76,16 @@ export function load(
   // Only an export gives its rows a shape. Such a row was stored once, perhaps under another schema.
   const keeperOf = (at: number): typeof keep | undefined =>
     keepUnknown === true || rows[at]![2] !== undefined ? keep : undefined;
-  const isSkipped = (key: string, stored: string | undefined, row: unknown, at: number): boolean => {
+  const isSkipped = (
+    key: string,
+    stored: string | undefined,
+    row: unknown,
+    at: number,
+    keeper = keeperOf(at),
+  ): boolean => {
     if (skipped === undefined) return false;
     try {
-      schema.check?.(row, () => stored && decodeRow(schema, stored), keeperOf(at));
+      schema.check?.(row, () => stored && decodeRow(schema, stored), keeper);
       checkKey(schema, key, row);
       return false;
     } catch (error) {
@@ -104,8 +111,10 @@ export function load(
       const stored = table.stored(key);
       if (stored !== undefined && attempt(() => isDeepStrictEqual(readRow(schema, stored), row)))
         counts.unchanged++;
-      else if (stored !== undefined && !replace) counts.kept++;
-      else if (!isSkipped(key, stored, row, at)) {
+      else if (stored !== undefined && !replace) {
+        // This row is not written, so its unknown fields are not listed as kept.
+        if (!isSkipped(key, stored, row, at, keeperOf(at) && (() => true))) counts.kept++;
+      } else if (!isSkipped(key, stored, row, at)) {
         postponed.delete(key);
         try {
           write(key, stored, row, at);

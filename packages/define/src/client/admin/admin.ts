@@ -122,7 +122,7 @@ export class EngineAdmin implements AsyncDisposable {
     const found = await this.page({ kind: 'find', table, where }, after, limit);
     if (found.items.length === 0 && !after && Array.isArray(where))
       for (const [field, operator, value] of where as Condition[])
-        if (/[<>]/.test(operator)) await this.checkType(table, field, value);
+        if (/[<>]/.test(operator)) await this.checkType(table, [field, operator, value]);
     return found;
   }
 
@@ -287,7 +287,7 @@ export class EngineAdmin implements AsyncDisposable {
     }
   }
 
-  private async checkType(table: string, field: string, value: unknown): Promise<void> {
+  private async checkType(table: string, [field, operator, value]: Condition): Promise<void> {
     const first = async (...condition: Condition): Promise<TableRow | undefined> =>
       (await this.search({ kind: 'find', table, where: [condition] }, undefined, 1)).items[0];
     const sample = await first(field, '!=', null);
@@ -298,7 +298,12 @@ export class EngineAdmin implements AsyncDisposable {
     }
     const [usual = 'object', given] = [valueAt(sample.row, field), value].map(orderedTypeOf);
     if (usual === given || (await first(field, '<', value)) || (await first(field, '>=', value))) return;
-    const hint = usual === 'Date' ? '. In a command, write {"$":"Date","v":"2030-01-31T12:00Z"}' : '';
+    const forms: Record<string, string> = {
+      Date: '{"$":"Date","v":"2030-01-31T12:00Z"}',
+      boolean: 'true or false',
+      string: `double quotes to compare with the text, as in '${field}${operator}"${given === 'Date' ? '2030-01-31' : String(value)}"'`,
+    };
+    const hint = usual in forms ? `. In a command, write ${forms[usual]}` : '';
     throw argumentOutOfRange(`no row of ${table} has a ${given} in ${field}, whose type is ${usual}${hint}`);
   }
 

@@ -1,12 +1,12 @@
 /* Deletes or changes given rows, but only those that still match a filter. */
 import { readRow } from '../../handlers/fitting.js';
 import { refusing, schemaNamed } from '../../handlers/repaired-rows.js';
+import { isPlainObject } from '../../definition/structure.js';
 import type { TableSchema } from '../../definition/table-schema.js';
 import type { Transaction } from '../../handlers/transaction.js';
 import { encodeKey } from '../../storage/keys.js';
 import type { Amendment, Load, LoadedRow } from '../../wire/index.js';
 import { InvalidCallError } from '../../wire/limit-error.js';
-import { prototypeOf } from '../../wire/prototype.js';
 import { matcherOf } from './search.js';
 
 type Fields = Record<string, unknown>;
@@ -24,12 +24,13 @@ export function mergingLoad(
   amendment: Amendment,
 ): Load {
   const { table, change } = amendment;
-  if (!isPlain(change)) throw new InvalidCallError('the fields to merge are an object');
+  if (!isPlainObject(change)) throw new InvalidCallError('the fields to merge are an object');
   const schema = schemaNamed(declared, transaction.catalog, table);
   const rows = matching(transaction, schema, amendment).map(({ key, stored }) =>
     refusing((): LoadedRow => {
       const row = readRow(schema, stored);
-      if (!isPlain(row)) throw new TypeError(`a row of ${table} is no object, so it has no fields to change`);
+      if (!isPlainObject(row))
+        throw new TypeError(`a row of ${table} is no object, so it has no fields to change`);
       return [key, merged(row, change)];
     }),
   );
@@ -58,15 +59,7 @@ function merged(row: Fields, change: Fields): Fields {
   for (const [name, value] of Object.entries(change)) {
     const old = fields.get(name);
     if (value === undefined) fields.delete(name);
-    else fields.set(name, isPlain(value) ? merged(isPlain(old) ? old : {}, value) : value);
+    else fields.set(name, isPlainObject(value) ? merged(isPlainObject(old) ? old : {}, value) : value);
   }
   return Object.fromEntries(fields);
-}
-
-function isPlain(value: unknown): value is Fields {
-  return (
-    typeof value === 'object' &&
-    value !== null &&
-    (prototypeOf(value) ?? Object.prototype) === Object.prototype
-  );
 }
