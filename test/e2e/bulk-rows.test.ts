@@ -15,11 +15,13 @@ const Device = z.object({
   host: z.string().min(3),
   team: z.string(),
   lastSeen: z.date(),
+  bytes: z.bigint().optional(),
+  serial: z.number().optional(),
   place: z.object({ room: z.string(), rack: z.number().optional() }),
 });
 export const plugin = defineEngine({
   name: '${NAME}',
-  tables: { devices: table(Device).key('id').unique('host').index('team') },
+  tables: { devices: table(Device).key('id').unique('host').index('team').index('serial') },
   commands: { move: ({ devices }, id, team) => void (devices.get(id).team = team) },
   queries: {
     get: ({ devices }, id) => devices.get(id),
@@ -70,6 +72,38 @@ describe('many rows of a running service', function () {
       await says(/line 2: .*fax is unknown.*--keep-unknown/, 'import', file);
       await says(/Added 1 row.*does not know: .*fax/, 'import', file, '--keep-unknown');
 
+      writeFileSync(file, `${HEADER.replace('lastSeen', 'last_seen')}\n${LINES[1]}`);
+      await says(/line 2: .*"last_seen": rename it to lastSeen.*In all, 1 row/, 'import', file, '--dry-run');
+      await says(/and kept: 1/, 'import', file);
+
+      const long = '9007199254740995';
+      writeFileSync(
+        file,
+        `{"ID":998,"host":"${long}","team":"spare","lastSeen":"2026-07-09","bytes":${long},"serial":1e16,"place":{"room":"a","rack":null}}`,
+      );
+      await says(/Added 1 row/, 'import', file);
+      const where998 = [
+        `bytes=${long}`,
+        'bytes<9007199254740996',
+        'serial=10000000000000000',
+        'serial>9007199254740994',
+        `host<=${long}`,
+      ];
+      await says(
+        /Found 1 row.* 998 /,
+        'delete-row',
+        ...where998.flatMap((each) => ['--where', each]),
+        '--dry-run',
+      );
+      await says(
+        /Write bytes in the form \{"\$":"bigint","v":"5"\}/,
+        'set-row',
+        '998',
+        '{"bytes":5}',
+        '--merge',
+      );
+      await says(/Changed\./, 'set-row', '998', '{"lastSeen":{"$":"Date","v":"2026-08-01"}}', '--merge');
+
       await says(/read as host = the text "cam-1\*".*coterie sql/, 'inspect', '--where', 'host=cam-1*');
       await says(
         /read as team = the text "lab AND id=1".*coterie sql/,
@@ -92,6 +126,7 @@ describe('many rows of a running service', function () {
       );
       await says(/Add --yes to change 600 rows/, 'set-row', ...merge, change);
       await says(/\/team .*expected string/, 'set-row', ...merge, '{"team":5}', '--yes');
+      await says(/write \{"place":\{"room":"b"\}\}/, 'set-row', ...merge, '{"place.room":"b"}', '--yes');
       await says(/must be unique/, 'set-row', ...merge, '{"host":"same"}', '--yes');
       assert.deepEqual(await client.call('get', 1), first);
       await says(/Changed 600 rows\./, 'set-row', ...merge, change, '--yes');
@@ -102,6 +137,10 @@ describe('many rows of a running service', function () {
         team: 'research',
         place: { room: '1.10' },
       });
+      assert.match(
+        await deployment.coterie(1, 'sql', NAME, '--output', `${file}.db`),
+        /Wrote an SQLite database to/,
+      );
       await says(/Deleted 200 rows\./, 'delete-row', '--where', 'lastSeen<2026-07-03', '--yes');
       assert.deepEqual(
         [await client.call('count', 'research'), await client.call('count', 'ops')],

@@ -5,6 +5,7 @@ import { z } from 'zod';
 import { valueTypeOf } from '../../define/dist/definition/value-types.js';
 import { BadRows } from '../dist/data/bad-rows.js';
 import { Conversion, namedTypesOf } from '../dist/data/conversion.js';
+import { mergeAdvice, renamingAdvice } from '../dist/data/row-advice.js';
 import { rowBatches, type NumberedRow, type RowOptions } from '../dist/data/row-batches.js';
 
 type Schema = Parameters<typeof valueTypeOf>[0];
@@ -85,9 +86,38 @@ describe('the conversion of imported text', () => {
   for (const [library, schema] of Object.entries(schemas))
     it(`follows a schema of ${library}, in CSV and in the JSON of a database`, async () => {
       const csv = `id,code,at,big,on,gone,n,tags,owner.age\n1,1.10,2026-03-04 09:07:00+01,9223372036854775807,t,,,"[""2026-03-04T08:07Z""]",7`;
-      const json = `{"id":1,"code":"1.10","at":"2026-03-04T08:07:00+00:00","big":9223372036854775807,"on":1,"gone":null,"tags":["2026-03-04T08:07Z"],"owner":"{\\"age\\":7}"}`;
+      const json = `{"id":1,"code":"1.10","at":"2026-03-04T08:07:00+00:00","big":9223372036854775807,"on":1,"gone":null,"n":null,"tags":["2026-03-04T08:07Z"],"owner":"{\\"age\\":7}"}`;
       for (const file of [csv, json]) assert.deepEqual(await rowsOf(file, schema), [expected]);
     });
+
+  it('leaves out a null only if the field is optional and refuses it, and never in an export', async () => {
+    const schema = z.object({
+      a: z.date().optional(),
+      b: z.date().nullish(),
+      c: z.date(),
+      d: z.unknown().optional(),
+    });
+    const row = { id: 1, a: null, b: null, c: null, d: null };
+    assert.deepEqual(await rowsOf(JSON.stringify(row), schema), [{ id: 1, b: null, c: null, d: null }]);
+    const exported = JSON.stringify([
+      { key: 1, row },
+      { key: 2, row, shape: 0 },
+    ]);
+    assert.deepEqual(await rowsOf(exported, schema, [], { keyFields: undefined }), [row, row]);
+  });
+
+  it('fills a field whose name differs in case in JSON, unless that would lose or change valid data', async () => {
+    const fields = { id: z.number(), owner: z.object({ at: z.date() }).optional() };
+    for (const key of ['id', 'ID'])
+      assert.deepEqual(
+        await rowsOf('{"ID":1,"Owner":{"AT":"2026-03-04T08:07Z"}}', z.object(fields), [], {
+          keyFields: [key],
+        }),
+        [{ id: 1, owner: { at } }],
+      );
+    assert.deepEqual(await rowsOf('{"ID":2,"id":1}', z.object(fields)), [{ ID: 2, id: 1 }]);
+    assert.deepEqual(await rowsOf('{"ID":1,"Owner":5}', z.looseObject(fields)), [{ id: 1, Owner: 5 }]);
+  });
 
   it('follows a recursive JSON Schema', async () => {
     const node = { type: 'object', properties: { id: { type: 'integer' }, next: { $ref: '#/$defs/node' } } };
@@ -146,6 +176,8 @@ describe('the conversion of imported text', () => {
       ['1.5', z.bigint(), /whole number/],
       ['2', z.boolean(), /not a boolean/],
       ['a,b', z.array(z.string()), /not JSON/],
+      ['{}', z.array(z.string()), /PostgreSQL, export the table as JSON/],
+      ['"{gift,""a b""}"', z.array(z.string()).nullable(), /PostgreSQL, export the table as JSON/],
       ['12', z.string().or(z.number()), /--type v=string or v=number/],
     ] as const)
       await assert.rejects(
@@ -166,6 +198,42 @@ describe('the conversion of imported text', () => {
     assert.equal(await cellOf('1', z.enum(['1', '2'])), '1');
     assert.equal(await cellOf('', z.string().nullable()), null);
     assert.equal(await cellOf('""', z.string().nullable()), '');
+  });
+});
+
+describe('the advice for a refused row', () => {
+  const rowType = valueTypeOf(
+    z.object({
+      customerId: z.number(),
+      paidAt: z.date().optional(),
+      points: z.bigint().optional(),
+      address: z.object({ city: z.string() }).optional(),
+    }),
+  );
+
+  it('names the unknown field if a required one is missing', () => {
+    assert.match(renamingAdvice({ customer_id: 1 }, rowType)!, /"customer_id": rename it to customerId$/);
+    assert.match(
+      renamingAdvice({ customerId: 1, address: { town: 'X' } }, rowType)!,
+      /"address.town".*"address.city", rename it$/,
+    );
+    for (const row of [{}, { customerId: 'a', fax: 1 }, null])
+      assert.equal(renamingAdvice(row, rowType), undefined);
+  });
+
+  it('shows the form that a merge needs', () => {
+    for (const [change, form] of [
+      [{ paidAt: '2026-05-01' }, '{"$":"Date","v":"2026-05-01"}'],
+      [{ paidAt: '01/05/2026' }, '{"$":"Date","v":"2030-01-31T12:00Z"}'],
+      [{ paidAt: null }, '{"$":"undefined"}'],
+      [{ points: 7 }, '{"$":"bigint","v":"7"}'],
+      [{ 'address.city': 'X' }, '{"address":{"city":"X"}}'],
+    ] as const)
+      assert.ok(mergeAdvice(change, rowType).join().includes(form), form);
+    assert.deepEqual(
+      mergeAdvice({ customerId: null, paidAt: new Date(0), points: 7n, 'a.b': 1 }, rowType),
+      [],
+    );
   });
 });
 

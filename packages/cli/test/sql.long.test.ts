@@ -127,6 +127,7 @@ describe('the copy of a table in SQLite', () => {
     ]);
     assert.equal(copy.warnings[0], 'The field "id" of t is the column id_3.');
     assert.throws(() => copy.ask('SELECT id FROM t'), /no such column: id\. t has the columns _key, id_3,/);
+    assert.throws(() => copy.ask('SELECT "x" FROM t'), /single-quotes\? t has the columns/);
     const { ask } = await copyOf(['users', 'Users', 'sqlite_x'].map((name) => snapshotOf(name, [[1, name]])));
     assert.deepEqual(ask('SELECT a._value, b._value, c._value FROM Users_1 a, users_2 b, _sqlite_x c'), {
       columns: ['_value_1', '_value_2', '_value_3'],

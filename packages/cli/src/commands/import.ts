@@ -5,7 +5,7 @@ import { BadRows } from '../data/bad-rows.js';
 import { STANDARD_STREAM, openInput } from '../data/files.js';
 import { CopyError, LineError } from '../data/json-values.js';
 import { ANY_KEY_FLAG, KindCheck, keyFieldsOf, warning } from '../data/kind-check.js';
-import { Progress, rowsText } from '../data/progress.js';
+import { Progress, rerunAdvice, rowsText } from '../data/progress.js';
 import type { NumberedRow } from '../data/row-batches.js';
 import { TableImport } from '../data/table-import.js';
 import { TABLE_ARGS, administering, inspecting, usage } from '../engines/defined-engine.js';
@@ -106,7 +106,7 @@ export default class Import extends DaemonCommand {
               `--type had no effect on ${name}: no row has that field, except perhaps rows with a "shape"`,
             );
       }
-      const job = new TableImport(admin, table, options);
+      const job = new TableImport(admin, table, { ...options, rowType });
       using progress = new Progress();
       await job
         .run(checked(), () => progress.show(job.rows + badRows.count, input.share()))
@@ -116,11 +116,10 @@ export default class Import extends DaemonCommand {
               ...badRows.report(input.name),
               `The check has ended at line ${error.line}: ${error.message}`,
             ]);
-          const written = options.dryRun ? 0 : job.counts.added + job.counts.replaced;
-          const rest =
-            written === 0
-              ? ''
-              : `. ${rowsText(written)} written so far: mend the cause, and run the command again${error instanceof CopyError ? ' with --replace' : ''}`;
+          const advice = options.dryRun
+            ? ''
+            : rerunAdvice(error, job.counts.added + job.counts.replaced, 'written');
+          const rest = advice !== '' && error instanceof CopyError ? `${advice} with --replace` : advice;
           if (error instanceof LineError)
             throw importError([`${input.name}, line ${error.line}: ${error.message}${rest}`]);
           throw error instanceof CoterieError ? new CoterieError(error.code, error.message + rest) : error;
@@ -128,7 +127,7 @@ export default class Import extends DaemonCommand {
       if (badRows.count > 0)
         throw importError([
           ...badRows.report(input.name),
-          `In all, ${rowsText(badRows.count)} would be refused.`,
+          `In all, ${rowsText(badRows.count)} failed the check.`,
         ]);
       return job;
     });

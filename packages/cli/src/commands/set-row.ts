@@ -1,6 +1,8 @@
 import { Args, DaemonCommand, Flags } from '@coterie/cli-kit';
+import { CoterieError } from '@coterie/sdk';
 import { BULK_FLAGS, BULK_HELP, demandAmendments, repairMatching } from '../data/bulk-repair.js';
 import { ANY_KEY_FLAG, KindCheck, warning } from '../data/kind-check.js';
+import { mergeAdvice } from '../data/row-advice.js';
 import { toRowJson } from '../data/row-json.js';
 import { VALUES_HELP, noSuchRow, valueOfWord } from '../data/words.js';
 import { TABLE_ARGS, administering, inspecting, usage } from '../engines/defined-engine.js';
@@ -38,16 +40,26 @@ export default class SetRow extends DaemonCommand {
     const runDir = this.runDir(flags);
     await administering(engine, runDir, async (admin) => {
       const kinds = await inspecting(engine, runDir, (inspector) => KindCheck.of(inspector, admin, table));
+      const withForms = async (error: unknown): Promise<never> => {
+        if (!(error instanceof CoterieError) || error.code !== 'COTERIE_E_CALL_INVALID') throw error;
+        const advice = mergeAdvice(row, await admin.rowType(table));
+        throw new CoterieError(error.code, [error.message, ...advice].join('. '));
+      };
       if (isBulk) {
         for (const message of kinds.fieldWarnings(row as object)) warning(message);
-        return repairMatching(admin, { table, change: row as object, flags, log: (line) => this.log(line) });
+        return repairMatching(admin, {
+          table,
+          change: row as object,
+          flags,
+          log: (line) => this.log(line),
+        }).catch(withForms);
       }
       const key = await valueOfWord(word);
       const before = await admin.get(table, key);
       if (flags.merge) {
         await demandAmendments(admin, table);
         if (before === undefined) throw usage(noSuchRow(table, word, key));
-        const count = await admin.amend(table, [key], [], row as object);
+        const count = await admin.amend(table, [key], [], row as object).catch(withForms);
         this.log(`${count === 0 ? 'Nothing was changed' : 'Changed'}. It was: ${toRowJson(before.row)}`);
       } else {
         const fault =

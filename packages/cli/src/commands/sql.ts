@@ -70,7 +70,9 @@ export default class Sql extends DaemonCommand {
 
     if (statement === undefined) {
       if (output !== undefined) await writeDatabase(sqlite, output);
-      this.log(output === undefined ? tablesText(copy.tables) : `Wrote ${printable(output)}.`);
+      this.log(
+        output === undefined ? tablesText(copy.tables) : `Wrote an SQLite database to ${printable(output)}.`,
+      );
       return copy.tables;
     }
     const answer = answerOf(sqlite, copy, statement);

@@ -4,7 +4,7 @@ import type { EngineAdmin, TableRow } from '@coterie/sdk/define';
 import { confirmed } from '../confirmed.js';
 import { usage } from '../engines/defined-engine.js';
 import { WHERE_FLAG, filterOf, wordConditions, type Filter } from './filters.js';
-import { Progress, rowsText } from './progress.js';
+import { Progress, isUnanswered, rerunAdvice, rowsText } from './progress.js';
 import { toRowJson } from './row-json.js';
 import { SeenValues } from './seen-values.js';
 import { isTooLarge } from './table-import.js';
@@ -42,26 +42,61 @@ export interface BulkRepair {
 }
 
 /** Deletes or changes the rows that match. */
-export async function repairMatching(
+export async function repairMatching(admin: EngineAdmin, repair: BulkRepair): Promise<void> {
+  const { table, change, log } = repair;
+  const agreed = await agreedRows(admin, repair).catch((error: unknown) => {
+    throw continued(
+      error,
+      isUnanswered(error) ? '. Nothing was changed: mend the cause, and run the command again' : '',
+    );
+  });
+  if (agreed === undefined) return;
+  const { keys, filter } = agreed;
+  let changed = 0;
+  {
+    using progress = new Progress();
+    await inBatches(keys, async (batch) => {
+      changed += await admin.amend(table, batch, filter.conditions, change);
+      progress.show(changed, changed / keys.length);
+    }).catch((error: unknown) => {
+      throw continued(error, rerunAdvice(error, changed, change === 'delete' ? 'deleted' : 'changed'));
+    });
+  }
+  const skipped = keys.length - changed;
+  const [done, reason] =
+    change === 'delete'
+      ? ['Deleted', 'no longer matched']
+      : ['Changed', 'had these values already or no longer matched'];
+  log(`${done} ${rowsText(changed)}.${skipped > 0 ? ` Skipped ${skipped} that ${reason}.` : ''}`);
+}
+
+function continued(error: unknown, rest: string): unknown {
+  return error instanceof CoterieError && rest !== ''
+    ? new CoterieError(error.code, error.message + rest)
+    : error;
+}
+
+/** Finds, shows and checks the rows, and changes nothing. Returns undefined if the repair is not to go on. */
+async function agreedRows(
   admin: EngineAdmin,
   { table, change, flags, log }: BulkRepair,
-): Promise<void> {
+): Promise<{ keys: unknown[]; filter: Filter } | undefined> {
   const words = wordConditions(flags.where!);
   await demandAmendments(admin, table);
   const filter = await filterOf(admin, table, words);
   const { keys, shown } = await matchingRows(admin, table, filter);
   if (keys.length === 0) {
     log(printable(filter.doubt ?? `No row of ${table} has ${filter.text}.`));
-    return;
+    return undefined;
   }
   log(printable(`Found ${rowsText(keys.length)} of ${table} with ${filter.text}:`));
   for (const { key, row } of shown) log(`  ${shortened(`${toRowJson(key)}  ${toRowJson(row)}`)}`);
   if (keys.length > shown.length) log(`  and ${keys.length - shown.length} more`);
   const count = change === 'delete' ? keys.length : await checkMerge(admin, table, keys, filter, change);
-  const [verb, done] = change === 'delete' ? ['delete', 'Deleted'] : ['change', 'Changed'];
+  const verb = change === 'delete' ? 'delete' : 'change';
   if (flags['dry-run'] === true) {
     log(`Would ${verb} ${rowsText(count)}.`);
-    return;
+    return undefined;
   }
   if (flags.yes !== true) {
     // A pipe into a pager must not count as consent.
@@ -70,25 +105,9 @@ export async function repairMatching(
         `nothing was changed, because there is no terminal to ask on. Add --yes to ${verb} ${rowsText(count)}`,
       );
     log(`This will ${verb} ${rowsText(count)}, for good.`);
-    if (!(await confirmed())) return log('Nothing was changed.');
+    if (!(await confirmed())) return void log('Nothing was changed.');
   }
-  let changed = 0;
-  {
-    using progress = new Progress();
-    await inBatches(keys, async (batch) => {
-      changed += await admin.amend(table, batch, filter.conditions, change);
-      progress.show(changed, changed / keys.length);
-    }).catch((error: unknown) => {
-      if (!(error instanceof CoterieError) || changed === 0) throw error;
-      throw new CoterieError(
-        error.code,
-        `${error.message}. ${done} ${rowsText(changed)} so far: mend the cause, and run the command again`,
-      );
-    });
-  }
-  const skipped = keys.length - changed;
-  const reason = change === 'delete' ? 'no longer matched' : 'had these values already or no longer matched';
-  log(`${done} ${rowsText(changed)}.${skipped > 0 ? ` Skipped ${skipped} that ${reason}.` : ''}`);
+  return { keys, filter };
 }
 
 /** @throws CoterieError COTERIE_E_USAGE if the node is too old to test a row in the transaction that changes it */

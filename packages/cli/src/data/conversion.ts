@@ -5,6 +5,8 @@ import { TextError, bigintOf, booleanOf, dateOf, jsonOf, numberOf } from './text
 const NAMED_TYPES = ['date', 'utc', 'number', 'bigint', 'boolean', 'json', 'string'];
 const CONVERTIBLE = ['date', 'number', 'bigint', 'boolean'];
 const MAX_QUOTED_CHARS = 60;
+/** Text in braces, except for the notation of `coterie export`. */
+const BRACES = /^\s*\{(?!\s*"\$"\s*:)/;
 
 type Fields = Record<string, unknown>;
 
@@ -28,6 +30,8 @@ export class FieldError extends Error {
 export interface Source {
   /** In CSV every value is text, so text does not show that a string is meant. */
   readonly isCsv?: boolean;
+  /** Whether the row comes from another tool, which may write names in another case, and null for a missing field. */
+  readonly isForeign?: boolean | undefined;
   /** Whether a point in a number may group thousands. */
   readonly mayGroup?: boolean;
   /** Whether the JSON had integers beyond the range of a number, which have been read as bigints. */
@@ -88,13 +92,10 @@ export class Conversion {
       const path: string[] = [];
       let { fields } = this.rowType;
       for (const name of names) {
-        const alike =
-          fields?.has(name) === true
-            ? [name]
-            : [...(fields?.keys() ?? [])].filter((each) => each.toLowerCase() === name.toLowerCase());
-        if (alike.length !== 1) return undefined;
-        path.push(alike[0]!);
-        ({ fields } = fields!.get(alike[0]!)!);
+        const declared = declaredName(fields, name);
+        if (declared === undefined) return undefined;
+        path.push(declared);
+        ({ fields } = fields!.get(declared)!);
       }
       return path;
     };
@@ -155,7 +156,9 @@ export class Conversion {
     try {
       const result = this.scalar(value as string | number | bigint, type, path, source);
       // A cell, or a column of SQLite, can hold JSON, whose own parts are converted in turn.
-      return typeof result === 'object' && result !== null ? this.withParts(result, type, path, {}) : result;
+      return typeof result === 'object' && result !== null
+        ? this.withParts(result, type, path, { isForeign: source.isForeign })
+        : result;
     } catch (error) {
       if (!(error instanceof TextError)) throw error;
       const text =
@@ -176,14 +179,18 @@ export class Conversion {
     const { fields, items = {} } = type;
     if (Array.isArray(value)) return value.map((item) => this.converted(item, items, path, source));
     if (Object.getPrototypeOf(value) !== Object.prototype) return value;
-    for (const [name, field] of Object.entries(value))
-      (value as Fields)[name] = this.converted(
-        field,
-        fields?.get(name) ?? items,
-        path === '' ? name : `${path}.${name}`,
-        source,
-      );
-    return value;
+    const object = value as Fields;
+    const isForeign = source.isForeign === true;
+    for (const [given, field] of Object.entries(object)) {
+      const name = isForeign ? filledField(object, type, given) : given;
+      const own = fields?.get(name) ?? items;
+      const result = this.converted(field, own, path === '' ? given : `${path}.${given}`, source);
+      const isAbsent =
+        isForeign && result === null && own.isOptional === true && own.types?.includes('null') === false;
+      if (isAbsent || name !== given) delete object[given];
+      if (!isAbsent) object[name] = result;
+    }
+    return object;
   }
 
   private scalar(
@@ -198,6 +205,12 @@ export class Conversion {
       throw new TextError('would be rounded as a number. Export it as a string', 'bigint');
     }
     if (typeof value === 'number' && (named === 'number' || named === 'json')) return value;
+    const isOnlyList =
+      types?.includes('array') === true && types.every((each) => each === 'array' || each === 'null');
+    if (isOnlyList && BRACES.test(String(value)))
+      throw new TextError(
+        'is not a list in JSON, such as ["a","b"]. If it is an array of PostgreSQL, export the table as JSON, with row_to_json',
+      );
     if (named !== undefined) return this.read(String(value), named, path, source);
     const isOwnType = types?.includes(typeof value) ?? true;
     if (types === undefined || (isOwnType && source.isCsv !== true)) return value;
@@ -237,4 +250,18 @@ export class Conversion {
     };
     return dateOf(text, { isUtc: type === 'utc', onCut: isNamed ? onCut : undefined });
   }
+}
+
+/** Returns the declared field with this name, or else the only one whose name differs just in case. */
+function declaredName(fields: ValueType['fields'], name: string): string | undefined {
+  if (fields?.has(name) === true) return name;
+  const alike = [...(fields?.keys() ?? [])].filter((each) => each.toLowerCase() === name.toLowerCase());
+  return alike.length === 1 ? alike[0] : undefined;
+}
+
+/** A field keeps its name if the declared one is taken, or if the schema accepts the object as it is. */
+function filledField(object: Fields, { fields, items }: ValueType, given: string): string {
+  const name = declaredName(fields, given);
+  if (name === undefined || Object.hasOwn(object, name)) return given;
+  return items !== undefined && fields!.get(name)!.isOptional === true ? given : name;
 }

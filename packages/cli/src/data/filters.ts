@@ -22,6 +22,7 @@ const EXPRESSION = /\s(and|or)\s|&&|\|\||^\s*[<>=~!']|[,;&\s][\w.]+\s*[<>=]|\w\(
 /** Wildcards, regular expressions, lists, ranges, stray spaces, and the constants of other languages. */
 const PATTERN = /[*%?|,;\\]|\.\.|^[\s^/("$]|[\s$]$|^(not\s|(null|none|nil|undefined|true|false)$)/i;
 const DAY = /^\s*\d{4}-\d\d-\d\d\s*$/;
+const LONG_INTEGER = /^-?[1-9]\d{15,}$/;
 const EARLIEST = new Date(-8.64e15);
 
 export interface Filter {
@@ -68,7 +69,8 @@ export async function filterOf(
     if (operator !== '=' && value === word && EXPRESSION.test(word))
       throw usage(`${asText}. If you mean that text, put it in double quotes. ${ADVICE}`);
     const isDoubtful = typeof value === 'string' && (EXPRESSION.test(value) || PATTERN.test(value));
-    if (value === word && !isDoubtful) value = (await dateIn(exists, field, word)) ?? value;
+    if (value === word && !isDoubtful)
+      value = (await bigintIn(exists, field, word)) ?? (await dateIn(exists, field, word)) ?? value;
     // A misspelt field is missing from every row.
     if (value === null && !(await exists(field, '!=', null)) && (await exists(field, '=', null)))
       throw usage(`no row of ${table} has a value in ${field}`);
@@ -108,14 +110,27 @@ async function checkComparable(exists: Exists, field: string, value: unknown, wo
     );
 }
 
+/** Like `exists`, but returns false if the field has another type. */
+function holds(exists: Exists, ...condition: Condition): Promise<boolean> {
+  return exists(...condition).catch((error: unknown) =>
+    error instanceof RangeError ? false : Promise.reject(error as Error),
+  );
+}
+
+/** Returns undefined unless the word is a long integer, and the field holds numbers or bigints. */
+async function bigintIn(exists: Exists, field: string, word: string): Promise<bigint | undefined> {
+  if (!LONG_INTEGER.test(word)) return undefined;
+  const value = BigInt(word);
+  return (await holds(exists, field, '<', value)) || (await holds(exists, field, '>=', value))
+    ? value
+    : undefined;
+}
+
 /** Returns undefined unless the word resembles a date, and the field holds dates. */
 async function dateIn(exists: Exists, field: string, word: string): Promise<Date | undefined> {
-  const holds = (least: unknown): Promise<boolean> =>
-    exists(field, '>=', least).catch((error: unknown) =>
-      error instanceof RangeError ? false : Promise.reject(error as Error),
-    );
-  if (!/^\s*\d{1,4}[/.-]\d\d?[/.-]\d/.test(word) || !(await holds(EARLIEST))) return undefined;
-  if (await holds(''))
+  if (!/^\s*\d{1,4}[/.-]\d\d?[/.-]\d/.test(word) || !(await holds(exists, field, '>=', EARLIEST)))
+    return undefined;
+  if (await holds(exists, field, '>=', ''))
     throw usage(
       `${field} is a Date in some rows and a string in others. Write "${word}" with its quotes for the string, or {"$":"Date","v":"${word}"} for the Date`,
     );

@@ -101,7 +101,7 @@ async function* csvEntries(
   const { csvRecords } = await import('./csv-records.js');
   for await (const { line, chars, separator, cells } of csvRecords(head, texts)) {
     // Spreadsheets avoid the comma as a separator in the countries in which it marks decimals.
-    const source = { isCsv: true, mayGroup: separator !== ',' };
+    const source = { isCsv: true, isForeign: true, mayGroup: separator !== ',' };
     yield {
       line,
       chars,
@@ -138,7 +138,7 @@ function jsonRow(
 ): NumberedRow {
   const { json, longIntegers } = parsed(line, text);
   const keyFields = keyFieldsFor(json);
-  const source = { hasLongIntegers: longIntegers > 0 };
+  const source = { isForeign: true, hasLongIntegers: longIntegers > 0 };
   let row: NumberedRow;
   if (keyFields === undefined) {
     // A key and an exported row have their types already, so a long integer in them is a mistake.
@@ -146,10 +146,13 @@ function jsonRow(
     row = exportedRow(line, json);
     // A row with a shape comes from an export, perhaps of a time when its fields had other types.
     if (row.shape === undefined) row = { ...row, row: conversion.ofJson(row.row) };
-  } else
-    row = flatRow(line, conversion.ofJson(withTypes(fromExtendedJson(json)), source) as Fields, keyFields, [
-      null,
-    ]);
+  } else {
+    const flat = conversion.ofJson(withTypes(fromExtendedJson(json)), source) as Fields;
+    const key = keyFields.map((name) =>
+      Object.hasOwn(flat, name) ? name : conversion.pathOf(name).join('.'),
+    );
+    row = flatRow(line, flat, key, [null]);
+  }
   if (fieldsIn(json) !== fields + 2 * longIntegers)
     throw new TypeError('an object has two fields of one name, and would lose one');
   return row;

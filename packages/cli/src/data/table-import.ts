@@ -1,6 +1,7 @@
 import { CoterieError } from '@coterie/sdk';
-import type { EngineAdmin, LoadCounts } from '@coterie/sdk/define';
+import type { EngineAdmin, LoadCounts, ValueType } from '@coterie/sdk/define';
 import { LineError } from './json-values.js';
+import { renamingAdvice } from './row-advice.js';
 import type { NumberedRow } from './row-batches.js';
 import { SeenValues } from './seen-values.js';
 
@@ -20,6 +21,8 @@ export interface ImportOptions {
   readonly replace: boolean;
   readonly dryRun: boolean;
   readonly keepUnknown?: boolean | undefined;
+  /** Helps to explain why a row is refused. */
+  readonly rowType?: ValueType | undefined;
   /** If set in a dry run, it receives the fault of a single row, and the other rows are tried too. */
   readonly onBadRow?: ((error: LineError) => void) | undefined;
 }
@@ -117,7 +120,7 @@ export class TableImport {
         return this.send(rows.toSpliced(at, 1));
       }
       if (at !== undefined) {
-        this.refuse(refusal(rows[at]!, message));
+        this.refuse(refusal(rows[at]!, message, this.options));
         await this.sendHalves(rows.slice(0, at));
         return this.sendHalves(rows.slice(at + 1));
       }
@@ -148,7 +151,7 @@ export class TableImport {
       skipInvalid: onBadRow !== undefined,
     });
     for (const [at, reason] of trial.invalid ?? [])
-      this.refuse(refusal(rows[at]!, `the row is invalid: ${reason}`));
+      this.refuse(refusal(rows[at]!, `the row is invalid: ${reason}`, this.options));
     this.growthBytes += trial.growthBytes;
     rows.forEach(({ line }, at) => {
       for (const [fields, values] of trial.uniqueValues[at]!) {
@@ -165,11 +168,14 @@ export class TableImport {
   }
 }
 
-function refusal({ line }: NumberedRow, message: string): LineError {
-  const remedy = message.endsWith('is unknown to the schema')
-    ? '. Correct or remove the field, or add --keep-unknown to store it'
-    : '';
-  return new LineError(line, message + remedy);
+function refusal({ line, row, shape }: NumberedRow, message: string, { rowType }: ImportOptions): LineError {
+  // A row with a shape may have yet to be migrated, so its fields cannot be compared with the schema's.
+  const remedy =
+    (shape === undefined ? renamingAdvice(row, rowType) : undefined) ??
+    (message.endsWith('is unknown to the schema')
+      ? 'Rename or remove the field, or add --keep-unknown to store it'
+      : undefined);
+  return new LineError(line, remedy === undefined ? message : `${message}. ${remedy}`);
 }
 
 /** Whether a transaction with fewer rows may succeed. */

@@ -44,7 +44,9 @@ function prepared(sqlite: Sqlite, copy: EngineCopy, sql: string): Statement {
     first = sqlite.prepare(sql);
   } catch (error) {
     const { message } = error as Error;
-    throw usage(message + hintFor(message, copy));
+    const hint = hintFor(message, copy);
+    // SQLite ends some messages with a question mark, which takes the place of the full stop.
+    throw usage(message + (message.endsWith('?') ? hint.slice(1) : hint));
   }
   if (first.statement === undefined) throw usage('the statement is empty');
   if (first.rest.replace(/--.*|\/\*[^]*?(\*\/|$)|[\s;]/g, '') !== '')
