@@ -89,7 +89,7 @@ describe('The web adapters in a new project with the tarball', function () {
     const required = entries.map((entry) => `...Object.keys(require('coterie/web${entry}'))`).join();
     assert.equal(
       await registry.type(cwd, `node -p "[${required}].join(' ')"`),
-      'web web KeyvStore RateLimitStore SessionStore createAdapter\n',
+      'web KeyvStore RateLimitStore SessionStore createAdapter\n',
     );
     writeFileSync(
       join(cwd, 'typed.mts'),
