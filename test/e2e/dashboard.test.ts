@@ -72,6 +72,9 @@ describeWith([browser, program('setpriv')], 'the dashboard in a browser', functi
       ODD,
       ODD_KEYS.map((key, row) => ({ key, row })),
     );
+    // The dashboard reuses a listing of the database for a second, so it could miss a key that is set later.
+    await using database = await ConfdbClient.connect({ runDir });
+    await database.set('shop.long', value.string(NOTE.text));
     dashboard = await serve([...COTERIE, 'dashboard', '--run-dir', runDir, '--port', '0']);
     chromium = await openBrowser();
     tab = await DashboardTab.open(chromium, dashboard.said);
@@ -148,8 +151,6 @@ describeWith([browser, program('setpriv')], 'the dashboard in a browser', functi
     ]);
     await tab.fits('data-expanded');
 
-    await using database = await ConfdbClient.connect({ runDir });
-    await database.set('shop.long', value.string(NOTE.text));
     await tab.show('Database');
     await page.getByRole('searchbox').fill('shop.long');
     await button('Show all').click();
