@@ -1,8 +1,6 @@
 import assert from 'node:assert/strict';
-import { setMaxListeners } from 'node:events';
 import os from 'node:os';
-import { mock } from 'node:test';
-import { setImmediate as turn } from 'node:timers/promises';
+import timers, { setImmediate as turn } from 'node:timers/promises';
 import { hostNames } from '@coterie/sdk/transport';
 import { pretending } from '@coterie/test-support/pretend';
 import { awaitOwnName, watchSharedNames } from '../dist/shared-names.js';
@@ -16,12 +14,19 @@ describe("The members' names", () => {
   let lookups: string[];
   let heard: string[];
   let end: AbortController;
+  let pause: { leftMs: number; end(): void } | undefined;
 
   beforeEach(() => {
     [addresses, lookups, heard, end] = [[HERE], [], [], new AbortController()];
-    // The mocked timers leave their listeners on the signal.
-    setMaxListeners(0, end.signal);
-    mock.timers.enable({ apis: ['setTimeout'] });
+    pause = undefined;
+    // In Node.js 24, the mocked timers of node:test stop working once a signal has aborted after its timer has fired.
+    pretend(timers, {
+      setTimeout: (leftMs: number, _: unknown, { signal }: { signal: AbortSignal }) =>
+        new Promise<void>((resolve, reject) => {
+          pause = { leftMs, end: resolve };
+          signal.onabort = () => reject(signal.reason as Error);
+        }),
+    });
     pretend(os, { networkInterfaces: () => ({ eth0: [{ address: HERE, family: 'IPv4' }] }) });
     pretend(hostNames, {
       lookUp: (name: string) => (
@@ -30,10 +35,7 @@ describe("The members' names", () => {
       ),
     });
   });
-  afterEach(() => {
-    end.abort();
-    mock.timers.reset();
-  });
+  afterEach(() => end.abort());
 
   function watch(names: readonly string[] = ['shop']): void {
     const nodes = names.map((name, at) => ({ nodeid: at + 1, ring0_addr: name }));
@@ -46,7 +48,7 @@ describe("The members' names", () => {
   }
 
   async function lookupsWithin(ms: number): Promise<string[]> {
-    mock.timers.tick(ms);
+    if (pause !== undefined && (pause.leftMs -= ms) <= 0) pause.end();
     await turn();
     return lookups.splice(0);
   }
@@ -101,7 +103,7 @@ describe("The members' names", () => {
   it('cause nothing after the end of the watch, even if a lookup was under way', async () => {
     watch();
     addresses = [HERE, OTHER];
-    mock.timers.tick(1000);
+    pause!.end();
     end.abort();
     await lookupsWithin(0);
     assert.deepEqual([await lookupsWithin(10_000), heard], [[], []]);
