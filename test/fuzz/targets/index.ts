@@ -16,6 +16,7 @@ import { groups, packets } from './packets.js';
 import { requests } from './requests.js';
 import { ring } from './ring.js';
 import { ringId } from './ring-id.js';
+import { rows } from './rows.js';
 import { sealed } from './sealed.js';
 import { states } from './states.js';
 import { stream } from './stream.js';
@@ -27,7 +28,7 @@ export const targets: readonly Target[] = [
   ...[frames, jsonPayloads, database],
   ...[conf, manifest, ringId, history],
   ...[discovery, adminMessages, invitationTokens, joinRequests],
-  ...[callValues, engineCalls, backups],
+  ...[callValues, engineCalls, rows, backups],
   ...[serverEvents, httpRequests],
   ...[ring, requests, stream],
 ];

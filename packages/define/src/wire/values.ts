@@ -5,6 +5,8 @@ import { RARE, parseFlat, writeFlat, type Reuse } from './flat.js';
 import { isContainer, readLeaf, writeLeaf } from './leaf.js';
 import { LimitError } from './limit-error.js';
 import { inProgramRealm, prototypeOf } from './prototype.js';
+import { readIfFaster } from './reader-choice.js';
+import { UNREAD } from './shaped-reader.js';
 
 /** The limit for the serialised arguments of a call, for an answer and for an event. */
 export const MAX_VALUE_BYTES = 1_000_000;
@@ -63,7 +65,7 @@ function write(value: unknown, reuse: Reuse): string {
  */
 export function readValue(text: string): unknown {
   if (text === '') return undefined;
-  const value: unknown = parseValue(text);
+  const value: unknown = parseAny(text);
   checkValue(value);
   return value;
 }
@@ -73,6 +75,11 @@ export function readValue(text: string): unknown {
  * @param onShared called if the value may contain an object twice
  */
 export function parseValue(text: string, onShared?: () => void): unknown {
+  const value = readIfFaster(text);
+  return value === UNREAD ? parseAny(text, onShared) : inProgramRealm(value);
+}
+
+function parseAny(text: string, onShared?: () => void): unknown {
   const value: unknown = text[0] === PLAIN ? JSON.parse(text.slice(1)) : parseFlat(text, onShared);
   if (value !== RARE) return inProgramRealm(value);
   onShared?.();
