@@ -48,7 +48,13 @@ describe('The cursors of pages', function () {
         await deployment.ready(node);
       };
       /** Returns the cursor that all nodes issue, and checks that they all read it and the others. */
-      const issued = async (...others: string[]): Promise<string> => {
+      const issued = async (form: 'plain' | 'encrypted', ...others: string[]): Promise<string> => {
+        // The form changes with a write that follows the change of the ring, and queries do not wait for that write.
+        for (const node of NODES)
+          await deployment.until(
+            async () => isPlain((await page(node)).next) === (form === 'plain'),
+            `${form} cursors on node ${node}`,
+          );
         const { next } = await page(1);
         for (const node of NODES) {
           assert.equal((await page(node)).next, next);
@@ -61,23 +67,21 @@ describe('The cursors of pages', function () {
 
       await deployment.client(1).call('put', 'ada@example.org', { name: 'Ada', born: '1980-02-03' });
       await deployment.client(1).call('put', 'bo@example.org', { name: 'Bo', born: '1990-04-05' });
-      const plain = await issued();
-      assert.ok(isPlain(plain));
+      const plain = await issued('plain');
       for (const node of [1, 2]) await replace(node, current);
-      assert.equal(await issued(), plain);
+      assert.equal(await issued('plain'), plain);
 
       await replace(3, current);
-      const encrypted = await issued(plain);
-      assert.ok(!isPlain(encrypted));
+      const encrypted = await issued('encrypted', plain);
       const backup = join(deployment.folder, 'monday.backup');
       coterie('backup', backup, '--run-dir', deployment.runDir(1));
 
       await replace(1, released);
-      assert.equal(await issued(), plain);
+      assert.equal(await issued('plain'), plain);
       assert.equal((await page(2, encrypted)).name, 'Bo');
       await deployment.client(1).call('put', 'cy@example.org', { name: 'Cy', born: '2000-06-07' });
       await replace(1, current);
-      assert.equal(await issued(plain), encrypted);
+      assert.equal(await issued('encrypted', plain), encrypted);
 
       await deployment.kill(...NODES);
       for (const node of NODES) {
@@ -85,7 +89,7 @@ describe('The cursors of pages', function () {
         coterie('restore', backup, deployment.stateDir(node));
         deployment.start(node, current);
       }
-      assert.equal(await issued(), encrypted);
+      assert.equal(await issued('encrypted'), encrypted);
       assert.equal((await page(1, encrypted)).next, null);
     });
   });
