@@ -66,6 +66,11 @@ async function measure(orders: Orders, hasDates: boolean): Promise<Times> {
     assert.equal(sum, cents);
     return count;
   });
+  await time('count by an index', async () => {
+    let rows = 0;
+    for (let tenant = 0; tenant < TENANTS; tenant++) rows += await orders.count(tenantOf(tenant));
+    return rows;
+  });
   await time('delete', () => inCalls(ids, orders.remove));
   return times;
 }

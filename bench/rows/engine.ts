@@ -18,5 +18,6 @@ export const shop = defineEngine({
       for (const { cents } of orders.values({ prefix: `${tenant}/` })) sum += cents;
       return sum;
     },
+    count: ({ orders }, tenant: string) => orders.by('tenant', 'placed').count({ prefix: [tenant] }),
   },
 });

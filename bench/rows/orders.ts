@@ -20,6 +20,7 @@ export interface Orders extends AsyncDisposable {
   ofCustomer(customer: string): Promise<Entry[]>;
   page(after: string): Promise<Entry[]>;
   sum(tenant: string): Promise<number>;
+  count(tenant: string): Promise<number>;
 }
 
 export const ORDERS_OF_CUSTOMER = 50;

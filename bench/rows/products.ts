@@ -1,43 +1,20 @@
 import { join as joinPath } from 'node:path';
-import { join } from '@coterie/member';
-import { freePorts } from '../locks/etcd.js';
+import { loneMember } from '../lone-member.js';
+import { openSqlite } from '../sqlite.js';
 import { shop } from './engine.js';
 import { PAGE_ROWS, type Entry, type Order, type Orders } from './orders.js';
 
 /** One durable member in this process, with its default client. */
 export async function startCoterie(folder: string): Promise<Orders> {
-  const [port] = await freePorts(1);
-  const member = await join({
-    cluster: 'bench',
-    node: 1,
-    members: { 1: { ring0_addr: '127.0.0.1', ring0_port: port! } },
-    folder,
-    runDir: joinPath(folder, 'run'),
-    key: false,
-    engines: [shop],
-  });
-  const { insert, pay, remove, ofCustomer, page, sum } = member.use(shop);
-  return { insert, pay, remove, ofCustomer, page, sum, [Symbol.asyncDispose]: () => member.close() };
-}
-
-interface Statement {
-  run(...values: unknown[]): unknown;
-  all(...values: unknown[]): { id: string; body: string }[];
-}
-interface Database {
-  exec(sql: string): void;
-  prepare(sql: string): Statement;
-  close(): void;
+  const member = await loneMember(folder, shop);
+  const { insert, pay, remove, ofCustomer, page, sum, count } = member.use(shop);
+  return { insert, pay, remove, ofCustomer, page, sum, count, [Symbol.asyncDispose]: () => member.close() };
 }
 
 /** SQLite stores each order as JSON. The program parses the rows that it reads, and restores their Dates. */
 export async function startSqlite(folder: string, hasDates: boolean): Promise<Orders> {
-  const { DatabaseSync } = process.getBuiltinModule('node:sqlite') as {
-    DatabaseSync: new (path: string) => Database;
-  };
-  const database = new DatabaseSync(joinPath(folder, 'orders.db'));
+  const database = openSqlite(joinPath(folder, 'orders.db'));
   database.exec(`
-    pragma journal_mode = wal; pragma synchronous = full;
     create table orders (id text primary key, body text) without rowid;
     create index by_customer on orders (body ->> 'customer');
     create index by_time on orders (body ->> 'tenant', body ->> 'placed');`);
@@ -49,7 +26,10 @@ export async function startSqlite(folder: string, hasDates: boolean): Promise<Or
     "select id, body from orders where body ->> 'customer' = ?",
     `select id, body from orders where id > ? order by id limit ${PAGE_ROWS}`,
     'select id, body from orders where id > ? and id < ?',
-  ].map((sql) => database.prepare(sql));
+  ].map((sql) => database.prepare<{ id: string; body: string }>(sql));
+  const count = database.prepare<{ rows: number }>(
+    "select count(*) as rows from orders where body ->> 'tenant' = ?",
+  );
   const parse = ({ id, body }: { id: string; body: string }): Entry => {
     const order = JSON.parse(body) as Order;
     if (hasDates) [order.placed, order.due] = [new Date(order.placed), new Date(order.due)];
@@ -69,6 +49,7 @@ export async function startSqlite(folder: string, hasDates: boolean): Promise<Or
     page: async (after) => page!.all(after).map(parse),
     sum: async (tenant) =>
       ofTenant!.all(`${tenant}/`, `${tenant}0`).reduce((sum, row) => sum + parse(row)[1].cents, 0),
+    count: async (tenant) => count.all(tenant)[0]!.rows,
     [Symbol.asyncDispose]: async () => database.close(),
   };
 }
