@@ -12,6 +12,7 @@ import { limiter } from './dist/limiter.js';
 import { site } from './dist/login.js';
 import { notes } from './dist/notes.js';
 import { queue } from './dist/queue.js';
+import { seats } from './dist/seats.js';
 import { sessions, userOf } from './dist/sessions.js';
 import { stock } from './dist/stock.js';
 import { visits } from './dist/visits.js';
@@ -49,6 +50,13 @@ await test('the invoices of a large tenant are listed, and erased although a nod
   c.crash(1);
   await c.run(MINUTE_MS);
   assert.deepEqual([(await two.list('acme')).items.length, (await two.list('acme2')).items.length], [0, 1]);
+});
+
+await test('a booking with a seat that is taken reserves none of its seats', async () => {
+  const [, one, two] = await running(seats);
+  await one.book(['12B'], 'Bo');
+  await assert.rejects(two.book(['12A', '12B'], 'Ada'), /12B is taken/);
+  await one.book(['12A'], 'Cy');
 });
 
 await test('a rate limit and its window outlive a node', async () => {
