@@ -1,6 +1,6 @@
 /**
  * `npm run stryker -- [SOURCE [TEST...]]` runs mutation testing on all files of scripts/test/mutated.mjs, or on one
- * source file: see CONTRIBUTING.md.
+ * source file: see docs/internals/verification.md.
  */
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';

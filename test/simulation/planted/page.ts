@@ -26,6 +26,6 @@ A detection rate counts the random schedules that fail with the bug. No test dep
 ${sections.join('\n')}
 ## Changes of single operators
 
-[Mutation testing](../../../CONTRIBUTING.md#mutation-testing) makes these changes.
+[Mutation testing](../../../docs/internals/verification.md#mutation-testing) makes these changes.
 `;
 }
