@@ -13,7 +13,7 @@ import { encodeKey, encodePart } from '../dist/storage/keys.js';
 import { WriteSet } from '../dist/storage/write-set.js';
 
 function keyspaceWith(...keys: string[]): WriteSet {
-  const writes = new WriteSet({ get: () => undefined, seek: () => undefined });
+  const writes = new WriteSet({ get: () => undefined, seek: () => undefined, count: () => 0 });
   for (const key of keys) writes.set(key, '');
   return writes;
 }
@@ -126,8 +126,16 @@ describe('Duplicates in a unique index', () => {
 
   it('cost a deletion no search without a mark, and no read in an ordinary index', () => {
     const unexpected = (): never => assert.fail('an unnecessary read');
-    unmarkDuplicate(new WriteSet({ get: () => undefined, seek: unexpected }), indexOf(), VALUES);
-    unmarkDuplicate(new WriteSet({ get: unexpected, seek: unexpected }), indexOf({ unique: false }), VALUES);
+    unmarkDuplicate(
+      new WriteSet({ count: () => 0, get: () => undefined, seek: unexpected }),
+      indexOf(),
+      VALUES,
+    );
+    unmarkDuplicate(
+      new WriteSet({ count: () => 0, get: unexpected, seek: unexpected }),
+      indexOf({ unique: false }),
+      VALUES,
+    );
   });
 });
 

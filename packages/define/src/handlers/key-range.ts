@@ -93,15 +93,16 @@ export function* scan(order: Order, interval: Interval, limit = Infinity): Gener
   }
 }
 
-export function countIn(order: Order, interval: Interval): number {
+/** @throws TypeError if a bound has the wrong type */
+export function countIn({ table }: Order, interval: Interval): number {
   let count = 0;
-  for (const cursor = cursorOver(order, interval); cursor.next() !== undefined;) count++;
+  for (const piece of piecesOf(interval)) count += table.writes.count(...piece);
+  refuseAbsentTypes(table, interval.types);
   return count;
 }
 
-/** The cursor's first step throws a `TypeError` if a bound has the wrong type. */
-function cursorOver({ table }: Order, { from, to, reverse, types }: Interval): Cursor {
-  if (types.length === 0) return table.cursor(from, to, reverse);
+/** The parts of an interval whose keys can be compared with its bounds. */
+function piecesOf({ from, to, types }: Interval): (readonly [from: string, to: string])[] {
   let pieces: (readonly [from: string, to: string])[] = [[from, to]];
   for (const { otherTypes } of types)
     if (otherTypes !== undefined)
@@ -111,6 +112,14 @@ function cursorOver({ table }: Order, { from, to, reverse, types }: Interval): C
           [max(start, otherTypes[1]), end] as const,
         ])
         .filter(([start, end]) => start < end);
+  return pieces;
+}
+
+/** The cursor's first step throws a `TypeError` if a bound has the wrong type. */
+function cursorOver({ table }: Order, interval: Interval): Cursor {
+  const { from, to, reverse, types } = interval;
+  if (types.length === 0) return table.cursor(from, to, reverse);
+  const pieces = piecesOf(interval);
   const nextPiece = (): Cursor | undefined => {
     const piece = reverse ? pieces.pop() : pieces.shift();
     return piece && table.cursor(...piece, reverse);

@@ -26,7 +26,7 @@ import { decodeRow, inRow, storedRow } from './rows.js';
 export const MAX_INLINE_ROWS = 1000;
 export const MAX_INLINE_BYTES = 256 * 1024;
 const NO_INDEXES: readonly DerivedIndex[] = [];
-const EMPTY: Keyspace = { get: () => undefined, seek: () => undefined };
+const EMPTY: Keyspace = { get: () => undefined, seek: () => undefined, count: () => 0 };
 
 /** What a derived index lacks. */
 interface Lag {
@@ -284,14 +284,15 @@ export class StoredTable {
   ): void {
     if (old === values) return;
     const prefix = indexPrefix(index.id);
+    // A complete index has the old entry and lacks the new one, so neither is looked up.
+    const isComplete = index.backfill === undefined;
     if (old !== undefined) {
-      this.writes.set(prefix + old + key, undefined);
+      this.writes.set(prefix + old + key, undefined, isComplete ? '' : undefined);
       unmarkDuplicate(this.writes, index, old);
     }
     if (values === undefined) return;
-    // A complete index lacks this entry. A value that is free now needs no check later: another row that takes it finds
-    // this one. But a pending row may have the value as its default.
-    const isComplete = index.backfill === undefined;
+    // A value that is free now needs no check later: another row that takes it finds this one. But a pending row may
+    // have the value as its default.
     if (
       !isComplete ||
       (index.unique && (this.mayLackUniqueDefault || firstWith(this.writes, prefix + values) !== undefined))

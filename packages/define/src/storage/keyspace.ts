@@ -5,6 +5,8 @@ export interface Keyspace {
   get(key: string): string | undefined;
   /** The first pair from `from` up to but not including `to`, or the last one. */
   seek(from: string, to: string, reverse?: boolean): Pair | undefined;
+  /** The number of keys within these bounds. */
+  count(from: string, to: string): number;
   /** Like {@link seek}, for a read on which the result of a query does not depend. */
   peek?(from: string, to: string): Pair | undefined;
   /** Iterates over all pairs within these bounds. Only an immutable keyspace has this method. */
@@ -47,6 +49,12 @@ export abstract class ObservedKeyspace implements Keyspace {
   cursor(from: string, to: string, reverse = false): Cursor {
     const inner = this.base.cursor?.(from, to, reverse) ?? seekingCursor(this.base, from, to, reverse);
     return this.observe(inner, from, to, reverse);
+  }
+
+  /** A count depends on its whole range, as a cursor does that has reached its end. */
+  count(from: string, to: string): number {
+    this.observe({ next: () => undefined }, from, to, false).next();
+    return this.base.count(from, to);
   }
 
   peek(from: string, to: string): Pair | undefined {

@@ -105,6 +105,10 @@ export class PagedStore implements Keyspace {
     return isFirst ? this.first(from) : this.latest.seek(from, to, reverse);
   }
 
+  count(from: string, to: string): number {
+    return this.latest.count(from, to);
+  }
+
   /** Yields all pairs with this prefix, or a range of them. The store must not change meanwhile. */
   *scan(prefix: string, from = prefix, to = prefixEnd(prefix)): Generator<Pair, void> {
     const cursor = this.latest.cursor(from, to);
@@ -285,11 +289,11 @@ export class PagedStore implements Keyspace {
   private replace(at: number, count: number, pages: readonly Page[]): void {
     const kept = Math.min(count, 1);
     for (const old of this.pages.slice(at, at + count)) {
-      this.count(old, -1);
+      this.addToTotals(old, -1);
       old.retire();
     }
     if (kept > 0) {
-      this.count((this.pages[at] = pages[0]!), 1);
+      this.addToTotals((this.pages[at] = pages[0]!), 1);
       this.directory.set(at, pages[0]!.address, 0);
     }
     if (count > 1) {
@@ -305,12 +309,12 @@ export class PagedStore implements Keyspace {
     this.pages.splice(at, 0, ...pages);
     this.lows.splice(at, 0, ...pages.map(({ low }) => low));
     pages.forEach((page, offset) => {
-      this.count(page, 1);
+      this.addToTotals(page, 1);
       this.directory.insert(at + offset, page.address);
     });
   }
 
-  private count(page: Page, sign: 1 | -1): void {
+  private addToTotals(page: Page, sign: 1 | -1): void {
     this.pageChars += sign * page.chars;
     this.pageBytes += sign * page.entry.bytes;
   }

@@ -53,6 +53,20 @@ export class Snapshot implements Keyspace {
     });
   }
 
+  /** Decodes no key: a page knows the number of its lines. */
+  count(from: string, to: string): number {
+    if (this.root === 0 || from >= to) return 0;
+    const first = this.find(fromKey.set(from));
+    const last = this.find(toKey.set(to));
+    let count = 0;
+    for (let place = first; place >= 0 && place <= last; place = this.beside(place, false))
+      count += this.open(place).count(
+        place === first ? fromKey : undefined,
+        place === last ? toKey : undefined,
+      );
+    return count;
+  }
+
   /** The place of the page for this key: the number of its leaf, and in the low byte its position there. */
   private find(key: SearchKey): number {
     this.checkHeld();

@@ -29,6 +29,8 @@ export class WriteSet implements Keyspace {
    * quadratic.
    */
   private skips: Map<string, string> | undefined;
+  /** All written keys, with the deleted ones. Each count sorts in those that are new, which `rest` yields. */
+  private counted: { readonly sorted: string[]; readonly rest: Iterator<string, undefined> } | undefined;
 
   constructor(private readonly base: Keyspace) {}
 
@@ -77,6 +79,21 @@ export class WriteSet implements Keyspace {
 
   peek(from: string, to: string): Pair | undefined {
     return this.writes.size === 0 && this.base.peek ? this.base.peek(from, to) : this.seek(from, to);
+  }
+
+  count(from: string, to: string): number {
+    const { base, writes } = this;
+    let count = base.count(from, to);
+    if (writes.size === 0) return count;
+    const { sorted, rest } = (this.counted ??= { sorted: [], rest: writes.keys() });
+    // The iterator must not reach its end, after which it would miss later keys.
+    while (sorted.length < writes.size) {
+      const key = rest.next().value!;
+      sorted.splice(lowerBound(sorted, key), 0, key);
+    }
+    for (const key of sorted.slice(lowerBound(sorted, from), lowerBound(sorted, to)))
+      count += Number(writes.get(key) !== null) - Number(base.get(key) !== undefined);
+    return count;
   }
 
   /** Returns a cursor that misses later writes, or undefined if it would be no faster than seeking. */

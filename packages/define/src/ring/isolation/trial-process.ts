@@ -112,6 +112,7 @@ export class TrialProcess {
 
   private serve(request: TrialRequest): void {
     if (request[0] === 'get') return this.answer(this.keyspace().get(request[1]) ?? null);
+    if (request[0] === 'count') return this.answer(this.keyspace().count(request[1], request[2]));
     if (request[0] === 'seek') return this.answer(readAhead(this.keyspace(), request));
     const { trial } = this;
     this.isWaiting = true;

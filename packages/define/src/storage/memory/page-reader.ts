@@ -104,6 +104,21 @@ export class PageReader {
     return lines + this.text(line, to === undefined ? this.lines : boundOf(this.findLine(to, line)));
   }
 
+  /** The number of lines that {@link merged} returns. */
+  count(from?: SearchKey, to?: SearchKey): number {
+    const lastWrite = to === undefined ? this.writes : boundOf(this.findWrite(to));
+    let line = from === undefined ? 0 : boundOf(this.findLine(from));
+    let count = (to === undefined ? this.lines : boundOf(this.findLine(to, line))) - line;
+    for (let write = from === undefined ? 0 : boundOf(this.findWrite(from)); write < lastWrite; write++) {
+      const log = this.logOf(write);
+      const key = written.pointAt(log, this.offsetOf(write));
+      const found = this.findLine(key, line);
+      count += Number(log.bytes[key.end] === TAB) - Number(found >= 0);
+      line = boundOf(found);
+    }
+    return count;
+  }
+
   private text(from: number, to: number): string {
     return from < to ? this.chunk.bytes.toString('utf8', this.slot(from), this.slot(to)) : '';
   }

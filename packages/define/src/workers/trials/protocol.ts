@@ -29,7 +29,9 @@ export type TrialRequest =
   | readonly ['next']
   /** The answer is the value, or null. */
   | readonly ['get', key: string]
+  /** The answer is the number of keys in the range. */
+  | readonly ['count', from: string, to: string]
   /** The answer is the first pairs of the range, in that direction. */
   | readonly ['seek', from: string, to: string, reverse: boolean];
 
-export type TrialAnswer = TrialOrder | string | null | readonly Pair[];
+export type TrialAnswer = TrialOrder | string | number | null | readonly Pair[];

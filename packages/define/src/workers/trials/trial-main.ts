@@ -46,6 +46,10 @@ class RemoteKeyspace implements Keyspace {
     return (ask(['get', key]) as string | null) ?? undefined;
   }
 
+  count(from: string, to: string): number {
+    return ask(['count', from, to]) as number;
+  }
+
   seek(from: string, to: string, reverse = false): Pair | undefined {
     if (this.ahead.length === 0 || this.expected !== JSON.stringify([from, to, reverse]))
       this.ahead = ask(['seek', from, to, reverse]) as Pair[];
