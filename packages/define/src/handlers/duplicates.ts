@@ -27,7 +27,8 @@ export function markDuplicate(writes: WriteSet, index: CatalogIndex, values: str
 
 /** Called after an entry has been deleted. */
 export function unmarkDuplicate(writes: WriteSet, index: CatalogIndex, values: string): void {
+  if (!index.unique) return;
   const mark = duplicatesPrefix(index.id) + values;
-  if (index.unique && writes.get(mark) !== undefined && duplicateRows(writes, index, values) === undefined)
+  if (writes.get(mark) !== undefined && duplicateRows(writes, index, values) === undefined)
     writes.set(mark, undefined);
 }
