@@ -1,7 +1,8 @@
 import { isDeepStrictEqual, types } from 'node:util';
 import { prototypeOf } from '../wire/prototype.js';
+import { absentFields } from './absent-fields.js';
 import { declaredFields } from './declared-fields.js';
-import { schemaGraph, type JsonSchema } from './schema-graph.js';
+import { schemaGraph } from './schema-graph.js';
 import { jsonSchemaOf } from './schemas.js';
 import type { ArgumentSchema } from './spec.js';
 import { storableCheck } from './storable.js';
@@ -27,24 +28,9 @@ export type RowCheck = (
  */
 export function rowCheck(schema: ArgumentSchema, indexed: readonly string[]): RowCheck {
   const check = storableCheck(schema);
-  const { properties, additionalProperties, patternProperties, ...others } = jsonSchemaOf(
-    schema,
-  ) as JsonSchema;
-  const isComposed = [
-    '$ref',
-    'allOf',
-    'anyOf',
-    'oneOf',
-    'if',
-    'dependentSchemas',
-    'dependencies',
-    'unevaluatedProperties',
-  ].some((key) => key in others);
-  const unknown = indexed.find(
-    (field) => ![field, field.split('.')[0]!].some((name) => name in (properties ?? {})),
-  );
-  if (unknown !== undefined && properties && !additionalProperties && !patternProperties && !isComposed)
-    throw new TypeError(`it lacks the indexed field ${unknown}`);
+  const lacks = absentFields(jsonSchemaOf(schema) as ArgumentSchema);
+  const unknown = indexed.find((field) => lacks(field) && lacks(field.split('.')[0]!));
+  if (unknown !== undefined) throw new TypeError(`it lacks the indexed field ${unknown}`);
   const graph = schema === true || '~standard' in schema ? [] : [schemaGraph(schema)];
   const withoutKept = strictFieldRemover(jsonSchemaOf(schema));
   return (whole, stored, mayKeep) => {

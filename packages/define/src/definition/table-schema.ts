@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { absentFields } from './absent-fields.js';
 import { coversAny } from './defaults.js';
 import { describeDefaults } from './library-defaults.js';
 import { rowCheck, type RowCheck } from './row-check.js';
@@ -42,6 +43,8 @@ export interface TableSchema {
   readonly indexes: readonly DeclaredIndex[];
   /** Throws if a row does not fit the table's schema. */
   readonly check?: RowCheck | undefined;
+  /** Whether the table's schema is known to admit no field of this name. */
+  readonly lacksField?: ((name: string) => boolean) | undefined;
   readonly rowSchema?: ArgumentSchema | undefined;
   /** The fields whose values are the key of each row. */
   readonly key?: readonly string[] | undefined;
@@ -108,6 +111,7 @@ export function schemasOf(
       migrations,
       indexes: declared,
       check,
+      lacksField: type.schema && absentFields(type.schema),
       rowSchema: type.schema,
       key,
       fit,

@@ -36,6 +36,18 @@ export interface PageRange<K> extends KeyRange<K> {
   readonly after?: string | null | undefined;
 }
 
+/** The option of a query that reads only some fields of each row. */
+interface WithFields<F> {
+  /** The names of the fields to read. Nested fields cannot be named. */
+  readonly fields: readonly F[];
+}
+
+/**
+ * The compiler takes `any` for `F` when it compares overloads. With a plain `Pick`, it would then refuse a command's table
+ * where a function expects a query's.
+ */
+type Picked<Row, F extends keyof Row> = unknown extends F ? Row : Pick<Row, F>;
+
 /** One page of keys and rows. */
 export interface TablePage<K, Row> {
   readonly items: [K, Row][];
@@ -151,8 +163,27 @@ export interface TableIndex<Row, K, Value, Lookup = Value> {
   count(bounds?: IndexRange<KeyBounds<Value>, Lookup>): number;
 }
 
-/** A table as a query sees it. It works like a `ReadonlyMap` whose entries are sorted by key. */
-export interface ReadonlyEngineTable<Row, K = string, Indexes = AnyIndex> extends Iterable<[K, Row]> {
+/** An index as a query sees it. With the option `fields`, its methods return only those fields of each row. */
+interface QueryIndex<Row, K, Value, Lookup = Value> extends TableIndex<Row, K, Value, Lookup> {
+  get<F extends keyof Row & string>(value: Lookup, options: WithFields<F>): Picked<Row, F> | undefined;
+  get(value: Lookup): Row | undefined;
+  all<F extends keyof Row & string>(
+    value: Lookup,
+    options: WithFields<F>,
+  ): IterableIterator<[K, Picked<Row, F>]>;
+  all(value: Lookup): IterableIterator<[K, Row]>;
+  range<F extends keyof Row & string>(
+    range: IndexRange<KeyRange<Value>, Lookup> & WithFields<F>,
+  ): IterableIterator<[K, Picked<Row, F>]>;
+  range(range?: IndexRange<KeyRange<Value>, Lookup>): IterableIterator<[K, Row]>;
+  page<F extends keyof Row & string>(
+    range: IndexRange<PageRange<Value>, Lookup> & WithFields<F>,
+  ): TablePage<K, Picked<Row, F>>;
+  page(range?: IndexRange<PageRange<Value>, Lookup>): TablePage<K, Row>;
+}
+
+/** The methods that read a table, in commands and in queries. */
+interface TableReads<Row, K, Indexes> extends Iterable<[K, Row]> {
   readonly size: number;
   get(key: K): Row | undefined;
   has(key: K): boolean;
@@ -185,14 +216,40 @@ export interface ReadonlyEngineTable<Row, K = string, Indexes = AnyIndex> extend
 }
 
 /**
- * A table as a command sees it. If the command modifies a row that it has read from the table, the change is saved when
- * the command returns.
+ * A table as a query sees it. It works like a `ReadonlyMap` whose entries are sorted by key. With the option `fields`, a
+ * range returns only those fields of each row.
  */
-export interface EngineTable<Row, K = string, Indexes = AnyIndex> extends ReadonlyEngineTable<
+export interface ReadonlyEngineTable<Row, K = string, Indexes = AnyIndex> extends TableReads<
   Row,
   K,
   Indexes
 > {
+  values<F extends keyof Row & string>(range: KeyRange<K> & WithFields<F>): IterableIterator<Picked<Row, F>>;
+  values(range?: KeyRange<K>): IterableIterator<Row>;
+  entries<F extends keyof Row & string>(
+    range: KeyRange<K> & WithFields<F>,
+  ): IterableIterator<[K, Picked<Row, F>]>;
+  entries(range?: KeyRange<K>): IterableIterator<[K, Row]>;
+  page<F extends keyof Row & string>(range: PageRange<K> & WithFields<F>): TablePage<K, Picked<Row, F>>;
+  page(range?: PageRange<K>): TablePage<K, Row>;
+  by<F extends FieldName<Row> & SingleFields<Indexes>>(
+    field: F,
+  ): QueryIndex<Row, K, NonNullable<FieldType<Row, F>>>;
+  by<F extends FieldName<Row>[] & Indexes>(
+    ...fields: F
+  ): QueryIndex<
+    Row,
+    K,
+    { [At in keyof F]: NonNullable<FieldType<Row, F[At]>> },
+    { [At in keyof F]: LookupPart<FieldType<Row, F[At]>, At> }
+  >;
+}
+
+/**
+ * A table as a command sees it. If the command modifies a row that it has read from the table, the change is saved when
+ * the command returns.
+ */
+export interface EngineTable<Row, K = string, Indexes = AnyIndex> extends TableReads<Row, K, Indexes> {
   /** Adds a row, or replaces the row that has this key, and returns the table. As in a `Map`, `get` then returns `row` itself. */
   set(key: K, row: Row): this;
   /** Deletes the row with this key. Returns false if there was no such row. */

@@ -1,10 +1,11 @@
 import { decodeKey, encodePart, skipParts } from '../storage/keys.js';
 import { catalogIndexOf, indexPrefix, type CatalogIndex } from '../definition/catalog.js';
-import { countIn, intervalOf, optionsOf, pageOf, scan, type Order } from './key-range.js';
+import { countIn, intervalOf, optionsOf, pageOf, scan, type GivenRange, type Order } from './key-range.js';
 import type { OpenTable } from './open-table.js';
+import { rowSourceOf, type RowSource } from './partial-rows.js';
 import { TemporaryError } from './rows.js';
 import type { DeclaredIndex, TableSchema } from '../definition/table-schema.js';
-import type { KeyRange, PageRange, TableIndex } from '../definition/table.js';
+import type { PageRange, TableIndex } from '../definition/table.js';
 import type { Transaction } from './transaction.js';
 import { NULL_PART } from '../definition/index-values.js';
 import { SELECTED_NULL, withSelectedNulls } from './null-bounds.js';
@@ -19,13 +20,10 @@ export function indexView(
 ): TableIndex<unknown, unknown, unknown> {
   const { fields } = declared;
   const table = (): OpenTable => running().open(schema);
-  const rowOf = (key: string): [unknown, unknown] => [decodeKey(key), table().get(key)];
+  const sourceOf = (options: GivenRange): RowSource => rowSourceOf(running(), table(), options.fields);
   const open = (): Order | undefined => orderOf(running(), table(), declared);
 
-  function checked<R extends KeyRange<unknown>>(
-    given: R | undefined,
-    kind: Parameters<typeof optionsOf>[1],
-  ): Partial<R> {
+  function checked(given: GivenRange | undefined, kind: Parameters<typeof optionsOf>[1]): GivenRange {
     const options = optionsOf(given, kind);
     // A text would also match the tenant "acme2" for "acme".
     if (fields.length > 1 && options.prefix !== undefined && !Array.isArray(options.prefix))
@@ -36,8 +34,9 @@ export function indexView(
   }
 
   /** @param isExact whether the range is the lookup of one value, which may have any type */
-  function* range(given: KeyRange<unknown> | undefined, isExact: boolean): Entries {
+  function* range(given: GivenRange | undefined, isExact: boolean): Entries {
     const options = checked(given, 'range');
+    const rows = sourceOf(options);
     const order = open();
     if (order === undefined) return;
     const interval = intervalOf(order, options);
@@ -48,24 +47,33 @@ export function indexView(
       const key = keyOf(entry, declared);
       if (seen.has(key)) continue;
       seen.add(key);
-      yield rowOf(key);
+      // This throws if the iterator has outlived its handler.
+      running();
+      yield [decodeKey(key), rows.get(key)];
     }
   }
 
-  function all(value: unknown): Entries {
+  function all(value: unknown, options?: unknown): Entries {
     // A missing or partial bound would match other rows.
     if (value === undefined || value === null || [value].flat().length !== fields.length)
       throw new TypeError(`the index of ${schema.name} needs a value for ${fields.join(', ')}`);
-    return range({ gte: value, lte: value }, true);
+    // As in `values.map(index.get)`, the second argument may be a position.
+    const given = typeof options === 'number' ? {} : (options ?? {});
+    if (typeof given !== 'object' || Object.keys(given).some((key) => key !== 'fields'))
+      throw new TypeError(`the second argument of a lookup in ${schema.name} is an object with fields`);
+    return range({ ...given, gte: value, lte: value }, true);
   }
 
   return {
     all,
-    range: (given) => range(given, false),
-    get: (value) => (all(value).next().value as [unknown, unknown] | undefined)?.[1],
-    page(given) {
-      const { keys, next } = indexKeys(running(), table(), declared, checked(given, 'page'));
-      return { items: keys.map(rowOf), next };
+    range: (given?: GivenRange) => range(given, false),
+    get: (value: unknown, options?: unknown) =>
+      (all(value, options).next().value as [unknown, unknown] | undefined)?.[1],
+    page(given?: GivenRange) {
+      const options = checked(given, 'page');
+      const rows = sourceOf(options);
+      const { keys, next } = indexKeys(running(), table(), declared, options);
+      return { items: keys.map((key): [unknown, unknown] => [decodeKey(key), rows.get(key)]), next };
     },
     count(given) {
       const options = checked(given, 'bounds');

@@ -8,9 +8,13 @@ import type { OpenTable } from './open-table.js';
 import type { KeyRange, PageRange } from '../definition/table.js';
 
 const BOUNDS = ['gt', 'gte', 'lt', 'lte', 'prefix'];
-const RANGE = [...BOUNDS, 'reverse', 'limit'];
-const OPTIONS = { bounds: BOUNDS, range: RANGE, page: [...RANGE, 'after'] };
+const KEYS = [...BOUNDS, 'reverse', 'limit'];
+const RANGE = [...KEYS, 'fields'];
+const OPTIONS = { bounds: BOUNDS, keys: KEYS, range: RANGE, page: [...RANGE, 'after'] };
 const DEFAULT_PAGE_ROWS = 50;
+
+/** The options that a handler has passed. `partial-rows.ts` checks the fields. */
+export type GivenRange = PageRange<unknown> & { readonly fields?: unknown };
 
 /** The ordered keys of a table or of an index. */
 export interface Order extends Listing {
@@ -50,7 +54,7 @@ export function optionsOf<R extends object>(
     throw new TypeError(
       `the prefix of a range is ${String(range.prefix)}: pass a value, or omit "prefix" to select all rows`,
     );
-  if (kind === 'range' && Number.isNaN(Number((range as KeyRange<unknown>).limit ?? 0)))
+  if (kind !== 'page' && Number.isNaN(Number((range as KeyRange<unknown>).limit ?? 0)))
     throw new TypeError('the limit of a range is not a number');
   return range;
 }
@@ -116,7 +120,7 @@ function piecesOf({ from, to, types }: Interval): (readonly [from: string, to: s
 }
 
 /** The cursor's first step throws a `TypeError` if a bound has the wrong type. */
-function cursorOver({ table }: Order, interval: Interval): Cursor {
+export function cursorOver({ table }: Order, interval: Interval): Cursor {
   const { from, to, reverse, types } = interval;
   if (types.length === 0) return table.cursor(from, to, reverse);
   const pieces = piecesOf(interval);

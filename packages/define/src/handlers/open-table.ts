@@ -19,7 +19,7 @@ type MayKeep = (path: readonly string[]) => boolean;
 /** A table as a handler uses it: its rows are objects, which a command may change in place. Keys are encoded. */
 export class OpenTable extends StoredTable {
   /** Whether each row is checked when it is read. */
-  private readonly isOnTrial = isOnTrial(this.catalog, this.schema);
+  readonly isOnTrial = isOnTrial(this.catalog, this.schema);
   private readonly held = new Map<string, HeldRow>();
   /** A watch for each index that was read, by index id. */
   private watches: Map<number, FieldWatch<HeldRow>> | undefined;

@@ -135,6 +135,7 @@ export class Runtime {
   /** Like {@link answer}, without serialising. */
   result(invocation: Invocation): unknown {
     this.transaction!.auth = invocation.auth;
+    this.transaction!.args = invocation.args;
     const value = invoke(invocation, this.context);
     // An arrow function that ends with `set` returns the table.
     const result = value instanceof TableView ? undefined : value;

@@ -1,13 +1,21 @@
 import { decodeKey, encodeKey } from '../storage/keys.js';
-import type { Pair } from '../storage/keyspace.js';
 import { indexView } from './index-view.js';
-import { countIn, intervalOf, optionsOf, pageOf, rowOrderOf, scan } from './key-range.js';
+import {
+  countIn,
+  cursorOver,
+  intervalOf,
+  optionsOf,
+  pageOf,
+  rowOrderOf,
+  scan,
+  type GivenRange,
+} from './key-range.js';
 import type { OpenTable } from './open-table.js';
+import { rowSourceOf } from './partial-rows.js';
 import type { TableSchema } from '../definition/table-schema.js';
-import type { KeyBounds, KeyRange, PageRange, TableIndex, TablePage } from '../definition/table.js';
+import type { KeyBounds, TableIndex, TablePage } from '../definition/table.js';
 import type { Transaction } from './transaction.js';
 
-type Range = KeyRange<unknown>;
 type Entries = IterableIterator<[unknown, unknown]>;
 
 /** The `EngineTable` that handlers get. It works on whichever transaction is running. */
@@ -49,23 +57,26 @@ export class TableView {
     this.#writable.clear();
   }
 
-  *keys(range?: Range): IterableIterator<unknown> {
-    for (const [key] of this.#scan(range)) yield decodeKey(key);
+  *keys(range?: GivenRange): IterableIterator<unknown> {
+    const options = optionsOf(range, 'keys');
+    const order = rowOrderOf(this.#table);
+    for (const [key] of scan(order, intervalOf(order, options), options.limit ?? Infinity))
+      yield decodeKey(key);
   }
 
-  *values(range?: Range): IterableIterator<unknown> {
-    const table = this.#table;
-    for (const pair of this.#scan(range)) yield table.get(pair[0], pair[1]);
+  values(range?: GivenRange): IterableIterator<unknown> {
+    return this.#rows(range, false);
   }
 
-  *entries(range?: Range): Entries {
-    const table = this.#table;
-    for (const pair of this.#scan(range)) yield [decodeKey(pair[0]), table.get(pair[0], pair[1])];
+  entries(range?: GivenRange): Entries {
+    return this.#rows(range, true) as Entries;
   }
 
-  page(range?: PageRange<unknown>): TablePage<unknown, unknown> {
-    const { pairs, next } = pageOf(this.#running(), rowOrderOf(this.#table), optionsOf(range, 'page'));
-    return { items: pairs.map(([key, stored]) => [decodeKey(key), this.#table.get(key, stored)]), next };
+  page(range?: GivenRange): TablePage<unknown, unknown> {
+    const options = optionsOf(range, 'page');
+    const rows = rowSourceOf(this.#running(), this.#table, options.fields);
+    const { pairs, next } = pageOf(this.#running(), rowOrderOf(this.#table), options);
+    return { items: pairs.map(([key, stored]) => [decodeKey(key), rows.get(key, stored)]), next };
   }
 
   count(bounds?: KeyBounds<unknown>): number {
@@ -102,9 +113,19 @@ export class TableView {
     return this.#table;
   }
 
-  #scan(range?: Range): Iterable<Pair> {
+  /** This loop does without `scan`, because a second generator is costly for small rows. */
+  *#rows(range: GivenRange | undefined, hasKeys: boolean): IterableIterator<unknown> {
+    const table = this.#table;
     const options = optionsOf(range, 'range');
-    const order = rowOrderOf(this.#table);
-    return scan(order, intervalOf(order, options), options.limit ?? Infinity);
+    const rows = rowSourceOf(this.#running(), table, options.fields);
+    const order = rowOrderOf(table);
+    const cursor = cursorOver(order, intervalOf(order, options));
+    for (let count = 0, limit = options.limit ?? Infinity; count < limit; count++) {
+      const pair = cursor.next();
+      if (pair === undefined) return;
+      const key = pair[0].slice(order.space.length);
+      const row = rows.get(key, pair[1]);
+      yield hasKeys ? [decodeKey(key), row] : row;
+    }
   }
 }

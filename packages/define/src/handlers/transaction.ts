@@ -25,6 +25,8 @@ export class Transaction implements Effects {
   storesAnswer = false;
   /** The end user of the call. */
   auth: Identity | undefined;
+  /** The arguments that the handler gets. */
+  args: readonly unknown[] = [];
   objects = new RowObjects();
   private readonly tables: OpenTable[] = [];
   private readonly foreign = new ForeignFields();

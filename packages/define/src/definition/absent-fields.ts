@@ -1,0 +1,30 @@
+import type { JsonSchema } from './schema-graph.js';
+import { jsonSchemaOf } from './schemas.js';
+import type { ArgumentSchema } from './spec.js';
+
+const COMPOSING = [
+  '$ref',
+  'allOf',
+  'anyOf',
+  'oneOf',
+  'if',
+  'dependentSchemas',
+  'dependencies',
+  'unevaluatedProperties',
+];
+
+/** Returns the test for whether a schema admits no row with a field. It is false wherever that is uncertain. */
+export function absentFields(schema: ArgumentSchema): (name: string) => boolean {
+  const { properties, additionalProperties, patternProperties, ...others } = jsonSchemaOf(
+    schema,
+  ) as JsonSchema;
+  const isOpen = additionalProperties || patternProperties || COMPOSING.some((key) => key in others);
+  const known = isOpen ? undefined : (properties ?? valibotEntries(schema));
+  return (name) => known !== undefined && !Object.hasOwn(known, name);
+}
+
+/** Valibot has no JSON Schema. */
+function valibotEntries(schema: ArgumentSchema): object | undefined {
+  const { kind, type, entries } = schema as { kind?: string; type?: string; entries?: object };
+  return kind === 'schema' && (type === 'object' || type === 'strict_object') ? entries : undefined;
+}
