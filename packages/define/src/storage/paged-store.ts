@@ -3,13 +3,14 @@ import { contentOffset } from './memory/arena.js';
 import { Directory } from './memory/directory.js';
 import { EntryKind } from './entry.js';
 import { Inheritance } from './inheritance.js';
-import { firstWith, lowerBound, prefixEnd, type Keyspace, type Pair } from './keyspace.js';
+import { firstWith, prefixEnd, type Keyspace, type Pair } from './keyspace.js';
+import { Lines, charsIn } from './memory/lines.js';
 import { PageReader } from './memory/page-reader.js';
-import { PAGE_CHARS, Page, cutIntoPages, pageKey } from './page.js';
-import { SearchKey } from './memory/search-key.js';
+import { PAGE_CHARS, Page, pageKey } from './page.js';
+import { NEWLINE, SearchKey, lineEnd } from './memory/search-key.js';
 import { Snapshot } from './snapshot.js';
 import { StoredText, type Block } from './memory/stored-text.js';
-import { Tally, accountOf, lineBytes } from './tally.js';
+import { Tally, accountOf } from './tally.js';
 import { Versions, type Hold } from './memory/versions.js';
 
 // Members must make the same entries of the same writes, so these numbers belong to the format.
@@ -23,6 +24,7 @@ const SAMPLED_PAGES = 32;
 const LOG_KIND = String.fromCharCode(EntryKind.log);
 const PAGE_HEADER = /^.\d+ /;
 const written = new SearchKey();
+const lines = new Lines();
 
 interface LogEntry extends Block {
   readonly chars: number;
@@ -44,12 +46,9 @@ export class PagedStore implements Keyspace {
   readonly tally = new Tally();
   /** The bytes of the texts of the pages. */
   pageBytes = 0;
-  private readonly directory: Directory;
+  private readonly directory: Directory<Page>;
   private readonly reader: PageReader;
   private latest: Snapshot;
-  private readonly pages: Page[] = [];
-  /** The least key of each page. */
-  private readonly lows: string[] = [];
   /** The redo log, by log sequence number. */
   private readonly log = new Map<number, LogEntry>();
   /** Kept between checkpoints, because a new iterator would have to skip all deleted entries. */
@@ -71,12 +70,13 @@ export class PagedStore implements Keyspace {
   }
 
   get isEmpty(): boolean {
-    return this.pages.length === 0;
+    return this.directory.isEmpty;
   }
 
   /** Ends this store, and returns an empty one in the same memory. The versions that are held stay readable. */
   successor(): PagedStore {
-    const { versions, inheritance, pages } = this;
+    const { versions, inheritance } = this;
+    const pages = this.directory.slice();
     inheritance.add(
       pages.map(({ block }) => block!),
       this.log.values(),
@@ -119,10 +119,10 @@ export class PagedStore implements Keyspace {
   apply(writes: readonly string[]): void {
     if (writes.length === 0) return;
     this.inheritance.retireSome();
-    if (this.isEmpty) this.replace(0, 0, [Page.of(this.versions, '', 0, '')]);
+    if (this.isEmpty) this.replace(-1, Page.cut(this.versions, '', 0, lines.clear()));
     const text = `${LOG_KIND}${this.lsn + 1}\n${writes.join('\n')}`;
     const entry = new StoredText(text);
-    const overfull = this.redo(entry.store(this.versions), text);
+    const overfull = this.redo(entry.store(this.versions), text.length);
     this.changed?.(logKey(this.lsn), entry.lend());
     for (const page of overfull) if (page.delta !== undefined) this.rewrite(page);
     this.checkpoint(Math.min(MAX_CHECKPOINT_STEPS, 8 + writes.length));
@@ -132,7 +132,10 @@ export class PagedStore implements Keyspace {
 
   /** Returns all pages and log entries, in the order of their keys. */
   entries(): StoredText[] {
-    return this.pages.map(({ entry }) => entry.lend()).concat(this.logEntries());
+    return this.directory
+      .slice()
+      .map(({ entry }) => entry.lend())
+      .concat(this.logEntries());
   }
 
   logEntries(): StoredText[] {
@@ -141,33 +144,34 @@ export class PagedStore implements Keyspace {
 
   /** The pages that can have keys with this prefix. */
   pagesWith(prefix: string): StoredText[] {
-    return this.pages
-      .slice(this.indexOf(prefix), this.indexOf(prefixEnd(prefix)) + 1)
-      .map(({ entry }) => entry.lend());
+    const { directory } = this;
+    if (directory.isEmpty) return [];
+    const indexOf = (key: string): number => directory.indexOf(directory.find(written.set(key)));
+    return directory.slice(indexOf(prefix), indexOf(prefixEnd(prefix)) + 1).map(({ entry }) => entry.lend());
   }
 
   /**
    * Returns what nodes compare to detect divergence: the totals, and a sample of pages that rotates with each write.
    */
   sample(): unknown[] {
-    const { pages, lsn, pageChars, logChars } = this;
-    const first = (lsn % Math.ceil(pages.length / SAMPLED_PAGES)) * SAMPLED_PAGES;
+    const { directory, reader, lsn, pageChars, logChars } = this;
+    const first = (lsn % Math.ceil(directory.length / SAMPLED_PAGES)) * SAMPLED_PAGES;
     return [
       lsn,
       pageChars,
       logChars,
-      ...pages.slice(first, first + SAMPLED_PAGES).map((page) => this.merged(page)),
+      ...directory.slice(first, first + SAMPLED_PAGES).map((page) => page.openIn(reader).merged()),
     ];
   }
 
   *keyed(): Generator<readonly [key: string, entry: StoredText], void> {
-    for (const page of this.pages) yield [pageKey(page.low), page.entry.lend()];
+    for (const page of this.directory.slice()) yield [pageKey(page.low), page.entry.lend()];
     for (const [lsn, { entry }] of this.log) yield [logKey(lsn), entry.lend()];
   }
 
   /** Like {@link keyed}, but the entries contain nothing that was deleted or overwritten. */
   compacted(): Iterable<readonly [key: string, entry: StoredText]> {
-    return compact(this.pages, this.log.values(), this.lsn);
+    return compact(this.directory.slice(), this.log.values(), this.lsn);
   }
 
   /** Takes the next of another store's {@link entries}. @throws TypeError if that is malformed, or out of place */
@@ -177,10 +181,11 @@ export class PagedStore implements Keyspace {
     // Readers of shared memory rely on the ends of lines, and on a page for every key.
     if (isLog ? this.isEmpty : !text.endsWith('\n') || !PAGE_HEADER.test(text))
       throw new TypeError('an entry of the tables is malformed');
-    if (isLog) this.redo(this.inheritance.take(entry) ?? entry.store(this.versions), text);
+    if (isLog) this.redo(this.inheritance.take(entry) ?? entry.store(this.versions), text.length);
     else {
-      const page = new Page(this.versions, entry, text, this.inheritance.take(entry));
-      this.insert(this.pages.length, [page]);
+      const page = Page.load(this.versions, entry, text, this.inheritance.take(entry));
+      this.directory.insert(this.directory.lastPlace, page);
+      this.addToTotals(page, 1);
       this.tally.addLines(text, text.indexOf('\n') + 1);
       this.lsn = Math.max(this.lsn, page.lsn);
     }
@@ -198,54 +203,44 @@ export class PagedStore implements Keyspace {
     this.latest = new Snapshot(this.versions.arena, this.directory.seal());
   }
 
-  private indexOf(key: string): number {
-    const at = lowerBound(this.lows, key);
-    return this.lows[at] === key ? at : at - 1;
-  }
-
-  private merged(page: Page): string {
-    return page.openIn(this.reader).merged();
-  }
-
-  /** Adds a log entry to the deltas of the pages that lack it. Returns the pages that should be rewritten. */
-  private redo({ entry, address, born }: Block, text: string): Page[] {
-    const { versions, reader } = this;
+  /**
+   * Adds a log entry to the deltas of the pages that lack it. Returns the pages that should be rewritten.
+   * @param chars the length of the entry in UTF-16 units
+   */
+  private redo({ entry, address, born }: Block, chars: number): Page[] {
+    const { versions, reader, directory } = this;
     const chunk = versions.arena.chunkOf(address);
-    const isAscii = entry.bytes === text.length;
-    const lines = text.split('\n');
-    const head = lines.shift()!;
-    const lsn = Number(head.slice(1));
+    const { bytes } = chunk;
+    const start = contentOffset(address);
+    let next = lineEnd(bytes, start) + 1;
+    const lsn = Number(bytes.toString('utf8', start + 1, next - 1));
     const dirtied: Page[] = [];
     const overfull: Page[] = [];
-    let next = contentOffset(address) + (isAscii ? head.length : Buffer.byteLength(head)) + 1;
-    for (const line of lines) {
+    while (next <= start + entry.bytes) {
       const offset = next;
-      next += (isAscii ? line.length : Buffer.byteLength(line)) + 1;
-      const tab = line.indexOf('\t');
-      const key = tab < 0 ? line : line.slice(0, tab);
-      const index = this.indexOf(key);
-      const page = this.pages[index]!;
+      next = lineEnd(bytes, written.pointAt(chunk, offset).end) + 1;
+      const place = directory.find(written);
+      const page = directory.at(place);
       if (page.lsn >= lsn) continue;
-      written.pointAt(chunk, offset);
+      const isDeletion = bytes[written.end] === NEWLINE;
       const before = page.delta?.address;
       if (before === undefined) dirtied.push(page);
-      const account = accountOf(key);
+      const account = accountOf(String.fromCharCode(bytes[offset]!));
       if (account !== 'data') {
         const old = page.openIn(reader).get(written);
         this.tally.bytes[account] +=
-          (tab < 0 ? 0 : next - offset) - (old === undefined ? 0 : lineBytes(key, old));
+          (isDeletion ? 0 : next - offset) -
+          (old === undefined ? 0 : written.length + Buffer.byteLength(old) + 2);
       }
       page.write(reader, written, address, offset);
       const delta = page.delta!;
-      if (delta.address !== before) this.directory.set(index, page.address, delta.address);
-      const obsolete =
-        tab < 0 || page.chars > 2 * PAGE_CHARS ? page.openIn(reader).stored(written) : undefined;
-      if (obsolete !== undefined) page.garbage += key.length + obsolete.length;
-      if (delta.count > MAX_DELTA_KEYS || 2 * page.garbage > page.chars || line.length > PAGE_CHARS)
-        overfull.push(page);
+      if (delta.address !== before) directory.set(place, page);
+      if (isDeletion || page.chars > 2 * PAGE_CHARS) page.garbage += page.openIn(reader).storedChars(written);
+      const isLong = next - offset > PAGE_CHARS && charsIn(chunk, offset, next - 1) > PAGE_CHARS;
+      if (delta.count > MAX_DELTA_KEYS || 2 * page.garbage > page.chars || isLong) overfull.push(page);
     }
-    this.log.set(lsn, { entry, address, born, chars: text.length, dirtied });
-    this.logChars += text.length + LOG_ENTRY_OVERHEAD_CHARS;
+    this.log.set(lsn, { entry, address, born, chars, dirtied });
+    this.logChars += chars + LOG_ENTRY_OVERHEAD_CHARS;
     this.lsn = Math.max(this.lsn, lsn);
     return overfull;
   }
@@ -269,49 +264,42 @@ export class PagedStore implements Keyspace {
 
   /** Merges the delta into the text. A small page joins the one before it, and a large one is split. */
   private rewrite(page: Page): void {
-    const at = this.indexOf(page.low);
-    const lines = this.merged(page);
-    const before = this.pages[at - 1];
-    if (
-      before !== undefined &&
-      (lines === '' || (lines.length < PAGE_CHARS / 4 && before.chars < PAGE_CHARS))
-    ) {
+    const { directory, versions, reader, lsn } = this;
+    const place = directory.find(written.set(page.low));
+    page.openIn(reader).merge(lines.clear());
+    const charOffsets = lines.charOffsets();
+    const chars = charOffsets.at(-1)!;
+    const previous = directory.before(place);
+    const before = previous < 0 ? undefined : directory.at(previous);
+    if (before !== undefined && (chars === 0 || (chars < PAGE_CHARS / 4 && before.chars < PAGE_CHARS))) {
       this.changed?.(pageKey(page.low), undefined);
-      this.replace(at - 1, 2, this.split(before.low, this.merged(before) + lines));
-    } else this.replace(at, 1, this.split(page.low, lines));
+      before.openIn(reader).merge(lines.clear());
+      page.openIn(reader).merge(lines);
+      directory.remove(place);
+      this.drop(page);
+      this.replace(previous, Page.cut(versions, before.low, lsn, lines));
+    } else this.replace(place, Page.cut(versions, page.low, lsn, lines, charOffsets));
   }
 
-  private split(low: string, lines: string): Page[] {
-    return cutIntoPages(low, lines).map(([first, part]) => Page.of(this.versions, first, this.lsn, part));
-  }
-
-  /** The new pages begin with the same key as the old ones. */
-  private replace(at: number, count: number, pages: readonly Page[]): void {
-    const kept = Math.min(count, 1);
-    for (const old of this.pages.slice(at, at + count)) {
-      this.addToTotals(old, -1);
-      old.retire();
+  /**
+   * Replaces a page by others, of which the first begins with the same key.
+   * @param place -1 in an empty store
+   */
+  private replace(place: number, pages: readonly Page[]): void {
+    const { directory } = this;
+    const old = place < 0 ? undefined : directory.at(place);
+    if (old !== undefined) this.drop(old);
+    for (const page of pages) {
+      if (old !== undefined && page === pages[0]) directory.set(place, page);
+      else place = directory.insert(place, page);
+      this.addToTotals(page, 1);
     }
-    if (kept > 0) {
-      this.addToTotals((this.pages[at] = pages[0]!), 1);
-      this.directory.set(at, pages[0]!.address, 0);
-    }
-    if (count > 1) {
-      this.pages.splice(at + 1, 1);
-      this.lows.splice(at + 1, 1);
-      this.directory.remove(at + 1);
-    }
-    if (pages.length > kept) this.insert(at + kept, pages.slice(kept));
     for (const page of pages) this.changed?.(pageKey(page.low), page.entry.lend());
   }
 
-  private insert(at: number, pages: readonly Page[]): void {
-    this.pages.splice(at, 0, ...pages);
-    this.lows.splice(at, 0, ...pages.map(({ low }) => low));
-    pages.forEach((page, offset) => {
-      this.addToTotals(page, 1);
-      this.directory.insert(at + offset, page.address);
-    });
+  private drop(page: Page): void {
+    this.addToTotals(page, -1);
+    page.retire();
   }
 
   private addToTotals(page: Page, sign: 1 | -1): void {

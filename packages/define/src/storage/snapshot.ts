@@ -1,6 +1,7 @@
 import { HEADER_WORDS, wordOffset, type Arena } from './memory/arena.js';
 import type { Cursor, Keyspace, Pair } from './keyspace.js';
-import { LOW, PageReader } from './memory/page-reader.js';
+import { placeOf } from './memory/directory.js';
+import { PageReader } from './memory/page-reader.js';
 import { COUNT } from './memory/pair-list.js';
 import { SearchKey } from './memory/search-key.js';
 
@@ -67,28 +68,9 @@ export class Snapshot implements Keyspace {
     return count;
   }
 
-  /** The place of the page for this key: the number of its leaf, and in the low byte its position there. */
   private find(key: SearchKey): number {
     this.checkHeld();
-    const leaf = this.search(this.root, key);
-    return (leaf << 8) | this.search(this.leafAt(leaf), key);
-  }
-
-  /** The index of the last pair of a root or a leaf whose page does not begin above the key. */
-  private search(list: number, key: SearchKey): number {
-    const { arena } = this;
-    const { words } = arena.chunkOf(list);
-    const header = wordOffset(list);
-    const pairs = header + HEADER_WORDS;
-    let low = 0;
-    for (let high = words[header + COUNT]! - 1; low < high;) {
-      const middle = (low + high + 1) >>> 1;
-      const text = words[pairs + 2 * middle]!;
-      const chunk = arena.chunkOf(text);
-      if (key.orderOf(chunk, chunk.words[wordOffset(text) + LOW]!) <= 0) low = middle;
-      else high = middle - 1;
-    }
-    return low;
+    return placeOf(this.arena, this.root, key);
   }
 
   /** The next place or the one before, or -1. */

@@ -1,5 +1,6 @@
 import { HEADER_WORDS, wordOffset, type Arena, type Chunk } from './arena.js';
 import type { Pair } from '../keyspace.js';
+import { charsIn, type LineSink } from './lines.js';
 import { COUNT } from './pair-list.js';
 import { SearchKey, TAB, lineEnd } from './search-key.js';
 
@@ -42,16 +43,17 @@ export class PageReader {
 
   get(key: SearchKey): string | undefined {
     const write = this.findWrite(key);
-    if (write < 0) return this.stored(key);
-    return valueAt(this.logOf(write).bytes, this.offsetOf(write) + key.length);
-  }
-
-  /** Returns the key's value in the text, ignoring the delta. */
-  stored(key: SearchKey): string | undefined {
+    if (write >= 0) return valueAt(this.logOf(write).bytes, this.offsetOf(write) + key.length);
     const line = this.findLine(key);
     return line < 0
       ? undefined
       : valueAt(this.chunk.bytes, this.slot(line) + key.length, this.slot(line + 1) - 1);
+  }
+
+  /** The length of the key and its value in the text, in UTF-16 units. Returns 0 if the text lacks the key. */
+  storedChars(key: SearchKey): number {
+    const line = this.findLine(key);
+    return line < 0 ? 0 : charsIn(this.chunk, this.slot(line), this.slot(line + 1)) - 2;
   }
 
   /** The index of the write of this key. If there is none, the complement (`~`) of its insertion point. */
@@ -88,20 +90,26 @@ export class PageReader {
 
   /** The lines of the text with the delta applied, within these bounds. */
   merged(from?: SearchKey, to?: SearchKey): string {
+    let lines = '';
+    this.merge({ add: ({ bytes }, start, end) => (lines += bytes.toString('utf8', start, end)) }, from, to);
+    return lines;
+  }
+
+  /** Like {@link merged}, without decoding the lines. */
+  merge(into: LineSink, from?: SearchKey, to?: SearchKey): void {
     const lastWrite = to === undefined ? this.writes : boundOf(this.findWrite(to));
     let line = from === undefined ? 0 : boundOf(this.findLine(from));
-    let lines = '';
     for (let write = from === undefined ? 0 : boundOf(this.findWrite(from)); write < lastWrite; write++) {
-      const { bytes } = this.logOf(write);
+      const log = this.logOf(write);
       const offset = this.offsetOf(write);
-      const key = written.pointAt(this.logOf(write), offset);
+      const key = written.pointAt(log, offset);
       const found = this.findLine(key, line);
       const next = boundOf(found);
-      lines += this.text(line, next);
-      if (bytes[key.end] === TAB) lines += bytes.toString('utf8', offset, lineEnd(bytes, key.end) + 1);
+      this.addRun(into, line, next);
+      if (log.bytes[key.end] === TAB) into.add(log, offset, lineEnd(log.bytes, key.end) + 1);
       line = found < 0 ? next : next + 1;
     }
-    return lines + this.text(line, to === undefined ? this.lines : boundOf(this.findLine(to, line)));
+    this.addRun(into, line, to === undefined ? this.lines : boundOf(this.findLine(to, line)));
   }
 
   /** The number of lines that {@link merged} returns. */
@@ -119,8 +127,8 @@ export class PageReader {
     return count;
   }
 
-  private text(from: number, to: number): string {
-    return from < to ? this.chunk.bytes.toString('utf8', this.slot(from), this.slot(to)) : '';
+  private addRun(into: LineSink, from: number, to: number): void {
+    if (from < to) into.add(this.chunk, this.slot(from), this.slot(to), this.firstSlot + from);
   }
 
   /** Like {@link findWrite}, for the lines from `low` on. */

@@ -16,15 +16,17 @@ export interface Block {
  * buffer.
  */
 export class StoredText {
-  readonly bytes: number;
   private versions: Versions | undefined;
   private address = 0;
   private loans = 0;
   private copy: string | Buffer | undefined;
 
-  constructor(text: string) {
+  /** @param bytes more than the text has, if the caller stores the entry at once and writes the rest into its block */
+  constructor(
+    text: string,
+    readonly bytes = Buffer.byteLength(text),
+  ) {
     this.copy = text;
-    this.bytes = Buffer.byteLength(text);
   }
 
   /** Adds a reference, for a reader outside the store. */
@@ -60,7 +62,8 @@ export class StoredText {
   store(versions: Versions, freeBytes = 0): Block {
     const address = versions.allocate(this.bytes + 1 + freeBytes);
     const { bytes } = versions.arena.chunkOf(address);
-    bytes[this.writeTo(bytes, contentOffset(address))] = NEWLINE;
+    this.writeTo(bytes, contentOffset(address));
+    bytes[contentOffset(address) + this.bytes] = NEWLINE;
     this.versions = versions;
     this.address = address;
     this.copy = undefined;
