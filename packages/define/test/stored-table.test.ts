@@ -71,6 +71,20 @@ describe('A stored index', () => {
     assert.equal(commit(open(unique()), { a: { v: 1, other: 1 } }).writes.lines().length, 1);
   });
 
+  it('is not read for a deletion once it is complete, but is while it is being built', () => {
+    const type = (): Type => table().index('v');
+    const { growth } = commit(open(type()), { a: { v: 1 } }).writes;
+    const read = new ReadSet(store);
+    const complete = open(type(), {}, {}, read);
+    complete.delete(A);
+    assert.deepEqual([read.intervals.length, complete.writes.growth], [1, -growth]);
+
+    commit(open(table()), { b: { v: 2 } });
+    const building = open(type(), { backfill: { cursor: '' } });
+    building.delete(B);
+    assert.deepEqual(building.writes.lines(), [building.prefix + B]);
+  });
+
   it('refuses a duplicate only if it is unique, and only if the duplicate remains at the end', () => {
     const both = { a: { v: 1, w: 1 }, b: { v: 1, w: 1 } };
     assert.throws(() => commit(open(unique()), both), DUPLICATE);
