@@ -14,7 +14,7 @@ const MIB = 1024 * 1024;
 describe('the memory of a node', () => {
   it('has room for a join that replaces a full state by another', () => {
     for (const heap of [16, 128, 256, 4096])
-      for (const container of [64, 256, 512, 65_536]) {
+      for (const container of [64, 256, 512, 2047, 2048, 4096, 65_536]) {
         const limits = { heapBytes: heap * MIB, processBytes: container * MIB };
         const full = capacityOf(limits) * 1.1;
         assert.ok(canHold(limits, 2 * full, full), `${heap} MiB of heap in ${container} MiB`);
@@ -27,6 +27,21 @@ describe('the memory of a node', () => {
     assert.deepEqual(empty, [0, 5, 10, 37]);
     const filling = [0.5, 1].map((share) => queryThreadsOf(node(1024), share * capacityOf(node(1024))));
     assert.deepEqual(filling, [18, 0]);
+  });
+
+  it('counts 24 MiB for the large memtables of each 2 GiB, without lowering the capacity', () => {
+    const node = (container: number) => ({ heapBytes: 65_536 * MIB, processBytes: container * MIB });
+    for (const [container, memtables] of [
+      [2047, 0],
+      [2048, 24],
+      [8192, 96],
+    ] as const) {
+      const spare = (container - 128 - memtables) * MIB;
+      const holds = [-1, 1].map((more) => canHold(node(container), spare / 1.6 + more, 0));
+      assert.deepEqual(holds, [true, false]);
+      assert.equal(queryThreadsOf(node(container), 0), Math.floor(spare / (24 * MIB)));
+      assert.equal(capacityOf(node(container)), Math.floor(((container - 128) * MIB) / 4.5));
+    }
   });
 
   it('has room for the keys of a day at 20 calls a second, with the defaults', () => {

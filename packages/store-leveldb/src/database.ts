@@ -4,6 +4,7 @@ import { FileCheck } from './file-check.js';
 import { FORMAT, SEAL_KEY, Seal, decode, encode, keyText } from './format.js';
 import { Corruption, reason } from './level-errors.js';
 import { DATA, bytesOf, freeBytes } from './level-files.js';
+import { MEMTABLE_BYTES } from './memtables.js';
 import { Slabs } from './slabs.js';
 import type { Tally } from './tally.js';
 
@@ -12,8 +13,6 @@ export type Change = readonly [key: Uint8Array, value: Uint8Array | undefined];
 /** What is copied to or from LevelDB in one turn of the event loop, and what a record costs besides its own bytes. */
 export const SLICE_BYTES = 1024 * 1024;
 export const RECORD_BYTES = 512;
-/** The default of LevelDB. */
-export const MEMTABLE_BYTES = 4 * 1024 * 1024;
 const SLICE_RECORDS = SLICE_BYTES / RECORD_BYTES;
 const COMPACTION_DELAY_MS = 5000;
 const TOLERATED_GARBAGE_BYTES = 1024 * 1024;
@@ -126,8 +125,9 @@ export class Database {
   }
 
   /** Frees its batch at once. That of {@link write} stays until V8, which does not know its size, collects it. */
-  writeSlice(slice: readonly Change[], seal: Seal): Promise<void> {
-    const changes: Change[] = [...slice, [SEAL_KEY, encode(Seal, seal)]];
+  writeSlice(slice: readonly Change[], seal?: Seal): Promise<void> {
+    const changes: readonly Change[] =
+      seal === undefined ? slice : [...slice, [SEAL_KEY, encode(Seal, seal)]];
     const operations = changes.map(([key, value]) =>
       value === undefined ? ({ type: 'del', key } as const) : ({ type: 'put', key, value } as const),
     );

@@ -23,6 +23,7 @@ import { FORMAT, type Seal } from './format.js';
 import { commitInWorker } from './large-commit.js';
 import { Corruption, isCorruption, isLocked, reason } from './level-errors.js';
 import { DATA, checkReadable, checkUsable, freeBytes } from './level-files.js';
+import type { Memtables } from './memtables.js';
 import { runProbe } from './run-probe.js';
 import { createWith, discardLeftovers, replaceWith, undoInterruptedReplacement } from './staged-commit.js';
 import { Tally } from './tally.js';
@@ -49,6 +50,8 @@ export interface LevelStoreOptions {
   readonly maxBytes?: number;
   /** Shared by the attempts to load one store. */
   readonly backoff?: Backoff;
+  /** Shared by the stores of a node. Without it, the memtable is small. */
+  readonly memtables?: Memtables;
 }
 
 /**
@@ -211,7 +214,7 @@ export class LevelStore implements DurableStore {
       const probed = await runProbe(this.path);
       if (probed === 'crashed') throw new Corruption('LevelDB crashes when it reads the files');
       try {
-        if (probed !== 'locked') return await Database.open(this.path, create);
+        if (probed !== 'locked') return await this.open(create);
       } catch (error) {
         if (!isLocked(error)) throw error;
       }
@@ -321,12 +324,16 @@ export class LevelStore implements DurableStore {
     if (this.lost()) throw new Error(LOST);
     if (isNew) await makeFolders(this.path);
     await checkUsable(this.path);
-    const database = (this.database = await Database.open(this.path, isNew));
+    const database = (this.database = await this.open(isNew));
     const { commit } = await database.seal();
     if (commit < this.committed || commit > this.attempted) throw new Corruption(LOST);
     // LevelDB does not make the name of its own folder durable.
     await syncFolder(this.options.folder);
     return database;
+  }
+
+  private open(create: boolean): Promise<Database> {
+    return Database.open(this.path, create, this.options.memtables?.bytesFor(this.engine));
   }
 
   private async release(): Promise<void> {

@@ -7,10 +7,11 @@ import { mkdir, rename } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { systemMemory } from '@coterie/sdk/host';
 import type { Changes } from './changes.js';
-import { Database, LOST, MEMTABLE_BYTES, type Change } from './database.js';
+import { Database, LOST, type Change } from './database.js';
 import { discard, syncFolder } from './folders.js';
 import { keyText, type Seal } from './format.js';
 import { Corruption } from './level-errors.js';
+import { MEMTABLE_BYTES } from './memtables.js';
 
 /** Creates a database with its first commit. The caller has to make its name durable. */
 export function createWith(path: string, changes: Changes, seal: () => Seal): Promise<void> {
@@ -76,7 +77,9 @@ async function staged(
       Math.min(MEMTABLE_BYTES, Math.floor(systemMemory().processBytes / 256)),
     );
     try {
-      for await (const slice of slices) await database.writeSlice(slice, seal());
+      // The seal has the least key. With each slice, it would make all tables overlap, and LevelDB would merge them.
+      for await (const slice of slices) await database.writeSlice(slice);
+      await database.writeSlice([], seal());
     } finally {
       await database.close();
     }

@@ -8,15 +8,18 @@ import {
   type DurableStores,
   type NodeId,
 } from '@coterie/sdk';
+import { systemMemory } from '@coterie/sdk/host';
 import { Backoff } from './backoff.js';
 import { ignoreMissing } from './folders.js';
 import { LevelStore } from './level-store.js';
+import { Memtables } from './memtables.js';
 
 /** The stores of one node. */
 export class LevelStores implements DurableStores {
   /** By the name of the engine, what a backup gets. */
   readonly sources = new Map<string, CurrentRecords>();
   private readonly backoffs = new Map<string, Backoff>();
+  private readonly memtables = new Memtables(systemMemory().processBytes);
 
   constructor(
     @inject(Storage) private readonly storage: Storage,
@@ -24,7 +27,7 @@ export class LevelStores implements DurableStores {
   ) {}
 
   open(name: string, node: NodeId, current: CurrentRecords): DurableStore | undefined {
-    const { storage, log } = this;
+    const { storage, log, memtables } = this;
     const { folder } = storage;
     this.sources.set(name, current);
     if (folder === undefined) return undefined;
@@ -32,7 +35,7 @@ export class LevelStores implements DurableStores {
     const own = `${name.replace(/[^\w-]/g, '_')}_${node}`;
     const backoff = this.backoffs.get(own) ?? new Backoff();
     this.backoffs.set(own, backoff);
-    return new LevelStore({ folder, name: own, engine: name, storage, log, backoff });
+    return new LevelStore({ folder, name: own, engine: name, storage, log, backoff, memtables });
   }
 
   /** The engines that have a store for this node in the folder. @throws the error of node:fs */

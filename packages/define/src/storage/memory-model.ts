@@ -12,9 +12,15 @@ const HEAP_FACTOR = 0.8;
 const PROCESS_FACTOR = 1.6;
 /** A received state is stored in slices, but a quarter of it may go in one batch, of which LevelDB makes copies. */
 const COMMIT_FACTOR = 0.8;
-/** A join, or a backup beside writes, holds two states. The rest is for the reserves of a full engine. */
+/** A join, or a backup beside writes, holds two states. The rest is for the reserves of a full engine, and for large memtables. */
 const HEAP_PEAK_FACTOR = 2 * HEAP_FACTOR * 1.25;
 const PROCESS_PEAK_FACTOR = (2 * PROCESS_FACTOR + COMMIT_FACTOR) * 1.125;
+/**
+ * For each 2 GiB of the process, `memtables.ts` of the LevelDB store enlarges the memtable of one engine from 4 to
+ * 16 MiB. LevelDB has two while it writes one to disk.
+ */
+const LARGE_NODE_BYTES = 2048 * MIB_BYTES;
+const MEMTABLE_SHARE = (2 * (16 - 4) * MIB_BYTES) / LARGE_NODE_BYTES;
 /** A query thread with the SDK and a full young generation. */
 const THREAD_BYTES = 24 * MIB_BYTES;
 
@@ -31,7 +37,7 @@ export function canHold(limits: MemoryLimits, heldBytes: number, receivedBytes: 
   if (heldBytes <= 2.5 * MIB_BYTES) return true;
   return (
     HEAP_BASE_BYTES + HEAP_FACTOR * heldBytes <= limits.heapBytes &&
-    PROCESS_BASE_BYTES + PROCESS_FACTOR * heldBytes + COMMIT_FACTOR * receivedBytes <= limits.processBytes
+    PROCESS_FACTOR * heldBytes + COMMIT_FACTOR * receivedBytes <= freeBytesOf(limits)
   );
 }
 
@@ -42,9 +48,14 @@ export function heldBytesOf({ users }: NodeMemory): number {
 }
 
 /** Query threads get the memory that the data does not need at its peak. So they never lower the capacity. */
-export function queryThreadsOf({ processBytes }: MemoryLimits, heldBytes: number): number {
-  const spareBytes = processBytes - PROCESS_BASE_BYTES - PROCESS_PEAK_FACTOR * heldBytes;
+export function queryThreadsOf(limits: MemoryLimits, heldBytes: number): number {
+  const spareBytes = freeBytesOf(limits) - PROCESS_PEAK_FACTOR * heldBytes;
   return Math.max(0, Math.floor(spareBytes / THREAD_BYTES));
+}
+
+/** The memory of the process that does not go to its fixed needs. */
+function freeBytesOf({ processBytes }: MemoryLimits): number {
+  return processBytes * (processBytes < LARGE_NODE_BYTES ? 1 : 1 - MEMTABLE_SHARE) - PROCESS_BASE_BYTES;
 }
 
 export function inMib(bytes: number): string {

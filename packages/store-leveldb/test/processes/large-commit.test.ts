@@ -6,6 +6,7 @@ import { promisify } from 'node:util';
 import type { Worker } from 'node:worker_threads';
 import { describeWith, root } from '@coterie/test-support';
 import { ClassicLevel } from 'classic-level';
+import { SEAL_KEY } from '../../dist/format.js';
 import { commit, life, onSmallDisk, storeIn, temporaryFolders } from '../folder.js';
 
 const WRITE_ERROR = { code: 'COTERIE_E_STATE_WRITE' };
@@ -58,6 +59,16 @@ describe('a commit of 20 MB', function () {
     await store.close();
     assert.deepEqual([...storesWhileWriting], ['rows.store.new']);
     assert.deepEqual(await life(folder), intact({ ...large, z: '3' }));
+  });
+
+  it('seals a new store only after its last slice, so that its tables do not overlap', async () => {
+    const batch = mock.method(ClassicLevel.prototype, 'batch');
+    await life(newFolder(), large);
+    const sealed = batch.mock.calls.map((call) =>
+      (call.arguments as unknown as [{ key: Buffer }[]])[0].some(({ key }) => SEAL_KEY.equals(key)),
+    );
+    assert.ok(sealed.length > 10);
+    assert.equal(sealed.indexOf(true), sealed.length - 1);
   });
 
   it('replaces all records if it is whole', async () => {
