@@ -14,7 +14,7 @@ const INSTALLED = '/usr/lib/postgresql';
 const DEADLOCK = '40P01';
 
 /** PostgreSQL refuses to run as root. */
-function command(program: string, ...args: string[]): [string, ...string[]] {
+export function command(program: string, ...args: string[]): [string, ...string[]] {
   const path = join(INSTALLED, readdirSync(INSTALLED).sort().at(-1)!, 'bin', program);
   const asUser = ['--reuid=postgres', '--regid=postgres', '--clear-groups'];
   return process.getuid?.() === 0 ? ['setpriv', ...asUser, path, ...args] : [path, ...args];

@@ -5,6 +5,7 @@ const program = (name) => ['node', `bench/dist/${name}.js`];
 const PLAIN = [
   ...[
     'side-by-side',
+    'bulk',
     'busy-host',
     'conditions',
     'cost',
@@ -14,6 +15,7 @@ const PLAIN = [
     'http',
     'jobs',
     'locks',
+    'methods',
     'operations',
     'schema-changes',
   ],
