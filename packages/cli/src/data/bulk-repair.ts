@@ -3,6 +3,7 @@ import { CoterieError } from '@coterie/sdk';
 import type { EngineAdmin, TableRow } from '@coterie/sdk/define';
 import { confirmed } from '../confirmed.js';
 import { usage } from '../engines/defined-engine.js';
+import { startOf } from '../graphemes.js';
 import { WHERE_FLAG, filterOf, wordConditions, type Filter } from './filters.js';
 import { Progress, isUnanswered, rerunAdvice, rowsText } from './progress.js';
 import { toRowJson } from './row-json.js';
@@ -171,5 +172,5 @@ async function inBatches(
 }
 
 function shortened(text: string): string {
-  return text.length > SHOWN_CHARS ? `${text.slice(0, SHOWN_CHARS)}…` : text;
+  return text.length > SHOWN_CHARS ? `${startOf(text, SHOWN_CHARS)}…` : text;
 }

@@ -1,5 +1,6 @@
 import type { ValueType } from '@coterie/sdk/define';
 import { usage } from '../engines/defined-engine.js';
+import { startOf } from '../graphemes.js';
 import { TextError, bigintOf, booleanOf, dateOf, jsonOf, numberOf } from './text-values.js';
 
 const NAMED_TYPES = ['date', 'utc', 'number', 'bigint', 'boolean', 'json', 'string'];
@@ -163,8 +164,8 @@ export class Conversion {
       if (!(error instanceof TextError)) throw error;
       const text =
         typeof value === 'string'
-          ? JSON.stringify(value.slice(0, MAX_QUOTED_CHARS))
-          : String(value).slice(0, MAX_QUOTED_CHARS);
+          ? JSON.stringify(startOf(value, MAX_QUOTED_CHARS))
+          : startOf(String(value), MAX_QUOTED_CHARS);
       const remedy =
         { utc: 'if the times are in UTC, add', date: 'add' }[error.acceptedAs ?? ''] ?? 'else add';
       const flag = error.acceptedAs === undefined ? '' : `, or ${remedy} --type ${path}=${error.acceptedAs}`;

@@ -1,5 +1,6 @@
 /* Reads CSV as spreadsheets and databases save it. Only this module loads the parser. */
 import { CsvError, parse, type Parser } from 'csv-parse';
+import { startOf } from '../graphemes.js';
 import { LineError } from './json-values.js';
 
 const MAX_RECORD_CHARS = 16 * 1024 * 1024;
@@ -109,7 +110,7 @@ function columnsOf(line: number, cells: readonly Cell[]): string[] {
     if (name !== '' && seen.has(name))
       throw new LineError(
         line,
-        `the header has two columns "${name.slice(0, 100)}". The first line must name each field once`,
+        `the header has two columns "${startOf(name, 100)}". The first line must name each field once`,
       );
     seen.add(name);
   }

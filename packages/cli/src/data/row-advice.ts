@@ -1,5 +1,6 @@
 /* Says how to write a row that the node has refused. Only the node decides whether a row is valid. */
 import type { ValueType } from '@coterie/sdk/define';
+import { startOf } from '../graphemes.js';
 import { toRowJson } from './row-json.js';
 
 const MAX_NAMES = 5;
@@ -59,7 +60,7 @@ export function mergeAdvice(change: unknown, { fields, items }: ValueType = {}, 
 }
 
 function quoted(names: readonly string[]): string {
-  const shown = names.slice(0, MAX_NAMES).map((name) => JSON.stringify(name.slice(0, MAX_NAME_CHARS)));
+  const shown = names.slice(0, MAX_NAMES).map((name) => JSON.stringify(startOf(name, MAX_NAME_CHARS)));
   return shown.join(', ') + (names.length > MAX_NAMES ? ' and others' : '');
 }
 

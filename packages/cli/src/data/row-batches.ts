@@ -1,6 +1,7 @@
 import { parsePlainJson, type TableRow } from '@coterie/sdk/define';
 import { jsonFault } from '@coterie/sdk/internal';
 import { withTypes } from '@coterie/sdk/portable';
+import { startOf } from '../graphemes.js';
 import { Conversion, type FieldError } from './conversion.js';
 import { fromExtendedJson } from './extended-json.js';
 import { COPY_ADVICE, PSQL_ADVICE, formatOf } from './file-kinds.js';
@@ -56,7 +57,7 @@ export async function* rowBatches(
       const key = toRowJson(row.key);
       const earlier = keys.add(key, line);
       if (earlier === undefined) return row;
-      throw new LineError(line, `the key ${key.slice(0, 200)} is also on line ${earlier}`, 'repeated key');
+      throw new LineError(line, `the key ${startOf(key, 200)} is also on line ${earlier}`, 'repeated key');
     } catch (cause) {
       const error =
         cause instanceof LineError
@@ -208,7 +209,7 @@ function flatRow(
   const parts = keyFields.map((field) => {
     if (Object.hasOwn(row, field) && !absent.includes(row[field])) return row[field];
     throw new TypeError(
-      `it has no key in the field "${field}". Its fields: ${Object.keys(row).join(', ').slice(0, 300)}`,
+      `it has no key in the field "${field}". Its fields: ${startOf(Object.keys(row).join(', '), 300)}`,
     );
   });
   return { line, key: parts.length === 1 ? parts[0] : parts, row, shape: undefined };

@@ -1,5 +1,6 @@
 import { withTypes } from '@coterie/sdk/portable';
 import { usage } from '../engines/defined-engine.js';
+import { startOf } from '../graphemes.js';
 
 export const VALUES_HELP =
   'Each key or value that you pass on the command line is parsed as JSON if it is valid JSON, and is otherwise treated as a string. For the string 7, write \'"7"\'. For a Date, use the notation of "coterie export": \'{"$":"Date","v":"2030-01-31T12:00Z"}\'.';
@@ -14,7 +15,7 @@ export async function valueOfWord(word: string): Promise<unknown> {
     if (!(error instanceof SyntaxError)) throw usage(message);
     // A row with a missing quote must not be stored as a string.
     if (/^\s*[[{]/.test(word))
-      throw usage(`${word.slice(0, 80)} is no JSON (${message}): put a string in double quotes`);
+      throw usage(`${startOf(word, 80)} is no JSON (${message}): put a string in double quotes`);
     return word;
   }
 }
