@@ -6,6 +6,7 @@ import { BroadcastChannel } from 'node:worker_threads';
 import { codeOrigin } from '@coterie/contract/host';
 import { temporaryFolder, until } from '@coterie/test-support';
 import { systemTimers } from '../../dist/client/system-host.js';
+import { TALLIED, type Tally } from '../../dist/handlers/call-tally.js';
 import type { Evaluation } from '../../dist/handlers/query-job.js';
 import { Arena } from '../../dist/storage/memory/arena.js';
 import { decodeAnswer } from '../../dist/wire/index.js';
@@ -27,6 +28,8 @@ class Engine {
   readonly lane: ThreadLane;
   /** What it has logged, and what its timers have thrown. */
   readonly errors: string[] = [];
+  /** The sums of its reports, by the query's name and the name of the number. */
+  readonly counted: Record<string, number> = {};
   holds = 0;
   limitMs = LONG_MS;
 
@@ -45,8 +48,9 @@ class Engine {
       timers: { timer: (expire) => systemTimers.timer(() => guarded(expire)) },
       hold: () => (this.holds++, { ...view, release: () => this.holds-- }),
       report: (report) =>
-        report.kind === 'ran' ||
-        this.errors.push(String(report.kind === 'log' ? report.message : report.error)),
+        report.kind === 'ran'
+          ? this.count(report.tallies)
+          : this.errors.push(String(report.kind === 'log' ? report.message : report.error)),
       loadEnded: (jobs) => jobs.forEach((job) => job.done({ outcome: undefined })),
     };
     this.lane = new ThreadLane(owner, pool);
@@ -63,6 +67,14 @@ class Engine {
     const answer = decodeAnswer(outcome.answer);
     if (answer.kind === 'failure') throw new Error(answer.failure.message);
     return readValue(answer.value);
+  }
+
+  private count(tallies: ReadonlyMap<string, Tally>): void {
+    for (const [name, tally] of tallies)
+      tally.forEach(({ value }, at) => {
+        const key = `${name}.${TALLIED[at]}`;
+        this.counted[key] = (this.counted[key] ?? 0) + value;
+      });
   }
 }
 
@@ -135,6 +147,35 @@ describe('a pool of two query threads', function () {
       await assert.rejects(bad.ask(query), error);
       assert.deepEqual([await good.ask('thread'), good.errors], [thread, []]);
     });
+
+  for (const [end, endThread] of [
+    ['the time limit of a query', (bad: Engine) => assert.rejects(bad.ask('loops'), /after 100 ms/)],
+    ['a query', (bad: Engine) => assert.rejects(bad.ask('endsThread'), /ended its thread/)],
+    ['the stop of another engine', (bad: Engine) => void bad.lane.stop()],
+  ] as const)
+    it(`counts each earlier query of a thread once if ${end} ends the thread`, async () => {
+      const [good, bad] = await neighbours();
+      await Promise.all(Array.from({ length: 300 }, () => good.ask('thread')));
+      bad.limitMs = 100;
+      await endThread(bad);
+      await good.ask('logs', 0, 0);
+      await until(() => good.counted['logs.count'] === 1, 'the report of the last query', PATIENCE_MS);
+      assert.deepEqual([good.counted['thread.count'], good.counted['thread.errors']], [301, 0]);
+    });
+
+  it('counts the duration of a slow query that precedes one that exceeds its time limit', async () => {
+    const engine = new Engine('slow');
+    const release = await occupy(engine);
+    const began = performance.now();
+    await until(() => performance.now() - began > 30, 'a duration to count', PATIENCE_MS);
+    await release();
+    engine.limitMs = 100;
+    await assert.rejects(engine.ask('loops'), /after 100 ms/);
+    const { counted } = engine;
+    await until(() => counted['loops.errors'] === 1, 'the report of the last query', PATIENCE_MS);
+    assert.deepEqual([counted['waitsForRemoval.count'], counted['loops.count']], [1, 1]);
+    assert.ok(counted['waitsForRemoval.microseconds']! >= 30_000);
+  });
 
   for (const [lines, chars, passed] of [
     [1000, 1, 1000],

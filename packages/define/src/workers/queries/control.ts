@@ -3,10 +3,10 @@ import type { ReadView } from '../../handlers/query-job.js';
 import { MAX_UNSAFE_CHARS } from '../../handlers/unsafe-keys.js';
 
 /**
- * Increment this when the layout of a store or of these words changes: a program and an engine may have
- * different copies of the SDK.
+ * Increment this when the layout of a store or of these words changes, or what a query thread exchanges with its
+ * owner: a program and an engine may have different copies of the SDK.
  */
-export const LAYOUT = 2;
+export const LAYOUT = 3;
 /** Stands in place of a slot when there is no version to read. */
 export const NO_SLOT = 0;
 

@@ -16,11 +16,17 @@ export const NOT_BEGUN = 0;
 export const FINISHED = -1;
 /** The value of `ENGINE` while the thread starts. */
 export const NO_ENGINE = 0;
+export const MAX_BATCH_JOBS = 256;
 /** Queries must leave this much of the container free. */
 export const RESERVE_BYTES = 32 * 1024 * 1024;
 
 export interface ThreadData extends Omit<Launch, 'source'> {
   readonly progress: Int32Array;
+  /**
+   * The milliseconds that each query of the last order has taken, in shared memory. The owner counts the queries,
+   * because the counts that a thread kept would be lost when it is terminated.
+   */
+  readonly durations: Float64Array;
   /** The least nice value that the thread takes. */
   readonly nice: number;
   readonly processBytes: number;

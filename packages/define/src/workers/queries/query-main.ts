@@ -7,8 +7,7 @@ import { refuseExit } from '@coterie/contract/host';
 import { describe, type HandlerEnvironment } from '../../handlers/invocation.js';
 import { importVersion } from '../../definition/source.js';
 import { Arena } from '../../storage/memory/arena.js';
-import { QueryTallies, hasFailed } from '../../handlers/call-tally.js';
-import { SLICE_MS, queryName } from '../../handlers/query-job.js';
+import { SLICE_MS } from '../../handlers/query-job.js';
 import { QueryRunner } from '../../handlers/query-runner.js';
 import { remoteEnvironment } from '../../handlers/remote-environment.js';
 import { EngineTracker } from './engine-tracker.js';
@@ -27,22 +26,19 @@ import {
 
 const HEARTBEAT_MS = 10;
 
-const engines = new Map<
-  number,
-  { readonly runner: QueryRunner; readonly tallies: QueryTallies; arena: Arena }
->();
+const engines = new Map<number, { readonly runner: QueryRunner; arena: Arena }>();
 const tell = (note: ThreadNote): void => parentPort!.postMessage(note);
 const environmentOf = (engine: number): HandlerEnvironment =>
   remoteEnvironment((report) => tell({ kind: 'report', engine, report }));
 
 function serve({ engine, root, now, unsafeKeys, lines, modes, section, memory }: Order): Results {
-  const { progress } = workerData as ThreadData;
+  const { progress, durations } = workerData as ThreadData;
   const own = engines.get(engine)!;
   if (memory?.first === 0) {
     own.arena.abandon();
     own.arena = new Arena();
   }
-  const { runner, tallies, arena } = own;
+  const { runner, arena } = own;
   for (const chunk of memory?.chunks ?? []) arena.add(chunk);
   runner.open({ arena, root, now, unsafeKeys, section });
   const results: Results = [];
@@ -54,7 +50,7 @@ function serve({ engine, root, now, unsafeKeys, lines, modes, section, memory }:
     const evaluation = runner.evaluate(lines[at]!, modes?.[at] ?? 'plain');
     const began = ended;
     ended = performance.now();
-    tallies.add(queryName(lines[at]!), hasFailed(evaluation), ended - began);
+    durations[at] = ended - began;
     const { outcome, intervals } = evaluation;
     results.push(outcome?.kind === 'answered' && intervals === undefined ? outcome.answer : evaluation);
   } while (results.length < lines.length && ended < until);
@@ -71,12 +67,7 @@ async function load({ engine, source }: ImportRequest, hasChanged: () => boolean
   try {
     const version = await importVersion(source);
     if (version === undefined) throw new Error('its module does not define it once');
-    const tallies = new QueryTallies((report) => tell({ kind: 'report', engine, report }));
-    engines.set(engine, {
-      runner: new QueryRunner(version, environmentOf(engine)),
-      tallies,
-      arena: new Arena(),
-    });
+    engines.set(engine, { runner: new QueryRunner(version, environmentOf(engine)), arena: new Arena() });
   } catch (error) {
     result = { kind: 'unusable', reason: describe(error).message };
   }

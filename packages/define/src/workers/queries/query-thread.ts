@@ -7,6 +7,7 @@ import { LAUNCHER, type LoadedCode } from '../launch.js';
 import { inheritedByThread } from '../node-flags.js';
 import { MemoryWatchdog } from './memory-watchdog.js';
 import {
+  MAX_BATCH_JOBS,
   NOT_BEGUN,
   PROGRESS_BYTES,
   RUNNING,
@@ -50,8 +51,11 @@ export interface Tenant {
   readonly id: number;
   readonly code: LoadedCode;
   imported(): void;
-  /** Its batch has ended. There are no results if that was not its fault. */
-  finished(results: Results): void;
+  /**
+   * Its batch has ended. There are no results if that was not its fault.
+   * @param durations the milliseconds of each result. The thread's next batch overwrites them.
+   */
+  finished(results: Results, durations: ArrayLike<number>): void;
   faulted(fault: Fault): void;
   report(report: Report): void;
 }
@@ -77,6 +81,9 @@ export class QueryThread<T extends Tenant> {
   hasEnded = false;
   private readonly worker: Worker;
   private readonly progress = new Int32Array(new SharedArrayBuffer(PROGRESS_BYTES));
+  private readonly durations = new Float64Array(
+    new SharedArrayBuffer(MAX_BATCH_JOBS * Float64Array.BYTES_PER_ELEMENT),
+  );
   private readonly deadline = systemTimers.timer(() => this.failImport('its import does not end'));
   private readonly watchdog: ThreadWatchdog;
 
@@ -103,6 +110,7 @@ export class QueryThread<T extends Tenant> {
         main: code.mains.queries,
         modules: code.modules,
         progress,
+        durations: this.durations,
         nice,
         processBytes,
       } satisfies ThreadData,
@@ -168,7 +176,7 @@ export class QueryThread<T extends Tenant> {
     const tenant = this.request?.tenant;
     if (Array.isArray(note)) {
       this.endRequest();
-      this.settled(() => tenant?.finished(note));
+      this.settled(() => tenant?.finished(note, this.durations));
     } else if (note.kind === 'imported') {
       this.endRequest();
       this.settled(() => tenant?.imported(), tenant);
@@ -192,7 +200,7 @@ export class QueryThread<T extends Tenant> {
     const during = culprit !== request?.tenant ? 'callback' : request.jobs ? 'batch' : 'import';
     const exited = this.terminate();
     this.settled(() => {
-      if (during === 'callback' && request?.jobs) request.tenant.finished([]);
+      if (during === 'callback' && request?.jobs) request.tenant.finished([], []);
       culprit.faulted({ during, job, reason, isComputing, wasShared: this.tenants.size > 1, exited });
     });
   }

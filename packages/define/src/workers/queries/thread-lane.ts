@@ -1,6 +1,6 @@
 import type { Timer, Timers } from '@coterie/contract';
 import { codeOrigin, type CodeOrigin } from '@coterie/contract/host';
-import { QueryTallies } from '../../handlers/call-tally.js';
+import { QueryTallies, hasFailed } from '../../handlers/call-tally.js';
 import { FairQueue } from '../../handlers/fair-queue.js';
 import {
   UNAVAILABLE,
@@ -16,7 +16,7 @@ import { timeLimitExceeded } from '../../handlers/time-limit/terminable.js';
 import { LimitError } from '../../wire/limit-error.js';
 import type { LoadedCode } from '../launch.js';
 import { LoadRetry } from '../load-retry.js';
-import { NO_ENGINE, type Results } from './protocol.js';
+import { MAX_BATCH_JOBS, NO_ENGINE, type Results } from './protocol.js';
 import type { PoolTenant, QueryPool } from './query-pool.js';
 import { OUT_OF_MEMORY, type Batch, type Fault } from './query-thread.js';
 
@@ -24,7 +24,6 @@ import { OUT_OF_MEMORY, type Batch, type Fault } from './query-thread.js';
 // ended. A query or an import that has ended a shared thread therefore runs once more in a thread of its own, and fails
 // only if it ends that thread too.
 
-const MAX_BATCH_JOBS = 256;
 const MAX_BATCH_CHARS = 1024 * 1024;
 const EXIT_TIMEOUT_MS = 20_000;
 const SUSPECT_MS = 10 * 60_000;
@@ -76,8 +75,7 @@ export class ThreadLane implements Lane, PoolTenant {
   /** Runs while all waiting users are over their rate. */
   private readonly throttle: Timer;
   private readonly retry: LoadRetry;
-  /** The queries that have ended their threads, which therefore could not count them. */
-  private readonly fatal = new QueryTallies((report) => this.report(report));
+  private readonly tallies = new QueryTallies((report) => this.report(report));
 
   constructor(
     private readonly owner: LaneOwner,
@@ -167,7 +165,7 @@ export class ThreadLane implements Lane, PoolTenant {
     });
   }
 
-  finished(results: Results): void {
+  finished(results: Results, durations: ArrayLike<number>): void {
     this.asOwner(() => {
       const jobs = this.endBatch();
       this.batchJobs =
@@ -176,6 +174,7 @@ export class ThreadLane implements Lane, PoolTenant {
       evaluations.forEach((evaluation, at) => {
         this.queue.remove(jobs[at]!, evaluation);
         this.repeated.delete(jobs[at]!);
+        this.tallies.add(queryName(jobs[at]!.line), hasFailed(evaluation), durations[at]!);
       });
       this.blamelessEnds = 0;
       evaluations.forEach((evaluation, at) => jobs[at]!.done(evaluation));
@@ -259,7 +258,7 @@ export class ThreadLane implements Lane, PoolTenant {
         this.repeated.add(job);
         return this.run([job]);
       }
-      this.fatal.add(queryName(job.line), true, reason === undefined ? job.limitMs : 0);
+      this.tallies.add(queryName(job.line), true, reason === undefined ? job.limitMs : 0);
       job.done(failedQuery(job.line, error, (report) => this.owner.report(report)));
     };
     const patience = this.owner.timers.timer(conclude);
