@@ -97,10 +97,12 @@ describeWith([browser, program('setpriv')], 'the dashboard in a browser', functi
   const choose = async (view: string): Promise<void> => {
     await tab.show('Data');
     await page.getByLabel('Show').selectOption(view);
+    await tab.hasRead();
   };
   const find = async (text: string): Promise<void> => {
     await page.getByRole('searchbox').fill(text);
     await button('Find').click();
+    await tab.hasRead();
   };
 
   it('shows the ring and what the nodes send', async () => {
@@ -127,10 +129,10 @@ describeWith([browser, program('setpriv')], 'the dashboard in a browser', functi
     await groups.join(HOSTILE);
     await using database = await ConfdbClient.connect({ runDir });
     await database.set('shop.note', value.string(HOSTILE));
-    await page.getByRole('link', { name: 'Engines' }).click();
+    await tab.show('Engines');
     await rows('Process groups').filter({ hasText: SHOWN }).waitFor();
     await tab.fits('engines');
-    await page.getByRole('link', { name: 'Database' }).click();
+    await tab.show('Database');
     await page.getByRole('searchbox').fill('SHOP.note onerror');
     const found = rows('Database').filter({ hasText: 'shop.note' });
     await found.waitFor();
@@ -292,10 +294,11 @@ describeWith([browser, program('setpriv')], 'the dashboard in a browser', functi
     await tab.says('A node is not in the ring');
     await tab.says('Without the history of node3');
     await cluster.start(3);
+    await cluster.agree([1, 2, 3], PATIENCE);
     const incidents = page.locator('#changes > li');
     const earlier = incidents.filter({ hasText: /node3 left the ring.*node3 vanished.*node3 joined \(ring/ });
-    const title = await earlier.locator('strong').innerText();
-    assert.match(title, /node1, node2, quorate\)$/);
+    const heading = earlier.locator('strong').filter({ hasText: /node1, node2, quorate\)$/ });
+    const title = await heading.innerText();
     await cluster.node(1).kill();
     const alert = page.getByRole('alert');
     await alert.filter({ hasText: 'The daemon is not responding' }).waitFor();
@@ -306,6 +309,7 @@ describeWith([browser, program('setpriv')], 'the dashboard in a browser', functi
       .waitFor();
     assert.equal(await earlier.locator('strong').innerText(), title);
     assert.doesNotMatch((await earlier.textContent())!, /node1 crashed/);
+    await cluster.agree([1, 2, 3], PATIENCE);
     await tab.fits('ring-incidents');
   });
 

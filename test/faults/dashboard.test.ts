@@ -10,12 +10,15 @@ import { boot } from '@coterie/test-support/cluster/scenarios';
 import {
   COTERIE,
   DashboardTab,
+  PATIENCE,
   serve,
   SHOP,
   shopProject,
   TABS,
   type Served,
 } from '@coterie/test-support/dashboard';
+
+type Box = Record<'x' | 'y' | 'width' | 'height', number>;
 
 const IDS = [1, 2, 3];
 const READER = 61_001;
@@ -101,7 +104,7 @@ describeWith(
       visit(1, 0, async (tab) => {
         const alert = tab.page.getByRole('alert');
         await tab.says('3 of 3 votes');
-        assert.equal(await alert.count(), 0);
+        await alert.waitFor({ state: 'hidden' });
         await hosts.partition([1], [2, 3]);
         for (const view of TABS) {
           await tab.show(view);
@@ -110,16 +113,19 @@ describeWith(
         }
         await tab.show('Ring');
         const picture = tab.page.locator('#picture');
-        const frame = (await picture.boundingBox())!;
         assert.deepEqual(await picture.locator('.name').allTextContents(), IDS.map(nameOf));
-        for (const name of await picture.locator('.name').all()) {
-          const { x, y, width, height } = (await name.boundingBox())!;
+        // In one step, because the page may draw the picture again or move it at any time.
+        const [frame, ...names] = (await tab.page
+          .locator('#picture, #picture .name')
+          .evaluateAll((all) => all.map((each) => each.getBoundingClientRect().toJSON()))) as [Box, ...Box[]];
+        for (const { x, y, width, height } of names) {
           assert.ok(x >= frame.x && x + width <= frame.x + frame.width, 'a name is cut off at the side');
           assert.ok(
             y >= frame.y && y + height <= frame.y + frame.height,
             'a name is cut off at the top or bottom',
           );
         }
+        await cluster.agree([2, 3], PATIENCE);
         await note(2, 'second');
         await tab.show('Data');
         await tab.lists('Data', ["'first'"]);

@@ -94,8 +94,16 @@ export class DashboardTab {
     return tab;
   }
 
-  show(view: (typeof TABS)[number]): Promise<void> {
-    return this.page.getByRole('link', { name: view, exact: true }).click();
+  /** Opens a view, and waits until it has replaced the previous one: the page switches only some time after the click. */
+  async show(view: (typeof TABS)[number]): Promise<void> {
+    await this.page.getByRole('link', { name: view, exact: true }).click();
+    await this.page.locator(`[data-view=${view.toLowerCase()}]`).waitFor();
+    await this.hasRead();
+  }
+
+  /** Waits until the view has its rows or an error. The answer fills the form, which would undo an earlier choice. */
+  hasRead(): Promise<void> {
+    return this.page.getByRole('status').filter({ hasText: 'Reading…' }).waitFor({ state: 'hidden' });
   }
 
   /** Waits until the text is visible. */
@@ -131,7 +139,11 @@ export class DashboardTab {
       await this.page.evaluate(
         'new Promise((done) => requestAnimationFrame(() => requestAnimationFrame(done)))',
       );
-      assert.equal(await this.page.evaluate('document.documentElement.scrollWidth'), width, name);
+      // The charts follow the size of the window with a delay.
+      let found: unknown;
+      const hasWidth = async () =>
+        (found = await this.page.evaluate('document.documentElement.scrollWidth')) === width;
+      await until(hasWidth, () => `${name} fits into ${width} px, but has ${found}`, PATIENCE, 50);
       const clip = { x: 0, y: 0, width, height: 2000 };
       if (folder)
         await this.page.screenshot({ path: join(folder, `${name}-${width}.png`), fullPage: true, clip });
