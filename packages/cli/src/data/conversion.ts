@@ -72,7 +72,9 @@ export class Conversion {
 
   /** Changes the row in place. @throws FieldError */
   ofJson(row: unknown, source: Source = {}): unknown {
-    return this.converted(row, this.rowType, '', source);
+    const { types, fields, items } = this.rowType;
+    const isUntyped = (types ?? fields ?? items) === undefined && this.named.size === 0;
+    return isUntyped && source.hasLongIntegers !== true ? row : this.converted(row, this.rowType, '', source);
   }
 
   /**

@@ -6,6 +6,9 @@ import { COPY_ADVICE } from './file-kinds.js';
 
 /** Above any row, even with its types and its indentation. */
 const MAX_VALUE_CHARS = 16 * 1024 * 1024;
+const QUOTE = 0x22;
+const BACKSLASH = 0x5c;
+const NEWLINE = 0x0a;
 
 /** The text of a JSON object, which may yet be invalid. */
 export interface JsonText {
@@ -38,11 +41,24 @@ export function syntaxError(line: number, text: string, message: string): LineEr
     : new LineError(line, message);
 }
 
-/** @throws LineError */
-export async function* jsonTexts(texts: AsyncIterable<string>): AsyncGenerator<JsonText, void> {
+/**
+ * Yields the objects that end in each chunk, because a promise for each object would cost as much as finding it. The
+ * caller must read them before it asks for the next chunk.
+ * @throws LineError
+ */
+export async function* jsonTexts(texts: AsyncIterable<string>): AsyncGenerator<Iterable<JsonText>, void> {
   const splitter = new Splitter();
-  for await (const text of texts) yield* splitter.split(text);
+  for await (const text of texts) yield splitter.split(text);
   splitter.end();
+}
+
+/** Returns the position of the next character that matters within a string, or else of the chunk's last one. */
+function skipLetters(chunk: string, at: number): number {
+  for (const last = chunk.length - 1; at < last; at++) {
+    const code = chunk.charCodeAt(at);
+    if (code === QUOTE || code === BACKSLASH || code === NEWLINE) break;
+  }
+  return at;
 }
 
 class Splitter {
@@ -63,6 +79,7 @@ class Splitter {
   *split(chunk: string): Generator<JsonText, void> {
     let start = 0;
     for (let at = 0; at < chunk.length; at++) {
+      if (this.isInString && !this.isEscaped) at = skipLetters(chunk, at);
       const char = chunk[at]!;
       if (this.isInString && char === '\n')
         throw syntaxError(this.line, this.begun + chunk.slice(start, at), 'a string lacks its closing quote');

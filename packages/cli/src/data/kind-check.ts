@@ -20,6 +20,8 @@ export class KindCheck {
   private readonly kinds = new Map<string, string>();
   private readonly storedKeys = new Set<string>();
   private hasSample = false;
+  /** The last row whose parts were compared. */
+  private compared: TableRow | undefined;
 
   /** Takes the first rows of the table as the sample. */
   static async of(inspector: EngineInspector, admin: EngineAdmin, table: string): Promise<KindCheck> {
@@ -47,6 +49,8 @@ export class KindCheck {
    */
   warnings(row: TableRow): string[] {
     if (!this.hasSample) this.learn(row);
+    if (this.compared !== undefined && hasSameKinds(row, this.compared)) return [];
+    this.compared = row;
     return this.differences(partsOf(row));
   }
 
@@ -92,6 +96,21 @@ function partsOf({ key, row, shape }: TableRow): (readonly [part: string, kind: 
   for (const [name, field] of Object.entries(row as object).slice(0, MAX_FIELDS))
     if (field !== null && field !== undefined) parts.push([`the field "${name}"`, kindOf(field)]);
   return parts;
+}
+
+/** Whether each of {@link partsOf} the first row is surely a part of the second one too. This builds no texts for names. */
+function hasSameKinds(first: TableRow, second: TableRow): boolean {
+  if (keyKindOf(first.key) !== keyKindOf(second.key)) return false;
+  if (first.shape !== undefined) return true;
+  if (second.shape !== undefined || kindOf(first.row) !== 'an object' || kindOf(second.row) !== 'an object')
+    return false;
+  const [fields, others] = [first.row, second.row] as [Record<string, unknown>, Record<string, unknown>];
+  const [names, otherNames] = [Object.keys(fields), Object.keys(others)];
+  return names.every((name, at) => name === otherNames[at] && isSameKind(fields[name], others[name]));
+}
+
+function isSameKind(first: unknown, second: unknown): boolean {
+  return typeof first === typeof second && (typeof first !== 'object' || kindOf(first) === kindOf(second));
 }
 
 function keyKindOf(key: unknown): string {

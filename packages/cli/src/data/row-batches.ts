@@ -70,16 +70,17 @@ export async function* rowBatches(
   let batch: NumberedRow[] = [];
   let chars = 0;
   try {
-    for await (const entry of (format === 'csv' ? csvEntries : jsonEntries)(file, options)) {
-      const row = rowOf(entry);
-      if (row === undefined) continue;
-      if (batch.length === BATCH_ROWS || (batch.length > 0 && chars + entry.chars > BATCH_CHARS)) {
-        yield batch;
-        [batch, chars] = [[], 0];
+    for await (const entries of (format === 'csv' ? csvEntries : jsonEntries)(file, options))
+      for (const entry of entries) {
+        const row = rowOf(entry);
+        if (row === undefined) continue;
+        if (batch.length === BATCH_ROWS || (batch.length > 0 && chars + entry.chars > BATCH_CHARS)) {
+          yield batch;
+          [batch, chars] = [[], 0];
+        }
+        batch.push(row);
+        chars += entry.chars;
       }
-      batch.push(row);
-      chars += entry.chars;
-    }
   } catch (error) {
     // An earlier row may have a fault too, and the first one is to be named.
     if (batch.length > 0 && !(error instanceof CopyError)) yield batch;
@@ -91,7 +92,7 @@ export async function* rowBatches(
 async function* csvEntries(
   { head, texts }: FileText,
   { declaredKey, keyFields = declaredKey, conversion = new Conversion(), onCsv }: RowOptions,
-): AsyncGenerator<Entry, void> {
+): AsyncGenerator<Iterable<Entry>, void> {
   if (keyFields === undefined)
     throw new LineError(
       1,
@@ -103,32 +104,31 @@ async function* csvEntries(
   for await (const { line, chars, separator, cells } of csvRecords(head, texts)) {
     // Spreadsheets avoid the comma as a separator in the countries in which it marks decimals.
     const source = { isCsv: true, isForeign: true, mayGroup: separator !== ',' };
-    yield {
-      line,
-      chars,
-      read: () => flatRow(line, conversion.ofCells(cells(), source), key, ['', null]),
-    };
+    yield [{ line, chars, read: () => flatRow(line, conversion.ofCells(cells(), source), key, ['', null]) }];
   }
 }
 
 async function* jsonEntries(
   { texts }: FileText,
   { keyFields, declaredKey, conversion = new Conversion(), warn }: RowOptions,
-): AsyncGenerator<Entry, void> {
+): AsyncGenerator<Iterable<Entry>, void> {
   let form: Pick<RowOptions, 'keyFields'> | undefined;
   const keyFieldsFor = (first: object): RowOptions['keyFields'] =>
     (form ??= { keyFields: keyFields ?? (isExported(first) ? undefined : declaredKey) }).keyFields;
   /** The first line with a backslash. `mayBeCopied` holds while all backslashes look like doubled escapes. */
   let doubledFrom: number | undefined;
   let mayBeCopied = true;
-  for await (const json of jsonTexts(texts)) {
-    const { line, text } = json;
-    yield { line, chars: text.length, read: () => jsonRow(json, keyFieldsFor, conversion) };
-    if (mayBeCopied && text.includes('\\')) {
-      doubledFrom ??= line;
-      mayBeCopied = !text.replaceAll(DOUBLED_ESCAPE, '').includes('\\');
+  function* entriesOf(objects: Iterable<JsonText>): Generator<Entry, void> {
+    for (const json of objects) {
+      const { line, text } = json;
+      yield { line, chars: text.length, read: () => jsonRow(json, keyFieldsFor, conversion) };
+      if (mayBeCopied && text.includes('\\')) {
+        doubledFrom ??= line;
+        mayBeCopied = !text.replaceAll(DOUBLED_ESCAPE, '').includes('\\');
+      }
     }
   }
+  for await (const objects of jsonTexts(texts)) yield entriesOf(objects);
   if (mayBeCopied && doubledFrom !== undefined) warn?.(doubledFrom, `check this row. ${COPY_ADVICE}`);
 }
 
@@ -217,9 +217,8 @@ function flatRow(
 
 function fieldsIn(json: unknown): number {
   if (typeof json !== 'object' || json === null) return 0;
-  const values = Object.values(json) as unknown[];
-  return values.reduce<number>(
-    (sum, value) => sum + fieldsIn(value),
-    Array.isArray(json) ? 0 : values.length,
-  );
+  let fields = 0;
+  if (Array.isArray(json)) for (const item of json) fields += fieldsIn(item);
+  else for (const name in json) fields += 1 + fieldsIn((json as Fields)[name]);
+  return fields;
 }

@@ -11,6 +11,7 @@ const MAX_DEPTH = 100;
 const MAX_BIGINT_DIGITS = 10_000;
 /** Without a zone, a time would depend on the machine that reads it. */
 const ISO_TIME = /^((?:[+-]\d\d)?\d{4}-\d\d-\d\d)([T ]\d\d:\d\d(:\d\d(\.\d+)?)?(Z|[+-]\d\d:?\d\d))?$/;
+const SHORTEST_MONTH_DAYS = 28;
 const NUMBER = /^(NaN|-?Infinity|-?\d+(\.\d+)?(e[+-]?\d+)?)$/;
 
 /**
@@ -114,9 +115,11 @@ function leafOf(type: unknown, text: string): unknown {
 function dateOf(text: string): Date | undefined {
   if (/^(NaN|-?\d{1,16})$/.test(text)) return new Date(Number(text));
   const [, day] = ISO_TIME.exec(text) ?? [];
-  if (day === undefined || Number.isNaN(Date.parse(text))) return undefined;
+  const date = new Date(text);
+  if (day === undefined || Number.isNaN(date.getTime())) return undefined;
   // JavaScript takes 30 February for a day in March.
-  return new Date(day).getUTCDate() === Number(day.slice(-2)) ? new Date(text) : undefined;
+  const dayOfMonth = Number(day.slice(-2));
+  return dayOfMonth <= SHORTEST_MONTH_DAYS || new Date(day).getUTCDate() === dayOfMonth ? date : undefined;
 }
 
 function base64Of(bytes: Uint8Array): string {

@@ -4,7 +4,7 @@ import { isUint8Array } from 'node:util/types';
 
 const TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
 const MAYBE_INEXACT = /\d{16}|[eE]\+?\d{3}/;
-const MAYBE_ROUNDED = /[\d.]{16}|[eE][+-]?\d{3}/;
+const MAYBE_ROUNDED = /\d(?:[\d.]{15}|[eE][+-]?\d{3})/;
 /** `toPrecision` goes no further. */
 const MAX_DIGITS = 100;
 
