@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import { describe } from './invocation.js';
+import { isSameData } from './same-data.js';
 import { isOutOfRoom } from '../wire/limit-error.js';
 import { decodeKey } from '../storage/keys.js';
 import { inProgramRealm, prototypeOf } from '../wire/prototype.js';
@@ -74,8 +75,7 @@ export function upgradeRow(
     const isFirst = !repeatable.has(migration);
     const copy = isFirst || isTrial ? inProgramRealm(copyOf(row)) : undefined;
     const wasNull = row === null;
-    const kept = (): unknown[] => keeps.map((field) => copyOf(valueAt(row, field)));
-    const before = kept();
+    const before = keeps.map((field) => copyOf(valueAt(row, field)));
     try {
       row = up(row as never);
     } catch (cause) {
@@ -84,13 +84,13 @@ export function upgradeRow(
     if (row === undefined) throw fault('returns no row');
     if (row === null && !wasNull)
       throw fault('returns null, which would destroy the row: delete rows in a command');
-    if (keeps.length > 0 && !isDeepStrictEqual(before, kept()))
+    if (keeps.some((field, at) => !isSameData(before[at], valueAt(row, field))))
       throw fault('changes a field that it "keeps"');
     if (copy === undefined) continue;
     // An `up` that reads the clock gives the same result within one millisecond.
     if (isFirst)
       for (let reads = 0, start = Date.now(); reads < MAX_CLOCK_READS && Date.now() === start;) reads++;
-    if (!isDeepStrictEqual(row, up(copy as never)))
+    if (!isSameData(row, up(copy as never)))
       throw fault('returns different results for the same row: "up" must not use random values or the time');
     repeatable.add(migration);
   }
