@@ -23,7 +23,7 @@ export const plugin = defineEngine({
   durable: true,
   maxBytes: 2 ** 31,
   tables: { orders: table({ indexes: ['customer', ['tenant', 'placed'], ${index}], migrations: [${migration}] }) },
-  commands: {},
+  commands: { clear: ({ orders }) => orders.clear() },
   queries: {
     size: ({ orders }) => orders.size,
     firstDue: ({ orders }) => [...orders.by('due').range({ limit: 1 })][0][0],
@@ -74,5 +74,9 @@ async function measure(deployment: Deployment, entries: readonly Entry[], checko
   await restart(sourceOf(MIGRATION), 'size', entries.length);
   const start = await restart(sourceOf(MIGRATION), 'size', entries.length);
   const startWithIndex = await restart(sourceOf(MIGRATION, `'due'`), 'firstDue', entries[0]![0]);
-  return { import: imported, export: exported, migration, 'new index': startWithIndex - start };
+  const clear = await timed(async () => {
+    await client.call('clear');
+    assert.equal(await client.call('size'), 0);
+  });
+  return { import: imported, export: exported, migration, 'new index': startWithIndex - start, clear };
 }

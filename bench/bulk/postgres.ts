@@ -12,7 +12,7 @@ import { timed, type Times } from './tasks.js';
 const START_TIMEOUT_MS = 60_000;
 const POLL_MS = 100;
 
-/** Runs the tasks with psql on one server with default settings, which stores each order as a jsonb document. */
+/** Runs the tasks with psql on one server, which stores each order as a jsonb document. */
 export async function timesOfPostgres(entries: readonly Entry[]): Promise<Times> {
   const folder = temporaryFolder('coterie-postgres-');
   chmodSync(folder, 0o777);
@@ -27,7 +27,10 @@ export async function timesOfPostgres(entries: readonly Entry[]): Promise<Times>
     entries.map(([id, order]) => `${id}\t${JSON.stringify(order)}\n`).join(''),
   );
   run(command('initdb', '-D', 'data', '-U', 'bench', '-A', 'trust', '--locale=C', '--no-sync'));
-  const server = launch(command('postgres', '-D', 'data', '-h', '', '-k', folder), { cwd: folder });
+  // Autovacuum would add its time to whichever task happens to run.
+  const server = launch(command('postgres', '-D', 'data', '-h', '', '-k', folder, '-c', 'autovacuum=off'), {
+    cwd: folder,
+  });
   try {
     await until(() => attempt(() => psql('SELECT 1')) !== undefined, 'PostgreSQL', START_TIMEOUT_MS, POLL_MS);
     psql(`CREATE TABLE orders (id text PRIMARY KEY, doc jsonb);
@@ -39,6 +42,7 @@ export async function timesOfPostgres(entries: readonly Entry[]): Promise<Times>
       export: await timedSql(`\\copy orders TO 'out.tsv'`, `COPY ${length}`),
       migration: await timedSql(`UPDATE orders SET doc = doc || '{"currency": "EUR"}'`, `UPDATE ${length}`),
       'new index': await timedSql(`CREATE INDEX ON orders ((doc->>'due'))`, 'CREATE INDEX'),
+      clear: await timedSql('DELETE FROM orders', `DELETE ${length}`),
     };
   } finally {
     if (server.kill('SIGQUIT')) await once(server, 'exit');

@@ -1,6 +1,6 @@
 import { descendantsTime } from '../processor-time.js';
 
-export const TASKS = ['import', 'export', 'migration', 'new index'] as const;
+export const TASKS = ['import', 'export', 'migration', 'new index', 'clear'] as const;
 
 /** The milliseconds of CPU time for each task. */
 export type Times = Record<(typeof TASKS)[number], number>;
