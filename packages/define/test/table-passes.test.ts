@@ -6,7 +6,7 @@ import { pendingPrefix } from '../dist/handlers/derived-entries.js';
 import { encodeRow } from '../dist/handlers/rows.js';
 import { advance, tasksOf } from '../dist/ring/tables/backfills.js';
 import { advanceCheck } from '../dist/ring/tables/migration-check.js';
-import { encodeKey } from '../dist/storage/keys.js';
+import { encodeKey, encodePart } from '../dist/storage/keys.js';
 import { pairsWith } from '../dist/storage/keyspace.js';
 import { PagedStore } from '../dist/storage/paged-store.js';
 import { WriteSet } from '../dist/storage/write-set.js';
@@ -19,7 +19,7 @@ const RENAMING = migrating(({ old }) => ({ v: old }));
 let store: PagedStore;
 let schemas: TableSchema[];
 let rows: CatalogTable;
-let batch: { catalog: Catalog; errors: unknown[][] };
+let batch: { catalog: Catalog; errors: unknown[][]; hasTime: boolean };
 
 /** Stores the rows in the first shape, under their positions. All indexes begin with `index`. */
 function prepare(type: Any, values: readonly unknown[], index = {}, more: Partial<CatalogTable> = {}): void {
@@ -41,7 +41,11 @@ function prepare(type: Any, values: readonly unknown[], index = {}, more: Partia
     }
   };
   const alter = (change: (catalog: Catalog) => void): void => change(catalog);
-  batch = Object.assign({ catalog, errors: [] }, { writes: store, now: 1000, transact, alter });
+  const pairs = (prefix: string, key = ''): Iterable<unknown> => store.scan(prefix, prefix + key);
+  batch = Object.assign(
+    { catalog, errors: [], hasTime: true },
+    { writes: store, now: 1000, transact, alter, pairs },
+  );
 }
 
 const put = (key: number, row: unknown): void =>
@@ -87,6 +91,29 @@ describe('A pass over the rows of a table', () => {
     assert.deepEqual([Object.keys(finish()!), entries()], [['cursor', 'error', 'retryAt'], 0]);
     prepare(table(migrating(() => assert.fail('a'.repeat(600)))), [{}], {}, { shape: 1, ...NEW });
     assert.deepEqual([finish()!.error!.length, rows.oldestShape], [500, 0]);
+  });
+
+  it('ends a slice after the row that uses up the time of the batch, and not before', () => {
+    prepare(table().index('v'), many(), NEW);
+    const entriesAfterSlice = (hasTime: boolean): number => {
+      advance(Object.assign(batch, { hasTime }) as never, tasksOf(batch.catalog, schemas)[0]!);
+      return entries();
+    };
+    assert.equal(entriesAfterSlice(false), 1);
+    assert.ok(entriesAfterSlice(true) > 20);
+  });
+
+  it('moves the index entry of a row that "up" changes in place', () => {
+    const up = (row: Any): unknown => Object.assign(row, { v: 2 });
+    prepare(table().index('v'), [{ v: 1 }], NEW);
+    finish();
+    schemas = schemasOf({ rows: table(migrating(up)) }, assert.ok);
+    Object.assign(rows, { shape: 1, backfill: { cursor: '' } });
+    assert.equal(finish(), undefined);
+    assert.deepEqual(
+      [...pairsWith(store, indexPrefix(0))],
+      [[indexPrefix(0) + encodePart(2) + encodeKey(0), '']],
+    );
   });
 
   it('builds each index by itself, and ends no migration with it', () => {

@@ -72,6 +72,8 @@ export interface StartOptions {
   readonly program?: string;
   /** A daemon's section `quorum`, and further sections. The default selects corosync_votequorum. */
   readonly sections?: string;
+  /** A daemon's transport. Only knet, the default, is encrypted. */
+  readonly transport?: 'knet' | 'udpu';
   /** The built checkout whose nodes run, in place of this one. */
   readonly checkout?: string;
 }
@@ -199,6 +201,7 @@ export class Deployment {
       jwt,
       sections = 'quorum {\nprovider: corosync_votequorum\n}',
       checkout = this.checkout,
+      transport = 'knet',
     }: StartOptions = {},
   ): void {
     const cwd = this.install(source, checkout);
@@ -216,7 +219,7 @@ export class Deployment {
         ? this.member(node, cwd, program, { ...more, jwtKey: jwt?.key })
         : [
             join(checkout, 'packages/core/bin/coteried.js'),
-            ...this.daemon(node, cwd, state, jwt?.file, sections),
+            ...this.daemon(node, cwd, state, jwt?.file, sections, transport),
           ];
     const log = this.logFile(node);
     this.children.set(node, launch([...prefix(node), process.execPath, ...flags, ...args], { cwd, log }));
@@ -340,6 +343,7 @@ export class Deployment {
     state: string,
     secretFile: string | undefined,
     more: string,
+    transport: string,
   ): string[] {
     const users =
       secretFile === undefined
@@ -348,8 +352,9 @@ export class Deployment {
     const nodes = this.nodes.map(
       (id) => `node {\nnodeid: ${id}\nring0_addr: 127.0.0.1\nring0_port: ${this.ringPorts[id - 1]}\n}`,
     );
+    const crypto = transport === 'knet' ? encryption(this.folder).join('\n') : '';
     const sections = [
-      `totem {\nversion: 2\ncluster_name: ${NAME}\ntransport: knet\n${encryption(this.folder).join('\n')}\n}`,
+      `totem {\nversion: 2\ncluster_name: ${NAME}\ntransport: ${transport}\n${crypto}\n}`,
       `nodelist {\n${nodes.join('\n')}\n}`,
       more,
       'logging {\nto_stderr: yes\nto_syslog: no\n}',

@@ -17,7 +17,7 @@ import { duplicateRows, markDuplicate, unmarkDuplicate } from './duplicates.js';
 import { withDefaults } from './fitting.js';
 import type { Indexed } from './held-rows.js';
 import { describe } from './invocation.js';
-import { decodeRow, inRow, storedRow } from './rows.js';
+import { decodeRow, encodeRow, inRow, shapeOf, storedRow, upgradeRow } from './rows.js';
 
 /**
  * How much of clearing a table, or of deriving pending rows, a transaction does itself. Later records do
@@ -118,6 +118,17 @@ export class StoredTable {
     // A cleared table has only the rows of this transaction.
     if (this.isCleared) return true;
     return scan?.defaults === 'stored' && !this.catchUp(scan).isBehind;
+  }
+
+  /** Stores a row in the shape of the catalog. @throws what a migration throws */
+  migrate(key: string, stored: string): void {
+    const { shape } = this.catalog;
+    const old = storedRow(stored);
+    // A migration may change its argument.
+    const before = this.indexedOf(old);
+    const row = upgradeRow(this.schema, old, shapeOf(stored), shape);
+    this.write(key, stored, encodeRow(row, shape), before, shape === this.schema.shape ? row : undefined);
+    this.claimDerived(key, shape);
   }
 
   /** Adds a row to an index that is being built. @throws TypeError if the row does not fit the index */

@@ -96,6 +96,12 @@ export class WriteSet implements Keyspace {
     return count;
   }
 
+  /** Whether a key within these bounds has been set or deleted. */
+  hasWritesIn(from: string, to: string): boolean {
+    for (const key of this.writes.keys()) if (key >= from && key < to) return true;
+    return false;
+  }
+
   /** Returns a cursor that misses later writes, or undefined if it would be no faster than seeking. */
   baseCursor(from: string, to: string, reverse: boolean): Cursor | undefined {
     return this.writes.size === 0 ? this.base.cursor?.(from, to, reverse) : undefined;

@@ -1,8 +1,8 @@
 import { attempt } from '@coterie/contract';
 import { describe } from '../../handlers/invocation.js';
-import { prefixEnd, successor } from '../../storage/keyspace.js';
+import { successor } from '../../storage/keyspace.js';
 import type { WriteSet } from '../../storage/write-set.js';
-import type { Batch } from './batch.js';
+import { POSTPONED, type Batch } from './batch.js';
 import {
   named,
   type Backfill,
@@ -13,13 +13,15 @@ import {
 } from '../../definition/catalog.js';
 import { firstPending, pendingPrefix } from '../../handlers/derived-entries.js';
 import { StoredTable } from '../../handlers/stored-table.js';
-import { decodeRow, encodeRow, inRow, shapeOf } from '../../handlers/rows.js';
+import { inRow, shapeOf } from '../../handlers/rows.js';
 import { storedIn, type TableSchema } from '../../definition/table-schema.js';
 
 /** One transaction of a pass over a table ends after this many rows, characters read, or bytes written. */
 const SLICE_ROWS = 100;
 const SLICE_CHARS = 64 * 1024;
 const SLICE_BYTES = 2000;
+/** In an ordinary batch, so many bytes would leave no room for the largest row. */
+const LARGE_SLICE_BYTES = 16_000;
 const RETRY_MS = 5000;
 const MAX_ERROR_CHARS = 500;
 
@@ -68,8 +70,9 @@ export function advance(batch: Batch, task: Task): void {
   const place = task.isCatchUp === true ? firstPending(batch.writes, task.index as DerivedIndex) : cursor;
   let rows = task.backfill.rows ?? (cursor === '' ? 0 : NaN);
   const result = batch.transact(`${titleOf(task)} ${place} ${ahead} ${retryAt}`, '', ({ writes }) =>
-    slice(writes, task, () => rows++),
+    slice(batch, writes, task, () => rows++),
   );
+  if (result === POSTPONED) return;
   batch.alter(({ tables }) => {
     const table = named(tables, task.table.name)!;
     const subject =
@@ -93,30 +96,30 @@ export function advance(batch: Batch, task: Task): void {
 
 /**
  * Visits the next keys with a prefix, and passes them without it. Returns the next cursor, or an empty string
- * at the end.
+ * at the end. It may pass a value that `visit` has changed meanwhile.
  */
 export function visitSlice(
+  batch: Batch,
   writes: WriteSet,
   prefix: string,
   cursor: string,
   visit: (key: string, value: string) => void,
 ): string {
-  for (
-    let rows = 0, chars = 0;
-    rows < SLICE_ROWS && chars < SLICE_CHARS && writes.bytes < SLICE_BYTES;
-    rows++
-  ) {
-    const pair = writes.seek(prefix + cursor, prefixEnd(prefix));
-    if (pair === undefined) return '';
+  const maxBytes = batch.isLarge ? LARGE_SLICE_BYTES : SLICE_BYTES;
+  let rows = 0;
+  let chars = 0;
+  for (const pair of batch.pairs(prefix, cursor)) {
     const key = pair[0].slice(prefix.length);
     visit(key, pair[1]);
     chars += pair[1].length;
-    cursor = successor(key);
+    if (++rows === SLICE_ROWS || chars >= SLICE_CHARS || writes.bytes >= maxBytes || !batch.hasTime)
+      return successor(key);
   }
-  return cursor;
+  return '';
 }
 
 function slice(
+  batch: Batch,
   writes: WriteSet,
   { schema, table, index, backfill, isCatchUp }: Task,
   count: () => void,
@@ -129,22 +132,14 @@ function slice(
       count();
       if (derived !== undefined) open.derive(derived, key, isCatchUp !== true);
       else if (index !== undefined) open.build(index, key, stored);
-      else if (shapeOf(stored) < table.shape) {
-        const row = decodeRow(schema, stored, table.shape);
-        open.write(
-          key,
-          stored,
-          encodeRow(row, table.shape),
-          undefined,
-          table.shape === schema.shape ? row : undefined,
-        );
-        open.claimDerived(key, table.shape);
-      }
+      else if (shapeOf(stored) < table.shape) open.migrate(key, stored);
     });
   const cursor =
     backfill.ahead === undefined
-      ? visitSlice(writes, prefix, backfill.cursor, visit)
-      : visitSlice(writes, open.prefix, backfill.ahead, (key, stored) => attempt(() => visit(key, stored)));
+      ? visitSlice(batch, writes, prefix, backfill.cursor, visit)
+      : visitSlice(batch, writes, open.prefix, backfill.ahead, (key, stored) =>
+          attempt(() => visit(key, stored)),
+        );
   open.close();
   return cursor;
 }

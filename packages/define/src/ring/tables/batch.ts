@@ -2,7 +2,7 @@ import type { Clock } from '@coterie/contract';
 import type { Emitted } from '../../handlers/invocation.js';
 import { LimitError } from '../../wire/limit-error.js';
 import { Quota, SHORT_ANSWER_CHARS } from '../../storage/quota.js';
-import { Prefix } from '../../storage/keyspace.js';
+import { Prefix, prefixEnd, seekingCursor, type Pair } from '../../storage/keyspace.js';
 import { WriteSet } from '../../storage/write-set.js';
 import { MAX_VALUE_BYTES } from '../../wire/values.js';
 import { ANSWER_UNDER_KEY } from '../../wire/index.js';
@@ -23,6 +23,12 @@ import { Transaction } from '../../handlers/transaction.js';
 
 /** A batch of this size takes no further transaction. That much can be sent in one token visit. */
 const BATCH_BYTES = 20_000;
+/**
+ * Every member pays for each record, so passes over tables fill larger ones while the engine has no calls. The time
+ * budget does not cover applying a record, which the number of keys therefore bounds.
+ */
+const LARGE_BATCH_BYTES = 80_000;
+const LARGE_BATCH_KEYS = 1000;
 /** The time budget for each kind of work in a batch. */
 const PHASE_MS = 4;
 /** The largest value with its keys. After a full batch, it still fits into a message. */
@@ -34,6 +40,9 @@ export interface Aborted {
   /** See `Transaction.blocked`. */
   readonly blocked: string | undefined;
 }
+
+/** The result of a transaction that might not fit into a message after a large batch. It has to run again. */
+export const POSTPONED: Aborted = { error: undefined, blocked: undefined };
 
 /** The transactions that become one record. Each sees the effects of those before it. Nothing outside changes. */
 export class Batch {
@@ -51,6 +60,7 @@ export class Batch {
   private knownQuota: Quota | undefined;
   private otherBytes = 0;
   private phase = { bytes: BATCH_BYTES, until: Infinity };
+  private visitedKeys = 0;
 
   constructor(
     readonly machine: TableMachine,
@@ -72,17 +82,50 @@ export class Batch {
   }
 
   get hasRoom(): boolean {
-    const { phase } = this;
     return (
       this.count < this.maxCount &&
-      this.writes.bytes + this.otherBytes < phase.bytes &&
-      this.clock.now() < phase.until
+      this.writes.bytes + this.otherBytes < this.phase.bytes &&
+      (!this.isLarge || this.visitedKeys < LARGE_BATCH_KEYS) &&
+      this.hasTime
     );
+  }
+
+  get hasTime(): boolean {
+    return this.clock.now() < this.phase.until;
+  }
+
+  get isLarge(): boolean {
+    return this.phase.bytes > BATCH_BYTES;
   }
 
   /** The next kind of work may fill the batch up to this share, so that it does not starve those after it. */
   beginPhase(share: number): void {
     this.phase = { bytes: BATCH_BYTES * share, until: this.clock.now() + PHASE_MS };
+  }
+
+  /** Only passes over tables may run in this phase. */
+  beginLargePhase(): void {
+    this.beginPhase(LARGE_BATCH_BYTES / BATCH_BYTES);
+  }
+
+  /** Called before writing what may be as large as a value. The phase gets new time, so that it makes progress. */
+  endLargePhase(): void {
+    if (this.isLarge) this.beginPhase(1);
+  }
+
+  /**
+   * Yields the pairs with a prefix for a pass, beginning at the key that follows the prefix. It may miss the writes of
+   * the running transaction, and those that are made meanwhile.
+   */
+  *pairs(prefix: string, key = ''): Generator<Pair, void> {
+    const [from, to] = [prefix + key, prefixEnd(prefix)];
+    // The store's cursor reads whole pages, which is several times faster than a seek for each key.
+    const stored = this.writes.hasWritesIn(from, to) ? undefined : this.machine.store.scan(prefix, from);
+    const cursor = seekingCursor(this.writes, from, to);
+    for (let pair; (pair = stored === undefined ? cursor.next() : stored.next().value);) {
+      this.visitedKeys++;
+      yield pair;
+    }
   }
 
   /**
@@ -99,7 +142,10 @@ export class Batch {
     const transaction = new Transaction(this.writes, this.catalog, this.now, caller);
     try {
       const answer = this.runtime.transact(transaction, job, attempts, () => body(transaction));
-      return this.accept(transaction, answer);
+      if (!this.isLarge || transaction.writes.bytes <= MAX_TRANSACTION_BYTES - LARGE_BATCH_BYTES)
+        return this.accept(transaction, answer);
+      this.endLargePhase();
+      return POSTPONED;
     } catch (error) {
       return { error, blocked: transaction.blocked };
     } finally {

@@ -29,6 +29,11 @@ import { continueShift } from './time-shift.js';
 const MAX_GATHER_MS = 25;
 /** After a record with fewer calls, the load is light, and latency counts more. */
 const MIN_CALLS_TO_GATHER = 3;
+/**
+ * A large record may take several rotations of the token, for which the calls of all nodes would wait. So a pass over a
+ * table sends one only if no member has sent a call for this long.
+ */
+const QUIET_MS = 20;
 
 /** What runs beside the transactions on this node. */
 export interface ExecutorDependencies {
@@ -71,6 +76,8 @@ export class Executor {
   private ownCatalog: Catalog | undefined;
   /** Whether the last batch has left a backfill unfinished that only this node advances. */
   private isBackfilling = false;
+  /** When the last record with calls was delivered, from any node. */
+  private lastCalls = -Infinity;
 
   constructor(
     private readonly runtime: Runtime,
@@ -133,8 +140,10 @@ export class Executor {
     kind: 'commit' | 'claim',
     from: NodeId,
     committed: boolean,
+    hasCalls: boolean,
   ): ((safe: boolean) => void) | undefined {
     const { nodeId } = this.ports.Cluster;
+    if (hasCalls) this.lastCalls = this.ports.Clock.now();
     const whenSafe = from === nodeId && committed ? this.committed() : undefined;
     const place = this.turns.indexOf(from);
     if (committed && place >= 0) this.turns.splice(place, 1);
@@ -206,7 +215,8 @@ export class Executor {
         batch.beginPhase(calls.isEmpty ? 3 / 4 : 1 / 2);
         this.scheduled.run(batch);
       }
-      batch.beginPhase(calls.isEmpty ? 1 : 2 / 3);
+      if (calls.isEmpty && this.ports.Clock.now() >= this.lastCalls + QUIET_MS) batch.beginLargePhase();
+      else batch.beginPhase(calls.isEmpty ? 1 : 2 / 3);
       schemaChanges.run(batch);
       batch.beginPhase(1);
       taken = calls.fill(batch, (line, caller, number, { client, arrived }) => {

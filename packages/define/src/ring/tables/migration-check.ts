@@ -2,7 +2,7 @@ import { describe } from '../../handlers/invocation.js';
 import { lineBytes } from '../../storage/tally.js';
 import type { WriteSet } from '../../storage/write-set.js';
 import { visitSlice } from './backfills.js';
-import type { Batch } from './batch.js';
+import { POSTPONED, type Batch } from './batch.js';
 import { named, type CatalogTable, type MigrationCheck } from '../../definition/catalog.js';
 import { addDefaults } from '../../definition/defaults.js';
 import { indexValues, refuseHidden } from '../../definition/index-values.js';
@@ -26,8 +26,9 @@ export function advanceCheck(batch: Batch, schemas: readonly TableSchema[]): voi
   const schema = storedIn(schemas, name)!;
   const table = named(batch.catalog.tables, name)!;
   const result = batch.transact(`check ${check.began} ${name} ${check.cursor}`, '', ({ writes }) =>
-    checkSlice(writes, schema, table, check),
+    checkSlice(batch, writes, schema, table, check),
   );
+  if (result === POSTPONED) return;
   if (typeof result !== 'string') addFault(check, schema, result.error);
   check.cursor = typeof result === 'string' ? result : '';
   if (check.cursor === '') check.checkedTables++;
@@ -46,13 +47,14 @@ export function verdictOf({ faults, growthBytes }: MigrationCheck, { quota }: Ba
 }
 
 function checkSlice(
+  batch: Batch,
   writes: WriteSet,
   schema: TableSchema,
   table: CatalogTable,
   check: MigrationCheck,
 ): string {
   const open = new StoredTable(schema, table, writes);
-  return visitSlice(writes, open.prefix, check.cursor, (key, stored) => {
+  return visitSlice(batch, writes, open.prefix, check.cursor, (key, stored) => {
     try {
       inRow(key, () => {
         const row = upgradeRow(schema, storedRow(stored), shapeOf(stored), schema.shape, true);

@@ -6,9 +6,9 @@ import { faultOf } from '../../handlers/fitting.js';
 import { describe } from '../../handlers/invocation.js';
 import { StoredTable } from '../../handlers/stored-table.js';
 import { isOlderFault, listUnfit, unfitRows } from '../../handlers/unfit-rows.js';
-import { prefixEnd, seekingCursor, successor } from '../../storage/keyspace.js';
+import { successor } from '../../storage/keyspace.js';
 import type { WriteSet } from '../../storage/write-set.js';
-import type { Batch } from './batch.js';
+import { POSTPONED, type Batch } from './batch.js';
 import { endPass, hasIndexedDefault } from './scan-changes.js';
 
 /** One transaction of a scan ends after this many rows, characters read, or bytes to write. */
@@ -57,6 +57,7 @@ export function advanceScan(batch: Batch, task: ScanTask): void {
   const findings: Findings = { verdicts: [], rows: 0, cursor: undefined };
   const job = `scan ${table.name} ${backfill?.cursor ?? firstPending(batch.writes, scan)} ${scan.backfill?.retryAt}`;
   const result = batch.transact(job, '', ({ writes }) => (checkSlice(batch, writes, task, findings), ''));
+  if (result === POSTPONED) return;
   // The list is written outside of the transaction, so that a full engine can be scanned too.
   const unlisted = typeof result === 'string' ? record(batch.writes, task, findings) : 0;
   batch.alter(({ tables }) => {
@@ -89,11 +90,11 @@ function checkSlice(
   const open = new StoredTable(schema, table, writes);
   const backfill = passOf(scan);
   const prefix = backfill ? open.prefix : pendingPrefix(scan);
-  const pairs = seekingCursor(writes, prefix + (backfill?.cursor ?? ''), prefixEnd(prefix));
+  const pairs = batch.pairs(prefix, backfill?.cursor);
   let chars = 0;
   let listedBytes = 0;
   while (findings.rows < SLICE_ROWS && chars < SLICE_CHARS && writes.bytes + listedBytes < SLICE_BYTES) {
-    const pair = pairs.next();
+    const pair = pairs.next().value ?? undefined;
     findings.cursor = pair && successor(pair[0].slice(prefix.length));
     if (pair === undefined) break;
     const key = pair[0].slice(prefix.length);
@@ -104,6 +105,7 @@ function checkSlice(
     if (fault !== undefined || !backfill) listedBytes += key.length;
     chars += stored?.length ?? 0;
     findings.rows++;
+    if (!batch.hasTime) break;
   }
   if (writes.growth <= 0 || !backfill || hasIndexedDefault(schema)) return;
   const { bytes, limitBytes } = batch.quota.sizes;

@@ -1,13 +1,13 @@
 import type { NodeId } from '@coterie/contract';
 import { failed, invalid, succeeded } from '../../handlers/invocation.js';
 import { notOnAllNodes, type Peers } from '../peers.js';
-import { firstWith, type Keyspace } from '../../storage/keyspace.js';
+import type { Keyspace } from '../../storage/keyspace.js';
 import { advance, tasksOf, titleOf } from './backfills.js';
 import type { Batch } from './batch.js';
 import type { RunCall } from './call-queue.js';
 import { nextChange } from './catalog-changes.js';
-import { duplicatesPrefix, indexPrefix, named, type Catalog } from '../../definition/catalog.js';
-import { continueClearing } from './clearing.js';
+import { named, type Catalog } from '../../definition/catalog.js';
+import { continueClearing, purgeDropped } from './clearing.js';
 import { updateCursorKey } from './cursor-key.js';
 import { advanceCheck, verdictOf } from './migration-check.js';
 import { advanceScan, dueOf, scansOf } from './scan-pass.js';
@@ -60,7 +60,7 @@ export class SchemaChanges {
       else if (scan !== undefined) advanceScan(batch, scan);
       else if (task !== undefined) advance(batch, task);
       else if (this.isChecking(batch.catalog)) advanceCheck(batch, this.schemas);
-      else if (batch.catalog.dropped.length > 0) purge(batch);
+      else if (batch.catalog.dropped.length > 0) purgeDropped(batch);
       else return;
     }
   }
@@ -147,11 +147,4 @@ export class SchemaChanges {
 
 function shapesOf(schemas: readonly TableSchema[]): [string, number][] {
   return schemas.map(({ storedAs, shape }) => [storedAs, shape]);
-}
-
-function purge(batch: Batch): void {
-  const id = batch.catalog.dropped[0]!;
-  const entry = firstWith(batch.writes, indexPrefix(id)) ?? firstWith(batch.writes, duplicatesPrefix(id));
-  if (entry === undefined) batch.alter(({ dropped }) => dropped.shift());
-  else batch.writes.set(entry[0], undefined, entry[1]);
 }
