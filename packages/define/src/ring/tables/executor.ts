@@ -31,7 +31,7 @@ const MAX_GATHER_MS = 25;
 const MIN_CALLS_TO_GATHER = 3;
 /**
  * A large record may take several rotations of the token, for which the calls of all nodes would wait. So a pass over a
- * table sends one only if no member has sent a call for this long.
+ * table sends one only if its node has run no call, and no other node has sent a record, for this long.
  */
 const QUIET_MS = 20;
 
@@ -76,8 +76,8 @@ export class Executor {
   private ownCatalog: Catalog | undefined;
   /** Whether the last batch has left a backfill unfinished that only this node advances. */
   private isBackfilling = false;
-  /** When the last record with calls was delivered, from any node. */
-  private lastCalls = -Infinity;
+  /** When this node has last run a call, or received a record or a claim of another node. */
+  private lastBusy = -Infinity;
 
   constructor(
     private readonly runtime: Runtime,
@@ -140,10 +140,9 @@ export class Executor {
     kind: 'commit' | 'claim',
     from: NodeId,
     committed: boolean,
-    hasCalls: boolean,
   ): ((safe: boolean) => void) | undefined {
     const { nodeId } = this.ports.Cluster;
-    if (hasCalls) this.lastCalls = this.ports.Clock.now();
+    if (from !== nodeId) this.lastBusy = this.ports.Clock.now();
     const whenSafe = from === nodeId && committed ? this.committed() : undefined;
     const place = this.turns.indexOf(from);
     if (committed && place >= 0) this.turns.splice(place, 1);
@@ -215,7 +214,7 @@ export class Executor {
         batch.beginPhase(calls.isEmpty ? 3 / 4 : 1 / 2);
         this.scheduled.run(batch);
       }
-      if (calls.isEmpty && this.ports.Clock.now() >= this.lastCalls + QUIET_MS) batch.beginLargePhase();
+      if (calls.isEmpty && this.ports.Clock.now() >= this.lastBusy + QUIET_MS) batch.beginLargePhase();
       else batch.beginPhase(calls.isEmpty ? 1 : 2 / 3);
       schemaChanges.run(batch);
       batch.beginPhase(1);
@@ -238,6 +237,7 @@ export class Executor {
       schemaChanges.due(batch.catalog, batch.writes) <= now;
     this.commit(batch.record());
     calls.sent(taken);
+    if (taken.some(({ count }) => count > 0)) this.lastBusy = this.ports.Clock.now();
     this.records++;
     if (batch.outcomes.length >= MIN_CALLS_TO_GATHER && batch.hasRoom) this.gathering.start(MAX_GATHER_MS);
   }

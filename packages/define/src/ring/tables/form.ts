@@ -213,8 +213,7 @@ export class TablesForm implements Form {
     if (kind !== 'commit' && kind !== 'claim') return { events: [], unknownCaller: !tables.apply(step) };
     const record = kind === 'commit' ? decodeRecord(step.record) : undefined;
     const replies = kind === 'commit' && record !== undefined ? tables.commit(step, record) : undefined;
-    const hasCalls = record !== undefined && record.groups.length > 0;
-    const whenSafe = this.executor.delivered(kind, session.node, replies !== undefined, hasCalls);
+    const whenSafe = this.executor.delivered(kind, session.node, replies !== undefined);
     if (replies === undefined) return undefined;
     if (session.node === this.ports.Cluster.nodeId) this.repairs.committed(replies);
     // Members of an earlier release do not know this node's memory.
