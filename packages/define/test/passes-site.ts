@@ -24,14 +24,16 @@ export function storeOf(rows: TableType<unknown, unknown>, { defineEngine, table
         rows.clear();
         added.forEach((row, key) => rows.set(key, row));
       },
-      fillAndResetLater({ after }, key: number) {
-        Reflect.apply(after, undefined, [10, 'fill', key, 1]);
-        Reflect.apply(after, undefined, [10, 'reset']);
+      /** Sets a timer for the next offset, until all rows are marked. */
+      markEveryHundredth({ rows, after }, offset: number) {
+        for (let key = offset; key < rows.size; key += 100) rows.get(key)!['isMarked'] = true;
+        if (offset < 99) Reflect.apply(after, undefined, [0, 'markEveryHundredth', offset + 1]);
       },
       ping: ({ pings, now }) => void pings.set(0, now),
     },
     queries: {
       size: ({ rows }) => rows.size,
+      marked: ({ rows }) => [...rows.values()].filter((row) => row['isMarked']).length,
       get: ({ rows }, key: number) => rows.get(key),
       count: ({ rows }, field: string) => rows.by(field).count(),
     },

@@ -126,22 +126,33 @@ describe('The records of a pass over a table', function () {
       assert.ok(Math.max(...delays) < 6, delays.join(' '));
     });
 
-  for (const before of [0, 30, 300])
-    it(`fit into a message if a row grows to 1 MB after ${before} others`, async () => {
-      const { c, install, watch, largest } = await prepared(plain);
-      const huge = 'h'.repeat(999_000);
-      // The first record of a migration follows a call, and is small.
-      const isHuge = (key: number): boolean => key === 2000 + before || key === 2001 + before;
-      const next = storeOf(migrating((row) => ({ ...row, e: isHuge(row['a'] as number) ? huge : 1 })));
-      await install(next);
-      watch(next);
-      const client = c.use(next);
-      assert.equal(await client.migrate(), 'running');
-      await c.run(5000);
-      assert.equal(await client.migrate(), 'done');
-      assert.equal((await client.get(2001 + before))!['e'], huge);
-      assert.ok(largest('bytes') > huge.length && largest('bytes') < 2 ** 20);
-    });
+  it('fit into a message if a row grows to 1 MB, wherever in a record or a slice that row comes', async () => {
+    const { c, install, watch, largest } = await prepared(plain);
+    const huge = 'h'.repeat(999_900 - 2 * NOTE.length);
+    // Each of these rows ends a record, so the gap before the next one is its position in the next record.
+    const keys = [1000, 1001, 1060, 1330, 1610, 1900, 2200, 2510];
+    const next = storeOf(migrating((row) => ({ ...row, e: keys.includes(row['a'] as number) ? huge : 1 })));
+    await install(next);
+    watch(next);
+    const client = c.use(next);
+    assert.equal(await client.migrate(), 'running');
+    await c.run(5000);
+    assert.equal(await client.migrate(), 'done');
+    for (const key of keys) assert.ok((await client.get(key))!['e'] === huge);
+    assert.ok(largest('bytes') > huge.length && largest('bytes') < 2 ** 20);
+  });
+
+  it('keep what a timer has written to the next rows earlier in the same record', async () => {
+    const { c, install } = await prepared(plain);
+    const next = storeOf(migrating((row) => ({ ...row, e: 1 })));
+    await install(next);
+    const client = c.use(next);
+    assert.equal(await client.migrate(), 'running');
+    await client.markEveryHundredth(0);
+    await c.run(5000);
+    assert.equal(await client.migrate(), 'done');
+    assert.equal(await client.marked(), ROWS);
+  });
 });
 
 describe('Clearing a large table', function () {
@@ -169,14 +180,7 @@ describe('Clearing a large table', function () {
     );
   });
 
-  it('deletes a row that an earlier transaction of the same record has written', async () => {
-    const { c, code } = await prepared(indexed);
-    await c.use(code).fillAndResetLater(-1);
-    await c.run(2000);
-    assert.deepEqual([await c.use(code).size(), contentsOf(machineOf(c, code, 2)).keys.length], [0, 2]);
-  });
-
-  for (const longKeys of [70, 110])
+  for (const longKeys of [40, 70])
     it(`copies a new row of 1 MB in a record that fits into a message, after ${longKeys} long keys`, async () => {
       const { c, code, watch, largest, records } = await prepared(table<Row>().index('note'));
       // In one of the cases, the record that deletes the last long key has no room for the new row.
