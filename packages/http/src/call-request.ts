@@ -17,6 +17,20 @@ export async function readBody(
   if (request.destroyed) throw new Refusal(400, 'the body is incomplete');
   if (!/^(identity)?$/i.test(request.headers['content-encoding'] ?? ''))
     throw new Refusal(415, 'send the body without a Content-Encoding');
+  // A small body usually arrives with its headers, and then needs neither listeners nor a timer.
+  const bytes = request.readableLength;
+  const isWhole = bytes > 0 && bytes === Number(request.headers['content-length']);
+  if (!isWhole || bytes > MAX_BODY_BYTES || request.readableFlowing !== null)
+    return awaitBody(request, reserve);
+  const body = request.read() as Buffer;
+  // Only a request that flows emits `end` and `close`.
+  request.resume();
+  reserve(bytes);
+  return textOf(body);
+}
+
+/** @throws Refusal */
+async function awaitBody(request: IncomingMessage, reserve: (bytes: number) => void): Promise<string> {
   const chunks: Buffer[] = [];
   let bytes = 0;
   let timer: NodeJS.Timeout | undefined;
@@ -100,7 +114,7 @@ export function refuseParameters(search: string): void {
 /** @throws Refusal */
 export function decoded(part: string): string {
   try {
-    return decodeURIComponent(part);
+    return part.includes('%') ? decodeURIComponent(part) : part;
   } catch {
     throw new Refusal(400, 'the URL is not percent-encoded UTF-8');
   }

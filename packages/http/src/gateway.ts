@@ -119,20 +119,7 @@ export class Gateway {
   }
 
   handle(request: IncomingMessage, response: ServerResponse): void {
-    if (this.origins.applyCors(request, response)) return;
-    const { steps, search } = this.parse(request);
-    let isOperator = false;
-    this.authenticate(request)
-      .then((sender) => {
-        isOperator = sender.access !== 'user';
-        confirmUser(sender, request, response);
-        return this.route({ request, response, search, sender }, steps.map(decoded));
-      })
-      .catch((error: unknown) => {
-        if (error instanceof Refusal && error.limit !== undefined) this.refusals.report(error.limit);
-        if (response.headersSent) response.destroy();
-        else this.output.problem(response, error, isOperator);
-      });
+    if (!this.origins.applyCors(request, response)) void this.serve(request, response);
   }
 
   /** Ends the streams whose credentials no longer hold. */
@@ -160,26 +147,40 @@ export class Gateway {
     })());
   }
 
-  /** A request holds memory while it waits for a session store or an issuer. */
-  private async authenticate(request: IncomingMessage): Promise<Principal> {
-    const release = this.usage.take('callMemory', undefined, CONNECTION_BYTES + requestBytes(request));
+  private async serve(request: IncomingMessage, response: ServerResponse): Promise<void> {
+    let isOperator = false;
     try {
-      return await this.authenticator.check(request);
-    } finally {
-      release();
+      const { steps, search } = this.parse(request);
+      let sender: Principal;
+      // A request holds memory while it waits for a session store or an issuer.
+      const release = this.usage.take('callMemory', undefined, CONNECTION_BYTES + requestBytes(request));
+      try {
+        sender = this.authenticator.operatorOf(request) ?? (await this.authenticator.userOf(request));
+      } finally {
+        release();
+      }
+      isOperator = sender.access !== 'user';
+      confirmUser(sender, request, response);
+      const exchange = { request, response, search, sender };
+      const names = steps.map(decoded);
+      if (names[0] === OPENAPI && names.length === 1) await this.describe(exchange);
+      else await this.route(exchange, await this.open(names[0]!), names);
+    } catch (error) {
+      if (error instanceof Refusal && error.limit !== undefined) this.refusals.report(error.limit);
+      if (response.headersSent) response.destroy();
+      else this.output.problem(response, error, isOperator);
     }
   }
 
   private parse({ url = '' }: IncomingMessage): { steps: string[]; search: string } {
-    const [path = '', ...search] = url.split('?');
+    const mark = url.indexOf('?');
+    const path = mark < 0 ? url : url.slice(0, mark);
     const steps = path.startsWith(this.prefix) ? path.slice(this.prefix.length).split('/') : [''];
-    return { steps, search: search.join('?') };
+    return { steps, search: mark < 0 ? '' : url.slice(mark + 1) };
   }
 
-  private async route(exchange: Exchange, steps: readonly string[]): Promise<void> {
+  private route(exchange: Exchange, served: Served, steps: readonly string[]): Promise<void> {
     const [first = '', second = '', third = ''] = steps;
-    if (first === OPENAPI && steps.length === 1) return this.describe(exchange);
-    const served = await this.open(first);
     if (this.closing !== undefined) throw stopping();
     if (steps.length === 2) return this.call(exchange, served, second);
     if (steps.length === 3 && second === 'events') return this.listen(exchange, served, third);

@@ -3,6 +3,9 @@ import { use, type CallOptions, type EngineClient, type EngineDescription } from
 import { CALL_TIMEOUT_MS } from './limits.js';
 import { UserTurns } from './user-turns.js';
 
+/** Limits the views that are left behind when tokens are replaced. */
+const MAX_VIEWS = 256;
+
 /**
  * Makes the calls of unrelated callers. A client's calls run in order, so those that have to wait get a second client.
  */
@@ -10,6 +13,8 @@ export class SharedClient {
   readonly prompt: EngineClient;
   private readonly patient: EngineClient;
   readonly turns: UserTurns;
+  /** The view of {@link prompt} for each operator, because creating a view takes longer than making a call. */
+  private readonly views = new Map<string | undefined, EngineClient>();
 
   constructor(
     engine: EngineDescription,
@@ -36,10 +41,22 @@ export class SharedClient {
     await Promise.all([this.prompt.close(), this.patient.close()]);
   }
 
+  private viewFor(options: CallOptions): EngineClient {
+    for (const name in options)
+      if (name !== 'operator' && (name !== 'trace' || options.trace !== undefined))
+        return this.prompt.withOptions(options);
+    let view = this.views.get(options.operator);
+    if (view === undefined) {
+      if (this.views.size === MAX_VIEWS) this.views.clear();
+      this.views.set(options.operator, (view = this.prompt.withOptions(options)));
+    }
+    return view;
+  }
+
   private async send(name: string, args: readonly unknown[], options: CallOptions): Promise<unknown> {
     const began = performance.now();
     try {
-      return await this.prompt.withOptions(options).call(name, ...args);
+      return await this.viewFor(options).call(name, ...args);
     } catch (error) {
       if ((error as { code?: unknown }).code !== 'COTERIE_E_CALL_BLOCKED') throw error;
       const timeout = Math.max(1, Math.round(CALL_TIMEOUT_MS - (performance.now() - began)));

@@ -41,10 +41,19 @@ export class Authenticator {
 
   /** @throws Refusal */
   async check(request: IncomingMessage): Promise<Principal> {
-    const { tokens, authenticate } = this.credentials;
+    return this.operatorOf(request) ?? this.userOf(request);
+  }
+
+  /** Returns undefined unless the request carries an operator's token. */
+  operatorOf(request: IncomingMessage): Principal | undefined {
     const token = bearerOf(request);
-    const operator = token === undefined ? undefined : tokens.find(token);
-    if (operator !== undefined) return operator;
+    return token === undefined ? undefined : this.credentials.tokens.find(token);
+  }
+
+  /** Authenticates a request that carries no operator's token. @throws Refusal */
+  async userOf(request: IncomingMessage): Promise<Principal> {
+    const { authenticate } = this.credentials;
+    const token = bearerOf(request);
     if (authenticate !== undefined) {
       if (token === undefined || request.headers.cookie !== undefined) this.origins.refuseForgery(request);
       const user = await this.ask(authenticate, request);
