@@ -1,10 +1,12 @@
 /*
- * The part `etcd`: durable writes and linearizable reads over HTTP, beside etcd's HTTP gateway, in turns on one
- * machine. Then the same writers with and without live queries of other rows, each on a connection of its own. The part
- * `users`: one user's reads of a row, while another sits at every limit of a node with 256 MiB. It needs root, for the
- * cgroup. The part `memory`: what a node holds for each stream.
+ * The part `etcd`: calls over HTTP, beside etcd's HTTP gateway and other built checkouts, in turns on one machine. Its
+ * loads are durable writes, linearizable reads, the writes of a lone caller, writes that arrive at random times, and
+ * writes during live queries of other rows, each on a connection of its own. The part `users`: one user's reads of a
+ * row, while another sits at every limit of a node with 256 MiB. It needs root, for the cgroup. The part `memory`: what
+ * a node holds for each stream.
  *
- * usage: npm run bench -- http [--parts etcd,users,memory --seconds 3 --rounds 3 --writers 64 --watchers 10000
+ * usage: npm run bench -- http [--parts etcd,users,memory --loads writes,reads,lone,arrivals,watchers
+ *   --before CHECKOUT... --seconds 3 --rounds 3 --warm-up 9 --writers 64 --rates 150,1000 --watchers 10000
  *   --folder /var/tmp]
  */
 import { parseArgs } from 'node:util';
@@ -16,9 +18,13 @@ import { memoryOfStreams } from './http/memory.js';
 const { values } = parseArgs({
   options: {
     parts: { type: 'string', default: 'etcd,users,memory' },
+    loads: { type: 'string', default: 'writes,reads,lone,arrivals,watchers' },
+    before: { type: 'string', multiple: true, default: [] },
     seconds: { type: 'string', default: '3' },
     rounds: { type: 'string', default: '3' },
+    'warm-up': { type: 'string', default: '9' },
     writers: { type: 'string', default: '64' },
+    rates: { type: 'string', default: '150,1000' },
     watchers: { type: 'string', default: '10000' },
     folder: { type: 'string', default: '/var/tmp' },
   },

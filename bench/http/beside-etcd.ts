@@ -1,40 +1,69 @@
+import { mkdtempSync, rmSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import { cpus, loadavg } from 'node:os';
+import { basename, join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Cluster } from '../durable/cluster.js';
+import { temporaryFolder } from '@coterie/test-support';
+import { atRandomTimes } from '../arrivals.js';
+import { Cluster, type Product } from '../durable/cluster.js';
 import { watch, type HttpWriter } from './connections.js';
-import { httpProducts } from './products.js';
+import { copyMember, httpProducts } from './products.js';
 import { versionOf } from '../locks/etcd.js';
 import { NODES } from '../locks/service.js';
+import { median, percentiles, type Percentiles } from '../report.js';
 
 const KEYS = 10_000;
 const VALUE = Buffer.alloc(256, 'v');
-const WARM_UP_ROUNDS = 3;
 const SETTLE_MS = 2000;
 
-type Options = Readonly<Record<'seconds' | 'rounds' | 'writers' | 'watchers' | 'folder', string>>;
+type Option = 'loads' | 'seconds' | 'rounds' | 'warm-up' | 'writers' | 'rates' | 'watchers' | 'folder';
+type Options = Readonly<Record<Option, string> & { before: readonly string[] }>;
 
-/** Calls a second, and microseconds of CPU time for one in the three nodes. */
-type Round = readonly [rate: number, cost: number];
+/** Calls a second, microseconds of CPU time for one call in the three nodes, and the latency in milliseconds. */
+type Round = Percentiles & { readonly rate: number; readonly cost: number };
+type Run = () => Promise<Round>;
 
-const median = (all: readonly number[]): number => all.toSorted((a, b) => a - b)[all.length >> 1]!;
 const inParallel = (count: number, loop: (at: number) => Promise<void>): Promise<unknown> =>
   Promise.all(Array.from({ length: count }, (_, at) => loop(at)));
 
-async function measure(values: Options, cluster: Cluster, kind: 'put' | 'get' = 'put'): Promise<Round> {
+function call(cluster: Cluster, at: number, kind: 'put' | 'get'): Promise<void> {
+  // A row that does not change would not be replicated.
+  VALUE.write(`${Math.random()}`);
+  const writer = cluster.writers[at % NODES.length] as HttpWriter;
+  return writer[kind](`key-${Math.floor(Math.random() * KEYS)}`, VALUE);
+}
+
+/** @param load returns the duration of each call */
+async function roundOf(cluster: Cluster, load: () => Promise<number[]>): Promise<Round> {
   const [start, before] = [performance.now(), cluster.processorTime];
-  let writes = 0;
-  await inParallel(Number(values.writers), async (at) => {
-    for (; performance.now() < start + 1000 * Number(values.seconds); writes++) {
-      // A row that does not change would not be replicated.
-      VALUE.write(`${Math.random()}`);
-      await (cluster.writers[at % NODES.length] as HttpWriter)[kind](
-        `key-${Math.floor(Math.random() * KEYS)}`,
-        VALUE,
-      );
-    }
+  const durations = await load();
+  const rate = (1000 * durations.length) / (performance.now() - start);
+  return {
+    rate,
+    cost: (1000 * (cluster.processorTime - before)) / durations.length,
+    ...percentiles(durations),
+  };
+}
+
+function measure(values: Options, cluster: Cluster, kind: 'put' | 'get' = 'put'): Promise<Round> {
+  return roundOf(cluster, async () => {
+    const durations: number[] = [];
+    const end = performance.now() + 1000 * Number(values.seconds);
+    await inParallel(Number(values.writers), async (at) => {
+      for (let start = performance.now(); start < end; start = performance.now()) {
+        await call(cluster, at, kind);
+        durations.push(performance.now() - start);
+      }
+    });
+    return durations;
   });
-  return [(1000 * writes) / (performance.now() - start), (1000 * (cluster.processorTime - before)) / writes];
+}
+
+/** All writes go to one node, whose client then has as many of them pending as possible. */
+function atRate(values: Options, cluster: Cluster, rate: number): Promise<Round> {
+  return roundOf(cluster, () =>
+    atRandomTimes(rate, 1000 * Number(values.seconds), () => call(cluster, 0, 'put')),
+  );
 }
 
 async function withWatchers(values: Options, cluster: Cluster): Promise<Round> {
@@ -53,34 +82,77 @@ async function withWatchers(values: Options, cluster: Cluster): Promise<Round> {
   return round;
 }
 
+/** Returns the product of this checkout, and those of other built checkouts, by their names. */
+async function checkouts({ before }: Options, folder: string): Promise<Map<string, Product>> {
+  const products = new Map([['Coterie', (await httpProducts()).Coterie]]);
+  for (const checkout of before) {
+    const programs = mkdtempSync(join(folder, 'programs-'));
+    copyMember(programs, resolve(checkout));
+    products.set(basename(checkout), (await httpProducts(programs)).Coterie);
+  }
+  return products;
+}
+
+function casesOf(values: Options, name: string, cluster: Cluster): Record<string, Run> {
+  const arrivals = values.rates
+    .split(',')
+    .filter(Boolean)
+    .map((rate) => [`${rate} writes a second at random times`, () => atRate(values, cluster, Number(rate))]);
+  const watched = { [`writes with ${values.watchers} watchers`]: () => withWatchers(values, cluster) };
+  const cases: Record<string, Record<string, Run>> = {
+    writes: { writes: () => measure(values, cluster) },
+    reads: { 'linearizable reads': () => measure(values, cluster, 'get') },
+    lone: { 'writes of a lone caller': () => measure({ ...values, writers: '1' }, cluster) },
+    arrivals: Object.fromEntries(arrivals),
+    watchers: name === 'Coterie' && values.watchers !== '0' ? watched : {},
+  };
+  const chosen = values.loads.split(',').map((load) => {
+    if (Object.hasOwn(cases, load)) return cases[load];
+    throw new Error(`--loads takes ${Object.keys(cases).join(', ')}, but not "${load}"`);
+  });
+  return Object.assign({}, ...chosen);
+}
+
 export async function besideEtcd(values: Options): Promise<void> {
-  const products = await httpProducts();
-  await using own = new Cluster(products.Coterie, values.folder);
-  await using etcd = new Cluster(products.etcd, values.folder);
   console.log(`${cpus().length} x ${cpus()[0]!.model}, Node ${process.version}, ${versionOf('etcd')}`);
-  await Promise.all([own.start(), etcd.start()]);
-  for (let round = 0; round < WARM_UP_ROUNDS; round++) await measure(values, own);
-  for (let round = 0; round < WARM_UP_ROUNDS; round++) await measure(values, own, 'get');
-  await measure(values, etcd);
-  type Case = readonly [name: string, run: () => Promise<Round>, rounds: Round[]];
-  const cases: readonly Case[] = [
-    ['Coterie, writes', () => measure(values, own), []],
-    ['etcd, writes', () => measure(values, etcd), []],
-    ['Coterie, linearizable reads', () => measure(values, own, 'get'), []],
-    ['etcd, linearizable reads', () => measure(values, etcd, 'get'), []],
-    ...(values.watchers === '0'
-      ? []
-      : [[`Coterie, writes with ${values.watchers} watchers`, () => withWatchers(values, own), []] as Case]),
-  ];
-  for (let round = 0; round < Number(values.rounds); round++)
-    for (const [, run, rounds] of cases) rounds.push(await run());
+  const programs = temporaryFolder('coterie-bench-');
+  const clusters = new Map<string, Cluster>();
+  /** The rounds by load and product. */
+  const results = new Map<string, Map<string, Round[]>>();
+  try {
+    const products = (await checkouts(values, programs)).set('etcd', (await httpProducts()).etcd);
+    for (const [name, product] of products) clusters.set(name, new Cluster(product, values.folder));
+    const cases = [...clusters].map(([name, cluster]) => [name, casesOf(values, name, cluster)] as const);
+    await Promise.all([...clusters.values()].map((cluster) => cluster.start()));
+    const warmUp = { ...values, seconds: values['warm-up'] };
+    for (const [name, cluster] of clusters) {
+      // etcd has no just-in-time compiler.
+      await measure(name === 'etcd' ? values : warmUp, cluster);
+      if (name !== 'etcd' && values.loads.includes('reads')) await measure(warmUp, cluster, 'get');
+    }
+    for (const load of Object.keys(cases[0]![1])) {
+      const rounds = new Map(cases.flatMap(([name, runs]) => (load in runs ? [[name, [] as Round[]]] : [])));
+      results.set(load, rounds);
+      for (let round = 0; round < Number(values.rounds); round++) {
+        // The order alternates, because a cluster goes on compacting and collecting garbage during the next one's turn.
+        for (const [name, runs] of round % 2 === 0 ? cases : cases.toReversed())
+          rounds.get(name)?.push(await runs[load]!());
+      }
+    }
+  } finally {
+    for (const cluster of clusters.values()) await cluster[Symbol.asyncDispose]();
+    rmSync(programs, { recursive: true });
+  }
   console.log(
     `${values.writers} writers, median of ${values.rounds} rounds, load average ${loadavg()[0]!.toFixed(1)}`,
   );
-  for (const [name, , rounds] of cases) {
-    const [rate, cost] = [0, 1].map((column) => Math.round(median(rounds.map((round) => round[column]!))));
-    console.log(
-      `${name}: ${rate} a second (${rounds.map(([each]) => Math.round(each)).join(', ')}), ${cost} µs of CPU each`,
-    );
-  }
+  for (const [load, products] of results)
+    for (const [name, rounds] of products) {
+      const of = (figure: keyof Round, digits = 0): string =>
+        median(rounds.map((round) => round[figure]))!.toFixed(digits);
+      const rates = rounds.map(({ rate }) => Math.round(rate)).join(', ');
+      console.log(
+        `${name}, ${load}: ${of('rate')} a second (${rates}), ${of('cost')} µs of CPU each, p50 ${of('p50', 2)} ms, p99 ${of('p99', 2)} ms`,
+      );
+    }
 }
