@@ -52,7 +52,7 @@ export const errors = declareErrors({
   },
   COTERIE_W_HTTP_START: {
     meaning:
-      'The daemon does not serve HTTP. Either it cannot listen on its address, or a file or an engine that the http section names is missing or unusable. The rest of the node works.',
+      'The daemon does not serve HTTP. Either it cannot listen on its address, or a file or an engine that the http section names is missing or unusable. Unless only an engine is missing, /readyz responds with 503. The rest of the node works.',
     remedy: 'Fix the cause that the message names. The daemon retries automatically.',
   },
 });

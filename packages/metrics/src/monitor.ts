@@ -71,7 +71,10 @@ export class Monitor {
       case '/livez':
         return plain(200, 'alive');
       case '/readyz':
-        return readiness(this.ports.observations, query.has('quorate'), this.quarantine);
+        return readiness(this.ports.observations, query.has('quorate'), {
+          quarantine: this.quarantine,
+          lacksHttp: this.ports.database.get('runtime.http.listening')?.value === 0,
+        });
       default:
         return plain(404, 'ask for /metrics, /livez, /readyz or /readyz?quorate');
     }

@@ -8,6 +8,7 @@ import {
   Timers,
   inject,
   reportProblem,
+  value,
   type ConfigurationFault,
   type FrontEnd,
   type Timer,
@@ -18,6 +19,11 @@ import type { Section, ServerData, ServerNote } from './settings.js';
 const RETRY_MS = 10_000;
 /** How long a stopping server waits for the calls in flight. */
 const STOP_TIMEOUT_MS = 2000;
+/**
+ * `/readyz` reads this key. `Owner.setUnready` would also hold up the commands that repair a cluster, such as
+ * `coterie cluster remove`, which do not need HTTP.
+ */
+const LISTENING = 'runtime.http.listening';
 
 /**
  * Runs the HTTP server in a thread of its own, as a client of the daemon: so no load on it keeps the ring's thread from
@@ -59,6 +65,8 @@ export class HttpFrontEnd implements FrontEnd {
 
   private change(): Promise<void> {
     return (this.changed = this.changed.then(async () => {
+      if (this.config.present) this.database.set(LISTENING, value.u8(0));
+      else this.database.delete(LISTENING);
       await this.close();
       if (this.config.present && !this.stopped) this.open(this.config.section);
       else this.setFault(undefined);
@@ -85,7 +93,7 @@ export class HttpFrontEnd implements FrontEnd {
     }));
     thread.on('error', ({ message }: Error) => this.thread === thread && this.failed(message));
     thread.on('message', (note: ServerNote) => {
-      if (note.kind === 'listening') this.listening(section, served);
+      if (note.kind === 'listening' && this.thread === thread) this.listening(section, served);
       else if (note.kind === 'warning') this.log.warn(note.text);
       else if (note.kind === 'refused') this.refusals.report(note.limit, note.count);
       else if ('problem' in note && this.thread === thread)
@@ -95,6 +103,7 @@ export class HttpFrontEnd implements FrontEnd {
 
   private listening({ listen, tls_cert_file: certificate }: Section, engines: string): void {
     this.setFault(undefined);
+    this.database.set(LISTENING, value.u8(1));
     this.log.info(`serves ${engines} at ${certificate === undefined ? 'http' : 'https'}://${listen}/`);
     if (certificate === undefined && !/^(127\.|\[::1\]|localhost:)/.test(listen))
       this.log.warn(`COTERIE_W_HTTP_CLEARTEXT: ${listen} has no TLS certificate`);
@@ -103,6 +112,7 @@ export class HttpFrontEnd implements FrontEnd {
   private failed(reason: string): void {
     if (reason !== this.fault) this.log.warn(`COTERIE_W_HTTP_START: cannot serve HTTP: ${reason}`);
     this.setFault(reason);
+    this.database.set(LISTENING, value.u8(0));
     this.retry.start(RETRY_MS);
   }
 
