@@ -60,6 +60,30 @@ export function firstFile(cluster: string, keyfile: string, node: ListedNode): s
   ].join('\n');
 }
 
+/**
+ * Like {@link firstFile}, but keeps the other settings and sections of an existing file.
+ * @param totem the settings to replace or add in that section
+ */
+export function withOnlyNode(
+  text: string,
+  totem: Readonly<Record<string, string>>,
+  node: ListedNode,
+): string {
+  let result = text;
+  for (const [key, value] of Object.entries(totem)) {
+    const sections = sectionsAt(result, 'totem');
+    const line = entriesOf(sections, key).at(-1)?.line;
+    const place = line ?? sections.at(-1)?.endLine;
+    if (place === undefined)
+      throw new CoterieError('COTERIE_E_CLUSTER', 'the configuration has no section totem');
+    result = spliced(result, place, line === undefined ? 0 : 1, [`  ${key}: ${value}`]);
+  }
+  return nodeSections(result).reduceRight(
+    (rest, { line, endLine = line }) => spliced(rest, line, endLine - line + 1, []),
+    withNode(result, node),
+  );
+}
+
 /** All settings under keys such as `totem.keyfile`. Of sections with the same name, the last one counts. */
 export function settingsOf(text: string): ReadonlyMap<string, string> {
   const settings = new Map<string, string>();

@@ -37,6 +37,12 @@ export function isSample(text: string): boolean {
   return nodesOf(text).length === 1 && isDeepStrictEqual(settingsOf(text), SAMPLE);
 }
 
+/** Returns whether a project still has the generator's nodelist, whose addresses are reserved for documentation. */
+export function hasPlaceholders(text: string): boolean {
+  const placeholders = [1, 2, 3].map((id) => ({ id, name: '', addresses: [`192.0.2.${id}`], votes: 1 }));
+  return isDeepStrictEqual(nodesOf(text), placeholders);
+}
+
 /** Returns undefined if there is no such file. */
 export function contentOf(path: string): Buffer | undefined {
   try {
@@ -57,15 +63,17 @@ export function stateDirOf(text: string): string {
   return settingsOf(text).get('system.state_dir') ?? defaultStateDir();
 }
 
-export function inTheWay(path: string): Error {
-  return refusal(
-    `${path} exists, and nothing was changed on this machine: --force replaces it, and keeps a copy`,
-  );
+/** @param isReplaced false for the file of another installation, which shares only the state folder */
+export function inTheWay(path: string, isReplaced = true): Error {
+  const effect = isReplaced
+    ? 'replaces it, and keeps a copy'
+    : 'ignores it, and sets the state of its node aside';
+  return refusal(`${path} exists, and nothing was changed on this machine: --force ${effect}`);
 }
 
 /** Fails before anything has changed if this user cannot write the configuration. */
-export function mustBeWritable(): void {
-  const probe = `${CONF}.${process.pid}`;
+export function mustBeWritable(conf: string): void {
+  const probe = `${conf}.${process.pid}`;
   writeWhole(probe, Buffer.of(), 0o600);
   rmSync(probe);
 }

@@ -10,29 +10,40 @@ import { mayHoldSecrets } from '@coterie/sdk/host';
 import { ownerOf } from '../../owner.js';
 import { connectAdmin } from './admin.js';
 import { keyfileOf } from '../../conf-text.js';
-import { CONF, contentOf, install, mustBeWritable, setStateAside, stateDirOf, textIn } from './node-files.js';
+import { mustRunProject, workingDirectoryIn, type Installation } from './installation.js';
+import {
+  CONF,
+  contentOf,
+  hasPlaceholders,
+  install,
+  isSample,
+  mustBeWritable,
+  setStateAside,
+  stateDirOf,
+  textIn,
+} from './node-files.js';
 import { nodeView } from './node-view.js';
 import { refusal, waitFor } from './refusal.js';
 
-const UNIT = 'coterie.service';
 const COROSYNC_CONF = '/etc/corosync/corosync.conf';
 
 /** Milliseconds for a daemon to stop, as in the unit, and to become ready. */
 const TIMEOUT = 100_000;
 
-/** The daemon of this machine: `coterie.service` if systemd has that unit, otherwise a detached process. */
+/** The daemon of this machine: a unit of systemd if the installation has one, otherwise a detached process. */
 export class Service {
   private readonly runDir = defaultRunDir();
 
   private constructor(
     readonly kind: 'systemd' | 'detached',
+    private readonly installation: Installation,
     /** The folder of the package of the command `coterie`. */
     private readonly cli: string,
     private readonly say: (line: string) => void,
   ) {}
 
   /** Refuses a machine that serves a cluster with another configuration file. */
-  static async find(cli: string, say: (line: string) => void): Promise<Service> {
+  static async find(installation: Installation, cli: string, say: (line: string) => void): Promise<Service> {
     const theirs = existsSync(COROSYNC_CONF) ? textIn(COROSYNC_CONF) : undefined;
     const owner = theirs === undefined ? undefined : ownerOf(COROSYNC_CONF, theirs);
     if (owner !== undefined)
@@ -43,22 +54,30 @@ export class Service {
       throw refusal(
         'corosync.service runs on this machine. If it has no cluster to serve, run: systemctl disable --now corosync',
       );
-    const unit = systemd && (await property(UNIT, 'LoadState')) === 'loaded';
-    const service = new Service(unit ? 'systemd' : 'detached', cli, say);
-    mustBeWritable();
+    const kind = systemd && (await usesUnit(installation)) ? 'systemd' : 'detached';
+    const service = new Service(kind, installation, cli, say);
+    mustBeWritable(installation.conf);
     if (await service.listens()) await service.mustUseOurFile();
     return service;
+  }
+
+  /** Returns the files with which this machine is, or was, a node. Replacing its state needs `--force`. */
+  configuredBy(): string[] {
+    return [...new Set([this.installation.conf, CONF])].filter((file) => {
+      const text = textIn(file);
+      return text !== undefined && !(file === CONF ? isSample(text) : hasPlaceholders(text));
+    });
   }
 
   /** Runs the daemon with this configuration and key, and waits until it is ready. After a kill it can be repeated. */
   async become(text: string, key: Buffer, { keepState }: { readonly keepState: boolean }): Promise<void> {
     const conf = Buffer.from(text);
     const keyfile = keyfileOf(text);
-    if (!contentOf(CONF)?.equals(conf) || !contentOf(keyfile)?.equals(key)) {
+    if (!contentOf(this.installation.conf)?.equals(conf) || !contentOf(keyfile)?.equals(key)) {
       await this.stop();
       if (!keepState) setStateAside(stateDirOf(text), this.say);
       install(keyfile, key, 0o400, this.say);
-      install(CONF, conf, mayHoldSecrets(text) ? 0o640 : 0o644, this.say);
+      install(this.installation.conf, conf, mayHoldSecrets(text) ? 0o640 : 0o644, this.say);
     }
     await this.start();
     await this.ready('Check that UDP port 5405 is open between all nodes, and repeat the command');
@@ -85,27 +104,30 @@ export class Service {
   }
 
   private async start(): Promise<void> {
+    const { conf, unit, project } = this.installation;
     if (this.kind === 'systemd') {
-      await run('systemctl', 'enable', UNIT);
-      await run('systemctl', 'start', UNIT);
-      return this.say(`The daemon runs as ${UNIT} of systemd, and starts with the machine.`);
+      await run('systemctl', 'enable', (await isLoaded(unit!)) ? unit! : join(project!, unit!));
+      await run('systemctl', 'start', unit!);
+      return this.say(`The daemon runs as ${unit} of systemd, and starts with the machine.`);
     }
     const core = dirname(createRequire(join(this.cli, 'package.json')).resolve('@coterie/core/package.json'));
+    const args = ['-c', conf, ...(project === undefined ? [] : ['--project', project])];
     if (!(await this.listens())) {
-      await run(process.execPath, join(core, 'bin', 'coteried.js'), '-c', CONF).catch(
-        async (error: unknown) => {
-          // The daemon of an interrupted command may have been faster.
-          if (!(await this.listens())) throw error;
-        },
-      );
+      await run(process.execPath, join(core, 'bin', 'coteried.js'), ...args).catch(async (error: unknown) => {
+        // The daemon of an interrupted command may have been faster.
+        if (!(await this.listens())) throw error;
+      });
     }
     this.say(
-      `The daemon runs detached, because this machine has no ${UNIT}. After a reboot, start it with: coteried -c ${CONF}`,
+      project === undefined
+        ? `The daemon runs detached, because this machine has no ${unit}. After a reboot, start it with: coteried -c ${conf}`
+        : `The daemon runs detached, because ${unit === undefined ? 'the project has no unit file' : 'systemd does not run'}. After a reboot, run in ${project}: npx coteried -c corosync.conf`,
     );
   }
 
   private async stop(): Promise<void> {
-    if (this.kind === 'systemd') await run('systemctl', 'stop', UNIT);
+    const { unit } = this.installation;
+    if (this.kind === 'systemd' && (await isLoaded(unit!))) await run('systemctl', 'stop', unit!);
     // A daemon that starts listens before it writes its pid, and one that stops removes its pid before it has saved
     // all.
     let pid: number | undefined;
@@ -140,8 +162,26 @@ export class Service {
       );
     });
     const { path } = await admin.read();
-    if (path !== CONF) throw refusal(`${inTheWay} with ${path}: stop it first`);
+    if (path !== this.installation.conf) throw refusal(`${inTheWay} with ${path}: stop it first`);
   }
+}
+
+/** A project's unit file counts before systemd knows it. Refuses a unit that could not run the project. */
+async function usesUnit(installation: Installation): Promise<boolean> {
+  const { unit, project } = installation;
+  if (unit === undefined) return false;
+  const loaded = await isLoaded(unit);
+  if (project === undefined) return loaded;
+  if (process.getuid?.() !== 0) throw refusal(`cannot start ${unit}: run the command as root`);
+  mustRunProject(
+    installation,
+    loaded ? await property(unit, 'WorkingDirectory') : workingDirectoryIn(installation),
+  );
+  return true;
+}
+
+async function isLoaded(unit: string): Promise<boolean> {
+  return (await property(unit, 'LoadState')) === 'loaded';
 }
 
 /** False for a zombie, and for another program that has got the pid of a stale file. */

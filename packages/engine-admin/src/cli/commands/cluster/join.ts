@@ -3,8 +3,9 @@ import { defaultRunDir } from '@coterie/sdk/client';
 import { thisMachine } from '../../cluster/applicant.js';
 import { keyfileOf, nodesOf } from '../../../conf-text.js';
 import { Conversation } from '../../cluster/conversation.js';
+import { installationOf } from '../../cluster/installation.js';
 import { withdraw } from '../../cluster/inviter.js';
-import { CONF, contentOf, inTheWay, isSample, KEY, textIn } from '../../cluster/node-files.js';
+import { contentOf, inTheWay, textIn } from '../../cluster/node-files.js';
 import { nodeView } from '../../cluster/node-view.js';
 import { refusal } from '../../cluster/refusal.js';
 import { Service } from '../../cluster/service.js';
@@ -17,7 +18,7 @@ const TIMEOUT = 600_000;
 export default class Join extends Command {
   static override summary = 'Make this machine a node of the cluster that has invited it';
   static override description =
-    'Fetches the configuration and the key from the inviting node over TLS, and starts the daemon. If the command is interrupted, run it again.';
+    "Fetches the configuration and the key from the inviting node over TLS, and starts the daemon. In the project of a daemon, the command replaces the project's corosync.conf and key, and starts the project's unit. If the command is interrupted, run it again.";
   static override usage = 'cluster join [TOKEN] [--address ADDRESS]... [--force] [--json]';
   static override enableJsonFlag = true;
   /** A token that was wrapped comes as several words. */
@@ -43,18 +44,25 @@ export default class Join extends Command {
   async run(): Promise<{ node: number; file: string; service: string }> {
     const { argv, flags } = await this.parse(Join, unwrapToken(this.argv));
     const token = await readToken(argv as string[]);
-    const service = await Service.find(this.config.root, (line) => this.log(line));
-    const result = (node: number) => ({ node, file: CONF, service: service.kind });
+    const installation = installationOf(this.config.root);
+    const { conf, project } = installation;
+    const service = await Service.find(installation, this.config.root, (line) => this.log(line));
+    const result = (node: number) => ({ node, file: conf, service: service.kind });
     const isForeign = (keyfile: string): boolean | undefined => {
       const key = contentOf(keyfile);
       return key && fingerprintOf(key) !== token.fingerprint;
     };
 
-    const earlier = textIn(CONF);
-    const configured = earlier !== undefined && !isSample(earlier);
-    const ours = configured && isForeign(keyfileOf(earlier)) === false;
-    if (!flags.force && configured && !ours) throw inTheWay(CONF);
-    if (!flags.force && !configured && isForeign(KEY)) throw inTheWay(KEY);
+    const earlier = textIn(conf) ?? '';
+    const [configured] = service.configuredBy();
+    const ours = configured === conf && isForeign(keyfileOf(earlier)) === false;
+    // No node has used the key that the generator wrote.
+    const unused = project !== undefined && configured === undefined ? installation.key : undefined;
+    const mustBeFree = (keyfile: string): void => {
+      if (!flags.force && keyfile !== unused && isForeign(keyfile)) throw inTheWay(keyfile);
+    };
+    if (!flags.force && configured !== undefined && !ours) throw inTheWay(configured, configured === conf);
+    if (configured === undefined) mustBeFree(installation.key);
     const opened = await Conversation.open(token).catch((error: Error) => error);
     if (opened instanceof Error) {
       // The inviting node may have finished an interrupted join, and so used the invitation up.
@@ -70,7 +78,7 @@ export default class Join extends Command {
     const { node, text, key } = await inviter.receive(TIMEOUT);
     if (typeof node !== 'number' || typeof text !== 'string' || typeof key !== 'string')
       throw refusal('the inviting node has sent no configuration: install the same release on both machines');
-    if (!flags.force && isForeign(keyfileOf(text))) throw inTheWay(keyfileOf(text));
+    mustBeFree(keyfileOf(text));
     await withdraw(defaultRunDir());
     const resumed = ours && nodesOf(earlier).some(({ id, name }) => id === node && name === machine.name);
     await service.become(text, Buffer.from(key, 'base64'), { keepState: resumed });

@@ -3,7 +3,8 @@ import { CoterieError } from '@coterie/sdk';
 import { defaultRunDir } from '@coterie/sdk/client';
 import { nodesOf } from '../../../conf-text.js';
 import { connectAdmin } from '../../cluster/admin.js';
-import { CONF, stateDirOf } from '../../cluster/node-files.js';
+import { installationOf, MACHINE, type Installation } from '../../cluster/installation.js';
+import { stateDirOf } from '../../cluster/node-files.js';
 import { nodeView, type NodeView } from '../../cluster/node-view.js';
 import { refusal } from '../../cluster/refusal.js';
 import { Restoration } from '../../cluster/restoration.js';
@@ -32,8 +33,8 @@ export default class Restore extends Command {
   async run(): Promise<{ records: Readonly<Record<string, number>> }> {
     const { argv } = await this.parse(Restore);
     const say = (line: string): void => this.log(line);
-    const text = await configuration();
-    const service = await Service.find(this.config.root, say);
+    const { text, installation } = await configuration(this.config.root);
+    const service = await Service.find(installation, this.config.root, say);
     using restoration = new Restoration(stateDirOf(text), (await wholeCluster(text)).node);
     await restoration.unpack(argv as string[], this.config.root);
     const { engines } = await wholeCluster(text);
@@ -50,7 +51,7 @@ export default class Restore extends Command {
 }
 
 /** Refuses a daemon that this command would not know how to restart. */
-async function configuration(): Promise<string> {
+async function configuration(cli: string): Promise<{ text: string; installation: Installation }> {
   await using admin = await connectAdmin(defaultRunDir(), RESTORE_STOPPED).catch((error: unknown) => {
     if (!(error instanceof CoterieError) || error.code !== 'COTERIE_E_CLIENT_ABSENT') throw error;
     throw refusal(
@@ -59,7 +60,8 @@ async function configuration(): Promise<string> {
     );
   });
   const { path, text } = await admin.read();
-  if (path === CONF) return text;
+  const installation = path === MACHINE.conf ? MACHINE : installationOf(cli);
+  if (path === installation.conf) return { text, installation };
   throw refusal(
     `the daemon runs with ${path}, so this command cannot restart it. Instead, ${RESTORE_STOPPED}`,
   );
