@@ -1,7 +1,8 @@
 import { createInterface } from 'node:readline/promises';
 import { CoterieError } from '@coterie/sdk';
 import { serviceOf } from '@coterie/sdk/define';
-import { KINDS, isService, nameOf, type Kind, type Wishes } from './project.js';
+import { faultOfName } from './names.js';
+import { KINDS, isService, type Kind, type Wishes } from './project.js';
 
 /** Asks the user a question. An empty answer stands for the suggestion. */
 export type Asker = (question: string, suggestion: string) => Promise<string>;
@@ -16,11 +17,13 @@ export type Wanted = Partial<Wishes> & { readonly yes?: boolean | undefined };
 export async function askFor(wanted: Wanted, ask: Asker | undefined = terminal()): Promise<Wishes> {
   const question = wanted.yes ? undefined : ask;
   const kind = wanted.kind ?? (await choose(question));
-  const packageName = wanted.packageName ?? (await chooseName(question, kind));
+  const packageName = wanted.packageName ?? (await chooseName(question, kind, wanted.lowLevel));
   const { directory, encrypt, lowLevel } = wanted;
   // Callers of the short form use its name, so its number is no reason to begin a dialogue.
   const numbered = kind === 'engine' && (lowLevel === true || wanted.packageName === undefined);
-  const service = wanted.service ?? (numbered ? await chooseService(question, packageName) : undefined);
+  const isValid = faultOfName({ kind, packageName, lowLevel }) === undefined;
+  const service =
+    wanted.service ?? (numbered && isValid ? await chooseService(question, packageName) : undefined);
   return { kind, packageName, service, directory, encrypt, lowLevel };
 }
 
@@ -33,16 +36,22 @@ async function choose(ask: Asker | undefined): Promise<Kind> {
   }
 }
 
-async function chooseName(ask: Asker | undefined, kind: Kind): Promise<string> {
+async function chooseName(
+  ask: Asker | undefined,
+  kind: Kind,
+  lowLevel: boolean | undefined,
+): Promise<string> {
   if (ask === undefined) throw missing(`the name of the ${kind}`);
-  for (;;) {
-    const answer = await ask('Package name:', `my-${kind}`);
-    if (nameOf(answer) !== undefined) return answer;
+  for (let question = 'Package name:'; ;) {
+    const packageName = await ask(question, `my-${kind}`);
+    const fault = faultOfName({ kind, packageName, lowLevel });
+    if (fault === undefined) return packageName;
+    question = `${fault}\nPackage name:`;
   }
 }
 
 async function chooseService(ask: Asker | undefined, packageName: string): Promise<number | undefined> {
-  if (ask === undefined || nameOf(packageName) === undefined) return undefined;
+  if (ask === undefined) return undefined;
   for (;;) {
     const answer = Number(await ask('Service number (1024 to 65535):', `${serviceOf(packageName)}`));
     if (isService(answer)) return answer;

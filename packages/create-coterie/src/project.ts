@@ -2,6 +2,7 @@ import { resolve } from 'node:path';
 import { Script } from 'node:vm';
 import { CoterieError } from '@coterie/sdk';
 import { serviceOf } from '@coterie/sdk/define';
+import { faultOfName, nameOf } from './names.js';
 
 export const KINDS = ['engine', 'transport', 'daemon', 'service'] as const;
 export type Kind = (typeof KINDS)[number];
@@ -40,19 +41,18 @@ export interface Wishes {
 /** Third parties can use numbers from 1024 on. */
 const FIRST_SERVICE = 1024;
 const LAST_SERVICE = 65_535;
-const PACKAGE_NAME = /^(?:@[a-z0-9][a-z0-9._-]*\/)?([a-z][a-z0-9-]{1,39})$/;
+/** The templates declare or import these names themselves, or TypeScript reserves them. */
+const IDENTIFIERS =
+  'assert, c, cluster, defineEngine, demands, describe, engineConformance, globalThis, it, plugin, table';
 
 /** @throws CoterieError COTERIE_E_GENERATE_NAME */
 export function decide(
   { kind, packageName, service, directory, encrypt = true, lowLevel = false }: Wishes,
   from: string,
 ): Project {
+  const fault = faultOfName({ kind, packageName, lowLevel });
+  if (fault !== undefined) throw refused(fault);
   const name = nameOf(packageName);
-  if (name === undefined) {
-    throw refused(
-      `"${packageName}" is not a valid name: it needs a lower-case letter, then 1 to 39 of a-z, 0-9 and -; it may begin with a scope like @acme/`,
-    );
-  }
   if (service !== undefined && !isService(service)) {
     throw refused(
       `${service} is not a service number for third parties: those are ${FIRST_SERVICE} to ${LAST_SERVICE}`,
@@ -69,28 +69,25 @@ export function decide(
   };
 }
 
-/** Returns the name of the plugin in a package; undefined if the name of the package does not allow one. */
-export function nameOf(packageName: string): string | undefined {
-  return PACKAGE_NAME.exec(packageName)?.[1];
-}
-
 export function isService(number: number): boolean {
   return Number.isInteger(number) && number >= FIRST_SERVICE && number <= LAST_SERVICE;
 }
 
-/** Returns `MyEngine` for `my-engine`. */
+/** Returns `MyEngine` for `my-engine`, to which the templates append a word. `ServiceEngine` is a decorator of the SDK. */
 export function className(name: string): string {
+  const prefix = pascalCase(name);
+  return prefix === 'Service' ? 'MyService' : prefix;
+}
+
+function pascalCase(name: string): string {
   return name.replace(/(?:^|-)([a-z0-9]?)/g, (_, letter: string) => letter.toUpperCase());
 }
 
 /** Returns `myEngine` for `my-engine`, and `classEngine` for a name that cannot be declared, such as `class`. */
 export function variableName(name: string): string {
-  const variable = name.charAt(0) + className(name).slice(1);
+  const variable = name.charAt(0) + pascalCase(name).slice(1);
   try {
-    // The templates declare and import these names themselves.
-    new Script(
-      `'use strict'; let plugin, cluster, assert, defineEngine, engineConformance, describe, it, ${variable};`,
-    );
+    new Script(`'use strict'; let ${IDENTIFIERS}, ${variable};`);
     return variable === 'await' ? 'awaitEngine' : variable;
   } catch {
     return `${variable}Engine`;

@@ -58,6 +58,16 @@ describe('A generated project', function () {
     workshop.run(short, 'oxlint');
   });
 
+  it('refuses the name events, and passes its tests with the name that it suggests instead', () => {
+    assert.throws(() => workshop.generate('engine', 'events'), /module of Node\.js.*@acme\/events$/);
+    const events = workshop.generate('engine', '@acme/events');
+    workshop.run(events, 'tsc', '-b', '.', 'test');
+    workshop.run(events, 'coterie', 'generate', 'manifest');
+    const { passes, ...others } = tested(events);
+    assert.ok(passes > 1);
+    assert.deepEqual(others, { failures: 0, pending: 0 });
+  });
+
   it('builds, lints and passes its tests without changes: a transport', () => {
     workshop.run(transport, 'oxlint');
     assert.deepEqual(tested(transport), { passes: 22, failures: 0, pending: 0 });
