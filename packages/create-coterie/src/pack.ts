@@ -2,6 +2,8 @@ import { readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { Header } from 'tar/header';
+import { list } from 'tar/list';
+import { Pax } from 'tar/pax';
 import { globSync } from 'tinyglobby';
 import type { LocalPackage } from './local-packages.js';
 import { textOfJson } from './package-json.js';
@@ -41,6 +43,24 @@ export function tarballOf(files: readonly PackedFile[]): Buffer {
   return gzipSync(Buffer.concat([...files.flatMap(entryOf), Buffer.alloc(2 * BLOCK_BYTES)]));
 }
 
+/** Returns the files of a package's tarball. Like the package managers, it ignores links. */
+export function unpack(file: string, isWanted: (path: string) => boolean = () => true): PackedFile[] {
+  const files: PackedFile[] = [];
+  list({
+    file,
+    sync: true,
+    onReadEntry(entry) {
+      const path = entry.path.slice(entry.path.indexOf('/') + 1);
+      if (!/^(Old|Contiguous)?File$/.test(entry.type) || !isWanted(path)) return;
+      const chunks: Buffer[] = [];
+      const isExecutable = ((entry.mode ?? 0) & 0o100) !== 0;
+      entry.on('data', (chunk) => chunks.push(Buffer.from(chunk)));
+      entry.on('end', () => files.push({ path, data: Buffer.concat(chunks), isExecutable }));
+    },
+  });
+  return files;
+}
+
 function filesIn(cwd: string, patterns: string[], prefix: string): PackedFile[] {
   return globSync(patterns, { cwd, dot: true })
     .sort()
@@ -60,6 +80,6 @@ function entryOf({ path, data, isExecutable }: PackedFile): Buffer[] {
     mtime: new Date(0),
   });
   const block = Buffer.alloc(BLOCK_BYTES);
-  if (header.encode(block)) throw new Error(`the name ${path} does not fit into a tar header`);
-  return [block, data, Buffer.alloc(-data.length & (BLOCK_BYTES - 1))];
+  const extension = header.encode(block) ? [new Pax({ path: `package/${path}` }).encode()] : [];
+  return [...extension, block, data, Buffer.alloc(-data.length & (BLOCK_BYTES - 1))];
 }

@@ -1,8 +1,9 @@
-import { readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, relative, resolve } from 'node:path';
 import { CoterieError } from '@coterie/sdk';
 import { decodeText, isMisdecoded, NOT_TEXT } from '@coterie/sdk/host';
 import { parseJson } from '@coterie/sdk/internal';
+import { ancestors } from './install/files.js';
 
 export type Dependencies = Record<string, string>;
 
@@ -13,10 +14,12 @@ export interface PackageJson {
   readonly bundleDependencies?: unknown;
   readonly workspaces?: unknown;
   readonly packageManager?: string;
-  coterie?: { replace?: Record<string, string>; providers?: Record<string, string> };
+  coterie?: { kind?: string; replace?: Record<string, string>; providers?: Record<string, string> };
   dependencies?: Dependencies;
   optionalDependencies?: Dependencies;
   devDependencies?: Dependencies;
+  peerDependencies?: Dependencies;
+  peerDependenciesMeta?: Record<string, { optional?: boolean }>;
   overrides?: Record<string, unknown>;
   resolutions?: Record<string, unknown>;
 }
@@ -35,6 +38,14 @@ export function readPackageJson(folder: string): PackageJson {
       },
     );
   }
+}
+
+/** Returns the package.json of the package that a project imports by this name. */
+export function installedPackage(name: string, project: string): PackageJson | undefined {
+  const installed = [project, ...ancestors(project)]
+    .map((folder) => join(folder, 'node_modules', name))
+    .find((path) => existsSync(path));
+  return installed === undefined ? undefined : readPackageJson(installed);
 }
 
 export function textOfJson(json: object): string {

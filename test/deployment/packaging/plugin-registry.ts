@@ -43,7 +43,11 @@ export class PluginRegistry {
 
   /** The names of Coterie that a package manager has asked for. */
   get ownRequests(): string[] {
-    return [...this.registry.requested].filter((name) => name.includes('coterie'));
+    return this.requestsFor('coterie');
+  }
+
+  requestsFor(word: string): string[] {
+    return [...this.registry.requested].filter((name) => name.includes(word));
   }
 
   async start(): Promise<this> {
@@ -122,8 +126,8 @@ export const plugin = definePlugin({ provides: [provide(token('@acme/${name}/Ser
 }
 
 /** The plugins of the registry that a project's daemon would start, with their major versions. */
-export function pluginsOf(project: string): string[] {
-  const added = readPlugins({ project }).order.filter(({ packageName }) => packageName.startsWith('@acme/'));
+export function pluginsOf(project: string, scope = '@acme/'): string[] {
+  const added = readPlugins({ project }).order.filter(({ packageName }) => packageName.startsWith(scope));
   return added.map(({ manifest, version }) => `${manifest.name}@${version[0]}`).sort();
 }
 

@@ -190,6 +190,9 @@ function reasonIn(warnings: string, status: number | null): string | undefined {
   // npm only warns of a file that it could not unpack, and exits with 0.
   const unwritten = /TAR_ENTRY_ERROR (ENOSPC|EDQUOT|EIO|EFBIG)/.exec(warnings)?.[1];
   if (unwritten !== undefined) return `it could not write all files (${unwritten})`;
+  const [, name, path] = /tarball data for (\S+)@file:(\S+) [^]*ENOENT/.exec(warnings) ?? [];
+  if (status !== 0 && name !== undefined)
+    return `${name} is not at ${path}. If a plugin depends on that path, add that plugin as a tarball from "npm pack"`;
   return status !== 0 && warnings.includes('ERR_INVALID_URL')
     ? 'a package probably needs one of @coterie that this project lacks, or has in another version'
     : undefined;

@@ -4,11 +4,19 @@ import { CoterieError } from '@coterie/sdk';
 import { makeFolderSync } from '@coterie/sdk/client';
 import { localPackage } from '../local-packages.js';
 import { pack } from '../pack.js';
-import { dependenciesOf, editPackageJson, pathOf, readPackageJson, specOf } from '../package-json.js';
+import {
+  dependenciesOf,
+  editPackageJson,
+  installedPackage,
+  pathOf,
+  readPackageJson,
+  specOf,
+} from '../package-json.js';
 import { tarball } from '../project.js';
 import { addAliases } from './aliases.js';
 import { changeProject, type ChangeOptions } from './change.js';
-import { ancestors, isWithin } from './files.js';
+import { isWithin } from './files.js';
+import { withLocalDependencies } from './local-dependencies.js';
 import { HOST, OWN_NAME, sourcesOf, usesRegistry } from './own-packages.js';
 import { requestOf } from './requests.js';
 import { vendorTarball } from './vendor-tarball.js';
@@ -21,7 +29,7 @@ export interface AddOptions extends ChangeOptions {
 
 /** Installs or upgrades plugins, all or none. @throws CoterieError COTERIE_E_INSTALL, COTERIE_E_NOT_A_PLUGIN */
 export function addPlugins(folder: string, plugins: readonly string[], options: AddOptions = {}): void {
-  const requests = plugins.map((each) => requestOf(each, folder));
+  const given = plugins.map((each) => requestOf(each, folder));
   changeProject(
     folder,
     options,
@@ -29,6 +37,7 @@ export function addPlugins(folder: string, plugins: readonly string[], options: 
       const { project } = copy;
       addAliases(copy);
       const before = dependenciesOf(readPackageJson(project));
+      const { requests, needed } = withLocalDependencies(given, project);
       const own = requests.filter(
         ({ name = '', arg }) => OWN_NAME.test(name) && !arg.includes(':') && !usesRegistry(copy),
       );
@@ -44,7 +53,8 @@ export function addPlugins(folder: string, plugins: readonly string[], options: 
         (name) => !OWN_NAME.test(name) && after[name] !== before[name],
       );
       const names = requests.filter(({ arg }) => !arg.startsWith('-')).flatMap(({ name }) => name ?? changed);
-      for (const name of names) refuseOtherThanPlugin(project, name);
+      // A library that a plugin depends on is no plugin itself.
+      for (const name of names) if (!needed.has(name)) refuseOtherThanPlugin(project, name);
       const { replace } = options;
       if (replace !== undefined)
         editPackageJson(
@@ -52,7 +62,7 @@ export function addPlugins(folder: string, plugins: readonly string[], options: 
           (json) => void (((json.coterie ??= {}).replace ??= {})[replace] = names[0]!),
         );
     },
-    requests.flatMap(({ path }) => path ?? []),
+    given.flatMap(({ path }) => path ?? []),
   );
 }
 
@@ -117,10 +127,8 @@ function refuseOtherThanPlugin(project: string, name: string): void {
   // A member names its plugins itself, wherever package.json lists them.
   const listed = HOST in dependenciesOf(json) ? dependenciesOf(json) : json.dependencies;
   if (listed?.[name] === undefined) throw unlisted(project, name);
-  const installed = [project, ...ancestors(project)]
-    .map((folder) => join(folder, 'node_modules', name))
-    .find((path) => existsSync(path));
-  if (installed === undefined || readPackageJson(installed).coterie === undefined)
+  const installed = installedPackage(name, project);
+  if (installed?.coterie === undefined)
     throw notAPlugin(`${name} is no plugin: its package.json has no key "coterie"`);
 }
 

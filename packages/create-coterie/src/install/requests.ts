@@ -2,8 +2,8 @@ import { existsSync, realpathSync, statSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { CoterieError } from '@coterie/sdk';
 import { attempt } from '@coterie/sdk/internal';
-import { list } from 'tar/list';
-import { readPackageJson, specOf } from '../package-json.js';
+import { unpack } from '../pack.js';
+import { readPackageJson, specOf, type PackageJson } from '../package-json.js';
 
 /** A package that the user wants to add. */
 export interface Request {
@@ -13,6 +13,8 @@ export interface Request {
   readonly name: string | undefined;
   /** The tarball or folder of a local package. */
   readonly path?: string;
+  /** The content to install instead of the tarball's own. */
+  readonly repacked?: Buffer;
 }
 
 /** @param given a name, a URL, or a path from the project @throws CoterieError COTERIE_E_INSTALL, COTERIE_E_PROJECT */
@@ -27,20 +29,17 @@ export function requestOf(given: string, project: string): Request {
     return { arg: given, name: /^(?!git@.*:)((?:@[\w.-]+\/)?\w[\w.-]*)(@|$)/.exec(given)?.[1] };
   const path = join(realpathSync(dirname(found)), basename(found));
   const isFolder = statSync(path).isDirectory();
-  const name = alias ?? (isFolder ? readPackageJson(path).name : nameInTarball(path));
+  const name = alias ?? (isFolder ? readPackageJson(path).name : packageJsonIn(path)?.name);
   if (typeof name !== 'string') throw new CoterieError('COTERIE_E_INSTALL', `${path} is no npm package`);
   return { arg: `${name}@${specOf(path, realpathSync(project))}`, name, path };
 }
 
-function nameInTarball(file: string): unknown {
+/** Returns undefined if the file is no tarball of a package. */
+export function packageJsonIn(file: string): PackageJson | undefined {
   return attempt(() => {
-    const chunks: Buffer[] = [];
-    list({
-      file,
-      sync: true,
-      filter: (path) => /^[^/]+\/package\.json$/.test(path),
-      onReadEntry: (entry) => entry.on('data', (chunk) => chunks.push(Buffer.from(chunk))),
-    });
-    return (JSON.parse(new TextDecoder().decode(Buffer.concat(chunks))) as { name?: unknown }).name;
+    // Reading a FIFO would block.
+    if (!statSync(file).isFile()) return undefined;
+    const [json] = unpack(file, (path) => path === 'package.json');
+    return JSON.parse(new TextDecoder().decode(json!.data)) as PackageJson;
   });
 }

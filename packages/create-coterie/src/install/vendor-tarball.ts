@@ -11,11 +11,11 @@ export const TARBALL_EXTENSION = /\.(tgz|tar|tar\.gz)$/;
  * Copies a requested tarball into the project, because every later installation reads it again, also on other machines.
  * @returns the argument for the package manager
  */
-export function vendorTarball({ arg, name, path }: Request, project: string): string {
+export function vendorTarball({ arg, name, path, repacked }: Request, project: string): string {
   if (path === undefined || statSync(path).isDirectory()) return arg;
-  const content = readFileSync(path);
+  const content = repacked ?? readFileSync(path);
   const stem = join(project, 'vendor', basename(path).replace(TARBALL_EXTENSION, ''));
-  const extension = TARBALL_EXTENSION.exec(path)?.[0] ?? '.tgz';
+  const extension = (repacked ? undefined : TARBALL_EXTENSION.exec(path)?.[0]) ?? '.tgz';
   let copy = stem + extension;
   // Package managers cache a tarball by its path, and the user may need the earlier one to roll back.
   if (existsSync(copy) && !readFileSync(copy).equals(content))
