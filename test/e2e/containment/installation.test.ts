@@ -156,6 +156,7 @@ describe("a member's program", function () {
     ['--import=setup', '--max-old-space-size=500'],
     ['-r', './setup.cjs'],
     ['NODE_OPTIONS=--import ./setup.cjs'],
+    ['NODE_OPTIONS=--require "./setup.cjs" --use-openssl-ca --max-old-space-size=500'],
   ])
     it(`has its new threads and processes run with ${flags.join(' ')}, after it has changed its directory`, async () => {
       const [setup, elsewhere] = ["globalThis.version = 'preloaded';", join(app.folder, 'elsewhere')];
@@ -172,6 +173,13 @@ describe("a member's program", function () {
         console.log('got', (await client.long())[1] === (await client.command())[1] ? 'inRing' : 'inThread');`;
       assert.deepEqual(await run(engine, calls, ...flags), ['inThread', 'preloaded', 'preloaded apart']);
     });
+
+  it('has its actions run without the harmful flags of NODE_OPTIONS, and with its preloads', async () => {
+    writeFileSync(join(app.folder, 'my agent.cjs'), "globalThis.agent = 'agent';");
+    const engine = SOURCE.replace("'old'", "`${globalThis.agent},${process.title === 'shop'}`");
+    const options = 'NODE_OPTIONS=--title shop --require "./my agent.cjs"';
+    assert.deepEqual(await run(engine, '', options), ['agent,true', 'agent,false apart']);
+  });
 
   const permission = process.allowedNodeEnvironmentFlags.has('--permission')
     ? '--permission'

@@ -6,9 +6,9 @@ import { attempt } from '@coterie/contract';
 import type { LoadedCode } from './launch.js';
 
 /**
- * The flags that would harm a process of actions, which inherits all others. They select another program, take a port
- * or a file name that the node has taken, or let one job's stray error end all jobs. What `--env-file` has read is in
- * the environment.
+ * The flags that would harm a process of actions, which inherits all others, from the command line and from
+ * NODE_OPTIONS. They select another program, take a port or a file name that the node has taken, or let one job's
+ * stray error end all jobs. What `--env-file` has read is in the environment.
  */
 const HARMFUL_FLAG =
   /^(-(e|p|pe|i|c)$|--(eval|print|interactive|check|input-type|entry-url|run|hot|title|debug-port|env-file.*|inspect.*|watch.*|(experimental-)?test.*|build-snapshot.*|snapshot-blob|(cpu|heap)-prof-name|report-filename|trace-event.*|abort-on-uncaught-exception)$)/;
@@ -23,7 +23,6 @@ const WITHOUT_SERVICE_MANAGER = {
 };
 /** The flags that a thread refuses. It shares their effect with its process. */
 const PROCESS_FLAG = /^--(use-|experimental-wasm-)/;
-const PRELOAD = /(?<=^|\s)(-r|--require|--import|--(?:experimental-)?loader)([= ])([^\s"]+)/g;
 
 /** The folder from which the node's own preloads were resolved. */
 const START = attempt(() => process.cwd());
@@ -36,35 +35,61 @@ interface Inherited {
 }
 
 export function inheritedByProcess(role: Role): Inherited {
-  const options = process.env['NODE_OPTIONS']
-    ?.replaceAll(/--inspect\S*/g, '')
-    .replaceAll(PRELOAD, (all, flag: string, space: string, specifier: string) => {
-      const found = anchored(flag, specifier);
-      return found === specifier ? all : flag + space + JSON.stringify(found);
-    });
-  const execArgv = inheritedFlags(role).map((flag, at, all) => {
-    const [, name, value] = /^(--[a-z-]+)=(.*)$/s.exec(flag) ?? [];
-    return name === undefined ? anchored(all[at - 1], flag) : `${name}=${anchored(name, value!)}`;
-  });
-  return { execArgv, env: { ...process.env, ...WITHOUT_SERVICE_MANAGER, NODE_OPTIONS: options } };
+  const execArgv = selected(process.execArgv, role === 'actions' ? isHarmless : isLoading);
+  return inherited(execArgv, selected(nodeOptions(), isHarmless));
 }
 
 /** Returns a thread's flags and environment. It inherits them by itself, unless it would refuse one or miss a preload. */
 export function inheritedByThread(): Partial<Inherited> {
   if (process.execArgv.some((flag) => flag.startsWith('--input-type'))) return { execArgv: [] };
-  const { execArgv, env } = inheritedByProcess('queries');
-  const options = process.env['NODE_OPTIONS']?.replaceAll(/--inspect\S*/g, '');
-  if (execArgv.join() === inheritedFlags('queries').join() && env['NODE_OPTIONS'] === options) return {};
-  return { execArgv: execArgv.filter((flag) => !PROCESS_FLAG.test(flag)), env };
+  const isAccepted = (name: string): boolean => isLoading(name) && !PROCESS_FLAG.test(name);
+  const [execArgv, options] = [selected(process.execArgv, isAccepted), selected(nodeOptions(), isAccepted)];
+  const missesPreload = [execArgv, options].some((words) => withAnchors(words).join() !== words.join());
+  return missesPreload ? inherited(execArgv, options) : {};
 }
 
-function inheritedFlags(role: Role): string[] {
-  let isInherited = false;
-  return process.execArgv.filter((word) => {
+function inherited(execArgv: readonly string[], options: readonly string[]): Inherited {
+  const NODE_OPTIONS = withAnchors(options).map(quoted).join(' ') || undefined;
+  return {
+    execArgv: withAnchors(execArgv),
+    env: { ...process.env, ...WITHOUT_SERVICE_MANAGER, NODE_OPTIONS },
+  };
+}
+
+function isHarmless(name: string): boolean {
+  return !HARMFUL_FLAG.test(name);
+}
+
+function isLoading(name: string): boolean {
+  return LOADING_FLAG.test(name);
+}
+
+/** Returns the flags whose names are wanted, with their values. */
+function selected(words: readonly string[], isWanted: (name: string) => boolean): string[] {
+  let isSelected = false;
+  return words.filter((word) => {
     // Any other word is the value of the flag before it.
-    if (!word.startsWith('-')) return isInherited;
-    const name = word.replace(/=.*/s, '').replaceAll('_', '-');
-    return (isInherited = role === 'actions' ? !HARMFUL_FLAG.test(name) : LOADING_FLAG.test(name));
+    if (!word.startsWith('-')) return isSelected;
+    return (isSelected = isWanted(word.replace(/=.*/s, '').replaceAll('_', '-')));
+  });
+}
+
+/** Splits NODE_OPTIONS as Node.js does: at spaces outside of double quotes, within which a backslash escapes. */
+function nodeOptions(): string[] {
+  const words = process.env['NODE_OPTIONS']?.match(/(?:[^ "]|"(?:[^"\\]|\\.)*")+/gs) ?? [];
+  return words.map((word) =>
+    word.replaceAll(/"((?:[^"\\]|\\.)*)"/gs, (_, inside: string) => inside.replaceAll(/\\(.)/gs, '$1')),
+  );
+}
+
+function quoted(word: string): string {
+  return /[ "]/.test(word) ? `"${word.replaceAll(/["\\]/g, '\\$&')}"` : word;
+}
+
+function withAnchors(words: readonly string[]): string[] {
+  return words.map((word, at) => {
+    const [, name, value] = /^(--[a-z-]+)=(.*)$/s.exec(word) ?? [];
+    return name === undefined ? anchored(words[at - 1], word) : `${name}=${anchored(name, value!)}`;
   });
 }
 
